@@ -164,7 +164,7 @@ func repoRooms() []room {
 		{
 			path: "repo/contracts",
 			below: []string{
-				"contract/wasm", "contract/cases", "branch/runset", "contract/languages", "contract/engine", "repo/edit", "repo/query", "repo/plumbing", "repo/exchange", "branch", "contract/program", "contract/rule", "contract/script", "contract/sql", "contract/table", "contract", "contract/value", "repo/state/key", "repo/ref", "repo/object",
+				"contract/wasm", "contract/cases", "branch/runset", "contract/languages", "contract/engine", "repo/edit", "repo/query", "repo/plumbing", "repo/exchange", "branch", "contract/program", "contract/rule", "contract/script", "contract/sql", "contract/table", "contract", "contract/value", "repo/state/key", "repo/ref", "repo/object", "repo/hint",
 			},
 			tests: []string{"contract/templates", "repo", "repo/archive", "repo/backup", "repo/key", "repo/store", "dtt", "consensus/directory", "internal/test/repotest", "internal/test/must", "internal/test/random", billy},
 		},

@@ -1,4 +1,4 @@
-// Package contract is what a block executor and a runtime say to each other: a runtime
+// Package contract is the interface between a block executor and a runtime: a runtime
 // declares what a transaction touches, runs it on a confined View and returns an Outcome;
 // the executor schedules, checks and applies.
 //
@@ -31,8 +31,8 @@ const (
 	// transaction runs alone, after all before it and before all behind it, and nothing
 	// confines it. Access.Key begins the keys of all rows that it may change.
 	PartAll
-	// PartBelow is all rows whose keys begin with Access.Key, those that come and go included. It is only read: a
-	// transaction that changes rows which it cannot name runs alone.
+	// PartBelow is all rows whose keys begin with Access.Key, those that come and go included. It is only
+	// read: a transaction that changes rows which it cannot name runs alone.
 	PartBelow
 )
 
@@ -61,9 +61,9 @@ type Access struct {
 	Field string
 	// Mode is how the unit is touched.
 	Mode Mode
-	// Premise says, of a Read, that what else the transaction declares follows from the row as it was before the block;
-	// of the others, that what later ones declare may do so. A transaction of the first kind that comes behind one of
-	// the second, with a bit in common, runs alone.
+	// Premise says, of a Read, that what else the transaction declares follows from the row as it was before
+	// the block; of the others, that what later ones declare may do so. A transaction of the first kind that
+	// comes behind one of the second, with a bit in common, runs alone.
 	Premise Premise
 	// GrowBytes bounds from above the bytes by which the access lengthens the row's value. On
 	// PartRow it adds up over accesses; on PartField all accesses to the field together
@@ -92,21 +92,21 @@ const (
 // in the value: a runtime may use of it only what no commuting delta changes.
 type View interface {
 	Reader
-	// Rows calls fn for the rows whose keys begin with a prefix, in the order of keys, until it returns false. It
-	// needs PartBelow of the prefix, or of a shorter one. The function may return a *Seek, once.
+	// Rows calls fn for the rows whose keys begin with a prefix, in the order of keys, until it returns
+	// false. It needs PartBelow of the prefix, or of a shorter one. The function may return a *Seek, once.
 	Rows(prefix []byte, fn func(key, row []byte) (more bool, err error)) error
-	// Identity returns the name by which blocks of edition 1 know the holder of a key, empty for a stranger. It is
-	// false if the transaction is signed by another key.
+	// Identity returns the name by which blocks of edition 1 know the holder of a key, empty for a stranger.
+	// It is false if the transaction is signed by another key.
 	Identity(key [object.PublicSize]byte) (name string, signed bool, err error)
-	// Bearer returns the name that a key stands for from edition 2 on, empty for a stranger, and the last time of a
-	// block in which it does: math.MaxUint64 unless the key has been replaced.
+	// Bearer returns the name that a key stands for from edition 2 on, empty for a stranger, and the last
+	// time of a block in which it does: math.MaxUint64 unless the key has been replaced.
 	Bearer(key [object.PublicSize]byte) (name string, untilMillis uint64)
 	// Administers says whether the author of the transaction is an administrator of the repository.
 	Administers() bool
 	// Block returns the block that the transaction runs in; zeros where that is not known.
 	Block() Block
-	// Member returns what the Directory says of a name at the time of the block, and false for a stranger and for
-	// somebody who has left. IsTimed counts in either case.
+	// Member returns what the Directory says of a name at the time of the block, and false for a stranger and
+	// for somebody who has left. IsTimed counts in either case.
 	Member(name string) (Member, bool)
 	// CallSteps returns the most steps that the repository lets a call take; 0 if it has not said.
 	CallSteps() uint64
@@ -144,8 +144,8 @@ type Reader interface {
 // Declarer says what the transactions of a block touch, given the state before the block. It is safe for
 // concurrent use.
 type Declarer interface {
-	// Declare calls add for every unit that a transaction may touch, if the resolver, which may be nil, decides its
-	// conflicts. A transaction that cannot be read declares nothing.
+	// Declare calls add for every unit that a transaction may touch, if the resolver, which may be nil,
+	// decides its conflicts. A transaction that cannot be read declares nothing.
 	Declare(tx *object.Transaction, dict any, resolver Resolver, add func(Access)) error
 	// DeclareRuled calls add for what the effects of a merge's ruling touch beside their rows.
 	DeclareRuled(ruling *Ruling, add func(Access)) error
@@ -210,7 +210,8 @@ type Outcome struct {
 	Effects []Effect
 	// CostUnits is the deterministic cost of the run.
 	CostUnits uint64
-	// Result is what a call has returned, encoded, nil for NULL, and Events what it has told. They count if Verdict is applied.
+	// Result is what a call has returned, encoded, nil for NULL, and Events what it has told. They count if
+	// Verdict is applied.
 	Result []byte
 	Events []Event
 	// Place is the statement that has refused a call. It is for people: nothing records it.
@@ -219,8 +220,8 @@ type Outcome struct {
 	Ruled bool
 	// Timed says that a call has asked for its block: in another one it may come out otherwise.
 	Timed bool
-	// HasDeltas says that the transaction has an addition or a deletion, whatever has become of it. Reset keeps
-	// it: it is for the executor to clear.
+	// HasDeltas says that the transaction has an addition or a deletion, whatever has become of it. Reset
+	// keeps it: it is for the executor to clear.
 	HasDeltas bool
 	// Memory is where a runtime puts bytes that Effects refer to, by appending.
 	Memory []byte

@@ -12,7 +12,7 @@ import (
 var ErrResolver = errors.New("merge logic")
 
 // Merging is what a merge knows of a transaction before it runs on the target. The nil
-// Merging is that of a transaction which comes by no merge.
+// Merging stands for a transaction that does not come from a merge.
 type Merging struct {
 	// IsMoved says that a merge or a replay has brought it from the place where it was first decided.
 	IsMoved bool
@@ -68,11 +68,11 @@ type Conflict struct {
 	OursMillis         uint64 // 0 if the target has not changed the field
 	Author             Author
 	TimeMillis         uint64 // of the transaction
-	// Schema is the row that states the table's columns on the target, nil for none: rules name fields as it does.
-	// Blocks of edition 0 have none.
+	// Schema is the row that states the table's columns on the target, nil for none: rules name fields as it
+	// does. Blocks of edition 0 have none.
 	Schema []byte
-	// Broken says that it is no conflict, but a field of a row that would break a rule of its table: Ours is the row as
-	// the target has it, and Theirs as it would be.
+	// Broken says that this is not a conflict but a field of a row that would break a rule of its table: Ours
+	// is the row as the target has it, and Theirs as it would be.
 	Broken bool
 }
 

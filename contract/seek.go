@@ -1,7 +1,7 @@
 package contract
 
-// Seek is what the function that View.Rows calls may return as its error, as those of fs.WalkDir do with fs.SkipDir. The
-// walk then begins anew among the rows of its prefix, without reading those in between.
+// Seek is what the function that View.Rows calls may return as its error, as those of fs.WalkDir do with
+// fs.SkipDir. The walk then begins anew among the rows of its prefix, without reading those in between.
 type Seek struct {
 	Key []byte
 	// Back asks for the rows below the key, descending. Otherwise they come from the key on.

@@ -2,8 +2,8 @@ package contract
 
 import "aergo/repo/object"
 
-// Told is what a call has answered and emitted in a block. The block's receipts hold its hash, so that it can be proved
-// without a copy of the repository.
+// Told is what a call has answered and emitted in a block. The block's receipts hold its hash, so that it can
+// be proved without a copy of the repository.
 type Told struct {
 	Answer []byte // encoded; nil for none
 	Events []Event
@@ -33,7 +33,8 @@ func (t *Told) Encode() []byte {
 	return b
 }
 
-// DecodeTold reads what Encode returns. Whoever shows the values checks them. The error wraps object.ErrMalformed.
+// DecodeTold reads what Encode returns. The caller must check the values before it shows them. The error
+// wraps object.ErrMalformed.
 func DecodeTold(data []byte) (*Told, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(2)

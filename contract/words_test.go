@@ -10,8 +10,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// A refusal can get into a block, in an exclusion or in a row, so its words are part of the edition. Stored blocks
-// have only a few. This test has the format strings of edition 2, and fails if one of them is reworded.
+// A refusal can get into a block, in an exclusion or in a row, so its words are part of the edition. Stored
+// blocks have only a few. This test has the format strings of edition 2, and fails if one of them is
+// reworded.
 func TestRefusalsKeepTheirWords(t *testing.T) {
 	var source strings.Builder
 	for _, folder := range []string{".", "../cmd/aergo-evm/machine"} {

@@ -1,9 +1,9 @@
-// Package builtin makes contracts of functions in Go. Such a contract is part of an edition of the rules: every
-// repository has it without setting it, and nobody can change it. It is called like any other, so its calls are signed,
-// merged by running them again, and proven as all are.
+// Package builtin makes contracts of functions in Go. Such a contract is part of an edition of the rules:
+// every repository has it without setting it, and nobody can change it. It is called like any other, so its
+// calls are signed, merged by running them again, and proven as all are.
 //
-// Its tables are made by the first transaction that calls it. Nothing but its functions changes them: no administrator
-// does.
+// Its tables are made by the first transaction that calls it. Only its functions change them; not even an
+// administrator can.
 //
 // The package refuses to know what such contracts are for; package languages registers them.
 package builtin
@@ -23,18 +23,19 @@ type Part struct {
 	Guard     Guard // of the contract; one part at most has one
 }
 
-// Guard may refuse a function of another contract that asks for the row of a key, which exists or not, in a table that
-// has a dot in its name, and that Function.Defines has made or might. It changes nothing.
+// Guard may refuse a function of another contract that asks for the row of a key, which exists or not, in a
+// table that has a dot in its name, and that Function.Defines has made or might. It changes nothing.
 type Guard func(in engine.Ledger, t *engine.Table, key []engine.Value, exists bool) error
 
 // Function is a function of a contract. New gives it its digest.
 type Function struct {
 	engine.Function
-	// Run is what it does: a pure function of the call. It has one argument for each parameter, NULL or of its type.
+	// Run is what it does: a pure function of the call. It has one argument for each parameter, NULL or of
+	// its type.
 	Run func(c *Call) (engine.Value, error)
-	// Defines returns the tables that a call with such arguments needs besides those of the contract, and may be nil.
-	// They are made, or get these columns, before Run; not if Run refuses. Only a transaction calls such a function.
-	// A table without a key is to go, and Run deletes its rows.
+	// Defines returns the tables that a call with such arguments needs besides those of the contract, and may
+	// be nil. They are made, or get these columns, before Run; not if Run refuses. Only a transaction calls
+	// such a function. A table without a key is to go, and Run deletes its rows.
 	Defines func(args []engine.Value) []*engine.Table
 	// HandsOver says that it calls Host.HandOver, for the table that its first argument names.
 	HandsOver bool

@@ -8,21 +8,23 @@ type Host interface {
 
 	// CallAs is Call in the name of somebody else, which is what the called function has as its caller.
 	CallAs(caller, contract, function string, args []engine.Value, limit int) (answer engine.Value, steps int, err error)
-	// Administers says whether the author of the transaction is an administrator, and has made this call directly:
-	// they may have signed to pass on what a stranger has written.
+	// Administers says whether the author of the transaction is an administrator, and has made this call
+	// directly: they may have signed to pass on what a stranger has written.
 	Administers() bool
 	// IsClosed says whether there is a contract of a name, and only an administrator changes it.
 	IsClosed(contract string) (bool, error)
 	// IsMoved says whether a merge or a replay has brought the transaction from where it was first decided.
 	IsMoved() bool
-	// IsKeyReplaced says whether the key that has signed the transaction is an earlier one, which counts for a while yet.
+	// IsKeyReplaced says whether the key that has signed the transaction is an earlier one, which counts for
+	// a while yet.
 	IsKeyReplaced() bool
 	// Lineage returns that of the repository: what all its clones have in common, and no other repository.
 	Lineage() [32]byte
 	// Parent returns the id of the block before the one that the call runs in.
 	Parent() [32]byte
-	// HandOver deletes the rows of a table that meet a condition, also of a closed one, and gives it a rule that keeps
-	// them out for good. It visits all rows in the order of keys. A transaction's own call does so, once.
+	// HandOver deletes the rows of a table that meet a condition, also of a closed one, and gives it a rule
+	// that keeps them out for good. It visits all rows in the order of keys. A transaction's own call does
+	// so, once.
 	HandOver(t *engine.Table, ledger, condition string, visit func(row engine.Row, leaves bool) error) error
 }
 

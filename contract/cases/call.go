@@ -33,8 +33,8 @@ func parseCall(text string) (c call, rest string, err error) {
 	return c, rest, err
 }
 
-// withSelf writes the name of the tested contract, as those see it that it calls, for each self() outside a text. So
-// cases hold under whichever name it is set.
+// withSelf writes the name of the tested contract, as those see it that it calls, for each self() outside a
+// text. So cases hold under whichever name it is set.
 func (w *world) withSelf(text string) string {
 	parts := strings.Split(text, "'")
 	for i := 0; i < len(parts); i += 2 {
@@ -43,7 +43,7 @@ func (w *world) withSelf(text string) string {
 	return strings.Join(parts, "'")
 }
 
-var errCallForm = errors.New("want answers VALUE, or refuses WORDS, behind the call and its by NAME, at DATE or after N days")
+var errCallForm = errors.New("want answers VALUE, or refuses WORDS, after the call and its by NAME, at DATE or after N days")
 
 // tryCall makes the call of a line, in a block of its own, and compares.
 func (w *world) tryCall(text string) (Tried, error) {
@@ -95,7 +95,8 @@ func (w *world) tryCall(text string) (Tried, error) {
 	return t, nil
 }
 
-// circumstances takes the words that say who calls and when, moves the time on, and returns how many they are.
+// circumstances takes the words that say who calls and when, moves the time on, and returns how many they
+// are.
 func (w *world) circumstances(words []string) (caller string, taken int, err error) {
 	caller = somebody
 	for err == nil && taken+1 < len(words) {
@@ -127,7 +128,7 @@ func timeOf(text string) (uint64, error) {
 			return uint64(t.UnixMilli()), nil
 		}
 	}
-	return 0, fmt.Errorf("%.40q is no time since 1970: write 2026-01-31 or 2026-01-31T12:00", text)
+	return 0, fmt.Errorf("%.40q is not a time since 1970: write 2026-01-31 or 2026-01-31T12:00", text)
 }
 
 // wait moves the time on.
@@ -210,8 +211,8 @@ func argumentsOf(f *engine.Function, values []engine.Value) ([][]byte, error) {
 	return args, nil
 }
 
-// upgradeAll runs the upgrades that no line has asked for. One may need another contract's, so it goes on as long as any
-// succeeds; a contract whose upgrade never does says so when it is called.
+// upgradeAll runs the upgrades that no line has asked for. One may need another contract's, so it goes on as
+// long as any succeeds; a contract whose upgrade never does says so when it is called.
 func (w *world) upgradeAll() error {
 	for again := true; again; {
 		again = false

@@ -6,11 +6,11 @@
 //	-- then: unlock('a') by ada after 364 days  refuses not yet
 //	-- has: accounts {"id":"a","balance":50}
 //
-// Each case begins with what is given above it, and sees nothing of other cases. docs/contracts.md has all that a line
-// can say. Calls run as in a block, by package program.
+// Each case begins with what is given above it, and sees nothing of other cases. docs/contracts.md has all
+// that a line can say. Calls run as in a block, by package program.
 //
-// The package refuses to read repositories and files: it is given the contracts that cases may reach, and never a row of
-// theirs, so that a case holds tomorrow as it does today.
+// The package refuses to read repositories and files: it is given the contracts that cases may reach, and
+// never a row of theirs, so that a case holds tomorrow as it does today.
 package cases
 
 import (
@@ -34,7 +34,8 @@ type Source struct {
 // Surroundings is what cases may reach beside their own contract. The zero value has nothing.
 type Surroundings struct {
 	Contracts []Source
-	// Schema returns the columns and rules of a table that no contract makes, nil if there is none. It may be nil itself.
+	// Schema returns the columns and rules of a table that no contract makes, nil if there is none. It may be
+	// nil itself.
 	Schema func(table string) (*table.Schema, error)
 }
 
@@ -51,13 +52,14 @@ type Tried struct {
 // Result is what the cases of a contract come to.
 type Result struct {
 	Tried []Tried
-	// Lines is how many lines of its functions begin a statement, and Missed are those that no call has reached, ascending.
+	// Lines is how many lines of its functions begin a statement, and Missed are those that no call has
+	// reached, ascending.
 	Lines  int
 	Missed []int
 }
 
-// Run runs the cases of a contract. The error is an *engine.Error if the contract does not compile, if a comment looks
-// like a line of a case and is none, or if what is given cannot be.
+// Run runs the cases of a contract. The error is an *engine.Error if the contract does not compile, if a
+// comment looks like a line of a case but is malformed, or if the given state is invalid.
 func Run(c Source, around Surroundings) (Result, error) {
 	start, err := newWorld(c, around)
 	if err != nil {

@@ -72,8 +72,8 @@ func written(e contract.Event) string {
 	return e.Contract + "." + e.Name + "(" + strings.Join(texts, ", ") + ")"
 }
 
-// has looks whether a table has a row with some values, as wanted or not. If it has none, what it got is the row that
-// comes nearest.
+// has looks whether a table has a row with some values, as wanted or not. If it has none, what it got is the
+// row that comes nearest.
 func (w *world) has(text string, wanted bool) (Tried, error) {
 	name, object, _ := strings.Cut(text, " ")
 	columns, values, err := fieldsOf(strings.TrimSpace(object))

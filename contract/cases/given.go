@@ -90,7 +90,7 @@ func (w *world) givenMember(name, text string) error {
 		}
 	}
 	if !slices.Contains([]string{"none", "read", "propose", "write", "admin"}, said.May) {
-		return fmt.Errorf("a member may none, read, propose, write or admin, and not %q", said.May)
+		return fmt.Errorf("the permission of a member must be none, read, propose, write or admin, not %q", said.May)
 	}
 
 	m := contract.Member{Roles: slices.Compact(slices.Sorted(slices.Values(said.Roles))), Permission: said.May}
@@ -109,7 +109,7 @@ func (w *world) givenContract(name, template string) error {
 		return fmt.Errorf("there is no template %s: there are %s", template, strings.Join(templates.Names(), ", "))
 	}
 	if name == w.tested {
-		return fmt.Errorf("the contract that is tested is called %s itself", name)
+		return fmt.Errorf("the contract under test is itself called %s", name)
 	}
 	language, _ := w.runtime.Languages().For(text)
 	return w.install(Source{Name: name, Text: text, Language: language.Number})

@@ -13,9 +13,9 @@ import (
 // callBack is the function of the stand-in by which a case calls a handler.
 const callBack = "call_back"
 
-// standIn returns what cases have in place of the contract for links, since there is no other ledger: sending, forwarding
-// and rejecting are events, and a line that says "by aergo.links" calls a function as the outcome of a message does.
-// Links to repositories are added and frozen as in a ledger.
+// standIn returns what cases have in place of the contract for links, since there is no other ledger:
+// sending, forwarding and rejecting are events, and a line that says "by aergo.links" calls a function as the
+// outcome of a message does. Links to repositories are added and frozen as in a ledger.
 func standIn() languages.Builtin {
 	function := func(name string, parameters int, run func(*builtin.Call) (engine.Value, error)) builtin.Function {
 		untyped := slices.Repeat([]engine.Column{{Type: "any"}}, parameters)

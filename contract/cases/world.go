@@ -197,7 +197,7 @@ func (w *world) Identity([object.PublicSize]byte) (string, bool, error) { return
 // Bearer implements contract.View.
 func (w *world) Bearer([object.PublicSize]byte) (string, uint64) { return w.caller, math.MaxUint64 }
 
-// Administers implements contract.View: whoever a case names may run an upgrade.
+// Administers implements contract.View: any caller in a case may run an upgrade.
 func (w *world) Administers() bool { return true }
 
 // Block implements contract.View.

@@ -1,8 +1,8 @@
-// Package clients writes programs that call a contract: typed functions, rows and events, in Go for programs that open the
-// repository, and in TypeScript for those that read it over HTTP, browsers among them.
+// Package clients writes programs that call a contract: typed functions, rows and events, in Go for programs
+// that open the repository, and in TypeScript for those that read it over HTTP, browsers among them.
 //
-// Each function names the digest of the one that it was written for, so that a client of another version is told so. The
-// package refuses to read repositories: it is given the program.
+// Each generated function carries the digest of the contract's function, so that an outdated client gets an
+// error. The package refuses to read repositories: it is given the program.
 package clients
 
 import (
@@ -36,7 +36,8 @@ func Write(c Contract, language string) (string, bool) {
 	return "", false
 }
 
-// camel returns a name as programs write it: with a capital for each word, and for the first one if it is exported.
+// camel returns a name as programs write it: with a capital for each word, and for the first one if it is
+// exported.
 func camel(name string, exported bool) string {
 	var b strings.Builder
 	up := exported
@@ -134,8 +135,8 @@ func valueNames(e engine.Event, taken names, exported bool) []string {
 	return out
 }
 
-// commentLines returns paragraphs as the lines of a comment. Whatever else ends a line in some language, or that a
-// compiler refuses or a reader cannot see, becomes a space.
+// commentLines returns paragraphs as the lines of a comment. Whatever else ends a line in some language, or
+// that a compiler refuses or a reader cannot see, becomes a space.
 func commentLines(paragraphs ...string) []string {
 	text := strings.Join(slices.DeleteFunc(paragraphs, func(p string) bool { return p == "" }), "\n\n")
 	return strings.Split(strings.Map(func(r rune) rune {

@@ -60,7 +60,8 @@ func TestClientsAreWritten(t *testing.T) {
 	}
 }
 
-// TestNamesAreGivenOnce has a contract whose names are those of the language or the client, or differ by capitals alone.
+// TestNamesAreGivenOnce has a contract whose names are those of the language or the client, or differ by
+// capitals alone.
 func TestNamesAreGivenOnce(t *testing.T) {
 	p, err := script.Edition(2).Compile(`
 CREATE TABLE a_b (id TEXT PRIMARY KEY, price DECIMAL, "Price" DECIMAL);

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// ErrProgram is wrapped by every *Error: a source is no program.
+// ErrProgram is wrapped by every *Error: a source is not a valid program.
 var ErrProgram = errors.New("not a program")
 
 // Error says what is wrong with a source, and where.
@@ -39,15 +39,17 @@ func ErrorAt(source string, at int, help, format string, args ...any) *Error {
 	}
 }
 
-// Refusal is why a call does nothing: a requirement that does not hold, a value that an operator cannot take, or
-// a limit. It is an answer, and the same for everybody; every other error of a run is a failure to execute.
+// Refusal is why a call does nothing: a requirement that does not hold, a value that an operator cannot take,
+// or a limit. It is an answer, and the same for everybody; every other error of a run is a failure to
+// execute.
 type Refusal struct {
 	Words string
-	// Line is where the statement begins that has refused, in the source of the contract, or of this one if that is empty; 0 if it
-	// stands nowhere. They are for people: nothing records them.
+	// Line is where the statement begins that has refused, in the source of the contract, or of this one if
+	// that is empty; 0 if it stands nowhere. They are for people: nothing records them.
 	Line     int
 	Contract string
-	// ShownBytes is the size of the values that the words were made from. Whoever catches refusals again and again pays for it.
+	// ShownBytes is the size of the values that the words were made from. A caller that catches the refusal
+	// pays for it.
 	ShownBytes int
 }
 

@@ -13,8 +13,9 @@ func (i *Interface) Events() []Event {
 	return all
 }
 
-// AddEvent adds an event to a list, which gets copies of its names and types. Events of one name and count of values are
-// one: each value has the first name that is given to it and to no other, and is of any type unless all agree.
+// AddEvent adds an event to a list, which gets copies of its names and types. Events of one name and count of
+// values are one: each value has the first name that is given to it and to no other, and is of any type
+// unless all agree.
 func AddEvent(all []Event, e Event) []Event {
 	at := slices.IndexFunc(all, func(known Event) bool { return known.Name == e.Name && known.Values == e.Values })
 	if at < 0 {

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// Language compiles contracts. Whether a source compiles is part of what blocks mean; the words of the error are not.
+// Language compiles contracts. Whether a source compiles is part of what blocks mean; the words of the error
+// are not.
 type Language interface {
 	// Recognizes says whether a source is meant to be in the language, sound or not.
 	Recognizes(source string) bool
@@ -25,9 +26,9 @@ type Packer interface {
 type Program interface {
 	// Describe returns what the program offers. The caller must not change it.
 	Describe() *Interface
-	// Run runs one of its functions, and returns its answer and the steps that it took. It is a pure function of the
-	// invocation and of what the ledger says. The error is a *Refusal if the call does nothing, and else what the ledger
-	// has failed with.
+	// Run runs one of its functions, and returns its answer and the steps that it took. It is a pure function
+	// of the invocation and of what the ledger says. The error is a *Refusal if the call does nothing, and
+	// else what the ledger has failed with.
 	Run(l Ledger, in Invocation) (answer Value, steps int, err error)
 }
 
@@ -37,16 +38,19 @@ type Named interface {
 	As(contract string) Program
 }
 
-// Foreseer is a Program that can tell what a call touches before it runs. Of other programs that is found by running.
+// Foreseer is a Program that can tell what a call touches before it runs. Of other programs that is found by
+// running.
 type Foreseer interface {
-	// Foresee calls the ledger's methods for all that a function may read and write, whatever rows there are. An error
-	// that is a *Refusal says that the call does no more than that. It returns false if it cannot tell within the steps.
+	// Foresee calls the ledger's methods for all that a function may read and write, whatever rows there are.
+	// An error that is a *Refusal says that the call does no more than that. It returns false if it cannot
+	// tell within the steps.
 	Foresee(l Ledger, in Invocation) (known bool, steps int, err error)
 }
 
 // Inspector is a Program that can tell, without running, what its author probably has not meant.
 type Inspector interface {
-	// Inspect returns warnings, in the order of the source. They are for people, and may change from release to release.
+	// Inspect returns warnings, in the order of the source. They are for people, and may change from release
+	// to release.
 	Inspect() []Warning
 }
 
@@ -64,7 +68,7 @@ type Invocation struct {
 	Args     []Value
 	Steps    int // that it may take
 	Depth    int // how many contracts wait for it
-	// Edition is that of the block's rules. It may change what is foreseen, and never what a run comes to.
+	// Edition is the block's edition. It may change what is foreseen, but never the result of a run.
 	Edition uint64
 }
 
@@ -110,20 +114,21 @@ type Function struct {
 	Private bool
 	// Reentrant says that another contract may call it while its own is running.
 	Reentrant bool
-	// Upgrade says that it runs once, when the contract is set. Until it has, the contract takes no other call.
+	// Upgrade says that it runs once, when the contract is set. Until it has, the contract takes no other
+	// call.
 	Upgrade bool
-	// Version makes an upgrade run whenever the contract's last upgrade was under another version. A contract that has had
-	// none is new, and needs none.
+	// Version makes an upgrade run whenever the contract's last upgrade was under another version. A contract
+	// that has had none is new, and needs none.
 	Version string
 
 	// Emits are the events that it emits itself.
 	Emits []Event
-	// Writes are the tables whose rows it may change, with all functions of the program that it runs. Tells says that one
-	// of these emits an event.
+	// Writes are the tables whose rows it may change, with all functions of the program that it runs. Tells
+	// says that one of these emits an event.
 	Writes []string
 	Tells  bool
-	// Calls are the functions of other contracts that those name. CallsAny says that they also call one which only
-	// running them tells.
+	// Calls are the functions of other contracts that those name. CallsAny says that they also call one which
+	// only running them tells.
 	Calls    []Outside
 	CallsAny bool
 

@@ -1,27 +1,28 @@
 package engine
 
-// Ledger is what a running program sees of a ledger, and how it changes it. An error that is no *Refusal ends the run as
-// a failure to execute. While a Foreseer asks what a call touches, there are no rows, and values may be Unknown.
+// Ledger is what a running program sees of a ledger, and how it changes it. An error that is no *Refusal ends
+// the run as a failure to execute. While a Foreseer asks what a call touches, there are no rows, and values
+// may be Unknown.
 type Ledger interface {
 	Tables
 	Context
 
 	// Emit tells the world of an event.
 	Emit(event string, args []Value) error
-	// Call runs a function of another contract, of any language, in at most so many steps, and returns how many it took.
-	// What a call that is refused has done stays until it is reverted.
+	// Call runs a function of another contract, of any language, in at most so many steps, and returns how
+	// many it took. What a call that is refused has done stays until it is reverted.
 	Call(contract, function string, args []Value, limit int) (answer Value, steps int, err error)
 
 	// Mark returns the present point of the call. Keep or Revert ends a mark, and all later ones with it.
 	Mark() Mark
-	// Keep ends a mark and keeps what was done since, if that leaves the tables to their rules; it returns the steps that
-	// it took to see. Else the error is a *Refusal, and the mark is still to be reverted.
+	// Keep ends a mark and keeps what was done since, if that leaves the tables to their rules; it returns
+	// the steps that it took to see. Else the error is a *Refusal, and the mark is still to be reverted.
 	Keep(m Mark) (steps int, err error)
 	// Revert ends a mark, and undoes all changes and events since, those of inner calls included.
 	Revert(m Mark)
 
-	// Reach says that the program is at a line of its source, after so many steps of this invocation. It is for traces
-	// and coverage, and changes nothing.
+	// Reach says that the program is at a line of its source, after so many steps of this invocation. It is
+	// for traces and coverage, and changes nothing.
 	Reach(line, steps int)
 }
 

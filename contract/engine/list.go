@@ -48,8 +48,8 @@ func (v Value) HasElements() bool {
 	return v.kind == List && value.KindOf([]byte(v.text)) == value.KindList
 }
 
-// Elements calls fn for the elements of a list from a place on, which counts from 0, until it returns false. It
-// refuses a record among them.
+// Elements calls fn for the elements of a list from a place on, which counts from 0, until it returns false.
+// It refuses a record among them.
 func (v Value) Elements(from int, fn func(Value) (more bool, err error)) error {
 	for enc := range value.Elements([]byte(v.text)) {
 		if from--; from >= 0 {

@@ -1,7 +1,8 @@
 package engine
 
-// Search says which rows of a table are wanted, and in which order. A program pays for the rows that it is given, so a
-// search costs what it would with the best index. How the ledger finds them is its own business, and in no block.
+// Search says which rows of a table are wanted, and in which order. A program pays for the rows that it is
+// given, so a search costs what it would with the best index. How the ledger finds them is its own business,
+// and in no block.
 type Search struct {
 	// Key is what the key of each row begins with.
 	Key []Value
@@ -36,7 +37,8 @@ type Sorting struct {
 	Descending bool
 }
 
-// IsMetBy says whether the content of a column meets the condition. NULL meets none, nor does a value of another kind.
+// IsMetBy says whether the content of a column meets the condition. NULL meets none, nor does a value of
+// another kind.
 func (c Condition) IsMetBy(v Value) bool {
 	if v.kind == Null || v.kind != c.Value.kind {
 		return false

@@ -74,7 +74,8 @@ func (v Value) Kind() Kind { return v.kind }
 // AsText returns the content of a text or of bytes, and whether v is one.
 func (v Value) AsText() (string, bool) { return v.text, v.kind == Text || v.kind == Bytes }
 
-// Text returns the content of a text or of bytes, and the encoding of a list or a file. It is empty for other kinds.
+// Text returns the content of a text or of bytes, and the encoding of a list or a file. It is empty for other
+// kinds.
 func (v Value) Text() string { return v.text }
 
 // Number returns the amount of a number; a bool is 0 or 1.
@@ -103,8 +104,8 @@ func (v Value) Len() (n int) {
 // IsTrue says whether a condition holds: NULL does not.
 func (v Value) IsTrue() bool { return v.kind == Bool && v.number.Sign() != 0 }
 
-// Of returns an encoded value, as package value has it; absent is NULL. It refuses a file, and a value that is
-// stored by itself for its length: whoever executes blocks need not have it.
+// Of returns an encoded value, as package value has it; absent is NULL. It refuses a file, and a value that
+// is stored by itself for its length: a node that executes blocks need not have it.
 func Of(enc []byte) (Value, error) {
 	if small, scale, ok := value.AsSmall(enc); ok {
 		return Value{kind: Number, number: exact.Of(small, scale)}, nil

@@ -8,8 +8,8 @@ import (
 	"aergo/contract/evm/pipe"
 )
 
-// People and contracts of other languages call by their own addresses, with values and not with encoded bytes. If the
-// message fails, the call is refused.
+// People and contracts of other languages call by their own addresses, with values and not with encoded
+// bytes. If the message fails, the call is refused.
 
 // call is the functions call and pay.
 func call(l ledger) (engine.Value, error) { return l.invoke(false) }
@@ -76,7 +76,8 @@ func deploy(l ledger) (engine.Value, error) {
 	return ofAddress(result.Created), nil
 }
 
-// encode reads the signature and the arguments that a call has in second and third place. No signature is "()".
+// encode reads the signature and the arguments that a call has in second and third place. No signature is
+// "()".
 func (l ledger) encode() (*abi.Signature, []byte, error) {
 	if err := l.Pay((len(l.Args[0].Text())+len(l.Args[1].Text()))/bytesPerStep + len(l.Args[2].Text())/4); err != nil {
 		return nil, nil, err

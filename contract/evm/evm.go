@@ -1,8 +1,8 @@
-// Package evm is the built-in contract aergo.evm: Ethereum's accounts as rows of closed tables, and its transactions as
-// calls. SPEC.md says what each function does, and docs/ethereum.md how to use them.
+// Package evm is the built-in contract aergo.evm: Ethereum's accounts as rows of closed tables, and its
+// transactions as calls. SPEC.md says what each function does, and docs/ethereum.md how to use them.
 //
-// The package refuses to know what an instruction does. That is left to a program of its own, which package pipe reaches.
-// Where it is missing, a call fails to execute and has no verdict.
+// The package refuses to know what an instruction does. That is left to a program of its own, which package
+// pipe reaches. Where it is missing, a call fails to execute and has no verdict.
 package evm
 
 import (
@@ -16,7 +16,7 @@ import (
 	"aergo/contract/script/crypt"
 )
 
-// Name is that of the contract.
+// Name is the contract's name.
 const Name = "aergo.evm"
 
 // The tables of the contract.
@@ -38,8 +38,9 @@ const (
 // GasPerStep is how much gas counts as a step. The steps that a call has by default cover DefaultGasLimit.
 const GasPerStep = 32
 
-// ChainID returns the chain id of a repository whose administrators have set none. It has 52 bits, as wallets demand, and
-// the first two are 01, which keeps it apart from those of public chains and below what MetaMask takes.
+// ChainID returns the chain id of a repository whose administrators have set none. It has 52 bits, as wallets
+// demand, and the first two are 01, which keeps it apart from those of public chains and below what MetaMask
+// takes.
 func ChainID(lineage [32]byte) uint64 {
 	hash := crypt.Keccak256(lineage[:])
 	return 1<<50 | binary.BigEndian.Uint64(hash[:])>>14
@@ -114,7 +115,8 @@ func administering() []function {
 // stepsOfCall is what every function costs, besides its gas.
 const stepsOfCall = 20
 
-// priceOf returns what a call costs before it runs. A contract can pass the same long arguments again and again.
+// priceOf returns what a call costs before it runs. A contract can pass the same long arguments again and
+// again.
 func priceOf(c *builtin.Call) int {
 	size := 0
 	if c.Depth > 0 {

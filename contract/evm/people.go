@@ -10,8 +10,9 @@ import (
 	"aergo/contract/script/crypt"
 )
 
-// Everybody who calls has a name and an address. People who have claimed an address have that one, as long as the key
-// with which they have done so is theirs. All others have one that follows from their name, and to which nobody has a key.
+// Everybody who calls has a name and an address. People who have claimed an address have that one, as long as
+// the key with which they have done so is theirs. All others have one that follows from their name, and to
+// which nobody has a key.
 
 // namePrefix begins the name of an address that belongs to nobody.
 const namePrefix = "evm:"
@@ -19,7 +20,8 @@ const namePrefix = "evm:"
 // stepsOfSignature is what it costs to find who has signed.
 const stepsOfSignature = 3000
 
-// claimed returns the address that somebody has claimed, NULL if there is none, or if the claim counts no more.
+// claimed returns the address that somebody has claimed, NULL if there is none, or if the claim counts no
+// more.
 func (l ledger) claimed(name engine.Value) (engine.Value, error) {
 	c, err := l.get(PeopleTable, name)
 	if c == nil || err != nil {
@@ -97,8 +99,8 @@ func statement(l ledger) (engine.Value, error) {
 	return engine.OfText(fmt.Sprintf(form, who, l.Lineage(), number, Name)), nil
 }
 
-// nextClaim returns who calls, and the number of their next claim. By that a signature serves once, so that nobody takes
-// an address back that has been signed over.
+// nextClaim returns who calls, and the number of their next claim. By that a signature serves once, so that
+// nobody takes an address back that has been signed over.
 func (l ledger) nextClaim() (name engine.Value, number uint64, err error) {
 	if name, err = l.person(); err != nil {
 		return name, 0, err

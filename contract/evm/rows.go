@@ -135,8 +135,8 @@ func (l ledger) edit(a pipe.Address, change func(*account)) error {
 		orNull(ofHex(now.CodeHash[:]), now.CodeHash != pipe.Word{}), now.owner)
 }
 
-// Account implements pipe.Host. It reads the row of the code, too: whether the machine asks for that depends on what it
-// has kept, and what a call touches must not.
+// Account implements pipe.Host. It reads the row of the code, too: whether the machine asks for that depends
+// on what it has kept, and what a call touches must not.
 func (l ledger) Account(a pipe.Address) (pipe.Account, error) {
 	found, err := l.account(a)
 	if err == nil && found.CodeHash != (pipe.Word{}) {

@@ -35,8 +35,9 @@ type run struct {
 // machines is what the calls in one repository share.
 type machines struct {
 	pool *pipe.Pool
-	// waiting has the runs that wait for a contract of another language, by the transaction that they are part of, which
-	// is their builtin.Host. If that contract calls back, the inner run goes on in the same machine.
+	// waiting has the runs that wait for a contract of another language, by the transaction that they are
+	// part of, which is their builtin.Host. If that contract calls back, the inner run goes on in the same
+	// machine.
 	waiting sync.Map
 }
 
@@ -55,8 +56,8 @@ func (l ledger) newRun(m pipe.Message) (*run, error) {
 	return r, err
 }
 
-// finish runs the job and pays for it. Its changes are made unless it is only tried; those of a failed one are its nonce
-// and its fee.
+// finish runs the job and pays for it. Its changes are made unless it is only tried; those of a failed one
+// are its nonce and its fee.
 func (r *run) finish(isTried bool) (*pipe.Result, error) {
 	if !r.job.IsInner {
 		var err error
@@ -153,8 +154,8 @@ func (r *run) Undo() error {
 	return nil
 }
 
-// bridge does what the bridge is asked for, and returns its answer and the steps that it took. What a refused call has
-// done is left to Undo, which follows since the gate reverts.
+// bridge does what the bridge is asked for, and returns its answer and the steps that it took. What a refused
+// call has done is left to Undo, which follows since the gate reverts.
 func (r *run) bridge(c *pipe.Outcall) (output []byte, steps int, err error) {
 	limit := int(c.Gas / GasPerStep)
 	if steps = len(c.Input) / bytesPerStep; steps > limit {

@@ -76,8 +76,8 @@ func (l ledger) runOfArguments() (*run, error) {
 	return l.newRun(m)
 }
 
-// mayUse refuses a nonce that is not the next one. A merge brings transactions of a branch that has counted by itself, and
-// each has been the next one there.
+// mayUse refuses a nonce that is not the next one. A merge brings transactions of a branch that has counted
+// by itself, and each has been the next one there.
 func (r *run) mayUse(nonce, next uint64) error {
 	switch {
 	case nonce == next || r.IsMoved():

@@ -1,5 +1,5 @@
-// Package exact computes with decimal numbers of any length. Only non-terminating quotients are rounded, unless
-// Round is called.
+// Package exact computes with decimal numbers of any length. Only non-terminating quotients are rounded,
+// unless Round is called.
 //
 // It knows neither SQL nor how values are stored.
 package exact
@@ -28,7 +28,7 @@ const (
 	quotientDigits = 6
 )
 
-// powers are those of ten that fit an int64.
+// powers are the powers of ten that fit an int64.
 var powers = [...]int64{
 	1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18,
 }
@@ -58,7 +58,8 @@ func of(coefficient *big.Int, scale int) Number {
 	return Number{large: coefficient, scale: scale}
 }
 
-// Parse reads a number as values are written: digits, with a sign and a point where they are needed, and nothing else.
+// Parse reads a number as values are written: digits, with a sign and a point where they are needed, and
+// nothing else.
 func Parse(s []byte) (Number, bool) {
 	digits := s
 	if len(s) > 0 && s[0] == '-' {
@@ -90,7 +91,8 @@ func Parse(s []byte) (Number, bool) {
 	return Number{small: n, scale: scale}, true
 }
 
-// Read reads a number as people write it: Parse, and with a plus, zeros in front, an exponent or spaces around.
+// Read reads a number as people write it: Parse, and with a plus, zeros in front, an exponent or spaces
+// around.
 func Read(s []byte) (Number, bool) {
 	if n, ok := Parse(s); ok {
 		return n, true

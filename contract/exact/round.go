@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// Quo returns a / b for a b other than 0: exactly, if the quotient has at most six digits more behind the point than a
-// and b, else rounded half away from zero to that many.
+// Quo returns a / b for a b other than 0: exactly, if the quotient has at most six digits more behind the
+// point than a and b, else rounded half away from zero to that many.
 func (a Number) Quo(b Number) Number {
 	least := max(a.scale, b.scale)
 	scale := least + quotientDigits
@@ -41,8 +41,8 @@ func (a Number) Rem(b Number) Number {
 	return of(new(big.Int).Rem(a.Coefficient(), b.Coefficient()), a.scale)
 }
 
-// Round returns a with at most so many digits behind the point, rounded half away from zero; fewer than none round to
-// tens, hundreds and so on.
+// Round returns a with at most so many digits behind the point, rounded half away from zero; fewer than none
+// round to tens, hundreds and so on.
 func (a Number) Round(digits int) Number {
 	if digits >= a.scale {
 		return a

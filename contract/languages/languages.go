@@ -1,7 +1,7 @@
-// Package languages is the register of the languages that contracts are written in. A contract's row names its language
-// by number, so a number keeps its meaning for ever.
+// Package languages is the register of the languages that contracts are written in. A contract's row names
+// its language by number, so a number keeps its meaning for ever.
 //
-// It refuses to know any language but by the seam, package engine.
+// It knows languages only through the interfaces of package engine.
 package languages
 
 import (

@@ -21,12 +21,13 @@ import (
 const (
 	MaxRows  = 1000
 	MaxCells = 1 << 16 // rows times columns
-	// MaxFields bounds the columns, rules and indexes of the table. It is described before the call has paid a step.
+	// MaxFields bounds the columns, rules and indexes of the table. It is described before the call has paid
+	// a step.
 	MaxFields = 1 << 10
 )
 
-// Contents proves what a block of an aergo ledger holds, to somebody who believes the block: rows, or what a call has told,
-// or nothing. All kinds of links to such ledgers share it.
+// Contents proves what a block of an aergo ledger holds, to somebody who believes the block: rows, or what a
+// call has told, or nothing. All kinds of links to such ledgers share it.
 type Contents struct {
 	Table string
 	Keys  [][]byte    // encoded tuples, ascending
@@ -143,7 +144,8 @@ func isBuiltIn(there *relation.Table, h *object.Header) bool {
 	return object.NewReader(edition).Uint() >= Edition && rules != nil && rules.By == Contract
 }
 
-// Describe returns the table that Open will if it does not refuse, nil if p is of none. p is from ReadContents.
+// Describe returns the table that Open will if it does not refuse, nil if p is of none. p is from
+// ReadContents.
 func (p *Contents) Describe() *engine.Table {
 	if p.Told != nil {
 		return eventsTable()
@@ -190,8 +192,8 @@ func (p *Contents) table(stated []byte) (*relation.Table, error) {
 	return relation.Of(p.Table, schema), nil
 }
 
-// asQuoted returns the columns that quotes of a table have. A type that was found in the data allows exceptions, so it
-// promises nothing. A file stays where it is, and is quoted by its name.
+// asQuoted returns the columns that quotes of a table have. A type that was found in the data allows
+// exceptions, so it promises nothing. A file stays where it is, and is quoted by its name.
 func asQuoted(there *relation.Table) *engine.Table {
 	t := &engine.Table{Name: there.Name, Key: there.Key, Columns: slices.Clone(there.Columns)}
 	for i := range t.Columns {
@@ -217,7 +219,8 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 		return Row{}, unproven()
 	}
 
-	// One key can be spelled in two ways. That no row has the odd spelling says nothing about the key.
+	// One key can be spelled in two ways. The absence of a row with the unusual spelling proves nothing about
+	// the key.
 	if usual, _, err := there.Tuple(key); err != nil || !exists && string(usual) != string(tuple) {
 		return Row{}, engine.Refuse("the proof has an invalid key for %s", there.Name)
 	}

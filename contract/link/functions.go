@@ -38,8 +38,8 @@ func (k Kinds) Part() builtin.Part {
 	}
 }
 
-// Function returns a function of the contract that answers nothing. Parameters are written as for Columns. Which tables it
-// changes depends on the kind of its link, so it may change any.
+// Function returns a function of the contract that answers nothing. Parameters are written as for Columns.
+// Which tables it changes depends on the kind of its link, so it may change any.
 func Function(name, comment string, run func(*builtin.Call) error, parameters ...string) builtin.Function {
 	return builtin.Function{
 		Function: engine.Function{Name: name, Comment: comment, Parameters: Columns(parameters...), Writes: []string{Table}, CallsAny: true},
@@ -67,7 +67,8 @@ func keeper(c *builtin.Call) (string, error) {
 	return caller.Text(), err
 }
 
-// CheckClosed refuses an open contract, where one has a say in whom a link trusts: whoever may write could change it.
+// CheckClosed refuses an open contract. It is for contracts that decide whom a link trusts, since any writer
+// could change an open one.
 func CheckClosed(c *builtin.Call, contract string) error {
 	isClosed, err := c.IsClosed(contract)
 	if err == nil && !isClosed {

@@ -16,8 +16,9 @@ const (
 	Gone         = "gone from its ledger"
 )
 
-// Flaw says why a call may not rely on a quote, and nothing if it may. columns is the digest of those that its table has.
-// now returns the time in milliseconds, and is asked only if the link bounds the age of quotes.
+// Flaw says why a call may not rely on a quote, and nothing if it may. columns is the digest of those that
+// its table has. now returns the time in milliseconds, and is asked only if the link bounds the age of
+// quotes.
 func (q *Quote) Flaw(l *Link, columns string, now func() uint64) string {
 	switch {
 	case q.Dropped:
@@ -30,9 +31,9 @@ func (q *Quote) Flaw(l *Link, columns string, now func() uint64) string {
 	return ""
 }
 
-// guard refuses a function that reads a row of a quoted table which it cannot rely on. So that it finds no row means that
-// the other ledger has none, and not that nobody has asked. A table that somebody has made by hand under such a name has no
-// quotes, so none of its rows passes.
+// guard refuses a function that reads a row of a quoted table which it cannot rely on. So that it finds no
+// row means that the other ledger has none, and not that nobody has asked. A table that somebody has made by
+// hand under such a name has no quotes, so none of its rows passes.
 func guard(in engine.Ledger, t *engine.Table, key []engine.Value, exists bool) error {
 	name, table, _ := strings.Cut(t.Name, ".")
 	linked, err := Read(in, Table, engine.OfText(name))
@@ -84,7 +85,8 @@ func NeedOf(words string) (n Need, ok bool) {
 // NotApproved is part of the refusal of a message by a link that a keeper added.
 const NotApproved = "carries no messages until an administrator approves it"
 
-// Hint returns what to type about a refusal that has to do with a link, by its words; nothing about another one.
+// Hint returns what to type about a refusal that has to do with a link, by its words; nothing about another
+// one.
 func Hint(words string) string {
 	if strings.Contains(words, " "+IsFrozen+": ") {
 		return "an administrator goes on with aergo link resume"

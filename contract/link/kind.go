@@ -9,27 +9,30 @@ import (
 	"aergo/contract/engine"
 )
 
-// Kind is a way to check facts about another ledger. Its methods are pure functions, and refuse in words of their own.
+// Kind is a way to check facts about another ledger. Its methods are pure functions, and refuse in words of
+// their own.
 type Kind interface {
-	// CheckTrust refuses a link whose trust it cannot work with, when that is added or resumed. It may write tables of its
-	// own, and change l.Trust.
+	// CheckTrust refuses a link whose trust it cannot work with, when that is added or resumed. It may write
+	// tables of its own, and change l.Trust.
 	CheckTrust(c *builtin.Call, l *Link) error
-	// Check returns what a proof shows, or refuses. It pays for signatures, and holds the block to l.Depth. It may write
-	// tables of its own, and change l.Trust; the caller stores l.
+	// Check returns what a proof shows, or refuses. It pays for signatures, and holds the block to l.Depth.
+	// It may write tables of its own, and change l.Trust; the caller stores l.
 	Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error)
-	// Table returns what Facts.Table will be if the proof holds. It is nil for a proof of no rows or of another kind.
+	// Table returns what Facts.Table will be if the proof holds. It is nil for a proof of no rows or of
+	// another kind.
 	Table(proof []byte) *engine.Table
 }
 
 // Facts is what a proof shows: a block, and perhaps rows or a call.
 type Facts struct {
 	Block
-	// Table has the name that it has there, and no rules. It is nil if the proof does not show a table, and has no key if the proof
-	// is that there is no such table.
+	// Table has the name that it has there, and no rules. It is nil if the proof does not show a table, and
+	// has no key if the proof is that there is no such table.
 	Table *engine.Table
 	Rows  []Row                  // of that table
 	Call  *lightclient.ShownCall // what a call has answered and emitted in the block; nil for none
-	// IsBuiltIn says that the table is one of this contract in the other ledger, so that nobody has written it by hand.
+	// IsBuiltIn says that the table is one of this contract in the other ledger, so that nobody has written
+	// it by hand.
 	IsBuiltIn bool
 	// Contradiction says why the proof and what the link has followed cannot both be true; empty if they can.
 	Contradiction string
@@ -42,8 +45,8 @@ type Row struct {
 	Omitted []string       // fields that the row has and Values has not, ascending
 }
 
-// Row returns the row of a table that has a key, nil if it is proven that there is none. It refuses if the proof says
-// nothing about it.
+// Row returns the row of a table that has a key, nil if it is proven that there is none. It refuses if the
+// proof says nothing about it.
 func (f *Facts) Row(table string, key ...engine.Value) (Record, error) {
 	if f.Table != nil && f.Table.Name == table && f.Table.Key == nil {
 		return nil, nil
@@ -59,9 +62,9 @@ func (f *Facts) Row(table string, key ...engine.Value) (Record, error) {
 // Kinds is all kinds of link, by their names.
 type Kinds map[string]Kind
 
-// Verify checks a proof against the link of a name, pays for that, and moves the link forward if the proof is of a later
-// block. The proof may be of an earlier one: see Facts.Height. It refuses a link that is frozen, and a proof that
-// contradicts it.
+// Verify checks a proof against the link of a name, pays for that, and moves the link forward if the proof is
+// of a later block. The proof may be of an earlier one: see Facts.Height. It refuses a link that is frozen,
+// and a proof that contradicts it.
 func (k Kinds) Verify(c *builtin.Call, name string, proof []byte) (*Link, *Facts, error) {
 	l, err := Get(c, name)
 	if err != nil {

@@ -31,7 +31,8 @@ type Trust struct {
 	LogSize   uint64      `json:"log_size,omitzero"`  // of the longest log that they have certified
 	LogRoot   object.Hash `json:"log_root,omitzero"`
 
-	// Blocks that were made before SinceMillis vouch for nothing, except for Start. That keeps out a side which was dropped.
+	// Blocks that were made before SinceMillis vouch for nothing, except for Start. That keeps out a side
+	// which was dropped.
 	SinceMillis uint64      `json:"since,omitzero"`
 	Start       object.Hash `json:"start,omitzero"`
 }
@@ -108,7 +109,8 @@ func (Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	return f, nil
 }
 
-// checkVoucher refuses unless whom a link trusts vouches for the first header of a proof, which leads down to a block.
+// checkVoucher refuses unless whom a link trusts vouches for the first header of a proof, which leads down to
+// a block.
 func checkVoucher(c *builtin.Call, l *Link, p *Proof, top *object.Header, b Block) (contradiction string, err error) {
 	// The link's own block needs nobody's word again, unless the proof has news of the delegates.
 	t, err := ParseTrust(l.Trust)
@@ -127,8 +129,8 @@ func checkVoucher(c *builtin.Call, l *Link, p *Proof, top *object.Header, b Bloc
 	return t.checkDelegates(c, l, p)
 }
 
-// Descend returns the first and the last of encoded headers of a lineage, and refuses unless each is the parent of the one
-// before. There is at least one.
+// Descend returns the first and the last of encoded headers of a lineage, and refuses unless each is the
+// parent of the one before. There is at least one.
 func Descend(headers [][]byte, lineage object.Hash) (top, last *object.Header, err error) {
 	for _, raw := range headers {
 		h, err := object.DecodeHeader(raw)
@@ -142,8 +144,8 @@ func Descend(headers [][]byte, lineage object.Hash) (top, last *object.Header, e
 	return top, last, nil
 }
 
-// Against says why b and another block of an aergo ledger cannot be of one chain, in which times rise with heights. It says
-// nothing if they can, or b is zero.
+// Against says why b and another block of an aergo ledger cannot be of one chain, in which times rise with
+// heights. It says nothing if they can, or b is zero.
 func (b Block) Against(other Block) string {
 	if b.Height > other.Height {
 		b, other = other, b
@@ -172,14 +174,15 @@ func (t Trust) checkOwner(c *builtin.Call, l *Link, p *Proof, top *object.Header
 	return nil
 }
 
-// checkDelegates refuses unless the delegates have made the first block of a proof the head of the link's branch. It
-// follows their changes in l.Trust, or says how they contradict themselves.
+// checkDelegates refuses unless the delegates have made the first block of a proof the head of the link's
+// branch. It follows their changes in l.Trust, or says how they contradict themselves.
 func (t Trust) checkDelegates(c *builtin.Call, l *Link, p *Proof) (contradiction string, err error) {
 	if err := t.checkFinality(c, l, p.Finality); err != nil {
 		return "", err
 	}
 
-	// The name does not tell: a tag can have it, and so does the branch of a clone that the same delegates run.
+	// The name does not tell: a tag can have it, and so does the branch of a clone that the same delegates
+	// run.
 	b, isBranch := p.Place.Branch()
 	if !isBranch || p.Place.Tree() != p.Finality.Content.Tree || b.ID != t.Branch || b.Head != object.Sum(p.Headers[0]) {
 		return "", engine.Refuse("the delegates have not put branch %s at that block", l.Branch)
@@ -222,8 +225,8 @@ func pay(c *builtin.Call, all []lightclient.Certified) error {
 	return c.Pay(StepsSignature * signatures)
 }
 
-// Handover returns the trust that follows for a lineage from the changes of delegates in a finality, which need not be all
-// up to its last block. The error wraps lightclient.ErrUnproven.
+// Handover returns the trust that follows for a lineage from the changes of delegates in a finality, which
+// need not be all up to its last block. The error wraps lightclient.ErrUnproven.
 func (t Trust) Handover(lineage object.Hash, f *lightclient.Finality) (Trust, error) {
 	next, err := f.Handover(t.Of(lineage))
 	t.Key, t.Delegates, t.Chain, t.Changed = key.Public{}, next.Delegates, next.Chain, next.Height

@@ -38,7 +38,8 @@ type Link struct {
 	ByKeeper       bool   // it was added by a keeper who was not an administrator
 }
 
-// Policy says when a block of the other ledger counts, and for how long a quote does. Zero means at once, and for ever.
+// Policy says when a block of the other ledger counts, and for how long a quote does. Zero means at once, and
+// for ever.
 type Policy struct {
 	Depth        uint64 // blocks that have to come after it
 	DelayMillis  uint64 // how old it has to be
@@ -134,7 +135,8 @@ func noteStop(c *builtin.Call, l *Link, why string, evidence []byte) error {
 	return Write(c, FreezesTable, Text(l.Name), c.SignedAt(), Text(why), Number(l.Height), Hex(l.ID), kept)
 }
 
-// checkUnused refuses a name that a link has had, unless an administrator calls. Contracts go on believing in that name.
+// checkUnused refuses a name that a link has had, unless an administrator calls. Contracts go on believing in
+// that name.
 func checkUnused(c *builtin.Call, name string) error {
 	t, err := c.Open(FreezesTable)
 	if err != nil || c.Administers() {

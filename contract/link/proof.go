@@ -15,8 +15,8 @@ const MaxProofBytes = value.MaxBytes - 1<<10
 
 // Proof is a proof for a link of the kind Aergo.
 type Proof struct {
-	// Finality is the word of the delegates, without its tree and the changes of delegates that the link knows. It is nil
-	// if the owner vouches.
+	// Finality is the word of the delegates, without its tree and the changes of delegates that the link
+	// knows. It is nil if the owner vouches.
 	Finality *lightclient.Finality
 	Place    directorytree.Place     // of the branch in the tree of Finality
 	Then     lightclient.Consistency // what their log was at the size that the link knows; zero unless it is split

@@ -12,7 +12,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Quote is a row of the table aergo.quotes: where a quoted row is from, or that the other ledger has none of its key.
+// Quote is a row of the table aergo.quotes: where a quoted row is from, or that the other ledger has none of
+// its key.
 type Quote struct {
 	Link, Table  string       // by the name that the table has there
 	Key          engine.Value // see KeyOf
@@ -45,7 +46,8 @@ func (q *Quote) write(c *builtin.Call) error {
 		Number(q.TimeMillis), Number(q.QuotedMillis), engine.OfBool(q.Dropped), Text(q.Columns), Text(q.Omitted))
 }
 
-// KeyOf returns a key as one value: its only one, or else the text of a JSON array, as the command line takes it.
+// KeyOf returns a key as one value: its only one, or else the text of a JSON array, as the command line takes
+// it.
 func KeyOf(key []engine.Value) engine.Value {
 	if len(key) == 1 {
 		return key[0]
@@ -116,7 +118,8 @@ func tablesTable() *engine.Table {
 	)}
 }
 
-// noteColumns notes from which height a table has the columns of a quote, and refuses those of an earlier one.
+// noteColumns notes from which height a table has the columns of a quote, and refuses those of an earlier
+// one.
 func noteColumns(c *builtin.Call, q Quote) error {
 	was, err := Read(c, TablesTable, Text(q.Link), Text(q.Table))
 	switch {

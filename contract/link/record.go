@@ -114,8 +114,8 @@ func recordOf(t *engine.Table, row engine.Row) (r Record, err error) {
 	return r, nil
 }
 
-// Write puts a row into a table of the contract, in place of the one of its key, and pays for it. It has a value for each
-// column, in their order.
+// Write puts a row into a table of the contract, in place of the one of its key, and pays for it. It has a
+// value for each column, in their order.
 func Write(c *builtin.Call, table string, values ...engine.Value) error {
 	t, err := c.Open(table)
 	if err != nil {
@@ -156,7 +156,8 @@ func Delete(c *builtin.Call, table string, key ...engine.Value) error {
 	return c.Delete(t, row)
 }
 
-// DeleteAll deletes the rows whose keys begin with some values from a table of the contract, and pays for that.
+// DeleteAll deletes the rows whose keys begin with some values from a table of the contract, and pays for
+// that.
 func DeleteAll(c *builtin.Call, table string, key ...engine.Value) error {
 	t, err := c.Open(table)
 	if err != nil {

@@ -5,8 +5,8 @@ import (
 	"aergo/contract/engine"
 )
 
-// EventsTable is the table as which calls of another ledger are quoted: LINK.aergo.events. A call has a row for each event,
-// numbered from 1, and the row 0, whose args are its answer.
+// EventsTable is the table as which calls of another ledger are quoted: LINK.aergo.events. A call has a row
+// for each event, numbered from 1, and the row 0, whose args are its answer.
 const EventsTable = "aergo.events"
 
 func eventsTable() *engine.Table {

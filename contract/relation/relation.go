@@ -1,8 +1,8 @@
-// Package relation shows the tables of a ledger to AERGOSQL: their columns, keys and rows as values of the language, and
-// back.
+// Package relation presents the tables of a ledger to AERGOSQL: it converts their columns, keys and rows to
+// values of the language, and back.
 //
-// A program knows columns by the names that they have now; rows and rules by their IDs. A field that a row lacks is
-// NULL. Keys are found as the schema's columns write them.
+// A program knows columns by the names that they have now; rows and rules by their IDs. A field that a row
+// lacks is NULL. Keys are found as the schema's columns write them.
 package relation
 
 import (
@@ -148,7 +148,7 @@ type Row struct {
 	Table *Table
 	Tuple []byte // its key, encoded
 	Data  []byte // its fields, encoded
-	// HasFiles says that whoever reads it knows files. Others are refused a look at one.
+	// HasFiles says that the reader supports files. For other readers, reading a file is refused.
 	HasFiles bool
 	key      []key.Component
 }
@@ -186,8 +186,8 @@ func (t *Table) shown(column int, enc []byte) (engine.Value, error) {
 	return engine.Of(enc)
 }
 
-// Field returns the field of rows in which a column stands, and a value as the column takes it: absent for NULL. It
-// refuses a value of another type, but for an exception among dates.
+// Field returns the field of rows in which a column stands, and a value as the column takes it: absent for
+// NULL. It refuses a value of another type, but for an exception among dates.
 func (t *Table) Field(column int, v engine.Value) (value.Field, error) {
 	f := value.Field{Name: t.fields[column]}
 	if v.Kind() == engine.Null {
@@ -218,7 +218,8 @@ func (t *Table) Field(column int, v engine.Value) (value.Field, error) {
 	return f, nil
 }
 
-// KeyOf returns the values of an encoded key. It fails unless that has one component for each column of the key.
+// KeyOf returns the values of an encoded key. It fails unless that has one component for each column of the
+// key.
 func (t *Table) KeyOf(tuple []byte) ([]engine.Value, error) {
 	comps, err := key.Decode(tuple)
 	if err != nil || len(comps) != len(t.Key) {

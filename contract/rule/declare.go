@@ -11,12 +11,12 @@ import (
 	"aergo/repo/state/key"
 )
 
-// What keeping to rules touches beside what an operation does anyway. A row of a table with rules is looked at as a
-// whole. An entry that a new row gets follows from the operation; one that a row gives up follows from the row, so that
-// who changes such a column of a row that is there, or deletes one, runs alone.
+// What keeping to rules touches beside what an operation does anyway. A row of a table with rules is looked
+// at as a whole. An entry that a new row gets follows from the operation; one that a row gives up follows
+// from the row, so that who changes such a column of a row that is there, or deletes one, runs alone.
 
-// Declare calls add for what a table's rules look at when an operation runs. It is false if that does not follow from the
-// operation.
+// Declare calls add for what a table's rules look at when an operation runs. It is false if that does not
+// follow from the operation.
 func (s *Set) Declare(op *table.Op, add func(contract.Access)) bool {
 	if op.Code == table.Define {
 		return true

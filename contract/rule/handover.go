@@ -16,8 +16,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// HandedOver is the kind and the ID of the rule that keeps rows out which other ledgers have now. A table gets it from
-// a function alone, and never loses it.
+// HandedOver is the kind and the ID of the rule that keeps rows out which other ledgers have now. A table
+// gets it from a function alone, and never loses it.
 const HandedOver engine.RuleKind = "handed over"
 
 // HasGone is part of the words about a change of a row that another ledger has.
@@ -31,7 +31,7 @@ type Handover struct {
 	Condition *script.Check // that they meet; its columns are IDs
 }
 
-// NewHandover returns the handover of the rows that meet a condition. Its error is that of New.
+// NewHandover returns the handover of the rows that meet a condition. It fails as New does.
 func NewHandover(t *relation.Table, ledger, condition string) (Handover, error) {
 	r, err := New(t, engine.Rule{Kind: engine.RuleCheck, Check: condition})
 	if err != nil {
@@ -48,7 +48,8 @@ func (h Handover) Says(s *table.Schema) string {
 	return h.Condition.Renamed(func(id string) string { return s.Names(id)[0] })
 }
 
-// isByKey says whether the key of a row tells that it is handed over. If not, an entry beside the rows has to.
+// isByKey says whether the key of a row tells that it is handed over. If not, an entry beside the rows has
+// to.
 func (h Handover) isByKey(t *relation.Table) bool {
 	return !slices.ContainsFunc(h.Condition.Columns(), func(id string) bool { return t.Place(id) < 0 || !t.InKey(t.Place(id)) })
 }

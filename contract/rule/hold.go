@@ -65,7 +65,8 @@ type change struct {
 	table              string
 	tuple              []byte
 	op                 uint64
-	// sets are the rules before and after a change of a schema, once they are read. The book keeps one of them alone.
+	// sets are the rules before and after a change of a schema, once they are read. The book keeps one of
+	// them alone.
 	sets *[2]*Set
 }
 
@@ -104,8 +105,8 @@ type count struct {
 	at   *change
 }
 
-// Hold checks that an outcome leaves all tables to their rules, and adds what changes beside their rows. by is the
-// contract that makes it, empty for none. It returns what is broken, or nil.
+// Hold checks that an outcome leaves all tables to their rules, and adds what changes beside their rows. by
+// is the contract that makes it, empty for none. It returns what is broken, or nil.
 func (b *Book) Hold(view contract.View, out *contract.Outcome, by string) (*Broken, error) {
 	h := &holding{book: b, view: view, by: by, schemas: map[string]*change{}, taken: map[string]*claim{}, refers: map[string]*count{}}
 	if err := h.gather(out); err != nil {
@@ -143,8 +144,8 @@ func (h *holding) gather(out *contract.Outcome) error {
 		}
 		before, exists, err := h.view.Row(e.Key)
 		if errors.Is(err, contract.ErrUndeclared) && h.by == "" && e.Kind == contract.EffectFields {
-			// In a table without rules an operation declares only its fields. No rule asks more about such a row
-			// than whether it exists afterwards.
+			// In a table without rules an operation declares only its fields. No rule asks more about such a
+			// row than whether it exists afterwards.
 			if kind != key.KindSchema {
 				h.changes = append(h.changes, change{key: e.Key, after: []byte{}, table: name, tuple: tuple, op: e.Op})
 			}

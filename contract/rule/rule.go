@@ -1,8 +1,9 @@
-// Package rule keeps tables to their rules: conditions on rows, columns that are required, unique or refer to another
-// table. They hold for every way in and after every merge: what breaks one is excluded, by its name.
+// Package rule enforces the rules of tables: conditions on rows, columns that are required, unique or refer
+// to another table. They hold for every way of writing and after every merge: a transaction that breaks one
+// is excluded, with the rule's name.
 //
-// A rule is a field of its table's schema row, so that rules merge one by one. The field is "rule." + ID, and its value
-// a list that begins with the kind:
+// A rule is a field of its table's schema row, so that rules merge one by one. The field is "rule." + ID, and
+// its value a list that begins with the kind:
 //
 //	check        the condition, which names columns by their IDs
 //	required     the list of columns
@@ -13,13 +14,15 @@
 //	closed       the contract whose functions alone change rows
 //	handed over  for each ledger that has got rows, its name and the condition that they meet
 //
-// Where it names nothing itself, a rule's ID says all of it, so that two branches that add the same one agree.
+// Where it names nothing itself, a rule's ID says all of it, so that two branches that add the same one
+// agree.
 //
-// Entries beside the rows make rules cheap that look at more than one of them. They lie in the state under
+// Entries stored beside the rows make it cheap to check rules that span several rows. They lie in the state
+// under
 //
 //	KindSystem, "uniq", hash of [table, ID, value, ...]   the key of the row that has the values
 //	KindSystem, "refs", hash of the row's state key       how many rows refer to the row
-//	KindSystem, "gone", hash of the row's state key       the ledger that has got the row, unless its key tells
+//	KindSystem, "gone", hash of the row's state key       the ledger that got the row, unless its key tells
 //
 // The package refuses to know transactions, merges and who may change what.
 package rule
@@ -62,7 +65,8 @@ type Rule struct {
 // maxID leaves room for "rule." in a field's name.
 const maxID = value.MaxNameBytes - 8
 
-// New returns the rule of a table that a definition says. Its error is a *engine.Error or wraps table.ErrNoColumn.
+// New returns the rule of a table that a definition says. Its error is a *engine.Error or wraps
+// table.ErrNoColumn.
 func New(t *relation.Table, d engine.Rule) (*Rule, error) {
 	r := &Rule{ID: d.Name, Kind: d.Kind, Table: d.Table}
 	id := func(name string) (string, error) {
@@ -253,8 +257,8 @@ type Set struct {
 	Handovers  []Handover
 }
 
-// Of returns the rules of a table by its schema, nil if it has none. A rule that cannot be read is none: whoever changes a
-// schema is held to write them right.
+// Of returns the rules of a table by its schema, nil if it has none. A rule that cannot be read is none:
+// whoever changes a schema is held to write them right.
 func Of(name string, s *table.Schema) *Set {
 	if s == nil || !s.HasRules() {
 		return nil

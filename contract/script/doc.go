@@ -8,7 +8,8 @@
 //
 //   - Numbers are exact (package exact). Values of two kinds are never compared: the call is refused.
 //   - Rows come by key, groups by their values, tables are joined in the order written.
-//   - There is no clock, no chance and no address: caller() is in the signed call, and block_time() in the block.
+//   - There is no clock, no randomness and no network: caller() is in the signed call, and block_time() in
+//     the block.
 //   - Letters beyond A to Z have neither capitals nor an order of their own.
 //
 // Foresee runs the same code with rows unknown, and so finds out what a call may touch before it runs.

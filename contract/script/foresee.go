@@ -54,7 +54,7 @@ func (m *machine) fails(err error) bool {
 	return err != nil && (!m.foresees || refusalOf(err) == nil || m.steps > m.limit)
 }
 
-// refusalOf returns the refusal that an error is, nil if it is none.
+// refusalOf returns an error as a refusal, or nil if it is not one.
 func refusalOf(err error) *engine.Refusal {
 	r, _ := err.(*engine.Refusal) //nolint:errorlint // nobody wraps it below here
 	return r

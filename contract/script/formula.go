@@ -7,7 +7,7 @@ import (
 	"aergo/contract/script/syntax"
 )
 
-// Formula is a compiled expression on values that whoever runs it has: it asks for no rows. It is immutable,
+// Formula is a compiled expression over values that its caller supplies: it reads no rows. It is immutable,
 // and safe for concurrent use.
 type Formula struct {
 	x     syntax.Expr

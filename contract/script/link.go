@@ -99,7 +99,8 @@ func (l *linked) describe(x syntax.Expr) (name, typ string) {
 func (l *linked) noteCall(tree *syntax.Program, c *syntax.Call) error {
 	switch {
 	case c.Through != nil:
-		// To the first edition the same text names a contract: a call that was signed for that is not one of this.
+		// To the first edition the same text names a contract: a call that was signed for that is not one of
+		// this.
 		l.CallsAny, l.text = true, l.text+"\x00through"
 		return nil
 	case c.Contract != "":
@@ -120,7 +121,8 @@ func (l *linked) noteCall(tree *syntax.Program, c *syntax.Call) error {
 	return nil
 }
 
-// checkHandlers refuses functions that cannot take the outcome of a message, or that anybody could call with a false one.
+// checkHandlers refuses functions that cannot take the outcome of a message, or that anybody could call with
+// a false one.
 func checkHandlers(tree *syntax.Program, handlers []*syntax.Call) error {
 	for _, h := range handlers {
 		switch f := tree.Function(h.Name); {

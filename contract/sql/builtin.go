@@ -41,7 +41,7 @@ func BuiltinSource(name string) ([]byte, bool) {
 	return fmt.Appendf(nil, "on *: %s;\n", name), true
 }
 
-// builtinOf returns the built-in logic that a body is, empty if it is none.
+// builtinOf returns the built-in logic that a body names, or the empty string.
 func builtinOf(source []byte, body []token) builtin {
 	if len(body) != 1 || body[0].kind != tokenWord {
 		return ""

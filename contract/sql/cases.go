@@ -45,7 +45,7 @@ func caseForm() *regexp.Regexp {
 }
 
 // Try runs the cases in the comments of the resolver's source, in their order. It fails with
-// an *Error about a comment that looks like a case and is none.
+// an *Error about a comment that looks like a case but is malformed.
 func (r *Resolver) Try(ctx context.Context) ([]Tried, error) {
 	s := r.NewSession()
 	defer func() { _ = s.Close() }()

@@ -66,7 +66,7 @@ func (d datum) equal(other datum) bool {
 
 // answerOf returns the value that a datum stands for in a cell: the first of ours, theirs
 // and base that a rule sees as this very datum, or what fits beside the first of these that
-// it fits beside. It fails with the reason why it is no answer.
+// it fits beside. The error says why it is not a valid answer.
 func answerOf(d datum, ours, theirs, base []byte, seen [3]datum) ([]byte, error) {
 	sides := [3][]byte{ours, theirs, base}
 	if d.typ == sqlite3.NULL {

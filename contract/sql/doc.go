@@ -8,7 +8,7 @@
 //
 // The answer to a case, the fault if there is one, and the number of steps depend on the
 // resolver, the case and the version of SQLite alone, not on the machine, the clock or what
-// the session ran before. So every verifier comes to the same. What makes it so:
+// the session ran before. So every verifier gets the same result. What makes it so:
 //
 //   - An allow-list (limits.go) of pure functions, checked by SQLite's authoriser when a
 //     statement is compiled. There is nothing to read but the case and the elements of JSON

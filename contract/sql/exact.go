@@ -13,8 +13,8 @@ import (
 	"aergo/contract/value"
 )
 
-// Rules are written in one of two languages, of which a branch's record tells which. Both have the same heads, words and
-// answers.
+// Rules are written in one of two languages, of which a branch's record tells which. Both have the same
+// heads, words and answers.
 const (
 	LanguageSQLite uint64 = iota // that of SQLite, for rules from before there was another one
 	LanguageExact                // that of contracts, which package script runs
@@ -202,8 +202,8 @@ func (s *Session) answer(rule *Rule, c *Case) (Answer, error) {
 	return Answer{Value: enc, Steps: steps}, nil
 }
 
-// seenOf returns an encoded value as a rule sees it. One that is stored by itself for its length is a text that says
-// which it is: a rule can choose it, and does not read it.
+// seenOf returns an encoded value as a rule sees it. One that is stored by itself for its length is a text
+// that says which it is: a rule can choose it, and does not read it.
 func seenOf(enc []byte) (engine.Value, error) {
 	switch {
 	case len(enc) == 0:
@@ -240,8 +240,8 @@ func circumstance(c *Case, r ref) engine.Value {
 	return engine.OfInt(c.TimeMillis)
 }
 
-// encodedAnswer returns the value that an answer stands for in a cell: what one of ours, theirs and base is, or what fits
-// beside the first of these that is there. It fails with the reason why it is no answer.
+// encodedAnswer returns the value that an answer stands for in a cell: what one of ours, theirs and base is,
+// or what fits beside the first of these that is there. The error says why it is not a valid answer.
 func encodedAnswer(v engine.Value, sides [3][]byte) ([]byte, error) {
 	if v.Kind() == engine.Null {
 		return nothing(sides)

@@ -47,7 +47,7 @@ END;
 
 -- given: offer('zoo', 'owl', 'coin', 10, 24) by ada
 
--- Bids for an item, and pays the bid in. Who has led until now can withdraw his.
+-- Bids for an item, and pays the bid in. The previous leader can withdraw their bid.
 -- case: bid('zoo', 'owl', 'coin', 10) by ben
 -- emits: Bid('zoo', 'owl', 'ben', 10)
 -- then: bid('zoo', 'owl', 'coin', 10) by cy  refuses the lowest bid is 11

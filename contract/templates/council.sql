@@ -2,7 +2,7 @@
 -- It counts once the delegates have voted for it: aergo network change --governor {{name}}
 --
 -- Nodes ask may_sit, may_produce, priority and may_change. Each may be left out, and has 20,000 steps for an answer.
--- The other functions are for the chair: who sets the contract, until he appoints another.
+-- The other functions are for the chair: the person who sets the contract, until they appoint another.
 
 CREATE TABLE {{table}}_chair (id INTEGER PRIMARY KEY CHECK (id = 1), name TEXT NOT NULL) CLOSED;
 
@@ -25,8 +25,8 @@ CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS
   RETURN NOT EXISTS (SELECT 1 FROM {{table}}_barred WHERE name = who);
 END;
 
--- Whether a delegate may make the block of the default branch at a height. Who is barred makes none, even while he
--- still has his seat.
+-- Whether a delegate may make the block of the default branch at a height. A barred delegate makes none, even while
+-- still holding a seat.
 -- case: may_produce('ben', 7)  answers true
 CREATE FUNCTION may_produce(who TEXT, at_height INTEGER) RETURNS BOOLEAN AS
   LET sits = CALL may_sit(who);
@@ -45,7 +45,7 @@ CREATE FUNCTION may_change(which TEXT, proposed TEXT) RETURNS BOOLEAN AS
   RETURN proposed IS NOT NULL AND NOT EXISTS (SELECT 1 FROM {{table}}_frozen WHERE setting = which);
 END;
 
--- Bars a candidate, or lets him in again.
+-- Bars a candidate, or lifts the bar.
 -- case: bar('ben', true) by ben  refuses only the chair
 -- case: bar('ben', true) by ada
 -- then: may_sit('ben')  answers false
@@ -62,7 +62,7 @@ CREATE FUNCTION bar(who TEXT, barred BOOLEAN) AS
   END IF;
 END;
 
--- Gives the block at a height to one delegate. The default branch waits there for him.
+-- Gives the block at a height to one delegate. The default branch waits there for that delegate.
 -- case: assign(7, 'cy') by ada
 -- then: may_produce('ben', 7)  answers false
 -- then: may_produce('cy', 7)  answers true

@@ -1,5 +1,5 @@
 -- {{name}}: elections in which a vote weighs the tokens (ERC-20) that its voter locks until the end.
--- Who sets the contract is its chair, and announces them. Voters approve contract:{{name}} for their stake first.
+-- The person who sets the contract is its chair, and announces them. Voters approve contract:{{name}} for their stake first.
 
 CREATE TABLE {{table}}_about (id INTEGER PRIMARY KEY CHECK (id = 1), chair TEXT NOT NULL) CLOSED;
 
@@ -54,7 +54,7 @@ CREATE FUNCTION announce(election TEXT, choices LIST, token TEXT, hours INTEGER)
   EMIT Announced(election, choices, token);
 END;
 
--- Locks tokens of the caller, and adds their amount to a choice. He may vote again with other tokens.
+-- Locks tokens of the caller, and adds their amount to a choice. The caller may vote again with other tokens.
 -- case: vote('roof', 'slate', 'coin', 60) by ben
 -- emits: Voted('roof', 'slate', 'ben', 60)
 -- then: vote('roof', 'tiles', 'coin', 60) by ben  refuses ben has less than 60
@@ -93,7 +93,7 @@ CREATE FUNCTION winner(election TEXT) RETURNS TEXT AS
   RETURN iif(length(leaders) = 1, leaders[1], NULL);
 END;
 
--- Lets the caller withdraw his stake in an election that is over. The tallies stay.
+-- Lets the caller withdraw their stake in an election that is over. The tallies stay.
 -- case: vote('roof', 'slate', 'coin', 60) by ben
 -- then: unlock('roof') by ben after 47 hours  refuses no such election is over
 -- then: unlock('roof') by ben after 1 hour

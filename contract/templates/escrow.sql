@@ -1,7 +1,7 @@
--- {{name}}: an escrow, which holds a payer's tokens until he, the payee or their arbiter says whose they are.
+-- {{name}}: an escrow, which holds a payer's tokens until the payer, the payee or their arbiter says whose they are.
 -- It serves any token with the functions of ERC-20. The payer approves contract:{{name}} there first.
 
--- A deal is known by its payer and the name that he gives it. It stays, so that no name is used twice.
+-- A deal is known by its payer and the name that the payer gives it. It stays, so that no name is used twice.
 CREATE TABLE {{table}}_deals (
   paid_by    TEXT,
   name       TEXT,
@@ -20,7 +20,7 @@ CREATE TABLE {{table}}_deals (
 -- given: coin.approve(self(), 100) by ada
 -- given: deposit('bike', 'ben', 'coin', 60, 'cy', 30) by ada
 
--- Takes tokens of the caller for a payee. If the deal is still open after so many days, he may take them back.
+-- Takes tokens of the caller for a payee. If the deal is still open after so many days, the caller may take them back.
 -- case: deposit('bell', 'ben', 'coin', 5, 'cy', 30) by ada
 -- emits: Deposited('ada', 'bell', 'ben', 'coin', 5)
 -- then: coin.balanceOf(self())  answers 65

@@ -1,5 +1,5 @@
 -- {{name}}: unique items with the functions of ERC-721. Each has a name, an owner, and a file that says what it is.
--- Who sets the contract is its minter. Nobody else makes items, and no function changes an item's file.
+-- The person who sets the contract is its minter. Nobody else makes items, and no function changes an item's file.
 
 CREATE TABLE {{table}}_about (id INTEGER PRIMARY KEY CHECK (id = 1), minter TEXT NOT NULL) CLOSED;
 
@@ -96,7 +96,7 @@ CREATE FUNCTION setApprovalForAll(operator TEXT, allowed BOOLEAN) AS
   EMIT ApprovalForAll(caller(), operator, allowed);
 END;
 
--- Gives an owner's item to a receiver. The caller is the owner, or somebody whom he has approved.
+-- Gives an owner's item to a receiver. The caller is the owner, or somebody whom the owner has approved.
 -- case: approve('ben', 'owl') by ada
 -- then: transferFrom('ada', 'cy', 'owl') by ben
 -- emits: Transfer('ada', 'cy', 'owl')

@@ -3,7 +3,7 @@
 
 CREATE TABLE {{table}}_about (id INTEGER PRIMARY KEY, keeper TEXT NOT NULL, agent TEXT NOT NULL) CLOSED;
 
--- A request is known by who asks and the name that he gives it. It is open until it has a source.
+-- A request is known by its asker and the name that the asker gives it. It is open until it has a source.
 CREATE TABLE {{table}}_requests (
   asked_by TEXT,
   name     TEXT,
@@ -22,7 +22,7 @@ CREATE TABLE {{table}}_readings (about TEXT PRIMARY KEY, taken INTEGER NOT NULL,
 -- The hashes of the tokens that the agent has handed out.
 CREATE TABLE {{table}}_tokens (digest TEXT PRIMARY KEY, held_by TEXT NOT NULL, told_by TEXT NOT NULL, ends INTEGER NOT NULL) CLOSED;
 
--- Makes the caller the keeper, and the agent until he appoints another one.
+-- Makes the caller the keeper, and the agent until they appoint another one.
 -- given: setup() by ada
 -- given: appoint('clerk') by ada
 -- given: ask('q1', 'price', 'bolt') by ben

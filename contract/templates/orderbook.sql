@@ -2,7 +2,7 @@
 -- Those trade whom the Directory gives the role trader. They approve contract:{{name}} for what they pay with first,
 -- and withdraw what they get. A price is what one unit of the asset costs, in units of the money.
 
--- An order is known by its trader and the name that he gives it. Its turn is only its place in the queue.
+-- An order is known by its trader and the name that the trader gives it. Its turn is only its place in the queue.
 CREATE TABLE {{table}}_orders (
   trader   TEXT,
   id       TEXT,
@@ -85,7 +85,7 @@ CREATE FUNCTION sell(name TEXT, asset TEXT, quantity INTEGER, money TEXT, price 
   RETURN rest;
 END;
 
--- Takes an order of the caller out of the book. He can withdraw what it has not traded.
+-- Takes an order of the caller out of the book. The caller can withdraw what it has not traded.
 -- case: buy('a', 'tin', 3, 'coin', 5) by ada
 -- then: sell('b', 'tin', 1, 'coin', 5) by ben
 -- then: cancel('a') by ben  refuses you have no such order

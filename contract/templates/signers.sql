@@ -1,8 +1,8 @@
 -- {{name}}: an account of several signers, which pays out tokens (ERC-20) once a quorum of them has approved.
--- It has what is transferred to contract:{{name}}. Who sets the contract is its one signer, until he appoints others.
+-- It has what is transferred to contract:{{name}}. The person who sets it is its only signer, until they appoint others.
 --
 -- A motion has a name, and passes once. Each signer repeats all its terms, and only equal terms count together.
--- So nobody approves what he has not seen, whatever the name means on another branch.
+-- So nobody approves what they have not seen, whatever the name means on another branch.
 
 CREATE TABLE {{table}}_about (
   id      INTEGER PRIMARY KEY CHECK (id = 1),
@@ -48,14 +48,14 @@ END;
 -- then: appoint('cy leaves', ['ada', 'ben'], 2) by ada  answers false
 -- then: appoint('cy leaves', ['ada', 'ben'], 2) by ben  answers true
 -- then: pay('rent', 'coin', 'dan', 30) by ada  answers false
--- case: appoint('twins', ['ada', 'ada'], 2) by ada  refuses each signer has a name of his own
+-- case: appoint('twins', ['ada', 'ada'], 2) by ada  refuses each signer needs a distinct name
 -- case: appoint('too few', ['ada'], 2) by ada  refuses a quorum is 1 to all
 CREATE FUNCTION appoint(motion TEXT, signers LIST, quorum INTEGER) RETURNS BOOLEAN AS
   REQUIRE length(signers) BETWEEN 1 AND 50 ELSE 'there are 1 to 50 signers';
   REQUIRE quorum BETWEEN 1 AND length(signers) ELSE 'a quorum is 1 to all of the signers';
   LET seen = [];
   FOR signer IN signers LOOP
-    REQUIRE signer <> '' AND signer NOT IN seen ELSE 'each signer has a name of his own';
+    REQUIRE signer <> '' AND signer NOT IN seen ELSE 'each signer needs a distinct name';
     LET seen = seen || [signer];
   END LOOP;
 
@@ -66,7 +66,7 @@ CREATE FUNCTION appoint(motion TEXT, signers LIST, quorum INTEGER) RETURNS BOOLE
   RETURN passes;
 END;
 
--- Takes back the caller's approval of a motion, also one that he has signed and nobody has brought yet.
+-- Takes back the caller's approval of a motion, also one that they have signed and nobody has brought yet.
 -- case: pay('rent', 'coin', 'dan', 30) by ada
 -- then: retract('rent') by ada
 -- then: pay('rent', 'coin', 'dan', 30) by ben  answers false
@@ -86,7 +86,7 @@ CREATE FUNCTION paymentText(motion TEXT, token TEXT, receiver TEXT, amount INTEG
     || br || motion || br || token || br || receiver || br || amount;
 END;
 
--- Does what pay does, for a signer who has signed paymentText elsewhere with his key of the Directory. Anybody
+-- Does what pay does, for a signer who has signed paymentText elsewhere with their key in the Directory. Anybody
 -- may bring the signature, in hexadecimal digits.
 -- given: member cy {"key":"5bed16b5a67f3608efb08cc1fbddf97f1cc5dead516c95db877d8f4ca18bc1c0"}
 -- case: paySigned('rent', 'coin', 'dan', 31, 'cy', 'c08c66d1a14dcba0882596afe25fd83e8c7f8f1a903450b095dd5e2a57459f9f481a7fa02e852446a0093dfc9ac9b2b8f8a8458d08221644d4116ca046d0eb01')  refuses that is not the signature of cy

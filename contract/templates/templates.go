@@ -1,8 +1,8 @@
-// Package templates has the contracts that come with aergo, each a file of AERGOSQL with its cases. The first line of a
-// file says what it is. {{name}} in it stands for the name of the contract, and {{table}} for what the names of its
-// tables begin with, so that one repository can have two of a kind. Those that keep tokens for others share one way to
-// take and to pay them, parts/payments.sql, which stands for their line {{payments}}. The line {{token}} stands for all
-// of that template but its first comment.
+// Package templates has the contracts that come with aergo, each a file of AERGOSQL with its cases. The first
+// line of a file says what it is. {{name}} in it stands for the name of the contract, and {{table}} for what
+// the names of its tables begin with, so that one repository can have two of a kind. Those that keep tokens
+// for others share one way to take and to pay them, parts/payments.sql, which stands for their line
+// {{payments}}. The line {{token}} stands for the template token without its first comment.
 //
 // It refuses to compile or to store them.
 package templates

@@ -47,8 +47,8 @@ func compile(t *testing.T, source string) engine.Program {
 	return p
 }
 
-// TestCases holds each template to its cases, which reach every line: under an odd name, and under another one than it
-// was written for.
+// TestCases holds each template to its cases, which reach every line: under an odd name, and under another
+// one than it was written for.
 func TestCases(t *testing.T) {
 	for _, template := range templates.Names() {
 		t.Run(template, func(t *testing.T) {
@@ -75,7 +75,8 @@ func TestTables(t *testing.T) {
 }
 
 var (
-	// goodCall is a line with a call of the contract itself: its mark and function, its arguments, its caller.
+	// goodCall is a line with a call of the contract itself: its mark and function, its arguments, its
+	// caller.
 	goodCall = regexp.MustCompile(`^(-- (?:case|then|given): (\w+)\()(.+)(\) by \w+)(?:  answers .*)?$`)
 	argument = regexp.MustCompile(`'[^']*'|\[[^]]*]|\w+(\(\))?`)
 	number   = regexp.MustCompile(`^\d+$`)
@@ -112,7 +113,8 @@ func TestBadArguments(t *testing.T) {
 	}
 }
 
-// spoil returns the ways to make one of some arguments NULL, or a number among them zero, negative or fractional.
+// spoil returns the ways to make one of some arguments NULL, or a number among them zero, negative or
+// fractional.
 func spoil(args string) (all []string) {
 	for _, at := range argument.FindAllStringIndex(args, -1) {
 		bad := []string{"NULL"}

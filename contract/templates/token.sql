@@ -1,5 +1,5 @@
 -- {{name}}: a token with the functions of ERC-20. Amounts are whole numbers of its smallest unit.
--- Who sets the contract is its minter. Nobody else makes tokens, and nobody takes them without an allowance.
+-- The person who sets the contract is its minter. Nobody else makes tokens, and nobody takes them without an allowance.
 
 CREATE TABLE {{table}}_about (
   id     INTEGER PRIMARY KEY CHECK (id = 1),
@@ -82,7 +82,7 @@ CREATE FUNCTION transfer(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Lets a spender take up to an amount from the caller, whatever he has taken before. Zero ends that.
+-- Lets a spender take up to an amount from the caller, whatever the spender has taken before. Zero ends that.
 -- case: approve('ben', 30) by ada  answers true
 -- emits: Approval('ada', 'ben', 30)
 -- then: approve('ben', 0) by ada

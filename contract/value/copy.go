@@ -8,8 +8,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Copy writes what a value holds: text and bytes as they are, anything else as JSON. A long one is read piece by
-// piece, and so takes little memory, unless it is a list with changes.
+// Copy writes what a value holds: text and bytes as they are, anything else as JSON. A long one is read piece
+// by piece, and so takes little memory, unless it is a list with changes.
 func Copy(ctx context.Context, to io.Writer, from object.Getter, enc []byte) error {
 	kind, ref, long := AsLong(enc)
 	if HasChanges(enc) {
@@ -87,8 +87,8 @@ func (l *listWriter) Write(part []byte) (int, error) {
 	return len(part), err
 }
 
-// begin reads the head of the list and its tag, and returns their length, 0 if they are not there. A Reader would want as
-// many bytes as there are elements.
+// begin reads the head of the list and its tag, and returns their length, 0 if they are not there. A Reader
+// would want as many bytes as there are elements.
 func (l *listWriter) begin() int {
 	if len(l.rest) < 10 && KindOf(l.rest) != KindList || l.rest[0]>>5 != 4 {
 		return 0

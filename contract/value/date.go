@@ -23,8 +23,8 @@ const (
 const maxDateBytes = len("2024-03-01T14:30:00.123456789+01:00")
 
 // ParseDate reads a date, a time or both in the extended form of ISO 8601, and returns which of the four
-// types the text has. Seconds may be missing, a space may stand for the T and before the offset, and the offset
-// may be +0100 or +01. What has no offset is in UTC; a time alone is on 1 January 1970.
+// types the text has. Seconds may be missing, a space may stand for the T and before the offset, and the
+// offset may be +0100 or +01. What has no offset is in UTC; a time alone is on 1 January 1970.
 func ParseDate(text []byte) (at time.Time, t Type, ok bool) {
 	s := dateScanner{rest: text}
 	return s.date()
@@ -43,8 +43,9 @@ func AppendDate(dst []byte, t Type, at time.Time) []byte {
 	return at.AppendFormat(dst, timestampZLayout)
 }
 
-// CanonicalDate appends the canonical form that a text in ISO 8601 has in a column of type t, and returns false
-// if it has none. A date is the timestamp of its midnight, and the reverse. No zone is assumed or dropped.
+// CanonicalDate appends the canonical form that a text in ISO 8601 has in a column of type t, and returns
+// false if it has none. A date is the timestamp of its midnight, and the reverse. No zone is assumed or
+// dropped.
 func CanonicalDate(dst []byte, t Type, text []byte) ([]byte, bool) {
 	s := dateScanner{rest: text}
 	at, is, ok := s.date()

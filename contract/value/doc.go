@@ -29,7 +29,7 @@
 // the largest scale difference fit, and no field sees as many.
 //
 // The package refuses anything that is not in this form, nested deeper than MaxDepth or
-// larger than MaxBytes; a longer text, list or byte string is stored by itself. It knows no rows, schemas or files. Functions that take an encoded
-// value and return no error take one that Check or a Read has accepted; given other bytes
-// they return a meaningless result but do not panic.
+// larger than MaxBytes; a longer text, list or byte string is stored by itself. It knows no rows, schemas or
+// files. Functions that take an encoded value and return no error take one that Check or a Read has accepted;
+// given other bytes they return a meaningless result but do not panic.
 package value

@@ -13,7 +13,8 @@ import (
 //
 //	[8, size, hash]
 //
-// Nothing that executes blocks reads what it holds. In plain form it is HASH/SIZE, and in JSON {"$bytes":{"hash":HASH,"size":SIZE}}.
+// Nothing that executes blocks reads what it holds. In plain form it is HASH/SIZE, and in JSON
+// {"$bytes":{"hash":HASH,"size":SIZE}}.
 
 const fileHead = 0x83 // array of three
 
@@ -32,7 +33,8 @@ func AsFile(enc []byte) (object.FileRef, bool) {
 	return ref, r.End() == nil
 }
 
-// MayHoldFile says whether encoded values may have a file among them. It is quick, and wrong only where other bytes look like one.
+// MayHoldFile says whether encoded values may have a file among them. It is quick, and wrong only where other
+// bytes look like one.
 func MayHoldFile(values []byte) bool { return bytes.Contains(values, []byte{fileHead, tagFile}) }
 
 // appendFilePlain appends the plain form of a file.

@@ -2,9 +2,10 @@ package value
 
 import "bytes"
 
-// ColumnGuess finds the type of a column from its cells, such that the plain form of what each cell parses to is the cell
-// again, byte for byte: integer if every cell is the plain form of one, else decimal, else bool, and text if there is any
-// other cell. Cells that say null, and empty ones, fit every type. A column of these only is text.
+// ColumnGuess finds the type of a column from its cells, such that the plain form of what each cell parses to
+// is the cell again, byte for byte: integer if every cell is the plain form of one, else decimal, else bool,
+// and text if there is any other cell. Cells that say null, and empty ones, fit every type. A column of these
+// only is text.
 type ColumnGuess struct {
 	null     string
 	hasNull  bool
@@ -24,7 +25,8 @@ const (
 	onlyText = noInteger | noDecimal | noBool
 )
 
-// NewColumnGuess returns a guess without cells. If hasNull, the cell that is exactly null says null; otherwise none does.
+// NewColumnGuess returns a guess without cells. If hasNull, the cell that is exactly null says null;
+// otherwise none does.
 func NewColumnGuess(null string, hasNull bool) ColumnGuess {
 	return ColumnGuess{null: null, hasNull: hasNull}
 }
@@ -82,8 +84,8 @@ func (g *ColumnGuess) Type() Type {
 	return TypeText
 }
 
-// TypeFrom returns the type for a column that already has one: the same if all cells fit it, counting 7.00 as an
-// integer, and otherwise a wider one.
+// TypeFrom returns the type for a column that already has one: the same if all cells fit it, counting 7.00 as
+// an integer, and otherwise a wider one.
 func (g *ColumnGuess) TypeFrom(before Type) Type {
 	t := g.Type()
 	if !g.cells || before == TypeInteger && t == TypeDecimal && !g.fraction {

@@ -8,8 +8,9 @@ import (
 
 // JSON and values map to each other exactly, but for the spelling of numbers: 1e2 is the
 // integer 100, 1.5e1 the integer 15 and 1.50 the decimal 1.50. Bytes, which JSON does not
-// have, are the object {"$bytes":"base64"}, and those of a file {"$bytes":{"hash":...,"size":...}}. A member whose own name is $bytes or $value,
-// with any number of $ in front, has one $ more in JSON than in the value.
+// have, are the object {"$bytes":"base64"}, and those of a file {"$bytes":{"hash":...,"size":...}}. A member
+// whose own name is $bytes or $value, with any number of $ in front, has one $ more in JSON than in the
+// value.
 
 const (
 	bytesMember = "$bytes"

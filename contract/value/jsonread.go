@@ -40,7 +40,7 @@ func (e *JSONError) Error() string { return fmt.Sprintf("json: at byte %d: %v", 
 // Unwrap returns the underlying error.
 func (e *JSONError) Unwrap() error { return e.Err }
 
-// syntaxError is a sentence about what is no JSON, or has no place in ours.
+// syntaxError describes input that is not JSON, or that the values here cannot hold.
 type syntaxError string
 
 func (e syntaxError) Error() string { return string(e) }
@@ -116,7 +116,8 @@ func (r *JSONReader) bracket() error {
 	return nil
 }
 
-// Members reads the next value, an object. It calls fn at each value, which fn reads, with the name and its offset.
+// Members reads the next value, an object. It calls fn at each value, which fn reads, with the name and its
+// offset.
 func (r *JSONReader) Members(fn func(name []byte, at int) error) error {
 	if err := r.open('{', "object"); err != nil {
 		return err

@@ -142,7 +142,8 @@ func (r *JSONReader) blob(isOnly bool, at int) ([]byte, error) {
 	return AppendBytes(nil, b), tooLarge(r.last, len(b))
 }
 
-// Fields reads the next value, an object, as ParseJSONObject does. The fields are valid until it is called again.
+// Fields reads the next value, an object, as ParseJSONObject does. The fields are valid until it is called
+// again.
 func (r *JSONReader) Fields() ([]Field, error) {
 	r.fields, r.memory = r.fields[:0], r.memory[:0]
 	at := r.At()

@@ -10,7 +10,7 @@ import (
 )
 
 // Elements returns the encoded elements of a list, in order, as slices of enc; none if enc
-// is no list.
+// is not a list.
 func Elements(enc []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		if KindOf(enc) != KindList {
@@ -46,8 +46,8 @@ type SetChange struct {
 // AppendChangedSet appends the list that holds the elements of list and of changes, without
 // those removed, ascending by encoding and without duplicates: append and remove treat a
 // list as a set, so that changes of different elements commute. changes ascend by element,
-// one for each. An empty list stands for one that is missing. Of a long list only the changes are noted, see HasChanges. It fails with ErrType if list
-// is neither empty nor a list.
+// one for each. An empty list stands for one that is missing. Of a long list only the changes are noted, see
+// HasChanges. It fails with ErrType if list is neither empty nor a list.
 func AppendChangedSet(dst, list []byte, changes []SetChange) ([]byte, error) {
 	if len(list) > 0 && NatureOf(list) != KindList {
 		return dst, fmt.Errorf("set in %v: %w", KindOf(list), ErrType)
@@ -81,7 +81,7 @@ func AppendChangedSet(dst, list []byte, changes []SetChange) ([]byte, error) {
 }
 
 // Members returns the names and encoded values of a record, in order, as slices of enc;
-// none if enc is no record.
+// none if enc is not a record.
 func Members(enc []byte) iter.Seq2[[]byte, []byte] {
 	return func(yield func(name, v []byte) bool) {
 		if KindOf(enc) != KindRecord {

@@ -14,7 +14,7 @@ import (
 //	[7, kind, level, size, hash]     kind 0 is a text, 1 bytes, 2 a list
 //
 // Size, level and hash are those of the root. What the pieces hold is the text, the bytes, or the
-// encoding of the list. Equal long values have equal names, so whoever compares values or moves them
+// encoding of the list. Equal long values have equal names, so code that compares or moves values
 // need not read them.
 
 // MaxLongBytes is the size of the longest value: of what a text or bytes hold, or of a list's encoding.
@@ -30,8 +30,8 @@ func IsLong(enc []byte) bool {
 	return len(enc) > 2 && enc[0] >= longHead && enc[0] <= longChangeHead && enc[1] == tagLong
 }
 
-// MayHoldLong says whether an encoded row may have fields that name long values. It is much quicker than a look at
-// each, and wrong only where other bytes look like such a name.
+// MayHoldLong says whether an encoded row may have fields that name long values. It is much quicker than a
+// look at each, and wrong only where other bytes look like such a name.
 func MayHoldLong(row []byte) bool {
 	for at := 1; at < len(row); at++ {
 		i := bytes.IndexByte(row[at:], tagLong)
@@ -101,8 +101,8 @@ func AppendLong(dst, enc []byte, put object.PutBlob) ([]byte, error) {
 	return object.AppendBlobRef(dst, root), nil
 }
 
-// Whole returns the encoding of a value in full: a long value is read from its pieces, and any other is returned as
-// it is.
+// Whole returns the encoding of a value in full: a long value is read from its pieces, and any other is
+// returned as it is.
 func Whole(ctx context.Context, from object.Getter, enc []byte) ([]byte, error) {
 	kind, ref, ok := AsLong(enc)
 	if !ok {
@@ -149,8 +149,8 @@ func equalLong(a, b []byte) bool {
 	return err == nil && bytes.Equal(name, nameOnly(b))
 }
 
-// describeLong returns what a long value is, and its length and hash. Those of a list with changes are as if all that
-// has joined it were new, and of its encoding.
+// describeLong returns what a long value is, and its length and hash. Those of a list with changes are as if
+// all that has joined it were new, and of its encoding.
 func describeLong(enc []byte) (Kind, object.BlobRef) {
 	kind, ref, _ := AsLong(enc)
 	for _, c := range longChanges(enc) {

@@ -12,10 +12,11 @@ import (
 //
 //	[7, 2, level, size, hash, [element, ...], [element, ...]]
 //
-// First come the elements that have joined it, then those that have left it. Both ascend by their encoding; there is one at
-// least, and none is in both. So a change costs what it changes, and needs none of the pieces.
+// First come the elements that have joined it, then those that have left it. Both ascend by their encoding;
+// there is one at least, and none is in both. So a change costs what it changes, and needs none of the
+// pieces.
 //
-// Before there are too many, whoever changes the list stores it anew. Then the value says
+// Before there are too many, the next change stores the list anew. Then the value says
 //
 //	[7, 2, level, size, hash, seen]
 //
@@ -129,9 +130,9 @@ func appendChangedLong(dst, enc []byte, changes []SetChange) []byte {
 	return dst
 }
 
-// AppendAnew stores a list by itself in the place of enc, a long list with changes or one that is in its row, and appends its
-// name, which says so. It returns dst if enc is no list. The pieces that enc has are read from a Getter, and put is called
-// for those that are stored.
+// AppendAnew stores a list by itself in the place of enc, a long list with changes or one that is in its row,
+// and appends its name, which says so. It returns dst if enc is not a list. The pieces that enc has are read
+// from a Getter, and put is called for those that are stored.
 func AppendAnew(ctx context.Context, dst []byte, from object.Getter, enc []byte, put object.PutBlob) ([]byte, error) {
 	if NatureOf(enc) != KindList {
 		return dst, nil
@@ -148,7 +149,8 @@ func AppendAnew(ctx context.Context, dst []byte, from object.Getter, enc []byte,
 	return object.AppendBytes(append(append(dst, longAnewHead), name[1:]...), seen[:]), nil
 }
 
-// IsAnew says whether a value is a list that was stored anew in the place of another value, which is the same list.
+// IsAnew says whether a value is a list that was stored anew in the place of another value, which is the same
+// list.
 func IsAnew(enc, before []byte) bool {
 	if len(enc) <= HashSize || enc[0] != longAnewHead || !IsLong(enc) || Absent(before) {
 		return false
@@ -157,11 +159,12 @@ func IsAnew(enc, before []byte) bool {
 	return bytes.HasSuffix(enc, seen[:])
 }
 
-// HasChanges says whether a value is a long list that has changed since it was stored: it can be compared only by
-// reading its pieces.
+// HasChanges says whether a value is a long list that has changed since it was stored: it can be compared
+// only by reading its pieces.
 func HasChanges(enc []byte) bool { return IsLong(enc) && enc[0] == longChangeHead }
 
-// Holds says whether a list has an element, and whether that is known: of a long list, only the changes are known.
+// Holds says whether a list has an element, and whether that is known: of a long list, only the changes are
+// known.
 func Holds(list, element []byte) (has, known bool) {
 	if !IsLong(list) {
 		return Contains(list, element), true
@@ -171,8 +174,8 @@ func Holds(list, element []byte) (has, known bool) {
 	return known && !changes[i].Remove, known
 }
 
-// appendToAscending is AppendChangedSet for a list whose elements ascend, and false for any other. It looks at each of them
-// once, and copies what is between the changes.
+// appendToAscending is AppendChangedSet for a list whose elements ascend, and false for any other. It looks
+// at each of them once, and copies what is between the changes.
 func appendToAscending(dst, list []byte, changes []SetChange) ([]byte, bool) {
 	r := object.ReaderOf(list)
 	n := r.Array(len(list)) - 1

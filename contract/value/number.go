@@ -74,8 +74,8 @@ func asSmallDecimal(enc []byte) (negative bool, magnitude uint64, scale int, ok 
 	return negative, magnitude, scale, r.Err() == nil && len(digits) <= 8 && scale > 0
 }
 
-// AsSmall returns the content of a number whose digits fit 63 bits, which nearly all do, as coefficient / 10^scale, and
-// whether enc is one.
+// AsSmall returns the content of a number whose digits fit 63 bits, which nearly all do, as coefficient /
+// 10^scale, and whether enc is one.
 func AsSmall(enc []byte) (coefficient int64, scale int, ok bool) {
 	if n, ok := asInt64(enc); ok {
 		return n, 0, true
@@ -97,7 +97,7 @@ func IsNumber(enc []byte) bool {
 }
 
 // AppendSum appends the exact sum of two numbers. Its scale is the larger of the two, so
-// the sum of several is the same in any order. It fails with ErrType if a or b is no number,
+// the sum of several is the same in any order. It fails with ErrType if a or b is not a number,
 // and with ErrRange if the sum, in that scale, is not below 2^StoredBits.
 func AppendSum(dst, a, b []byte) ([]byte, error) {
 	if x, ok := asInt64(a); ok {

@@ -29,7 +29,7 @@ var (
 // Kind is what an encoded value is.
 type Kind uint8
 
-// The kinds. KindInvalid is no value.
+// The kinds. KindInvalid is the kind of no valid value.
 const (
 	KindInvalid Kind = iota
 	KindAbsent

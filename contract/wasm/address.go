@@ -6,8 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// An address is a name as contracts of all languages know their callers: ada, contract:bank, or key: and 64 digits for a
-// stranger. Its canonical form is its own bytes. A stranger's would be too long, so that is a zero and the key.
+// An address is a name as contracts of all languages know their callers: ada, contract:bank, or key: and 64
+// digits for a stranger. Its canonical form is its own bytes. A stranger's would be too long, so that is a
+// zero and the key.
 const (
 	contractPrefix = "contract:"
 	strangerPrefix = "key:"
@@ -19,7 +20,7 @@ const (
 
 const noAddress = "an address is a name of 1 to 64 bytes without spaces, contract:NAME, or key: and 64 digits"
 
-// canonicalize returns the canonical form of an address, and false if it is none.
+// canonicalize returns the canonical form of an address, and false if it is not valid.
 func canonicalize(address []byte) ([]byte, bool) {
 	if digits, isStranger := bytes.CutPrefix(address, []byte(strangerPrefix)); isStranger {
 		canonical, err := hex.AppendDecode([]byte{0}, digits)
@@ -39,8 +40,8 @@ func humanize(canonical []byte) ([]byte, bool) {
 	return canonical, ok
 }
 
-// converting returns an import that converts an address, and puts it into its second region if it takes one. It
-// returns 0, or a region that says what is wrong.
+// converting returns an import that converts an address, and puts it into its second region if it takes one.
+// It returns 0, or a region that says what is wrong.
 func converting(convert func([]byte) ([]byte, bool)) func(*instance, []uint64) (uint64, error) {
 	return func(in *instance, args []uint64) (uint64, error) {
 		from, err := in.take(args[0], maxAddressBytes, "an address")

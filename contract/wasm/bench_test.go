@@ -23,7 +23,8 @@ func timeOfSteps(b *testing.B, w *world, message string, contracts ...string) {
 	b.ReportMetric(float64(b.Elapsed())/float64(steps), "ns/step")
 }
 
-// dense returns a contract with nearly the most instructions, whose functions repeat code of some price and are never called.
+// dense returns a contract with nearly the most instructions, whose functions repeat code of some price and
+// are never called.
 func dense(code string, price, count int) string {
 	m := bare("")
 	f := modules.Function{Locals: strings.Repeat(i32, min(100, 10_000/count)), Code: strings.Repeat(code, max(meter.MaxInstructions/count-300, 0)/price)}

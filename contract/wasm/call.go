@@ -24,8 +24,9 @@ type Ledger interface {
 	Offers(contract string) (*engine.Interface, error)
 	// Emitted returns the events since a mark. The caller must not change them.
 	Emitted(since engine.Mark) []contract.Event
-	// First returns the first row, or the last, whose key is a text that is not below from and below to; nil if there is
-	// none. The key of the table is one column. passed counts the rows on the way that the call has deleted.
+	// First returns the first row, or the last, whose key is a text that is not below from and below to; nil
+	// if there is none. The key of the table is one column. passed counts the rows on the way that the call
+	// has deleted.
 	First(t *engine.Table, from, to string, last bool) (row engine.Row, passed int, err error)
 }
 
@@ -153,8 +154,8 @@ func (c *call) environment() []byte {
 	return encode(object{"block": block, "transaction": nil, "contract": object{"address": c.Self().Text()}})
 }
 
-// enter runs an entry point in a new instance, and reads what it has returned as ok into answer. It refuses with the
-// words of an error.
+// enter runs an entry point in a new instance, and reads what it has returned as ok into answer. It refuses
+// with the words of an error.
 func (c *call) enter(entry string, inputs [][]byte, answer any) error {
 	text, err := c.returned(entry, append([][]byte{c.environment()}, inputs...))
 	if err == nil {
@@ -196,7 +197,7 @@ func valueOf(data []byte) engine.Value {
 	return engine.OfBytes(s)
 }
 
-// refusalOf returns the refusal that an error is, nil if it is none.
+// refusalOf returns an error as a refusal, or nil if it is not one.
 func refusalOf(err error) *engine.Refusal {
 	refusal, _ := errors.AsType[*engine.Refusal](err)
 	return refusal

@@ -8,7 +8,8 @@ import (
 	"aergo/contract/exact"
 )
 
-// coin is some tokens. Its denomination is the name of a contract with the functions of ERC-20, which is its bank.
+// coin is some tokens. Its denomination is the name of a contract with the functions of ERC-20, which is its
+// bank.
 type coin struct {
 	Denom  string `json:"denom"`
 	Amount string `json:"amount"`
@@ -38,7 +39,8 @@ func formatCoins(coins []coin) string {
 	return strings.Join(words, ",")
 }
 
-// collect takes coins from a sender who has allowed it, and returns them. So nobody claims funds without paying them.
+// collect takes coins from a sender who has allowed it, and returns them. So nobody claims funds without
+// paying them.
 func (c *call) collect(sender, funds string) (coins []coin, err error) {
 	if err := c.pay(len(funds)); err != nil {
 		return nil, err
@@ -68,7 +70,8 @@ func (c *call) move(coins []coin, function string, addresses ...string) error {
 	return nil
 }
 
-// count returns the answer to a query of the bank: a coin of as many tokens as a function of their contract says.
+// count returns the answer to a query of the bank: a coin of as many tokens as a function of their contract
+// says.
 func (c *call) count(denom, function string, addresses ...string) ([]byte, error) {
 	answer, err := c.invoke(denom, function, textsOf(addresses)...)
 	if err != nil {

@@ -21,8 +21,8 @@ const i32 = modules.I32
 
 type functions = []modules.Function
 
-// bare returns a contract whose execute is some code. Its memory has regions: at 16 one with {"ok":{}}, at 32 the only
-// one that it allocates, at 48 one of 128 KiB and a byte, and at 64 one that ends beyond the memory.
+// bare returns a contract whose execute is some code. Its memory has regions: at 16 one with {"ok":{}}, at 32
+// the only one that it allocates, at 48 one of 128 KiB and a byte, and at 64 one that ends beyond the memory.
 func bare(code string, imports ...modules.Function) modules.Module {
 	regions, _ := hex.DecodeString("80000000090000000900000000000000" + "00010000001000000000000000000000" +
 		"00000000010002000100020000000000" + "ffffffff0200000002000000")
@@ -126,8 +126,8 @@ func TestStepsAreFixed(t *testing.T) {
 		m := bare("").String()
 		w.set("bare", m)
 		w.set("a", modules.Puppet)
-		// Loading four functions with 26 entries; an instance with three pages; three allocations and execute; the
-		// environment and the sender in; nine bytes of JSON out.
+		// Loading four functions with 26 entries; an instance with three pages; three allocations and
+		// execute; the environment and the sender in; nine bytes of JSON out.
 		want := 4000 + 36 + 34 + 33 + 32 + 26 + len(m)/32 + (8000+len(m)/8+8*26+3*2048+3*34+36+7)/8 + 167/16 + 27/16 + 9
 		got := []uint64{w.call("bare.execute", "").CostUnits}
 		for _, c := range [][2]string{

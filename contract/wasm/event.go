@@ -8,8 +8,8 @@ import (
 	"aergo/contract/engine"
 )
 
-// event is an event of CosmWasm. The ledger has it under the name wasm, or wasm- and its type, with one value for each
-// attribute: a list of its key and its value.
+// event is an event of CosmWasm. The ledger has it under the name wasm, or wasm- and its type, with one value
+// for each attribute: a list of its key and its value.
 type event struct {
 	Type       string      `json:"type"`
 	Attributes []attribute `json:"attributes"`
@@ -57,8 +57,8 @@ func (c *call) emitOne(name string, attributes []attribute) (err error) {
 	return c.Emit(name, values)
 }
 
-// eventsOf returns events of the ledger as a reply gets them. The values of other languages have their places as keys,
-// from 1.
+// eventsOf returns events of the ledger as a reply gets them. The values of other languages have their places
+// as keys, from 1.
 func eventsOf(emitted []contract.Event) []event {
 	all := make([]event, len(emitted))
 	for i, e := range emitted {

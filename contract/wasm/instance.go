@@ -8,8 +8,8 @@ import (
 	"aergo/contract/wasm/machine"
 )
 
-// instance is an entry point under way. Bytes pass between it and its module in regions: an offset, a capacity and a
-// length, of 32 bits each, in the module's memory.
+// instance is an entry point under way. Bytes pass between it and its module in regions: an offset, a
+// capacity and a length, of 32 bits each, in the module's memory.
 type instance struct {
 	*call
 	running      *machine.Instance
@@ -42,7 +42,8 @@ func (c *call) returned(entry string, inputs [][]byte) ([]byte, error) {
 	return in.take(results[0], maxResultBytes, "a result")
 }
 
-// region returns the room that a region has, and where its length stands. Both are valid until the module runs again.
+// region returns the room that a region has, and where its length stands. Both are valid until the module
+// runs again.
 func (in *instance) region(pointer uint64) (room, length []byte, err error) {
 	memory := in.running.Memory()
 	if pointer == 0 || pointer+regionBytes > uint64(len(memory)) {
@@ -99,7 +100,8 @@ func (in *instance) give(data []byte) (uint64, error) {
 	return results[0], in.fill(results[0], data)
 }
 
-// Several byte strings are passed as sections: each is followed by its length, in 32 bits with the highest first.
+// Several byte strings are passed as sections: each is followed by its length, in 32 bits with the highest
+// first.
 
 func appendSection(dst, section []byte) []byte {
 	return binary.BigEndian.AppendUint32(append(dst, section...), uint32(len(section)))

@@ -1,9 +1,10 @@
-// Package wasm is the language of contracts that are WebAssembly modules with CosmWasm's interface. A module's storage
-// is a closed table, its messages and queries are calls of other contracts of any language, and its coins are the tokens
-// of such contracts. SPECIFICATION.md says what is accepted and what it costs; that is fixed for ever.
+// Package wasm is the language of contracts that are WebAssembly modules with CosmWasm's interface. A
+// module's storage is a closed table, its messages and queries are calls of other contracts of any language,
+// and its coins are the tokens of such contracts. SPECIFICATION.md says what is accepted and what it costs;
+// that is fixed for ever.
 //
-// The package refuses to know WebAssembly's instructions, which are package meter's, and its engines, which are
-// package machine's.
+// The package refuses to know WebAssembly's instructions, which are package meter's, and its engines, which
+// are package machine's.
 package wasm
 
 import (
@@ -25,7 +26,8 @@ const (
 	maxRatio       = 8         // of the two: whoever has others validate a module has sent a good part of it
 )
 
-// Language implements engine.Language and engine.Packer. The zero Language is ready, and safe for concurrent use.
+// Language implements engine.Language and engine.Packer. The zero Language is ready, and safe for concurrent
+// use.
 type Language struct{ Machine machine.Machine }
 
 // IsModule says whether a source is meant to be a module.

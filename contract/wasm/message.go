@@ -27,8 +27,8 @@ type submessage struct {
 // maxReplies bounds how many replies wait for each other.
 const maxReplies = 32
 
-// act runs an entry point that may change something, emits its events and sends its messages. It returns its data, or
-// that of the last reply which has any.
+// act runs an entry point that may change something, emits its events and sends its messages. It returns its
+// data, or that of the last reply which has any.
 func (c *call) act(entry string, inputs ...[]byte) ([]byte, error) {
 	var r response
 	if err := c.enter(entry, inputs, &r); err != nil {
@@ -93,8 +93,8 @@ func (c *call) keep(mark engine.Mark) error {
 	return err
 }
 
-// success returns what a reply is told of a message that has succeeded. The data of a contract are wrapped in a message
-// of Protocol Buffers, from which cw-utils takes them.
+// success returns what a reply is told of a message that has succeeded. The data of a contract are wrapped in
+// a message of Protocol Buffers, from which cw-utils takes them.
 func success(sent request, data []byte, events []event) object {
 	told := object{"events": events, "data": nil, "msg_responses": []object{}}
 	if sent["wasm"] == nil {
@@ -129,7 +129,8 @@ func (c *call) reply(m *submessage, before int, result object) ([]byte, error) {
 	return c.act(reply, encode(told))
 }
 
-// sendWithin sends a message within its gas limit. To pass that is a refusal of the message, and costs the limit.
+// sendWithin sends a message within its gas limit. To pass that is a refusal of the message, and costs the
+// limit.
 func (c *call) sendWithin(m *submessage) ([]byte, error) {
 	if m.GasLimit == nil || *m.GasLimit >= uint64(c.stepsLeft()) {
 		return c.send(m.Message)
@@ -165,7 +166,8 @@ func (c *call) send(r request) ([]byte, error) {
 	return nil, engine.Refuse("a message of the kind %+.40q is not supported: only wasm.execute, bank.send and bank.burn are", kind)
 }
 
-// execute sends a message to a contract. Funds are allowed to one that takes them as a module does, and else transferred.
+// execute sends a message to a contract. Funds are allowed to one that takes them as a module does, and else
+// transferred.
 func (c *call) execute(f fields) ([]byte, error) {
 	to, err := c.contractAt(f.Contract)
 	switch {

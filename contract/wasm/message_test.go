@@ -91,7 +91,8 @@ func TestMessagesHaveBounds(t *testing.T) {
 	}
 }
 
-// What package json does beyond RFC 8259 is part of what blocks mean, so it must not change with the version of Go.
+// What package json does beyond RFC 8259 is part of what blocks mean, so it must not change with the version
+// of Go.
 func TestTheReadingOfJSONIsFixed(t *testing.T) {
 	w := withPuppets(t, "a")
 	for result, want := range map[string]string{

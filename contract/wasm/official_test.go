@@ -119,7 +119,8 @@ func TestOfficialFloats(t *testing.T) {
 	}
 }
 
-// useFloaty runs 70 instructions on some seeds each, and returns the hash of the results as Wasmer would have them.
+// useFloaty runs 70 instructions on some seeds each, and returns the hash of the results as Wasmer would have
+// them.
 func useFloaty(w *world, seeds int) string {
 	w.set("floaty", stored(w.t, "floaty_2.0"))
 	w.answers("null", "floaty.instantiate", "{}")
@@ -149,8 +150,8 @@ func operand(t testing.TB, args string) (single, double uint64, isNaN bool) {
 	return single, double, math.IsNaN(float64(math.Float32frombits(uint32(single))) + math.Float64frombits(double))
 }
 
-// wasmersNaN returns what Wasmer has for a promotion or demotion: it keeps the sign and the payload of a NaN, where
-// aergo has the canonical one.
+// wasmersNaN returns what Wasmer has for a promotion or demotion: it keeps the sign and the payload of a NaN,
+// where aergo has the canonical one.
 func wasmersNaN(t testing.TB, args, result string) string {
 	single, double, isNaN := operand(t, args)
 	switch {

@@ -47,8 +47,8 @@ func isVerdict(err error) bool {
 	return err == nil || refusalOf(err) != nil || errors.Is(err, machine.ErrFuel)
 }
 
-// deliver gives a message to a function of a contract that takes messages, and returns its data. For any other contract
-// the message names a function and its arguments, and the answer comes as JSON.
+// deliver gives a message to a function of a contract that takes messages, and returns its data. For any
+// other contract the message names a function and its arguments, and the answer comes as JSON.
 func (c *call) deliver(to other, function string, message []byte) ([]byte, error) {
 	if to.takesMessages(function) {
 		return c.dataOf(c.invoke(to.name, function, valueOf(message)))
@@ -106,8 +106,8 @@ func jsonOf(v engine.Value) any {
 	return v.Plain()
 }
 
-// read returns the call that a message is: {"transfer":{"receiver":"ben","amount":"5"}}, as an enum of Rust is written.
-// A parameter that it leaves out is NULL.
+// read returns the call that a message is: {"transfer":{"receiver":"ben","amount":"5"}}, as an enum of Rust
+// is written. A parameter that it leaves out is NULL.
 func (o other) read(message []byte) (f *engine.Function, args []engine.Value, err error) {
 	var calls map[string]map[string]json.RawMessage
 	if json.Unmarshal(message, &calls) != nil || len(calls) != 1 {
@@ -133,8 +133,8 @@ func (o other) read(message []byte) (f *engine.Function, args []engine.Value, er
 	return f, args, nil
 }
 
-// argumentOf returns what JSON stands for as a parameter of a type, and false if nothing. A number may be in quotes, as
-// CosmWasm's Uint128 and Decimal are.
+// argumentOf returns what JSON stands for as a parameter of a type, and false if nothing. A number may be in
+// quotes, as CosmWasm's Uint128 and Decimal are.
 func argumentOf(typ string, text json.RawMessage) (engine.Value, bool) {
 	if text == nil {
 		return engine.Value{}, true

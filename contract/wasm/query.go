@@ -32,7 +32,8 @@ func (in *instance) queryChain(args []uint64) (uint64, error) {
 	return in.give(encode(result))
 }
 
-// answer returns the result of a query. An error in that is the chain's; a refusal is that of the contract that is asked.
+// answer returns the result of a query. An error inside the result comes from the chain; a refusal comes from
+// the contract that was asked.
 func (c *call) answer(text []byte) (result object, err error) {
 	var r request
 	isObject := json.Unmarshal(text, &r) == nil

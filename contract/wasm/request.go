@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// request is a message or a query. Its JSON names a module of a chain, in that a kind, and in that the fields.
+// request is a message or a query. Its JSON names a module of a chain, in that a kind, and in that the
+// fields.
 type request map[string]json.RawMessage
 
 // fields are those of all kinds of request that are served.
@@ -23,8 +24,9 @@ type fields struct {
 // malformed is the kind of a request that names none, or whose fields have other types than they should.
 const malformed = "malformed"
 
-// read returns the kind of a request, such as bank.send, or only its module if that has a form of its own. Only those
-// of wasm and bank have fields: all or none, since what package json leaves behind an error may change with Go's version.
+// read returns the kind of a request, such as bank.send, or only its module if that has a form of its own.
+// Only those of wasm and bank have fields: all or none, since what package json leaves behind an error may
+// change with Go's version.
 func (r request) read() (kind string, f fields) {
 	module, text, ok := r.only()
 	if !ok || strings.Contains(module, ".") {

@@ -12,8 +12,8 @@ import (
 	"aergo/contract/engine"
 )
 
-// What the imports for signatures answer, as CosmWasm numbers it. They take more signatures than AERGOSQL does: an s in
-// the upper half, and all that ZIP-215 allows.
+// What the imports for signatures answer, as CosmWasm numbers it. They take more signatures than AERGOSQL
+// does: an s in the upper half, and all that ZIP-215 allows.
 const (
 	valid        = 0
 	invalid      = 1
@@ -88,8 +88,8 @@ func verifying(verify func(hash, signature, key []byte) uint64) func(*instance, 
 	}
 }
 
-// recovering returns the import that finds the key of a signature on a curve. It answers a region, or in the upper
-// half what is wrong.
+// recovering returns the import that finds the key of a signature on a curve. It answers a region, or in the
+// upper half what is wrong.
 func recovering(find func(hash, signature []byte, parity byte) []byte) func(*instance, []uint64) (uint64, error) {
 	return func(in *instance, args []uint64) (uint64, error) {
 		all, err := in.takeAll(args, scalarBytes, signatureBytes)
@@ -200,7 +200,8 @@ func (in *instance) verifyBatch(args []uint64) (uint64, error) {
 	return in.verifyEach(lists[0], lists[1], lists[2])
 }
 
-// verifyEach verifies signatures of Ed25519. All may be of one message, or by one key. The lists have the last one first.
+// verifyEach verifies signatures of Ed25519. All may be of one message, or by one key. The lists have the
+// last one first.
 func (in *instance) verifyEach(messages, signatures, keys [][]byte) (uint64, error) {
 	n := len(signatures)
 	if (len(messages) != n || len(keys) != n && len(keys) != 1) && (len(messages) != 1 || len(keys) != n) {

@@ -20,7 +20,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// ask calls an import from a module, with bytes in regions and numbers. It returns the result, and the key that a recovery finds.
+// ask calls an import from a module, with bytes in regions and numbers. It returns the result, and the key
+// that a recovery finds.
 func ask(t *testing.T, name string, args ...any) (uint64, []byte) {
 	t.Helper()
 	const i32, scratch = modules.I32, 16

@@ -26,8 +26,8 @@ func storeOf(contract string) *engine.Table {
 	}
 }
 
-// A key is stored as a text that people can read, and that sorts as its bytes do: bytes up to % are written as % and two
-// digits, and those from ~ on as ~ and two digits.
+// A key is stored as a text that people can read, and that sorts as its bytes do: bytes up to % are written
+// as % and two digits, and those from ~ on as ~ and two digits.
 const (
 	escapeLow, escapeHigh = '%', '~'
 	aboveAllKeys          = "\x7f"
@@ -48,7 +48,8 @@ func escape(key []byte) string {
 	return string(text)
 }
 
-// unescape is the inverse of escape. What only a contract of another language can have written stays as it is.
+// unescape is the inverse of escape. What only a contract of another language can have written stays as it
+// is.
 func unescape(text string) []byte {
 	key := make([]byte, 0, len(text))
 	for i := 0; i < len(text); i++ {

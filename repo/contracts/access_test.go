@@ -118,7 +118,8 @@ func TestAccessListsTravel(t *testing.T) {
 	}
 }
 
-// What follows a new version of a contract, or a new rule, is ordered as validators want it, however the pool has grown.
+// What follows a new version of a contract, or a new rule, is ordered as validators want it, however the pool
+// has grown.
 func TestPendingBehindItsPremise(t *testing.T) {
 	r := employer(t, repotest.NewWorld(t))
 	set := func(source string) {
@@ -275,8 +276,9 @@ func TestBlameOfEditsInOneBlock(t *testing.T) {
 	}
 }
 
-// mergeBeside merges edits beside some calls. Of cells that the target has changed too, one conflicts, one is set back
-// and one is set alike; one is of a row in which the target has changed another. It returns what is left out, and the cells.
+// mergeBeside merges edits beside some calls. Of cells that the target has changed too, one conflicts, one is
+// set back and one is set alike; one is of a row in which the target has changed another. It returns what is
+// left out, and the cells.
 func mergeBeside(t *testing.T, calls []string) (r *repo.Repo, result string) {
 	t.Helper()
 	r = employer(t, repotest.NewWorld(t))

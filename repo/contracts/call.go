@@ -26,7 +26,7 @@ type CallRequest struct {
 	Trace bool `json:",omitempty"`
 	// Record makes the call pending even if the function writes nothing, so that its answer can be proved.
 	Record bool `json:",omitempty"`
-	// Caller is the key of whoever calls in a dry run; nil for the usual identity.
+	// Caller is the caller's key in a dry run; nil for the usual identity.
 	Caller *[object.PublicSize]byte `json:",omitempty"`
 	At     string                   // revision on which a dry run calls; empty for what is checked out, with what is pending
 }
@@ -34,8 +34,8 @@ type CallRequest struct {
 // ErrArguments says that a function takes other arguments.
 var ErrArguments = errors.New("wrong arguments")
 
-// Call calls a function of a contract, and makes the call pending, unless it is a dry run or the function only answers.
-// The error wraps edit.ErrRefused if the contract or a rule refuses it.
+// Call calls a function of a contract, and makes the call pending, unless it is a dry run or the function
+// only answers. The error wraps edit.ErrRefused if the contract or a rule refuses it.
 func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
 	s, err := query.StateNow(ctx, v.in, req.At)
 	if err != nil {
@@ -103,7 +103,8 @@ func (e upgradedError) Hint() string {
 // it calls still may.
 func MayOnlyAnswer(f *engine.Function) bool { return f != nil && len(f.Writes) == 0 && !f.Tells }
 
-// argumentsOf reads arguments as the parameters of a function say. The contract is nil if it is no program.
+// argumentsOf reads arguments as the parameters of a function say. The contract is nil if it is not a
+// program.
 func argumentsOf(ctx context.Context, r *plumbing.Repository, c *program.Contract, req *CallRequest) ([][]byte, error) {
 	if c == nil {
 		if _, err := read(ctx, r, req.Contract, req.At); err != nil {

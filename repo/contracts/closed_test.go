@@ -28,7 +28,8 @@ func TestClosed(t *testing.T) {
 	evil := strings.Replace(closedBank, "1)", "1000000)", 1)
 	open := repo.SchemaChange{Table: "a", DropRules: []string{"closed"}}
 
-	// Nobody closes what another contract has closed, and who may only write changes neither the table nor its contract.
+	// Nobody closes what another contract has closed, and who may only write changes neither the table nor
+	// its contract.
 	bob, err := repo.Open(w.Paths["town"], w.Options("bob", "town"))
 	must.Do(t, err)
 	defer func() { _ = bob.Close() }()
@@ -53,7 +54,7 @@ func TestClosed(t *testing.T) {
 	must.Do(t, set(bob, "shop", "CREATE TABLE orders (id TEXT PRIMARY KEY, who TEXT REFERENCES a);"))
 	repotest.Commit(t, bob, "Orders of people in a closed table")
 
-	// In his own clone he is the owner. What he does there is left out elsewhere, by everybody who verifies.
+	// In his own clone Bob is the owner. What he does there is left out elsewhere, by everybody who verifies.
 	clone := w.Clone("town", "his", "bob")
 	_, err = clone.ChangeSchema(t.Context(), open)
 	must.Do(t, err)

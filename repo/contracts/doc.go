@@ -1,5 +1,5 @@
-// Package contracts keeps contracts, rows of a table like all others, and calls them: resolvers, whose rules decide the
-// conflicts of merges, and programs, whose functions people call.
+// Package contracts stores contracts, as ordinary rows of a table, and calls them. There are two kinds:
+// resolvers, whose rules decide the conflicts of merges, and programs, whose functions people call.
 //
 // It refuses to run them itself: packages contract/sql and contract/program do.
 package contracts

@@ -10,11 +10,12 @@ import (
 	"aergo/branch/runset"
 	"aergo/contract"
 	"aergo/repo/exchange"
+	"aergo/repo/hint"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 )
 
-// EventsRequest asks for the events that calls have told on a branch, the earliest first.
+// EventsRequest asks for the events that calls have emitted on a branch, the earliest first.
 type EventsRequest struct {
 	At       string // revision up to which; empty for the head of what is checked out
 	After    string // place of the last event that is known already, or the id of a block; empty for none
@@ -24,7 +25,7 @@ type EventsRequest struct {
 	Partly bool `json:",omitempty"`
 }
 
-// TracedEvent is an event with the call that has told it.
+// TracedEvent is an event with the call that emitted it.
 type TracedEvent struct {
 	contract.Event
 	Block       object.Hash
@@ -32,13 +33,13 @@ type TracedEvent struct {
 	Time        time.Time // of the block
 	Transaction exchange.TxID
 	Author      object.Identity
-	// Place names the event: whoever asks for what comes after it misses none and gets none twice.
+	// Place names the event: a request for what comes after it misses no event and repeats none.
 	Place string
 }
 
-// Events calls fn for events, in the order in which they were told. The blocks with calls run again for that.
-// The error wraps plumbing.ErrBeyond, before any event, if a shallow clone lacks blocks that may have some,
-// unless the request says Partly.
+// Events calls fn for events, in the order in which they were emitted. The blocks with calls run again for
+// that. The error wraps plumbing.ErrBeyond, before any event, if a shallow clone lacks blocks that may have
+// some, unless the request says Partly.
 func (v Verbs) Events(ctx context.Context, req EventsRequest, fn func(TracedEvent) error) error {
 	head, err := v.in.Resolve(ctx, plumbing.RevisionOrHead(req.At))
 	if err != nil {
@@ -161,7 +162,8 @@ func (t *telling) blocksSince(ctx context.Context, b branch.Block, from place) (
 			break
 		}
 		if boundary[b.ID] {
-			return nil, beyondError{b}
+			err := fmt.Errorf("the events up to block %s at height %d: %w", b.ID.Short(), b.Height, plumbing.ErrBeyond)
+			return nil, hint.With(err, "aergo fetch --unshallow brings them; for the later ones: aergo events --after "+b.ID.String())
 		}
 		receipts, err := t.ledger.Receipts(ctx, b)
 		if err != nil {
@@ -179,20 +181,6 @@ func (t *telling) blocksSince(ctx context.Context, b branch.Block, from place) (
 		}
 	}
 	return blocks, nil
-}
-
-// beyondError says that a shallow clone cannot tell the events of a block, and of those before it.
-type beyondError struct{ branch.Block }
-
-func (e beyondError) Error() string {
-	return fmt.Sprintf("the events up to block %s at height %d: %v", e.ID.Short(), e.Height, plumbing.ErrBeyond)
-}
-
-func (beyondError) Unwrap() error { return plumbing.ErrBeyond }
-
-// Hint says what to type.
-func (e beyondError) Hint() string {
-	return "aergo fetch --unshallow brings them; for the later ones: aergo events --after " + e.ID.String()
 }
 
 // tell calls fn for the events of a block behind the first ones.

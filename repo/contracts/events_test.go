@@ -50,8 +50,8 @@ func eventsAfter(t *testing.T, r *repo.Repo, place string) (told, places []strin
 	return told, places
 }
 
-// TestEventsLeaveOutNone does random work, and compares what is listed with what the calls have emitted: all at
-// once, from a random place on, and as somebody gets it who follows the branch one event at a time.
+// TestEventsLeaveOutNone does random work, and compares what is listed with what the calls have emitted: all
+// at once, from a random place on, and as somebody gets it who follows the branch one event at a time.
 func TestEventsLeaveOutNone(t *testing.T) {
 	rng, r, ctx := random.New(t), repotest.New(t), t.Context()
 	var emitted, followed []string

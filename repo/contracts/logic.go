@@ -22,12 +22,14 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Contracts are rows of a table, so that they are signed, committed, merged and versioned like all other rows.
+// Contracts are rows of a table, so that they are signed, committed, merged and versioned like all other
+// rows.
 const (
 	contractTable  = program.ContractTable
 	contractSource = program.SourceField
 	contractKind   = program.KindField
-	// rulesLanguage is the field with the language of a resolver's rules; those from before there was a second one lack it.
+	// rulesLanguage is the field with the language of a resolver's rules; those from before there was a
+	// second one lack it.
 	rulesLanguage = program.LanguageField
 	kindResolver  = "resolver"
 	kindBuiltin   = "built-in"
@@ -39,15 +41,16 @@ const MaxBytes = branch.MaxLogicBytes
 // ErrNoContract says that no contract or built-in merge logic has a name.
 var ErrNoContract = errors.New("contract not found")
 
-// Contract is a resolver, whose rules in SQL decide the conflicts of merges, or a program, whose functions people call.
+// Contract is a resolver, whose rules in SQL decide the conflicts of merges, or a program, whose functions
+// people call.
 type Contract struct {
 	Name   string
 	Kind   string      // resolver, program or built-in
 	Source []byte      // a text, or a module of WebAssembly
 	Hash   object.Hash // hash of the source
 
-	// Language is the one that the rules of a resolver are in, as contract/sql counts, or that a program is in, as
-	// contract/languages does.
+	// Language is the one that the rules of a resolver are in, as contract/sql counts, or that a program is
+	// in, as contract/languages does.
 	Language uint64
 	// Closed says that only an administrator changes the program.
 	Closed bool
@@ -58,11 +61,12 @@ type Contract struct {
 // IsProgram says whether the contract has functions.
 func (c *Contract) IsProgram() bool { return c.Kind == program.KindProgram }
 
-// Closing returns the edit that closes the program, so that only an administrator changes it, or opens it again. The
-// tables that it has closed stay so, and keep it closed.
+// Closing returns the edit that closes the program, so that only an administrator changes it, or opens it
+// again. The tables that it has closed stay so, and keep it closed.
 func (c *Contract) Closing(closed bool) table.Spec { return closing(c.Name, closed) }
 
-// Describe returns what a program offers. The error wraps edit.ErrNoFunction if the contract is none.
+// Describe returns what a program offers. The error wraps edit.ErrNoFunction if the contract is not a
+// program.
 func (c *Contract) Describe() (*engine.Interface, error) {
 	if b, ok := builtinNamed(c.Name); ok && c.Kind == kindBuiltin {
 		return b.New(b.Name).Describe(), nil
@@ -82,13 +86,14 @@ type MergeLogic struct {
 	Source []byte // rules in SQL
 }
 
-// languageOf returns the language in which a new program is, and false if the source is none. A repository of edition 0
-// stores programs, though it cannot call them.
+// languageOf returns the language of a new program, and false if the source is not a program. A repository of
+// edition 0 stores programs, though it cannot call them.
 func languageOf(source []byte, edition uint64) (languages.Language, bool) {
 	return languages.Of(max(edition, 1)).For(string(source))
 }
 
-// languageOfRules returns the language in which new rules are: the delegates of a network may not know the newest one yet.
+// languageOfRules returns the language for new rules: the delegates of a network may not know the newest one
+// yet.
 func languageOfRules(edition uint64) uint64 {
 	if edition == 0 {
 		return sql.LanguageSQLite
@@ -96,14 +101,15 @@ func languageOfRules(edition uint64) uint64 {
 	return sql.LanguageExact
 }
 
-// SetContract adds pending transactions that store a contract under a name, and make the tables of a program. The source
-// must compile and pass the test cases in its comments.
+// SetContract adds pending transactions that store a contract under a name, and make the tables of a program.
+// The source must compile and pass the test cases in its comments.
 func (v Verbs) SetContract(ctx context.Context, name string, source []byte) (edit.Prepared, error) {
 	return v.SetContractWith(ctx, name, source, "")
 }
 
-// SetContractWith is SetContract with the message for a module's instantiate, if the contract is new, or else for its
-// migrate. The empty one stands for {}. The error wraps ErrArguments if there is a message and nothing takes it.
+// SetContractWith is SetContract with the message for a module's instantiate, if the contract is new, or else
+// for its migrate. The empty one stands for {}. The error wraps ErrArguments if there is a message and
+// nothing takes it.
 func (v Verbs) SetContractWith(ctx context.Context, name string, source []byte, message string) (edit.Prepared, error) {
 	if _, builtin := sql.BuiltinSource(name); builtin {
 		return edit.Prepared{}, fmt.Errorf("contract %q: %w: a built-in contract has this name", name, ref.ErrBadName)
@@ -117,7 +123,7 @@ func (v Verbs) SetContractWith(ctx context.Context, name string, source []byte, 
 	}
 	language, isProgram := languageOf(source, l.Edition)
 	if isProgram && strings.Contains(name, ".") {
-		return edit.Prepared{}, fmt.Errorf("contract %q: %w: functions are called as CONTRACT.FUNCTION, so there is no point in it", name, ref.ErrBadName)
+		return edit.Prepared{}, fmt.Errorf("contract %q: %w: functions are called as CONTRACT.FUNCTION, so its name cannot have a dot", name, ref.ErrBadName)
 	}
 
 	tested, err := test(ctx, surroundings{v}, TestRequest{Name: name, Source: source}, l.Edition)
@@ -137,7 +143,7 @@ func (v Verbs) SetContractWith(ctx context.Context, name string, source []byte, 
 		return setProgram(ctx, v.in, name, language, string(source), message)
 	}
 	if message != "" {
-		return edit.Prepared{}, unusedMessage{name}
+		return edit.Prepared{}, unusedMessage(name)
 	}
 	row := contractRow(name, kindResolver, value.Field{Name: contractSource, Enc: value.AppendText(nil, string(source))})
 	if rules := languageOfRules(l.Edition); rules != sql.LanguageSQLite {
@@ -254,8 +260,8 @@ func (v Verbs) Contracts(ctx context.Context, at string, fn func(Contract) error
 	return err
 }
 
-// FoundBranch makes a branch with a merge logic: a built-in one, or a contract as it is at the start of the branch. The
-// branch begins with a block of its own, which fixes the logic for good.
+// FoundBranch makes a branch with a merge logic: a built-in one, or a contract as it is at the start of the
+// branch. The branch begins with a block of its own, which fixes the logic for good.
 func (v Verbs) FoundBranch(ctx context.Context, name ref.Name, at, logic string) (ref.Branch, error) {
 	r := v.in
 	var b ref.Branch

@@ -38,8 +38,8 @@ func anyEdit(rng *rand.Rand) table.Spec {
 	return spec
 }
 
-// TestMergeLogicKeepsRules merges random pairs of branches that each keep to the rules into one whose merge logic says what rows
-// get that break one, by several workers; others come to the same.
+// TestMergeLogicKeepsRules merges random pairs of branches that each keep to the rules into one whose merge
+// logic says what rows get that break one, by several workers; others come to the same.
 func TestMergeLogicKeepsRules(t *testing.T) {
 	rng := random.New(t)
 	opts := repotest.Options(t)

@@ -12,12 +12,13 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/edit"
+	"aergo/repo/hint"
 )
 
-// IsModule says whether the contract is a module of WebAssembly, whose source is no text.
+// IsModule says whether the contract is a WebAssembly module, whose source is binary.
 func (c *Contract) IsModule() bool { return c.IsProgram() && c.Language == languages.WebAssembly }
 
-// Text returns the source, and of a module what people can be told in its place.
+// Text returns the source, or for a module a readable summary.
 func (c *Contract) Text() string {
 	if !c.IsModule() {
 		return string(c.Source)
@@ -43,7 +44,7 @@ func checkModule(source string, edition uint64) error {
 	language, ok := languages.Of(edition).Numbered(languages.WebAssembly)
 	if !ok {
 		return &ProgramError{&engine.Error{
-			Message: fmt.Sprintf("blocks of edition %d know no WebAssembly", edition), Help: "aergo upgrade brings the repository to the newest edition",
+			Message: fmt.Sprintf("edition %d does not support WebAssembly", edition), Help: "aergo upgrade brings the repository to the newest edition",
 		}}
 	}
 	_, err := language.Compile(source)
@@ -61,7 +62,7 @@ func (s *setting) start(function string) error {
 		Contract: s.name, Function: function, Args: [][]byte{value.AppendText(nil, cmp.Or(message, "{}"))}, Steps: engine.MaxSteps,
 	})
 	if errors.Is(err, edit.ErrContractRefuses) {
-		return hinted{err, fmt.Sprintf("nothing is set; write the message for %s last: aergo contract set %s FILE '{...}'", function, s.name)}
+		return hint.With(err, fmt.Sprintf("nothing is set; write the message for %s last: aergo contract set %s FILE '{...}'", function, s.name))
 	}
 	return err
 }
@@ -78,34 +79,15 @@ func explain(err error, c *program.Contract, function string) error {
 
 	switch {
 	case errors.Is(err, edit.ErrNoFunction) && c.Function(function) == nil:
-		return hinted{err, fmt.Sprintf(`a module takes messages, by execute or query: aergo call %s.execute '{%q:{}}'`, c.Name, function)}
+		return hint.With(err, fmt.Sprintf(`a module takes messages, by execute or query: aergo call %s.execute '{%q:{}}'`, c.Name, function))
 	case errors.Is(err, edit.ErrContractRefuses):
-		return hinted{err, "the JSON schema that comes with the module has its messages; aergo ls " + c.Tables[0].Name + " shows what it has stored"}
+		return hint.With(err, "the JSON schema that comes with the module has its messages; aergo ls "+c.Tables[0].Name+" shows what it has stored")
 	}
 	return err
 }
 
-// hinted is an error with what to type.
-type hinted struct {
-	error
-	hint string
-}
-
-func (e hinted) Unwrap() error { return e.error }
-
-// Hint says what to type.
-func (e hinted) Hint() string { return e.hint }
-
-// unusedMessage says that a contract is set with a message, and nothing takes it.
-type unusedMessage struct{ contract string }
-
-func (e unusedMessage) Error() string {
-	return fmt.Sprintf("%v: only the instantiate of a new module, and the migrate of one that replaces another, take a message", ErrArguments)
-}
-
-func (unusedMessage) Unwrap() error { return ErrArguments }
-
-// Hint says what to type.
-func (e unusedMessage) Hint() string {
-	return "leave it out: aergo contract set " + e.contract + " FILE"
+// unusedMessage is the error for a contract that is set with a message which nothing takes.
+func unusedMessage(contract string) error {
+	err := fmt.Errorf("%w: only the instantiate of a new module, and the migrate of one that replaces another, take a message", ErrArguments)
+	return hint.With(err, "leave it out: aergo contract set "+contract+" FILE")
 }

@@ -57,7 +57,8 @@ func TestCallsOfAModuleRunInParallel(t *testing.T) {
 	wantTold(t, other, "get 17/seen", "17/n=x,")
 }
 
-// A merge runs calls again, leaves out those that are refused then, and compares edits of other tables by cell.
+// A merge runs calls again, leaves out those that are refused then, and compares edits of other tables by
+// cell.
 func TestCallsOfAModuleMerge(t *testing.T) {
 	r := withPuppet(t, repotest.NewWorld(t), modules.Puppet)
 	_, err := r.SetContract(t.Context(), "seats", []byte(`CREATE TABLE seats (id INTEGER PRIMARY KEY) CLOSED;
@@ -140,7 +141,8 @@ func TestALargeModule(t *testing.T) {
 	}
 }
 
-// Scans find what a sorted map has: in blocks, among what is pending, and among the changes of the call itself.
+// Scans find what a sorted map has: in blocks, among what is pending, and among the changes of the call
+// itself.
 func TestScansOfAModuleAgreeWithAMap(t *testing.T) {
 	r, rng, model := withPuppet(t, repotest.NewWorld(t), modules.Puppet), random.New(t), map[string]int{}
 	key := func() (k string) {

@@ -7,12 +7,12 @@ import (
 	"aergo/contract/sql"
 )
 
-// nameChecker is a program that can tell whether its names stand for something.
+// nameChecker is a program that can check whether its names are defined.
 type nameChecker interface {
 	CheckNames(source string, columnsOf func(table string) ([]string, error)) error
 }
 
-// checkNames refuses names in a program that stand for nothing, if its language can tell.
+// checkNames refuses undefined names in a program, if its language can tell.
 func checkNames(p engine.Program, source string, columnsOf func(table string) ([]string, error)) error {
 	if checker, ok := p.(nameChecker); ok {
 		return programError(checker.CheckNames(source, columnsOf))

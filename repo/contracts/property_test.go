@@ -75,8 +75,9 @@ func anyCall(rng *rand.Rand, accounts int) (string, [][]byte) {
 	return "interest", [][]byte{number(3)}
 }
 
-// TestCallsTouchWhatIsForeseen runs random calls in the order and side by side that a proposer finds, as they come, and then
-// one after another and by other numbers of workers: each is confined to what was declared, and all come to the same.
+// TestCallsTouchWhatIsForeseen runs random calls in the order and side by side that a proposer finds, as they
+// come, and then one after another and by other numbers of workers: each is confined to what was declared,
+// and all come to the same.
 func TestCallsTouchWhatIsForeseen(t *testing.T) {
 	rng := random.New(t)
 	opts := repotest.Options(t)

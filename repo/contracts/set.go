@@ -26,7 +26,7 @@ type setting struct {
 	*engine.Interface
 }
 
-// setProgram makes pending a program, its tables, and its upgrades that have not run yet.
+// setProgram adds pending transactions for a program, its tables, and its upgrades that have not run yet.
 func setProgram(ctx context.Context, r *plumbing.Repository, name string, language languages.Language, source, message string) (edit.Prepared, error) {
 	p, err := language.CompileAs(name, source)
 	if err != nil {
@@ -57,7 +57,7 @@ func setProgram(ctx context.Context, r *plumbing.Repository, name string, langua
 			return err
 		}
 		if s.message != "" {
-			return unusedMessage{name}
+			return unusedMessage(name)
 		}
 		if err := s.makeTables(func(edit.Rule) bool { return true }); err != nil {
 			return err
@@ -80,8 +80,8 @@ func (s *setting) find(name string) (c *program.Contract, closed bool, err error
 	return find(s.ctx, now, name)
 }
 
-// upgrade calls the upgrade functions that have not run. They find the new columns, and fill them before the new rules
-// hold.
+// upgrade calls the upgrade functions that have not run. They find the new columns, and fill them before the
+// new rules hold.
 func (s *setting) upgrade() error {
 	c, _, err := s.find(s.name)
 	if c == nil || len(c.Waits) == 0 {
@@ -120,8 +120,8 @@ func (s *setting) makeTables(isWanted func(edit.Rule) bool) error {
 	return nil
 }
 
-// closeCalled sees to it that all contracts are closed which a closed one calls by name, and those that they call. One
-// without tables is closed for that: nobody's rows are the worse for it. Of one with tables somebody has to decide.
+// closeCalled makes sure that every contract that a closed one calls by name, directly or not, is closed too.
+// It closes those without tables, which affects nobody's rows, and refuses open ones with tables.
 func (s *setting) closeCalled(name string, seen map[string]bool) error {
 	c, closed, err := s.find(name)
 	if !closed || seen[name] {
@@ -154,7 +154,7 @@ func (s *setting) close(caller string, out engine.Outside) error {
 		refusal.Help = "aergo contract set " + out.Contract + " FILE stores it first"
 	case len(called.Tables) > 0:
 		refusal.Message += out.Contract + " is open"
-		refusal.Help = "write CLOSED behind its tables; aergo contract close " + out.Contract + " closes its functions alone"
+		refusal.Help = "write CLOSED after its tables; aergo contract close " + out.Contract + " closes its functions alone"
 	default:
 		return s.script.Write([]table.Spec{closing(out.Contract, true)})
 	}

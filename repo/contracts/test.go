@@ -27,7 +27,7 @@ type TestRequest struct {
 	With map[string][]byte
 }
 
-// Tested is what the cases of a contract have come to, and what its language warns of.
+// Tested holds the results of a contract's cases, and the warnings of its language.
 type Tested struct {
 	cases.Result
 	Warnings []engine.Warning
@@ -52,7 +52,8 @@ func Test(ctx context.Context, in Surroundings, req TestRequest) (Tested, error)
 	return test(ctx, in, req, branch.Edition)
 }
 
-// Compile compiles the source of a contract by itself, and returns the results of the test cases in its comments.
+// Compile compiles the source of a contract by itself, and returns the results of the test cases in its
+// comments.
 func Compile(ctx context.Context, source []byte) ([]sql.Tried, error) {
 	tested, err := Test(ctx, nil, TestRequest{Name: "contract", Source: source})
 	var out []sql.Tried
@@ -62,7 +63,7 @@ func Compile(ctx context.Context, source []byte) ([]sql.Tried, error) {
 	return out, err
 }
 
-// Plain returns a line of a case as those of resolvers are told: what is wanted and what was got are equal if it holds.
+// Plain returns a line of a case in the form that resolvers use, in which Want equals Got if the case holds.
 func Plain(t cases.Tried) sql.Tried {
 	out := sql.Tried{Line: t.Line, Case: t.Case, Want: strings.TrimPrefix(t.Want, "answers "), Got: strings.TrimPrefix(t.Got, "answers "), Steps: t.Steps}
 	if t.Holds && !strings.HasPrefix(out.Want, "error: ") {
@@ -119,7 +120,8 @@ func ownColumns(p *engine.Interface) func(name string) ([]string, error) {
 	}
 }
 
-// gather returns the programs and tables of a repository, which may be nil, and other programs on top of them.
+// gather returns the programs and tables of a repository, which may be nil, and other programs on top of
+// them.
 func gather(ctx context.Context, in Surroundings, with map[string][]byte) (cases.Surroundings, error) {
 	var around cases.Surroundings
 	if in != nil {

@@ -111,7 +111,7 @@ func (m *market) write(b *testing.B, fn func(w store.Writer)) {
 	must.Do(b, w.Commit(b.Context()))
 }
 
-// calls has each stranger sign a call as a batch of his own, and the owner the orders that let them in.
+// calls has each stranger sign a call as a batch of their own, and the owner the orders that let them in.
 func (m *market) calls(b *testing.B, function string, receiver func(i int) string) (spans []branch.Span, orders []object.Hash) {
 	b.Helper()
 	mark, view := object.Mark{Block: m.head.ID, Height: m.head.Height}, branch.NewOverlay(b.Context(), m.Runtime, m.State(m.head))
@@ -153,8 +153,8 @@ func (m *market) propose(b *testing.B, l *branch.Ledger, w store.Writer, spans [
 	return block
 }
 
-// on returns how long some work takes on so many processors, by a ledger that knows no signature and no node. With
-// several copies each does all of it, at the same time, with its share of the processors.
+// on returns how long some work takes on so many processors, by a ledger that knows no signature and no node.
+// With several copies each does all of it, at the same time, with its share of the processors.
 func (m *market) on(processors, copies int, work func(l *branch.Ledger)) time.Duration {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(processors))
 	ledgers := make([]branch.Ledger, copies)
@@ -174,8 +174,8 @@ func (m *market) on(processors, copies int, work func(l *branch.Ledger)) time.Du
 	return time.Since(start)
 }
 
-// BenchmarkTransfersOfStrangers proposes and validates a block of transfers, on one processor and on two: once by a
-// function whose rows are foreseen, and once by one that has to find them by running.
+// BenchmarkTransfersOfStrangers proposes and validates a block of transfers, on one processor and on two:
+// once by a function whose rows are foreseen, and once by one that has to find them by running.
 func BenchmarkTransfersOfStrangers(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // as a process that has the memory would
 	m, table := newMarket(b), ""

@@ -1,4 +1,5 @@
-// Package evmtest lets the program of a test stand in for aergo-evm, so that none has to be built. It is for tests alone.
+// Package evmtest lets the program of a test stand in for aergo-evm, so that none has to be built. It is for
+// tests alone.
 package evmtest
 
 import (
@@ -12,7 +13,8 @@ import (
 	"testing"
 )
 
-// Main is a TestMain, after which calls reach serve as they reach the machine for users: in a process of its own.
+// Main is a TestMain, after which calls reach serve as they reach the machine for users: in a process of its
+// own.
 func Main(m *testing.M, serve func(in io.Reader, out io.Writer) error) {
 	if len(os.Args) == 2 && os.Args[1] == "serve" {
 		runtime.GOMAXPROCS(1)

@@ -37,10 +37,10 @@ const benchRuns = 3
 
 var transfers = flag.Int("transfers", 10_000, "how many the block of BenchmarkTransfers has")
 
-// BenchmarkTransfers validates a block in which strangers each pay OpenZeppelin's ERC-20 to a new account, and has
-// go-ethereum validate a block of the same signed transactions. Both recover the senders, execute, and compute the root
-// of the state and that of the receipts, in memory. Since the machine is another process, taskset says how many
-// processors there are.
+// BenchmarkTransfers validates a block in which strangers each pay OpenZeppelin's ERC-20 to a new account,
+// and has go-ethereum validate a block of the same signed transactions. Both recover the senders, execute,
+// and compute the root of the state and that of the receipts, in memory. Since the machine is another
+// process, taskset says how many processors there are.
 func BenchmarkTransfers(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	c, ann := newChain(b), walletOf("ann")
@@ -126,7 +126,8 @@ func (c *chain) validator(series ...[][]byte) func() {
 	}
 }
 
-// gethValidator does the same with go-ethereum. Its senders have ether, since it takes the fees that they offer.
+// gethValidator does the same with go-ethereum. Its senders have ether, since it takes the fees that they
+// offer.
 func gethValidator(b *testing.B, id *big.Int, series ...[][]byte) func() {
 	config, engine := *params.MergedTestChainConfig, beacon.New(ethash.NewFaker())
 	config.ChainID, config.OsakaTime = id, nil

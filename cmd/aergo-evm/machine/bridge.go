@@ -11,9 +11,9 @@ import (
 	"aergo/contract/evm/pipe"
 )
 
-// Contracts of other languages are reached through two accounts. A precompiled contract learns neither who calls it,
-// nor with how much gas, nor whether it may change anything. So Solidity calls the bridge, whose code finds that out and
-// calls the gate, which is precompiled and opens to nobody else.
+// Contracts of other languages are reached through two accounts. A precompiled contract learns neither who
+// calls it, nor with how much gas, nor whether it may change anything. So Solidity calls the bridge, whose
+// code finds that out and calls the gate, which is precompiled and opens to nobody else.
 var (
 	bridgeAddress = common.Address{18: 0xae, 19: 0x60}
 	gateAddress   = common.Address{18: 0xae, 19: 0x61}
@@ -26,8 +26,8 @@ const (
 	passingGas = 3000 // at most, between the bridge's GAS and the gate
 )
 
-// bridgeCode returns the code of the bridge. It passes its input to the gate, behind its gas and its caller, and returns
-// or reverts as the gate does. It takes no ether, and in a static call it only reads.
+// bridgeCode returns the code of the bridge. It passes its input to the gate, behind its gas and its caller,
+// and returns or reverts as the gate does. It takes no ether, and in a static call it only reads.
 func bridgeCode() []byte {
 	p := program.New()
 	unless := func(ops ...vm.OpCode) { // skips them if the top of the stack is not zero
@@ -58,7 +58,8 @@ type gate struct {
 
 func (*gate) Name() string { return "AERGO" }
 
-// RequiredGas makes the call, since only that tells what it costs. If it is too much, the interpreter takes it back.
+// RequiredGas makes the call, since only that tells what it costs. If it is too much, the interpreter takes
+// it back.
 func (g *gate) RequiredGas(input []byte) uint64 {
 	if !g.isOpen {
 		g.returned = pipe.Returned{Failure: pipe.Reverted}
@@ -84,8 +85,8 @@ func (g *gate) Run([]byte) ([]byte, error) {
 	return g.returned.Output, nil
 }
 
-// callOut hands the host what the job has done so far, and has it make a call. That may change any account, so the job
-// goes on as if it had read none.
+// callOut hands the host what the job has done so far, and has it make a call. That may change any account,
+// so the job goes on as if it had read none.
 func (s *state) callOut(c *pipe.Outcall) pipe.Returned {
 	c.Changes = s.changes(false)
 	for p, value := range s.transient {

@@ -163,7 +163,8 @@ func TestTheBridgeKeepsEthereumsGuarantees(t *testing.T) {
 	p.answers("[false,false,false,false]", "aergo.evm.pay", p.address, "sneak(string,bytes)(bool[4])", list{"notes.note(uint8)", word(1)}, 1)
 	p.has("0", "")
 
-	// A guard against reentrancy that lies in transient storage is seen from the inside, and cannot be lifted there.
+	// A guard against reentrancy that lies in transient storage is seen from the inside, and cannot be lifted
+	// there.
 	const withWords = "locked(string,bytes)(uint256,uint256,uint256,uint256)" // the count; offset, length and content
 	p.answers("[2,64,32,7]", "aergo.evm.call", p.address, withWords, list{"notes.peek(address)(uint256)", p.itself})
 	p.refuses("leave transient storage", "aergo.evm.call", p.address, "locked(string,bytes)", list{"notes.unlock(address)", p.itself})

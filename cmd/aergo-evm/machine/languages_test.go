@@ -21,14 +21,16 @@ CREATE FUNCTION visit(message TEXT) AS
   CALL "outer".execute(message);
 END;`
 
-// One transaction goes from AERGOSQL to a module, to Solidity, to another module, and to AERGOSQL again. Each counts.
+// One transaction goes from AERGOSQL to a module, to Solidity, to another module, and to AERGOSQL again. Each
+// counts.
 func TestAllThreeLanguagesInOneTransaction(t *testing.T) {
 	p := newProbe(t)
 	p.set("outer", modules.Puppet)
 	p.set("inner", modules.Puppet)
 	p.set("front", front)
 
-	// way returns the outer module's message: which function of Solidity it calls, and what comes to notes in the end.
+	// way returns the outer module's message: which function of Solidity it calls, and what comes to notes in
+	// the end.
 	way := func(outerReply, solidity, innerReply, last string) string {
 		inner := hexutil.Encode(input(t, "(string)", "inc n;"+modules.Send(modules.Execute("notes", last, innerReply, ""))))
 		call := fmt.Sprintf(`{"call":{"address":%q,"signature":"%s(string,bytes)","arguments":["inner.execute(string)",%q]}}`, p.address, solidity, inner)

@@ -1,7 +1,8 @@
-// Package machine runs Ethereum's messages with go-ethereum's interpreter. No other package imports go-ethereum, whose
-// interfaces change from release to release.
+// Package machine runs Ethereum's messages with go-ethereum's interpreter. No other package imports
+// go-ethereum, whose interfaces change from release to release.
 //
-// What a job comes to is stored in blocks, words included: it follows from the job and from the host's answers alone.
+// What a job comes to is stored in blocks, words included: it follows from the job and from the host's
+// answers alone.
 //
 // The package refuses to know rows, branches and who may send what.
 package machine

@@ -161,7 +161,8 @@ func (c *chain) sign(w wallet, tx types.TxData) []byte {
 	return raw
 }
 
-// signed returns a transaction that offers a fee, as those of wallets do. Without a recipient it creates a contract.
+// signed returns a transaction that offers a fee, as those of wallets do. Without a recipient it creates a
+// contract.
 func (c *chain) signed(w wallet, nonce uint64, to string, data []byte) []byte {
 	tx := &types.DynamicFeeTx{ChainID: c.id, Nonce: nonce, Gas: 3_000_000, GasFeeCap: big.NewInt(1e9), GasTipCap: big.NewInt(1), Data: data}
 	if to != "" {

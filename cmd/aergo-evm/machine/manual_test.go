@@ -12,7 +12,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestTheCallsOfTheManual makes the calls that docs/ethereum.md shows, and compares the answers that it shows.
+// TestTheCallsOfTheManual makes the calls that docs/ethereum.md shows, and compares the answers that it
+// shows.
 func TestTheCallsOfTheManual(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/ethereum.md")
 	must.Do(t, err)

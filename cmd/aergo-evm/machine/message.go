@@ -22,7 +22,8 @@ type message struct {
 	offer, price   uint256.Int // for a unit of gas: at most, and in this block
 }
 
-// messageOf returns the message of a job. It refuses a transaction that is invalid whatever the accounts hold.
+// messageOf returns the message of a job. It refuses a transaction that is invalid whatever the accounts
+// hold.
 func messageOf(evm *vm.EVM, job *pipe.Job) (*message, error) {
 	if job.Signed == nil {
 		return &message{Message: job.Message}, nil

@@ -57,8 +57,9 @@ type expected struct {
 // mostGas is the highest limit that can be set.
 const mostGas = 3_000_000_000
 
-// TestOfficialStateTests sets the accounts of each test as an administrator does, and sends its signed transaction.
-// What aergo does not do as Ethereum does on purpose is counted by its reason; every other difference fails.
+// TestOfficialStateTests sets the accounts of each test as an administrator does, and sends its signed
+// transaction. What aergo does not do as Ethereum does on purpose is counted by its reason; every other
+// difference fails.
 func TestOfficialStateTests(t *testing.T) {
 	counts, empty := map[string]int{}, &world{t: t, runtime: program.New(), rows: map[string][]byte{}}
 	must.Do(t, filepath.WalkDir(*official, func(path string, _ fs.DirEntry, err error) error {
@@ -131,7 +132,8 @@ func (s *stateTest) check(w *world, want expected) error {
 		return errors.New("other logs")
 	}
 
-	// Ethereum's root tells an empty account from none, and no instruction does. Those of the test may have stayed.
+	// Ethereum's root tells an empty account from none, and no instruction does. Those of the test may have
+	// stayed.
 	after := w.accounts()
 	var empty []common.Address
 	for address, a := range s.Pre {

@@ -14,7 +14,8 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-// compiled returns the code that creates a contract of testdata/Tokens.sol. NODE_PATH has solc and OpenZeppelin's contracts.
+// compiled returns the code that creates a contract of testdata/Tokens.sol. NODE_PATH has solc and
+// OpenZeppelin's contracts.
 func compiled(t testing.TB, name string) []byte {
 	t.Helper()
 	node := exec.Command("node", "testdata/compile.js", "testdata/Tokens.sol", name)

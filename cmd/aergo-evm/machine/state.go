@@ -119,7 +119,8 @@ func (s *state) RevertToSnapshot(n int) {
 	s.undo = s.undo[:n]
 }
 
-// changes returns what differs from the host's. At the end of a job, accounts that have destroyed themselves go.
+// changes returns what differs from the host's. At the end of a job, accounts that have destroyed themselves
+// go.
 func (s *state) changes(isEnd bool) pipe.Changes {
 	c := pipe.Changes{Logs: s.logs}
 	for _, a := range s.accounts.order {

@@ -24,7 +24,8 @@ type transition struct {
 	value *uint256.Int
 }
 
-// transact runs the message of a job as Ethereum runs a transaction, but leaves it to the host which nonce may run.
+// transact runs the message of a job as Ethereum runs a transaction, but leaves it to the host which nonce
+// may run.
 func transact(evm *vm.EVM, s *state, job *pipe.Job) (*pipe.Result, error) {
 	m, err := messageOf(evm, job)
 	if err != nil {
@@ -94,8 +95,8 @@ func (t *transition) hasOwnCode(a common.Address) bool {
 	return len(code) > 0 && (!delegates || !t.evm.GetRules().IsPrague)
 }
 
-// execute runs the message. It does so by the nonce that it was signed with, from which the address of a new contract
-// follows, and leaves the account the greatest that it has had.
+// execute runs the message. It does so by the nonce that it was signed with, from which the address of a new
+// contract follows, and leaves the account the greatest that it has had.
 func (t *transition) execute(gas uint64) *pipe.Result {
 	s, rules := t.state, t.evm.GetRules()
 	s.Prepare(rules, t.Sender, t.job.Coinbase, t.recipient(), vm.ActivePrecompiles(rules), t.accesses)
@@ -121,7 +122,8 @@ func (t *transition) execute(gas uint64) *pipe.Result {
 	return &r
 }
 
-// beginCall uses the nonce, and lets accounts refer to the code of others, as their holders have signed (EIP-7702).
+// beginCall uses the nonce, and lets accounts refer to the code of others, as their holders have signed
+// (EIP-7702).
 func (t *transition) beginCall() {
 	s := t.state
 	if !t.job.IsCall {

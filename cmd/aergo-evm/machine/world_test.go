@@ -26,8 +26,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// world is rows in a map, on which the runtime of blocks decides calls. Unlike a repository it lets a test say what
-// block they run in. It implements contract.View.
+// world is rows in a map, on which the runtime of blocks decides calls. Unlike a repository it lets a test
+// say what block they run in. It implements contract.View.
 type world struct {
 	contract.View // what no call here asks
 

@@ -11,8 +11,8 @@ import (
 	"aergo/contract/exact"
 )
 
-// Decode returns the values of a tuple. Addresses become texts in lower case, tuples and arrays inside it lists. Bytes
-// behind the values are passed over, as Solidity does.
+// Decode returns the values of a tuple. Addresses become texts in lower case, tuples and arrays inside it
+// lists. Bytes behind the values are passed over, as Solidity does.
 func (t *Type) Decode(data []byte) ([]engine.Value, error) {
 	d := decoder{left: len(data)}
 	values := d.all(t, t.count(), data)

@@ -111,7 +111,8 @@ func padded(b []byte) []byte {
 	return append(slices.Clip(b), make([]byte, -len(b)&(wordBytes-1))...)
 }
 
-// Bytes returns the content of bytes, or of a text of 0x and hexadecimal digits, and whether v is one of the two.
+// Bytes returns the content of bytes, or of a text of 0x and hexadecimal digits, and whether v is one of the
+// two.
 func Bytes(v engine.Value) ([]byte, bool) {
 	if v.Kind() == engine.Bytes {
 		return []byte(v.Text()), true

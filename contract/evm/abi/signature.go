@@ -1,7 +1,8 @@
 // Package abi turns values of contracts into the arguments and answers of Solidity's functions, and back.
 //
 // What it takes, what it makes and the words of its refusals are part of what blocks mean. Every error is an
-// *engine.Refusal. The package refuses to know fixed-point numbers, function pointers, and files that describe contracts.
+// *engine.Refusal. The package refuses to know fixed-point numbers, function pointers, and files that
+// describe contracts.
 package abi
 
 import (
@@ -56,8 +57,8 @@ type Type struct {
 // Len returns how many parts a tuple has.
 func (t *Type) Len() int { return len(t.parts) }
 
-// Parse reads a signature such as "balanceOf(address)(uint256)". "returns" may stand between the two lists, and the
-// second one may be left out.
+// Parse reads a signature such as "balanceOf(address)(uint256)". "returns" may stand between the two lists,
+// and the second one may be left out.
 func Parse(signature string) (*Signature, error) {
 	if len(signature) > maxSignatureBytes {
 		return nil, engine.Refuse("a signature has at most %d bytes", maxSignatureBytes)

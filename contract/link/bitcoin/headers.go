@@ -63,8 +63,8 @@ func (e *Entry) Block() link.Block {
 	return link.Block{Height: e.Height, ID: e.Hash().Shown(), TimeMillis: uint64(e.Time()) * 1000}
 }
 
-// IsOldEnough says whether a header has waited out the delay of a link. Miners choose its time, so the delay counts from
-// its arrival as well.
+// IsOldEnough says whether a header has waited out the delay of a link. Miners choose its time, so the delay
+// counts from its arrival as well.
 func (e *Entry) IsOldEnough(l *link.Link, nowMillis uint64) bool {
 	return l.DelayMillis == 0 || max(e.ArrivedMillis, e.Block().TimeMillis)+l.DelayMillis <= nowMillis
 }
@@ -150,7 +150,8 @@ func (h *headers) start() error {
 	return h.setConfirmed(e)
 }
 
-// resume puts the link on the heaviest chain at its height, and refuses unless that block was confirmed before.
+// resume puts the link on the heaviest chain at its height, and refuses unless that block was confirmed
+// before.
 func (h *headers) resume() error {
 	line, err := h.back(h.chain.Tip, h.link.Height)
 	if err != nil {
@@ -167,7 +168,8 @@ func (h *headers) resume() error {
 	return engine.Refuse("link %s must resume at a height before the chains forked, and not below %d", h.link.Name, h.chain.Height)
 }
 
-// add checks and stores headers, and moves the tip if they have more work. Of two chains with the same, the first stays.
+// add checks and stores headers, and moves the tip if they have more work. Of two chains with the same, the
+// first stays.
 func (h *headers) add(all []byte) error {
 	if len(all)%block.HeaderBytes != 0 || len(all) > MaxHeaders*block.HeaderBytes {
 		return engine.Refuse("a proof has up to %d headers of %d bytes", MaxHeaders, block.HeaderBytes)
@@ -204,7 +206,8 @@ func (h *headers) add(all []byte) error {
 	return err
 }
 
-// extend stores a header behind some, of which its parent is the first. One that is there keeps its time of arrival.
+// extend stores a header behind some, of which its parent is the first. One that is there keeps its time of
+// arrival.
 func (h *headers) extend(recent []*Entry, next block.Header) (*Entry, error) {
 	parent, now := recent[0], witness.NowMillis(h.call)
 	e := &Entry{Header: next, Height: parent.Height + 1, PeriodSeconds: parent.PeriodSeconds, ArrivedMillis: now}
@@ -245,8 +248,8 @@ func (h *headers) fault(e *Entry, recent []*Entry) string {
 	return ""
 }
 
-// confirm notes the blocks of the heaviest chain that are deep and old enough, and returns the last one. If that chain
-// does not have the link's block, it says so.
+// confirm notes the blocks of the heaviest chain that are deep and old enough, and returns the last one. If
+// that chain does not have the link's block, it says so.
 func (h *headers) confirm() (*link.Facts, error) {
 	l := h.link
 	line, err := h.back(h.chain.Tip, l.Height)

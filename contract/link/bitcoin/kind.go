@@ -1,10 +1,10 @@
-// Package bitcoin is the kind of link to a chain in the format of Bitcoin. The contract keeps its headers from a block
-// on that the administrator trusts, checks their work, and follows the heaviest chain as far as it is confirmed. The
-// outputs of a transaction in a confirmed block can be quoted. If the link has witnesses, headers count only by their
-// statements.
+// Package bitcoin is the kind of link to a chain in the format of Bitcoin. The contract keeps the chain's
+// headers, starting at a block that the administrator trusts, checks their work, and follows the heaviest
+// chain as far as it is confirmed. The outputs of a transaction in a confirmed block can be quoted. If the
+// link has witnesses, headers count only by their statements.
 //
-// The package refuses to say whether an output is spent, or that there is no such transaction: headers prove neither.
-// FORMAT.md of package witness specifies it.
+// The package refuses to say whether an output is spent, or that there is no such transaction: headers prove
+// neither. FORMAT.md of package witness specifies it.
 package bitcoin
 
 import (
@@ -19,7 +19,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Name is that of the kind.
+// Name is the kind's name.
 const Name = "bitcoin"
 
 // Outputs is the one table of such a chain.
@@ -161,8 +161,8 @@ const MaxHeaders = 2000
 
 // Proof brings headers, and may show a transaction.
 type Proof struct {
-	// Headers stand one behind the other, each the child of the one before. If the link has witnesses, this is their
-	// statement with such a body. Without any, the link confirms what has become old enough.
+	// Headers stand one behind the other, each the child of the one before. If the link has witnesses, this
+	// is their statement with such a body. Without any, the link confirms what has become old enough.
 	Headers []byte
 
 	Block     block.Hash

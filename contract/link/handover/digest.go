@@ -9,17 +9,20 @@ import (
 	"aergo/repo/object"
 )
 
-// namedBytes is the size from which on a value may be stored by itself in one ledger, and in its row in another.
+// namedBytes is the size from which on a value may be stored by itself in one ledger, and in its row in
+// another.
 const namedBytes = 96
 
-// Digest is the hash of some rows. It is the same in each ledger that shows them alike. The zero Digest has no rows.
+// Digest is the hash of some rows. It is the same in each ledger that shows them alike. The zero Digest has
+// no rows.
 type Digest struct {
 	Rows   uint64
 	hash   hash.Hash
 	record []byte
 }
 
-// Add adds a row, by its encoded key and its fields as table.Schema.Show has them. Rows come in the order of keys.
+// Add adds a row, by its encoded key and its fields as table.Schema.Show has them. Rows come in the order of
+// keys.
 func (d *Digest) Add(tuple, shown []byte) {
 	if d.hash == nil {
 		d.hash = sha256.New()

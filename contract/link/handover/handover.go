@@ -1,8 +1,9 @@
-// Package handover moves rows from one ledger to another: it is the part of the contract aergo.links behind aergo split.
+// Package handover moves rows from one ledger to another: it is the part of the contract aergo.links behind
+// aergo split.
 //
-// The old ledger deletes the rows, and notes their digest and who gets them. The new one shows a proof of that note, and
-// that its table has just these rows. A proof of that ends the handover at the old one. Everybody who executes the
-// blocks checks each step.
+// The old ledger deletes the rows, and notes their digest and who gets them. The new one shows a proof of
+// that note, and that its table has just these rows. A proof of that ends the handover at the old one.
+// Everybody who executes the blocks checks each step.
 //
 // The package refuses to copy rows or to fetch proofs: package split does.
 package handover
@@ -62,7 +63,8 @@ func (h *Handover) write(c *builtin.Call) error {
 	return c.Emit("rows_"+h.State, []engine.Value{link.Text(h.Table), link.Text(h.Link), link.Number(h.Rows)})
 }
 
-// Part returns the functions of handovers. Their table is made by the first of them, so that other ledgers do without it.
+// Part returns the functions of handovers. Their table is made by the first of them, so that other ledgers do
+// without it.
 func Part(kinds link.Kinds) builtin.Part {
 	p := part{kinds}
 	functions := []builtin.Function{
@@ -86,8 +88,8 @@ func Part(kinds link.Kinds) builtin.Part {
 
 type part struct{ kinds link.Kinds }
 
-// begin returns the table that a call names. It refuses all but an administrator, and a second handover of that table by
-// the same link.
+// begin returns the table that a call names. It refuses all but an administrator, and a second handover of
+// that table by the same link.
 func begin(c *builtin.Call) (*engine.Table, error) {
 	if !c.Administers() {
 		return nil, engine.Refuse("%s can move rows between ledgers", link.OnlyAdministrators)
@@ -142,7 +144,8 @@ func handOver(c *builtin.Call) error {
 	return h.write(c)
 }
 
-// proven returns the other side of a handover, by the proof of a call, with the link and the lineage of this side.
+// proven returns the other side of a handover, by the proof of a call, with the link and the lineage of this
+// side.
 func (p part) proven(c *builtin.Call, state string) (Handover, error) {
 	l, f, err := p.kinds.Verify(c, c.Args[1].Text(), []byte(c.Args[2].Text()))
 	if err != nil {

@@ -7,11 +7,13 @@ import (
 
 // channel returns a link that can carry messages, with its row of Channels, which may not be stored yet.
 //
-// Contracts know other ledgers by the names of links. So a name that has carried messages never stands for another
-// ledger, and a ledger has only one such name; otherwise a relay could choose a name that a function refuses.
+// Contracts know other ledgers by the names of links. So a name that has carried messages never stands for
+// another ledger, and a ledger has only one such name; otherwise a relay could choose a name that a function
+// refuses.
 //
-// The first link to carry a message therefore takes its lineage for ever. A keeper can add a link with any lineage
-// and a trust of their own choice, so such a link carries nothing until an administrator has approved it.
+// The first link to carry a message therefore takes its lineage for ever. A keeper can add a link with any
+// lineage and a trust of their own choice, so such a link carries nothing until an administrator has approved
+// it.
 func (c call) channel(name string) (*link.Link, Row, error) { return c.openChannel(name, false) }
 
 // openChannel is channel for a call that may approve the link.

@@ -10,7 +10,8 @@ import (
 // stepsAfter is kept for what follows the function of a message.
 const stepsAfter = 50_000
 
-// deliver takes a message from the outbox of a linked ledger, and returns its state. A second copy does nothing.
+// deliver takes a message from the outbox of a linked ledger, and returns its state. A second copy does
+// nothing.
 func (c call) deliver(args Row) (string, error) {
 	from, channel, err := c.channel(args.Text("link"))
 	if err != nil {
@@ -47,8 +48,8 @@ func (c call) deliver(args Row) (string, error) {
 	return c.take(&e, row)
 }
 
-// expire notes that a message has come too late, and returns its state. That needs no proof, and so no link: no block
-// from now on would run it.
+// expire notes that a message has come too late, and returns its state. That needs no proof, and so no link:
+// no block from now on would run it.
 func (c call) expire(args Row) (string, error) {
 	e, err := decode(args["envelope"])
 	if err != nil {
@@ -68,8 +69,8 @@ func (c call) expire(args Row) (string, error) {
 	return c.close(row, timedOut())
 }
 
-// arrive returns the row of a message in the inbox, or a new one that is not stored yet. It refuses a message for another
-// ledger, and one whose turn has not come.
+// arrive returns the row of a message in the inbox, or a new one that is not stored yet. It refuses a message
+// for another ledger, and one whose turn has not come.
 func (c call) arrive(e *Envelope) (row Row, isNew bool, err error) {
 	if e.Target != c.lineage() {
 		return nil, false, engine.Refuse("the message is for another ledger")

@@ -69,7 +69,8 @@ func (f field) get() (v engine.Value, typ string) {
 	return v, "list"
 }
 
-// EnvelopeOf returns the envelope in a row of an outbox or inbox. What is NULL or of another type counts as empty.
+// EnvelopeOf returns the envelope in a row of an outbox or inbox. What is NULL or of another type counts as
+// empty.
 func EnvelopeOf(r Row) Envelope {
 	var e Envelope
 	for _, f := range e.fields() {

@@ -4,10 +4,11 @@ import "aergo/contract/engine"
 
 // Hub is the contract that decides about messages for other ledgers. A ledger without it forwards none.
 //
-//	arrived(id, sender, route, fee, carrier)   is called for each; to refuse the call is to refuse the message
-//	ended(id, state, carrier)                  is called when one has its outcome, unless the hub has rejected it
+//	arrived(id, sender, route, fee, carrier)   is called for each; refusing the call refuses the message
+//	ended(id, state, carrier)                  is called with the outcome, unless the hub rejected it
 //
-// Both may be private. The contract calls forward or reject, in arrived or at any later time before the deadline.
+// Both may be private. The contract calls forward or reject, in arrived or at any later time before the
+// deadline.
 const Hub = "hub"
 
 // enterHub keeps a message in the inbox, and tells the hub of it.

@@ -39,7 +39,8 @@ func Part(kinds link.Kinds) builtin.Part {
 			Reentrant: byContracts, Writes: all, Tells: true, CallsAny: !byContracts,
 		}
 		return builtin.Function{Function: f, Run: func(c *builtin.Call) (engine.Value, error) {
-			// From inside a contract, a relay could have the function find that one running, or the calls nested too deep.
+			// From inside a contract, a relay could have the function find that one running, or the calls
+			// nested too deep.
 			if !byContracts && c.Depth > 0 {
 				return engine.Value{}, engine.Refuse("only a transaction can call %s", name)
 			}

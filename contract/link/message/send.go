@@ -70,8 +70,8 @@ func deadline(now int, within engine.Value, unit string) (blocks, lastTime int, 
 		if !ok {
 			return 0, 0, engine.Refuse("a deadline must be 1 to %d blocks, not %.40s", math.MaxInt32, within)
 		}
-		// A target that rests never reaches the height, so there is a time as well. That it is the end of a day lets a
-		// merge that runs the call again come to the same message, as a rule.
+		// A target that rests never reaches the height, so there is a time as well. That it is the end of a
+		// day lets a merge that runs the call again come to the same message, as a rule.
 		return blocks, (now/dayMillis+MaxDays+1)*dayMillis - 1, nil
 	}
 
@@ -86,8 +86,8 @@ func deadline(now int, within engine.Value, unit string) (blocks, lastTime int, 
 	return 0, now + n*millis, nil
 }
 
-// post addresses an envelope to the first link of its route, puts it into the outbox with some more columns, and returns
-// its id.
+// post addresses an envelope to the first link of its route, puts it into the outbox with some more columns,
+// and returns its id.
 func (c call) post(e Envelope, more Row) (string, error) {
 	name, rest := firstOf(e.Route)
 	to, channel, err := c.channel(name)
@@ -129,8 +129,8 @@ func (c call) post(e Envelope, more Row) (string, error) {
 	return id, c.Emit("sent", []engine.Value{text(id), text(name), integer(e.Number)})
 }
 
-// predecessor returns the id of the message that one has to wait for: the last one in order of the same sender that is
-// under way by the link. One that has ended runs no more.
+// predecessor returns the id of the message that one has to wait for: the last one in order of the same
+// sender that is under way by the link. One that has ended runs no more.
 func (c call) predecessor(name string, e *Envelope) (string, error) {
 	if !e.InOrder {
 		return "", nil

@@ -7,8 +7,8 @@ import (
 	"aergo/contract/link"
 )
 
-// settle ends a message by what is proven of its target's inbox, and returns the state. For one that is not under way it
-// does nothing: another relay was first.
+// settle ends a message by what is proven of its target's inbox, and returns the state. For one that is not
+// under way it does nothing: another relay was first.
 func (c call) settle(args Row) (string, error) {
 	row, err := c.get(Outbox, args["link"], args["number"])
 	if err != nil || row == nil || row.Text("id") != args.Text("id") {
@@ -56,7 +56,8 @@ func outcomeOf(there Row, name string) Row {
 	return outcome
 }
 
-// giveUp ends a message that no proof can end. The target may have run it, so an administrator has to decide that.
+// giveUp ends a message that no proof can end. The target may have run it, so an administrator has to decide
+// that.
 func (c call) giveUp(args Row) (string, error) {
 	if !c.Administers() {
 		return "", engine.Refuse("only an administrator can give up a message")
@@ -83,8 +84,9 @@ func (c call) giveUp(args Row) (string, error) {
 	return c.end(row, Row{"state": text(GivenUp), "words": text("an administrator gave it up"), "decider": decider})
 }
 
-// end moves a message out of the outbox, tells its sender the outcome, and returns the state. If the handler refuses, so
-// does the whole call: the message stays under way, and its proof serves again once the contract is mended.
+// end moves a message out of the outbox, tells its sender the outcome, and returns the state. If the handler
+// refuses, so does the whole call: the message stays under way, and its proof serves again once the contract
+// is mended.
 func (c call) end(row, outcome Row) (string, error) {
 	carrier, err := c.Caller()
 	if err != nil {

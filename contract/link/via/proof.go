@@ -10,9 +10,9 @@ const proofMark = "aergo/via/v1"
 // Proof is a proof for a link of this kind.
 type Proof struct {
 	Route string // as Route.String writes it
-	// Hops has a proof for each link of the route, all but the last of the row of the next link. The first is for the kind of
-	// the first link. The others are encoded link.Proofs, whose headers begin at the block that the row before names; who
-	// has sealed them does not count.
+	// Hops has a proof for each link of the route, all but the last of the row of the next link. The first is
+	// for the kind of the first link. The others are encoded link.Proofs, whose headers begin at the block
+	// that the row before names; who has sealed them does not count.
 	Hops [][]byte
 }
 

@@ -1,9 +1,10 @@
-// Package via is the kind of link that goes by way of other links. A ledger that is trusted has a row for each of its own
-// links, with the newest block that it has followed. So a proof of that row vouches for a block of the next ledger, and so
-// on: nobody on the way but the first has to be known here.
+// Package via is the kind of link that goes by way of other links. A ledger that is trusted has a row for
+// each of its own links, with the newest block that it has followed. So a proof of that row vouches for a
+// block of the next ledger, and so on: only the first ledger on the way has to be known here.
 //
-// A row vouches also when its link is frozen, as that of a ledger is which an index has dropped: for the blocks up to the
-// last one that was followed. The package refuses to fetch proofs, and to know how the first ledger is believed.
+// A row still vouches when its link is frozen, as happens when an index drops a ledger, but only for the
+// blocks up to the last one that was followed. The package refuses to fetch proofs, and to know why the first
+// ledger is trusted.
 package via
 
 import (
@@ -26,13 +27,14 @@ const (
 	MaxRoutes = 4
 )
 
-// Route is one way to a ledger. A link's trust is its routes with spaces between them, each written as main/child/leaf@SINCE.
+// Route is one way to a ledger. A link's trust is its routes with spaces between them, each written as
+// main/child/leaf@SINCE.
 type Route struct {
-	// Links are the names of the links on the way: the first is one of this ledger, and each other is one of the ledger that
-	// the one before leads to.
+	// Links are the names of the links on the way: the first is one of this ledger, and each other is one of
+	// the ledger that the one before leads to.
 	Links []string
-	// SinceMillis is the time of the oldest block of the first ledger that vouches. That keeps out a side which was dropped
-	// before the link was added or resumed.
+	// SinceMillis is the time of the oldest block of the first ledger that vouches. That keeps out a side
+	// which was dropped before the link was added or resumed.
 	SinceMillis uint64
 }
 
@@ -85,7 +87,8 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 	return nil
 }
 
-// firstOf returns the link with which a route begins. It refuses one of this kind, behind which more hops would hide.
+// firstOf returns the link with which a route begins. It refuses one of this kind, behind which more hops
+// would hide.
 func firstOf(c *builtin.Call, r Route) (*link.Link, error) {
 	first, err := link.Get(c, r.Links[0])
 	if err == nil && first.Kind == Name {

@@ -14,8 +14,8 @@ import (
 // DatabaseKind is the name of the kind Database.
 const DatabaseKind = "database"
 
-// Database is the kind of a link to anything that has rows and no blocks. A proof is a statement whose body is Rows.
-// Its number serves as the height, and its id as that of the block.
+// Database is the kind of a link to anything that has rows and no blocks. A proof is a statement whose body
+// is Rows. Its number serves as the height, and its id as that of the block.
 type Database struct{}
 
 // CheckTrust implements link.Kind.

@@ -70,7 +70,7 @@ const (
 	No       Word = "no"
 )
 
-// Domain is that of the signatures of witnesses. Their lineage is that of the ledger which has the link.
+// Domain is the signing domain of witnesses. They sign with the lineage of the ledger that has the link.
 const Domain key.Domain = "aergo/witness/v1"
 
 // About returns the hash that is signed to say a word about the statement of an id.
@@ -148,7 +148,8 @@ func (b *Ballot) Said(word Word, struck ...key.Public) (keys []key.Public) {
 	return keys
 }
 
-// Certifies says whether the signatures of a ballot hold in a ledger, and make a quorum of its witnesses say yes.
+// Certifies says whether the signatures of a ballot hold in a ledger, and make a quorum of its witnesses say
+// yes.
 func (b *Ballot) Certifies(lineage object.Hash) bool {
 	id := b.ID()
 	forged := slices.ContainsFunc(b.Votes, func(v Vote) bool { return !v.holds(lineage, id) })
@@ -158,8 +159,8 @@ func (b *Ballot) Certifies(lineage object.Hash) bool {
 // votingMillis is how long witnesses have to vote.
 const votingMillis = 24 * 60 * 60 * 1000
 
-// RipeMillis returns the time from which a yes counts. A database has no blocks, so it is the statement that waits out
-// the delay of the link.
+// RipeMillis returns the time from which a yes counts. A database has no blocks, so it is the statement that
+// waits out the delay of the link.
 func (b *Ballot) RipeMillis(l *link.Link) uint64 {
 	if l.Kind == DatabaseKind {
 		return b.OpenedMillis + l.DelayMillis

@@ -28,7 +28,7 @@ type Witness struct {
 // Panel is the witnesses of a link.
 type Panel []Witness
 
-// Has says whether a key is that of a witness.
+// Has says whether a key belongs to a witness.
 func (p Panel) Has(k key.Public) bool {
 	return slices.ContainsFunc(p, func(w Witness) bool { return w.Key == k })
 }
@@ -62,7 +62,8 @@ func (p Panel) Quorum() *big.Int {
 // Trust is whom a link with witnesses believes.
 type Trust struct {
 	Witnesses Panel `json:"witnesses,omitempty"`
-	// Registry is the contract whose function witnesses(link) says who they are; empty if an administrator does.
+	// Registry is the contract whose function witnesses(link) says who they are; empty if an administrator
+	// does.
 	Registry string       `json:"registry,omitempty"`
 	Struck   []key.Public `json:"struck,omitempty"` // who have signed both ways
 
@@ -97,8 +98,8 @@ func TrustOf(l *link.Link) (*Trust, error) {
 	return t, nil
 }
 
-// Begin returns the trust of a link that is added or resumed, with the keys of its witnesses. All statements so far are
-// void. The caller stores it in the link.
+// Begin returns the trust of a link that is added or resumed, with the keys of its witnesses. All statements
+// so far are void. The caller stores it in the link.
 func Begin(c *builtin.Call, l *link.Link) (*Trust, error) {
 	t, err := TrustOf(l)
 	if err != nil {

@@ -64,8 +64,8 @@ func certified(c *builtin.Call) (engine.Value, error) {
 	return engine.OfBool(b.State == Passed && b.Certifies(c.Lineage())), nil
 }
 
-// Certified returns the statement that some bytes encode, and refuses unless it has passed since the link was last added
-// or resumed.
+// Certified returns the statement that some bytes encode, and refuses unless it has passed since the link was
+// last added or resumed.
 func Certified(c *builtin.Call, l *link.Link, t *Trust, encoded []byte) (*Statement, error) {
 	b, err := find(c, Certificates, link.Text(l.Name), link.Hex(object.Sum(encoded)))
 	switch {
@@ -154,8 +154,8 @@ func propose(c *builtin.Call) error {
 	return b.enter(c, Open)
 }
 
-// makeRoom rejects the statements of a witness that are void, and refuses if too many are left. It leaves those of
-// other witnesses, so that none of them can make this one's proposals dear.
+// makeRoom rejects the statements of a witness that are void, and refuses if too many are left. It leaves
+// those of other witnesses, so that none of them can make this one's proposals dear.
 func makeRoom(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) error {
 	table, err := c.Open(Statements)
 	if err != nil {
@@ -250,8 +250,8 @@ func (b *Ballot) count(c *builtin.Call, struck []key.Public) error {
 	return b.write(c)
 }
 
-// strike keeps the two votes of a witness who has signed both ways, whose votes count no more. That weight stays in the total, so
-// that the others need no less.
+// strike keeps the two votes of a witness who has signed both ways, whose votes count no more. That weight
+// stays in the total, so that the others need no less.
 func (t *Trust) strike(c *builtin.Call, l *link.Link, id object.Hash, first, second Vote) error {
 	t.Struck = append(t.Struck, first.Key)
 	if err := t.store(c, l); err != nil {

@@ -1,5 +1,5 @@
-// Package crypt has the hashes and signatures of AERGOSQL. What each function answers is part of what blocks mean,
-// and fixed for ever. Keys and signatures of a wrong form count as bad signatures, not as errors.
+// Package crypt has the hashes and signatures of AERGOSQL. What each function answers is part of what blocks
+// mean, and fixed for ever. Keys and signatures of a wrong form count as bad signatures, not as errors.
 //
 // The package refuses to sign, and to know who owns a key.
 package crypt

@@ -72,7 +72,7 @@ func (e *expansion) include(name string) error {
 	file := path.Join(path.Dir(e.open[len(e.open)-1]), name)
 	switch {
 	case name == "" || path.IsAbs(name) || strings.ContainsAny(name, "\r\n\\:"):
-		return fmt.Errorf("%q is no relative path with slashes", name)
+		return fmt.Errorf("%q is not a relative path with slashes", name)
 	case slices.Contains(e.open, file):
 		return fmt.Errorf("%s includes itself: %s", file, strings.Join(append(e.open, file), " includes "))
 	case slices.Contains(e.done, file):

@@ -65,7 +65,7 @@ func TestWhatIsRefused(t *testing.T) {
 		"INCLUDE 'a';":                           "b, line 1, column 1: a includes itself: main.sql includes a includes b includes a",
 		"INCLUDE 'back';":                        "main.sql includes itself",
 		"\nINCLUDE 'none';":                      "line 2, column 1: none cannot be read",
-		"INCLUDE '/a';":                          "no relative path",
+		"INCLUDE '/a';":                          "not a relative path",
 		"INCLUDE 'a'":                            "a line of its own",
 		"INCLUDE '0'; INCLUDE '1';":              "a line of its own",
 		"INCLUDE 'open';\n/* */":                 "open, line 1, column 10: a comment has no end",

@@ -11,7 +11,8 @@ import (
 // Source is a source with all that it includes.
 type Source struct {
 	Text string
-	// isExpanded says that files were read for it. The lines of one that came whole are those of its one file.
+	// isExpanded says that files were read for it. The lines of one that came whole are those of its one
+	// file.
 	isExpanded bool
 }
 

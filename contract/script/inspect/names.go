@@ -13,7 +13,7 @@ import (
 )
 
 // Names refuses names that stand for nothing, and variables that have the name of a column of a table beside
-// them: whoever reads the program would take one for the other. table returns the columns of a table, nil if
+// them: a reader of the program would confuse them. table returns the columns of a table, nil if
 // there is none yet: of its columns nothing is said. The error is an *engine.Error, or that of table.
 func Names(p *syntax.Program, table func(name string) ([]string, error)) error {
 	for _, f := range p.Functions {
@@ -88,7 +88,7 @@ func (c *nameCheck) beside(tables []syntax.Source, list ...syntax.Expr) {
 	syntax.Each(walk, list...)
 }
 
-// column checks a name that is no variable.
+// column checks a name that is not a variable.
 func (c *nameCheck) column(x *syntax.Column) {
 	if x.Table == "" {
 		for _, s := range c.seen {

@@ -98,7 +98,8 @@ type (
 		Args []Expr
 	}
 
-	// Call calls a function: of the contract that it names, of the one whose name a variable has, or of its own.
+	// Call calls a function: of the contract that it names, of the one whose name a variable has, or of its
+	// own.
 	Call struct {
 		Place
 		Contract string

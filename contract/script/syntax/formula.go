@@ -52,7 +52,7 @@ func (p *parser) formulaFunction(name string, args []Expr, t token) (Expr, error
 	return &OwnFunction{name, args}, nil
 }
 
-// checkConditions refuses what surely is no bool where one is wanted: it would be found when the formula
+// checkConditions refuses a condition that is certainly not a bool: it would be found when the formula
 // runs.
 func (p *parser) checkConditions(x Expr, at int) (err error) {
 	conditions := func(list ...Expr) {

@@ -35,7 +35,8 @@ func (p *parser) named() (Expr, error) {
 	return &Column{Name: first, At: t.from, End: t.to}, nil
 }
 
-// tableName takes the name of a table, which may have dots as acme.orders has, and returns its last part, too.
+// tableName takes the name of a table, which may have dots as acme.orders has, and returns its last part,
+// too.
 func (p *parser) tableName() (whole, last string, err error) {
 	whole, err = p.name("a table")
 	for last = whole; err == nil && (p.isTable || p.edition >= Second) && p.accept("."); whole += "." + last {

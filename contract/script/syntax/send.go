@@ -75,7 +75,8 @@ func (p *parser) addressee() (parts []Expr, err error) {
 	return append(parts, textOf(function.Name), &List{Elements: function.Args}), nil
 }
 
-// terms takes WITHIN, IN ORDER and FEE, and returns the number, its unit, whether there is an order, and the fee.
+// terms takes WITHIN, IN ORDER and FEE, and returns the number, its unit, whether there is an order, and the
+// fee.
 func (p *parser) terms() ([]Expr, error) {
 	if !p.accept("WITHIN") {
 		return nil, p.errorAt(p.now().from, "add WITHIN 100 BLOCKS, or WITHIN 10 MINUTES", "a message needs a deadline")

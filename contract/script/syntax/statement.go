@@ -187,7 +187,7 @@ func (p *parser) loop() (Statement, error) {
 	return s, err
 }
 
-// isLoopOverRows says whether a query in brackets follows that is no part of a longer expression.
+// isLoopOverRows says whether a query in brackets follows that is not part of a longer expression.
 func (p *parser) isLoopOverRows() bool {
 	if !p.now().is("(") || !p.soon(1).is("SELECT") {
 		return false

@@ -24,8 +24,8 @@ const maxSize = 100 // digits
 // Bound returns the smallest number that has more digits before the point.
 func (s *Size) Bound() string { return "1" + strings.Repeat("0", s.Digits-s.Scale) }
 
-// rule returns what the rows of a table keep to that has a column of a size. Nothing is rounded there: whoever
-// computes an amount says what becomes of the rest.
+// rule returns what the rows of a table keep to that has a column of a size. Nothing is rounded there:
+// whoever computes an amount says what becomes of the rest.
 func (s *Size) rule(column string) string {
 	c := QuoteName(column)
 	return fmt.Sprintf("round(%s, %d) = %s AND abs(%s) < %s", c, s.Scale, c, c, s.Bound())

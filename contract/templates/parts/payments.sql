@@ -13,7 +13,7 @@ CREATE FUNCTION owed(owner TEXT, token TEXT) RETURNS INTEGER AS
   RETURN coalesce((SELECT due FROM {{table}}_debts WHERE creditor = owner AND currency = token), 0);
 END;
 
--- Pays the caller all that he is owed of a token, and answers with the amount.
+-- Pays the caller all that they are owed of a token, and answers with the amount.
 -- case: withdraw('coin') by nobody  refuses there is nothing to withdraw
 CREATE FUNCTION withdraw(token TEXT) RETURNS INTEGER AS
   LET amount = CALL owed(caller(), token);

@@ -1,9 +1,9 @@
-// Package meter validates a WebAssembly module, and writes it anew so that every engine comes to the same: it counts
-// its fuel and its stack itself, and each NaN that it computes has the same bits.
+// Package meter validates a WebAssembly module, and rewrites it so that every engine gives the same result:
+// it counts its fuel and its stack itself, and each NaN that it computes has the same bits.
 //
-// What it accepts and what that costs is part of what blocks mean, and fixed for ever: ../SPECIFICATION.md says it. So
-// it asks no engine, and an engine sees only what it has written: no custom section, no unreachable code, no number in
-// an unusual form.
+// What it accepts and what that costs is part of what blocks mean, and fixed for ever: ../SPECIFICATION.md
+// says it. So it asks no engine, and an engine sees only what it has written: no custom section, no
+// unreachable code, no number in an unusual form.
 //
 // The package refuses to run anything, and to know what imports and exports are for.
 package meter
@@ -16,7 +16,8 @@ const (
 	MaxImports   = 100
 	MaxFunctions = 20_000 // and as many types, exports, and segments of either kind
 	MaxGlobals   = 1000
-	// MaxInstructions bounds Module.Instructions, and so the memory and the time that an engine takes to load a module.
+	// MaxInstructions bounds Module.Instructions, and so the memory and the time that an engine takes to load
+	// a module.
 	MaxInstructions = 1 << 20
 	// MaxEntries bounds Module.Entries, for the same reason.
 	MaxEntries = 1 << 17
@@ -43,8 +44,8 @@ const (
 	bytesPerFuel = 8  // that are copied or filled
 )
 
-// A function that runs takes FrameSlots of the stack, one for each local and operand, and one for each sizePerSlot of
-// its size: a compiler may keep any of its values in the frame.
+// A function that runs takes FrameSlots of the stack, one for each local and operand, and one for each
+// sizePerSlot of its size: a compiler may keep any of its values in the frame.
 const (
 	FrameSlots  = 128
 	sizePerSlot = 32
@@ -52,8 +53,8 @@ const (
 
 // Names in the metered module.
 const (
-	// HostModule is what it imports from, by numbers in decimal digits. Function 0 takes and returns nothing, and is
-	// called when Fuel or Stack is below zero. The module's own imports follow.
+	// HostModule is what it imports from, by numbers in decimal digits. Function 0 takes and returns nothing,
+	// and is called when Fuel or Stack is below zero. The module's own imports follow.
 	HostModule = "host"
 	// Fuel and Stack are mutable globals of type i64: what is left of each.
 	Fuel, Stack = "fuel", "stack"

@@ -4,9 +4,10 @@ import "slices"
 
 // body is a function that is being validated and written, in one pass.
 //
-// It is paid by runs: instructions that are entered at the first one alone, and left at the last one or by a trap. Each
-// run takes its price from the fuel before it begins. Whether any is left is asked only where time could otherwise pass
-// without bounds: at the head of a loop, on the way into a function and out of it, and before work on much memory.
+// It is paid by runs: instructions that are entered at the first one alone, and left at the last one or by a
+// trap. Each run takes its price from the fuel before it begins. Whether any is left is asked only where time
+// could otherwise pass without bounds: at the head of a loop, on the way into a function and out of it, and
+// before work on much memory.
 type body struct {
 	locals   []Type
 	operands []Type
@@ -91,8 +92,8 @@ func (b *body) scratch(t Type) int {
 	return len(b.locals) + slices.Index(scratchTypes, t)
 }
 
-// wrapped returns the function as the metered module has it: its body is a block, which every return leaves, between
-// what takes its slots of the stack and what gives them back.
+// wrapped returns the function as the metered module has it: its body is a block, which every return leaves,
+// between what takes its slots of the stack and what gives them back.
 func (w *rewriter) wrapped(typ int) code {
 	b, s := &w.body, w.Types[typ]
 	locals := b.locals[len(s.Parameters):]
@@ -113,7 +114,8 @@ func (w *rewriter) wrapped(typ int) code {
 	return c.change(stack, opI64Add, slots).with(opGlobalGet, fuel).askIfNegative().op(opEnd)
 }
 
-// appendResultType appends the type of a block that takes nothing, and leaves the results of a function's type.
+// appendResultType appends the type of a block that takes nothing, and leaves the results of a function's
+// type.
 func (w *rewriter) appendResultType(c code, typ int) code {
 	results := w.Types[typ].Results
 	switch len(results) {

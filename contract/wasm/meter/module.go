@@ -22,10 +22,12 @@ type Module struct {
 	Exports map[string]Signature // of functions
 	// Memory is in pages, and Table in elements. Each is nil if there is none.
 	Memory, Table *Limits
-	// Instructions is what entering each function and each run once would cost, and one for each label of a br_table.
+	// Instructions is what entering each function and each run once would cost, and one for each label of a
+	// br_table.
 	Instructions int
-	// Entries counts types with their parameters and results, imports, functions and their bodies, groups of locals, the
-	// table, the memory, globals, exports, segments and elements. An engine works for each, however few bytes it has.
+	// Entries counts types with their parameters and results, imports, functions and their bodies, groups of
+	// locals, the table, the memory, globals, exports, segments and elements. An engine works for each,
+	// however few bytes it has.
 	Entries int
 }
 
@@ -246,7 +248,8 @@ func (w *rewriter) global() {
 	w.out[sectionGlobal].add(append(entry, opEnd))
 }
 
-// expect reads an opcode of a constant expression. No global is imported, so that only a constant can be valid.
+// expect reads an opcode of a constant expression. No global is imported, so that only a constant can be
+// valid.
 func (w *rewriter) expect(op byte) {
 	if w.byte() != op {
 		w.invalid("a global or a segment is not initialized by a constant of its type")
@@ -280,7 +283,8 @@ func (w *rewriter) export(names map[string]bool) {
 	}
 }
 
-// place reads where a segment goes in the table or the memory. namesIt says that it has the form that names which.
+// place reads where a segment goes in the table or the memory. namesIt says that it has the form that names
+// which.
 func (w *rewriter) place(of *Limits, what string) (offset uint32, namesIt bool) {
 	const formWithIndex = 2
 	form := w.u32()

@@ -9,7 +9,8 @@ import (
 type Error struct {
 	Offset int // in the module
 	Words  string
-	// IsUnsupported says that it may be valid WebAssembly, but has a feature that is left out, or passes a limit.
+	// IsUnsupported says that it may be valid WebAssembly, but has a feature that is left out, or passes a
+	// limit.
 	IsUnsupported bool
 }
 

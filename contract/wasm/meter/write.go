@@ -18,8 +18,8 @@ func (s *section) add(entry []byte) { s.count, s.entries = s.count+1, append(s.e
 
 func (s *section) appendTo(dst []byte) []byte { return append(appendIndex(dst, s.count), s.entries...) }
 
-// shifted returns the index that a function has in the metered module, whose first import is new. All else that is new
-// stands behind the module's own, where no index of valid code reaches it.
+// shifted returns the index that a function has in the metered module, whose first import is new. All else
+// that is new stands behind the module's own, where no index of valid code reaches it.
 func shifted(function int) int { return function + 1 }
 
 func (w *rewriter) fuelGlobal() int  { return len(w.globals) }

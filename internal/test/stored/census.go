@@ -15,10 +15,12 @@ import (
 	"aergo/repo/state"
 )
 
-// Census counts kinds of things in blocks: "verdict applied", "reason rule", "call bank.transfer", "opaque" and so on.
+// Census counts kinds of things in blocks: "verdict applied", "reason rule", "call bank.transfer", "opaque"
+// and so on.
 type Census map[string]int
 
-// Calls returns the kinds for applied calls of a contract's functions, which are given with spaces between them.
+// Calls returns the kinds for applied calls of a contract's functions, which are given with spaces between
+// them.
 func Calls(contract string, functions ...string) (kinds []string) {
 	for name := range strings.FieldsSeq(strings.Join(functions, " ")) {
 		kinds = append(kinds, "call "+contract+"."+name)

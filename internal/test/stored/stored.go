@@ -1,5 +1,5 @@
-// Package stored opens and executes the blocks in testdata/editions, and says what kinds of things they hold. It is
-// for tests alone.
+// Package stored opens and executes the blocks in testdata/editions, and says what kinds of things they hold.
+// It is for tests alone.
 package stored
 
 import (
@@ -21,8 +21,8 @@ import (
 	"aergo/repo"
 )
 
-// Open opens the repositories of an archive in memory, by the names of their folders. An archive that has a single
-// repository at its top gives it the name ".".
+// Open opens the repositories of an archive in memory, by the names of their folders. An archive that has a
+// single repository at its top gives it the name ".".
 func Open(t testing.TB, archive string) map[string]*repo.Repo {
 	t.Helper()
 	all := map[string]*repo.Repo{}
@@ -67,8 +67,8 @@ func unpack(t testing.TB, archive string) map[string]billy.Filesystem {
 	}
 }
 
-// Execute executes all blocks of some repositories again, fails unless each comes to what it states, and counts what
-// they hold.
+// Execute executes all blocks of some repositories again, fails unless each comes to what it states, and
+// counts what they hold.
 func Execute(t *testing.T, all map[string]*repo.Repo) Census {
 	census := Census{}
 	for name, r := range all {

@@ -1,7 +1,8 @@
-// Package block reads the blocks of Bitcoin: headers and their work, transactions, and the proofs that a block has one.
+// Package block reads the blocks of Bitcoin: headers and their work, transactions, and the proofs that a
+// block has one.
 //
-// It refuses to run scripts, so it never says that a transaction is valid: only that miners have put it into a block.
-// The words of its errors are stored in blocks of aergo.
+// It refuses to run scripts, so it never says that a transaction is valid: only that miners have put it into
+// a block. The words of its errors are stored in blocks of aergo.
 package block
 
 import (
@@ -98,7 +99,8 @@ type Rules struct {
 	Adjusts bool   // whether the target changes after each Period
 }
 
-// RulesOf returns the rules of the chain that begins with a block. It knows Bitcoin and its chain for tests, regtest.
+// RulesOf returns the rules of the chain that begins with a block. It knows Bitcoin and its chain for tests,
+// regtest.
 func RulesOf(genesis Hash) (Rules, bool) {
 	switch genesis.String() {
 	case "000000000019d6689c085ae165831e934ff763ae46a2a6c172b3f1b60a8ce26f":
@@ -128,8 +130,8 @@ func (r Rules) CheckWork(h Header) error {
 	return nil
 }
 
-// NextBits returns the bits that the block at a height has to have. began is the time of the first block of its parent's
-// period, in seconds.
+// NextBits returns the bits that the block at a height has to have. began is the time of the first block of
+// its parent's period, in seconds.
 func (r Rules) NextBits(height int64, parent Header, began int64) uint32 {
 	if !r.Adjusts || height%Period != 0 {
 		return parent.Bits()

@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// maxDepth is that of a tree with more transactions than a block has room for.
+// maxDepth is the depth of a tree with more transactions than a block has room for.
 const maxDepth = 20
 
 // Inclusion proves that a block has a transaction.
 //
-// The tree hashes leaves and inner nodes alike, so 64 bytes can be read as either. An inner node cannot pass for a
-// transaction here, since none of that size is taken. A transaction of that size cannot pass for an inner node with a
-// forged one below it, since the coinbase shows how deep the leaves lie.
+// The tree hashes leaves and inner nodes alike, so 64 bytes can be read as either. An inner node cannot pass
+// for a transaction here, since none of that size is taken. A transaction of that size cannot pass for an
+// inner node with a forged one below it, since the coinbase shows how deep the leaves lie.
 type Inclusion struct {
 	Position int // of the transaction in its block, from 0
 	Wanted   Branch
