@@ -106,8 +106,8 @@ func requireSchemas(t *testing.T, r *repo.Repo) {
 	}
 }
 
-// TestRandomWork does work of every kind, from other numbers than the corpus. Whatever comes of it can be read, merged and
-// executed again.
+// TestRandomWork does work of every kind, from other numbers than the corpus. Whatever comes of it can be
+// read, merged and executed again.
 func TestRandomWork(t *testing.T) {
 	random.Each(t, *corpora, func(t *testing.T, seed uint64) {
 		t.Parallel()
