@@ -8,28 +8,35 @@ import (
 	"aergo/repo"
 )
 
-// Govern changes the Directory as the identity of by, and returns when the change is final. This
-// node need not be a delegate: it signs the change and sends it to all nodes. If another change
-// becomes final first, it signs again on top of that. Errors are those of repo.SignDirectory.
-// ErrStopped and the error of ctx come with ErrUndecided.
+// Govern changes the Directory as the identity of by, and returns when the change is final. This node need
+// not be a delegate: it signs the change and sends it to all nodes. If a contradicting change becomes final
+// first, it signs again on top of that. Errors are those of repo.SignDirectory. ErrStopped and the error of
+// ctx come with ErrUndecided.
 func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChange) (repo.DirectoryChanged, error) {
-	var signed []repo.Submission // one for each Directory block it was signed on
+	var signed []repo.Submission // the newest is last
 	for {
 		moved := n.directoryChanged.changed()
-		s, err := by.SignDirectory(ctx, req)
-		if err != nil {
-			// An earlier attempt may have succeeded, so that nothing is left to change.
-			if out, done, decided := decidedOf(ctx, by, signed); decided == nil && done {
-				return out, nil
-			}
-			return repo.DirectoryChanged{}, err
-		}
-		signed = append(signed, s)
-		if err := n.spreadUntil(ctx, moved, s); err != nil {
-			return repo.DirectoryChanged{}, err
-		}
+
+		// While a block can still take the last signature, a second one would make the change twice. The
+		// check comes first because it also fails for a change that has just been decided.
+		open := len(signed) > 0 && n.opts.Repo.CheckDirectoryChange(ctx, signed[len(signed)-1]) == nil
 		if out, done, err := decidedOf(ctx, by, signed); err != nil || done {
 			return out, err
+		}
+		if !open {
+			s, err := by.SignDirectory(ctx, req)
+			if err != nil {
+				// An earlier attempt may have succeeded, so that nothing is left to change.
+				if out, done, decided := decidedOf(ctx, by, signed); decided == nil && done {
+					return out, nil
+				}
+				return repo.DirectoryChanged{}, err
+			}
+			signed = append(signed, s)
+		}
+
+		if err := n.spreadUntil(ctx, moved, signed[len(signed)-1]); err != nil {
+			return repo.DirectoryChanged{}, err
 		}
 	}
 }

@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"aergo/branch"
 	"aergo/consensus/directory"
@@ -57,6 +58,37 @@ func TestContradictingChanges(t *testing.T) {
 		})
 		if info.Tokens[1] != (directory.Allotment{Name: "d1", Amount: last.tokens}) {
 			t.Errorf("after %d tokens the Directory says %+v", last.tokens, info.Tokens)
+		}
+	})
+}
+
+// TestChangeIsMadeOnce wakes a caller of Govern whose change is still open, as the start of a node or an
+// unrelated change does. A second signature would put the same change into a second block.
+func TestChangeIsMadeOnce(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newWorld(t, 3)
+		d0 := w.member("d0")
+		d0.start() // alone, so that nothing becomes final
+		before, err := d0.repo.Directory(t.Context())
+		must.Do(t, err)
+
+		governed := make(chan error)
+		go func() {
+			_, err := d0.node.Govern(t.Context(), d0.repo, tokens(200))
+			governed <- err
+		}()
+		time.Sleep(time.Second)
+		d0.node.directoryChanged.notify()
+		time.Sleep(time.Second)
+
+		w.member("d1").start()
+		w.member("d2").start()
+		must.Do(t, <-governed)
+		time.Sleep(3 * time.Second)
+		after, err := d0.repo.Directory(t.Context())
+		must.Do(t, err)
+		if after.Height != before.Height+1 {
+			t.Errorf("one change took the Directory from height %d to %d", before.Height, after.Height)
 		}
 	})
 }
