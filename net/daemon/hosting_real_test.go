@@ -155,8 +155,8 @@ func TestRealHosting(t *testing.T) {
 	ada := m.browser(site)
 	ada.Wants(200, "Sign in", site, nil)
 	ada.Wants(200, "Sign-in", site+"/signin-oidc?next=/account", nil)
-	ada.Wants(200, "Authorize", ada.at.String(), url.Values{"prompt": {"login"}, "login": {"ada"}, "password": {"any"}})
-	ada.Wants(200, "@aergo-admins", ada.at.String(), url.Values{"prompt": {"consent"}})
+	ada.Wants(200, "Authorize", ada.At.String(), url.Values{"prompt": {"login"}, "login": {"ada"}, "password": {"any"}})
+	ada.Wants(200, "@aergo-admins", ada.At.String(), url.Values{"prompt": {"consent"}})
 	ada.Wants(200, "laptop", site+"/people/add-key", url.Values{"key": {strings.TrimSpace(m.follow("aergo people prove", ""))}, "label": {"laptop"}})
 
 	for _, command := range []string{"aergo init", "aergo add", "aergo commit", "aergo create"} {
