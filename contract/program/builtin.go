@@ -34,8 +34,8 @@ func (rt *Runtime) builtin(name string) (*Contract, error) {
 	if at < 0 {
 		return nil, nil
 	}
-	if c := rt.compiled.get(name); c != nil {
-		return c, nil
+	if had, ok := rt.made.Load(name); ok {
+		return had.(*Contract), nil
 	}
 
 	made := rt.builtins[at].New(rt.builtins[at].Name)
@@ -44,8 +44,8 @@ func (rt *Runtime) builtin(name string) (*Contract, error) {
 	if c.schemas, err = schemasOf(made.Tables, name); err != nil {
 		return nil, fmt.Errorf("contract %s: %w", name, err)
 	}
-	rt.compiled.put(c)
-	return c, nil
+	first, _ := rt.made.LoadOrStore(c.Name, c)
+	return first.(*Contract), nil
 }
 
 // definition is a table as a built-in contract wants it.

@@ -3,7 +3,20 @@ package program
 import (
 	"fmt"
 	"testing"
+
+	"aergo/internal/test/must"
 )
+
+func TestAFullCacheKeepsBuiltInContracts(t *testing.T) {
+	rt := withNotary(t).rt
+	before, err := rt.builtin("notary")
+	must.Do(t, err)
+
+	rt.compiled.put(&Contract{Name: "large", row: make([]byte, cacheBytes)})
+	if after, err := rt.builtin("notary"); err != nil || after != before {
+		t.Errorf("the contract is made again, and forgets its calls under way: %v", err)
+	}
+}
 
 func TestTheCacheOfContractsIsBounded(t *testing.T) {
 	var k cache

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"strings"
+	"sync"
 
 	"aergo/contract"
 	"aergo/contract/engine"
@@ -21,6 +22,9 @@ type Runtime struct {
 	languages languages.Register
 	builtins  []languages.Builtin
 	compiled  cache
+	// made has the built-in contracts, as *Contract by name. None is ever dropped or replaced: Ethereum's
+	// knows which of its runs wait, and a call back that found another one would have another outcome.
+	made sync.Map
 }
 
 // New returns a runtime by the rules of the newest edition.
