@@ -39,7 +39,7 @@ func (b *book) found(parent Block, name string, logic MergeLogic) (block Block) 
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		var err error
-		block, err = b.Found(b.t.Context(), w, parent, Founding{name, 7, logic}, b.tick(), b.ada)
+		block, err = b.Found(b.t.Context(), w, parent, Founding{Name: name, Nonce: 7, Logic: logic}, b.tick(), b.ada)
 		must.Do(b.t, err)
 	})
 	return block
@@ -131,7 +131,7 @@ func TestLogicsThatAreNotFounded(t *testing.T) {
 		{"a ledger that runs none", &bare, rules("ours"), ErrNoLogic},
 	} {
 		s := b.scratch()
-		if _, err := test.ledger.Found(t.Context(), s, b.root, Founding{"shop", 1, test.logic}, b.tick(), b.ada); !errors.Is(err, test.kind) {
+		if _, err := test.ledger.Found(t.Context(), s, b.root, Founding{Name: "shop", Nonce: 1, Logic: test.logic}, b.tick(), b.ada); !errors.Is(err, test.kind) {
 			t.Errorf("%s: %v", test.name, err)
 		}
 	}
