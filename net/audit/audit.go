@@ -1,9 +1,10 @@
-// Package audit tells who did what on a host, and who let whom in, over all its repositories: as a page, a route, and
-// for aergo daemon audit. It reads what is kept anyway: the book of people, each repository's log of operations, and the
-// blocks of its branches and its Directory. So it cannot differ from what holds.
+// Package audit reports who did what on a host, and who granted access to whom, across all its repositories:
+// as a page, as a route, and for aergo daemon audit. It reads records that exist anyway: the book of people,
+// each repository's operation log, and the blocks of its branches and its Directory. So it cannot disagree
+// with them.
 //
-// It keeps nothing of its own: what a removed repository has recorded goes with it. It tells of changes and not of
-// who has read something, and it shows no cell and no argument of a command.
+// It stores nothing, so the record of a removed repository goes with it. It reports changes but not reads,
+// and shows neither cells nor the arguments of commands.
 package audit
 
 import (
@@ -45,17 +46,17 @@ type Event struct {
 
 // Filter says which events are wanted. Its zero value is all.
 type Filter struct {
-	Who          string // has done it, or is its subject; in any case of its letters
+	Who          string // the actor or the subject, ignoring case
 	Repository   string // a pattern, as of path.Match
 	Kind         Kind
 	Verb         string
-	Since, Until time.Time // from the first on, and before the second
-	Limit        int       // the newest so many, and those of the same instant as the last of them; 0 is all
+	Since, Until time.Time // Since is inclusive, Until exclusive
+	Limit        int       // how many of the newest, plus ties with the last; 0 is all
 }
 
 func (f Filter) check() error {
 	if _, err := path.Match(f.Repository, ""); err != nil {
-		return problem.Usagef("name a repository, or some, as in finance/*", "%q is no pattern", f.Repository)
+		return problem.Usagef("name a repository, or some, as in finance/*", "%q is not a valid pattern", f.Repository)
 	}
 	if !slices.Contains([]Kind{"", Access, Data, Review}, f.Kind) {
 		return problem.Usagef("the kinds are access, data and review", "there is no kind %q", f.Kind)
@@ -81,8 +82,8 @@ type Trail struct {
 	More   bool    // the limit has left older ones out
 }
 
-// Read returns the events that a filter wants. Each repository is read back as far as the filter's times and its limit
-// reach. The error wraps problem.ErrUsage if the filter makes no sense.
+// Read returns the events that a filter wants. Each repository is read back as far as the filter's times and
+// its limit reach. The error wraps problem.ErrUsage if the filter makes no sense.
 func Read(ctx context.Context, book *people.Book, from service.Repositories, f Filter) (Trail, error) {
 	if err := f.check(); err != nil {
 		return Trail{}, err
@@ -136,8 +137,8 @@ func (g *gathering) add(e Event) {
 	}
 }
 
-// trim sorts the events, and drops those beyond the limit. It cuts between two instants, so that the time of the last
-// event is where the next page begins.
+// trim sorts the events, and drops those beyond the limit. It cuts between two instants, so that the time of
+// the last event is where the next page begins.
 func (g *gathering) trim() {
 	slices.SortStableFunc(g.Events, func(a, b Event) int { return b.Time.Compare(a.Time) })
 	if g.Limit == 0 || len(g.Events) <= g.Limit {

@@ -16,7 +16,7 @@ import (
 	"aergo/repo/words"
 )
 
-// directory tells what each block of the repository's Directory has changed, by whoever has signed it.
+// directory tells what each block of the repository's Directory has changed, and who signed it.
 func (l ledger) directory(ctx context.Context) error {
 	chain, err := govern.RefreshedLedger(ctx, l.repo.Inside())
 	if err != nil {
@@ -63,8 +63,8 @@ func (l ledger) directory(ctx context.Context) error {
 	return ignoreReached(err)
 }
 
-// differences tells how one state of a Directory differs from that before it. What is about nobody's rights, such as a
-// network's votes, is told by the block's message.
+// differences tells how one state of a Directory differs from that before it. What is about nobody's rights,
+// such as a network's votes, is told by the block's message.
 func (l ledger) differences(block Event, before, after *directory.View) {
 	told := false
 	tell := func(verb, subject, format string, args ...any) {

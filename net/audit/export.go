@@ -35,8 +35,9 @@ func WriteCSV(to io.Writer, events []Event) error {
 	return out.Flush()
 }
 
-// harmless returns a text on one line, with an apostrophe wherever a formula could begin. That is behind a semicolon,
-// too: a spreadsheet that is set to split there does not see the quotes of a cell in the middle of a line.
+// harmless returns a text on one line, with an apostrophe wherever a formula could begin. That is behind a
+// semicolon, too: a spreadsheet that is set to split there does not see the quotes of a cell in the middle of
+// a line.
 func harmless(text string) string {
 	parts := strings.Split(words.Clean(text), ";")
 	for i, part := range parts {

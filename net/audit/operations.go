@@ -94,7 +94,7 @@ func moved(e Event, kind string, from, to object.Hash) Event {
 	return e
 }
 
-// committed makes of the event of a branch that of a batch which has come to it.
+// committed turns the event of a branch into that of a batch that has arrived on it.
 func committed(e Event, block object.Hash, batch repo.Batch) Event {
 	e.Who, e.Verb, e.Block = batch.Author.Name, "commit", block.String()
 	e.What = words.Count(int64(min(batch.Transactions, 1<<62)), "transaction", "") + " on " + e.Subject
@@ -149,7 +149,7 @@ func (l ledger) branch(ctx context.Context, e Event, from, to object.Hash) error
 	return ignoreReached(err)
 }
 
-// reviews tells the acts of proposals, each by whoever has signed it.
+// reviews tells the acts of proposals, each with its signer.
 func (l ledger) reviews(ctx context.Context, e Event, from, to object.Hash) error {
 	if !l.wants(Review) || to.IsZero() {
 		return nil

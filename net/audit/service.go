@@ -23,7 +23,8 @@ const (
 	MaxEvents  = 100_000 // in one answer
 )
 
-// Service has the page and the route, for those in people.Admins and the daemon's own identity. It is a service.Service.
+// Service has the page and the route, for those in people.Admins and the daemon's own identity. It is a
+// service.Service.
 type Service struct {
 	host service.Host
 	book *people.Book
@@ -88,7 +89,7 @@ func parseTime(typed string) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, problem.Usagef("write 2027-01-31, or 2027-01-31T08:00:00Z", "%q is no time", typed)
+	return time.Time{}, problem.Usagef("write 2027-01-31, or 2027-01-31T08:00:00Z", "%q is not a valid time", typed)
 }
 
 // next returns the value of until for the events that follow a trail, nil if there are none.

@@ -1,7 +1,9 @@
-// Package creation lets people make repositories on a host: from their own machines, by a route and by a form. The
-// daemon's identity owns such a repository and seals its blocks, and whoever has asked for it administers it.
+// Package creation lets people make repositories on a host: from their own machines, by a route and by a
+// form. The daemon's identity owns such a repository and seals its blocks, and the person who asked for it
+// administers it.
 //
-// It lets nobody do so whom the operator has not named, replaces and removes nothing, and fetches from no address.
+// Only the host's people and those named by the operator may do so. The package replaces and removes nothing,
+// and fetches from no address.
 package creation
 
 import (
@@ -25,9 +27,10 @@ import (
 	"aergo/repo/remote"
 )
 
-// People is a service that knows the people of a host. What it says of one of them holds, whatever the settings say.
+// People is a service that knows the people of a host. Its answer about one of them overrides the settings.
 type People interface {
-	// Creator returns the name of a key's holder, empty if it is none of them, and whether they may make repositories.
+	// Creator returns the name of a key's holder, empty if it is none of them, and whether they may make
+	// repositories.
 	Creator(ctx context.Context, k key.Public) (name string, may bool)
 	// Keeps says whether the host keeps a key for one of them.
 	Keeps(k key.Public) bool
@@ -99,9 +102,9 @@ func (s *Service) keeps(k key.Public) bool {
 	return people != nil && people.Keeps(k)
 }
 
-// Create makes a repository for the holder of a key: a clone of another one, with all of its branches, tags and files,
-// or an empty one if from is nil. If it fails, nothing is left. The error wraps transfer.ErrNoCreator or
-// transfer.ErrTaken, among others.
+// Create makes a repository for the holder of a key: a clone of another one, with all of its branches, tags
+// and files, or an empty one if from is nil. If it fails, nothing is left. The error wraps
+// transfer.ErrNoCreator or transfer.ErrTaken, among others.
 func (s *Service) Create(ctx context.Context, k key.Public, name string, from repo.Remote) error {
 	who, err := s.creator(ctx, k)
 	if err == nil {
@@ -158,7 +161,7 @@ func fill(ctx context.Context, folder billy.Filesystem, opts repo.Options, who o
 	return entrust(ctx, r, who, kept)
 }
 
-// detach makes a clone a repository that stands by itself: nobody can fetch from where it has come.
+// detach makes a clone independent of its source, which the host cannot reach.
 func detach(ctx context.Context, r *repo.Repo, cloned repo.Cloned) error {
 	if contents.IsIncomplete(r.Inside()) {
 		return fmt.Errorf("some files have not come: %w", contents.ErrNotHere)
@@ -178,7 +181,8 @@ func detach(ctx context.Context, r *repo.Repo, cloned repo.Cloned) error {
 	return nil
 }
 
-// entrust lets somebody administer a repository, unless it is theirs. kept says that the host keeps their key.
+// entrust lets somebody administer a repository, unless it is theirs. kept says that the host keeps their
+// key.
 func entrust(ctx context.Context, r *repo.Repo, who object.Identity, kept bool) error {
 	info, err := r.Directory(ctx)
 	if err != nil || info.Owner.Key == who.Key {

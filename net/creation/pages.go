@@ -34,7 +34,7 @@ func (s *Service) part() gateway.Part {
 	}
 }
 
-// allow refuses who may not make repositories.
+// allow returns an error unless the caller may make repositories.
 func (s *Service) allow(v gateway.Visit) error {
 	if err := v.SignedIn(); err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 
 // Request is what a peer wants to do.
 type Request struct {
-	Who        key.Public // whose key the connection has proved to be at the other end
+	Who        key.Public // the key that the peer has proved to hold
 	Repository string
 	Verb       transfer.Verb
 	Branch     ref.Name // that is to be written to
@@ -26,8 +26,8 @@ type Access interface {
 	Allow(ctx context.Context, r *repo.Repo, req Request) error
 }
 
-// Rights is an Access by the repository's Directory. Some repositories may be read by
-// everybody besides.
+// Rights is an Access that follows the repository's Directory, and additionally lets everybody read some
+// repositories.
 type Rights struct {
 	Readable []string // patterns of names, as of path.Match
 }
@@ -53,7 +53,7 @@ func (a Rights) Allow(ctx context.Context, r *repo.Repo, req Request) error {
 	return fmt.Errorf("%w: the key %s may not read it", transfer.ErrDenied, req.Who.Short())
 }
 
-// denied makes what the Directory says no to what a Server takes for that.
+// denied turns a refusal by the Directory into one that a transfer.Server recognises.
 func denied(err error) error {
 	if errors.Is(err, repo.ErrNotPermitted) {
 		return fmt.Errorf("%w: %w", transfer.ErrDenied, err)
@@ -64,7 +64,7 @@ func denied(err error) error {
 func checkPatterns(patterns []string) error {
 	for _, p := range patterns {
 		if _, err := path.Match(p, ""); err != nil {
-			return fmt.Errorf("readable: %w: %q is no pattern", ErrBadSetting, p)
+			return fmt.Errorf("readable: %w: %q is not a valid pattern", ErrBadSetting, p)
 		}
 	}
 	return nil

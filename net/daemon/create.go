@@ -24,7 +24,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// unfinishedFolder, among the daemon's own, holds repositories until they are whole, and what has come for them.
+// unfinishedFolder, among the daemon's own, holds repositories until they are whole, and what has come for
+// them.
 const unfinishedFolder = "unfinished"
 
 // Owner implements service.Host.

@@ -52,13 +52,13 @@ func TestAPersonCreatesUntilTheyLeave(t *testing.T) {
 		t.Errorf("the new repository does not follow: %+v", troubles)
 	}
 	if _, err := there.Refs(t.Context()); err == nil {
-		t.Error("he goes on reading")
+		t.Error("ben goes on reading")
 	}
 	if _, err := dial(t.Context()); !errors.Is(err, tunnel.ErrToken) {
-		t.Errorf("he comes again: %v", err)
+		t.Errorf("ben comes again: %v", err)
 	}
 	if err := service.Find[*creation.Service](c.d.hosting.Services()).Create(t.Context(), ben.Key, "another", nil); !errors.Is(err, transfer.ErrNoCreator) {
-		t.Errorf("he makes another one: %v", err)
+		t.Errorf("ben makes another one: %v", err)
 	}
 }
 

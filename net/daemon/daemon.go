@@ -27,7 +27,7 @@ import (
 	"aergo/repo/lock"
 )
 
-// Options are what a Daemon gets from outside.
+// Options configure a Daemon.
 type Options struct {
 	Settings Settings // as Load returns them, with a root that is an absolute path
 	// Repository gives what the door needs to know about the repository in a folder. Its keys
@@ -36,18 +36,19 @@ type Options struct {
 	// Caller gives what the door of the repository in a folder needs to know to act for a
 	// caller on this machine; nil opens no sockets for them.
 	Caller func(caller rpc.Caller, folder string, tell rpc.Notes) repo.Options
-	// Program is what runs, with its version.
+	// Program is the program's name and version.
 	Program string
 	// Access says who may do what; nil is the repository's Directory, with Rights.
 	Access Access
-	// NotifySocket is where a service manager wants to be told that the daemon is ready, and that it stops; empty for nowhere.
+	// NotifySocket is where a service manager listens for the daemon's readiness and shutdown; empty for
+	// none.
 	NotifySocket string
 	// Log is where to log; nil is nowhere.
 	Log io.Writer
 }
 
 const (
-	// ownFolder, in the root, holds what is the daemon's.
+	// ownFolder, in the root, holds the daemon's own files.
 	ownFolder    = ".daemon"
 	identityFile = "identity"
 	knownFile    = "known_peers"
@@ -193,8 +194,9 @@ func (d *Daemon) start() error {
 	return err
 }
 
-// limitsFor returns what peers may take so that there can be as many conversations: a connection and a stream each, and as
-// many again that come and go. A stream counts with the buffer that it may fill, 256 KiB at first.
+// limitsFor returns what peers may take so that there can be as many conversations: a connection and a stream
+// each, and as many again that come and go. A stream counts with the buffer that it may fill, 256 KiB at
+// first.
 func limitsFor(conversations int) peer.Limits {
 	return peer.Limits{Conns: max(512, 2*conversations), Streams: max(2048, 2*conversations), MemoryBytes: max(512<<20, int64(conversations)<<19)}
 }
@@ -234,7 +236,7 @@ func IdentityOf(root string) (peer.ID, error) {
 	return identity.ID(), err
 }
 
-// takeRoot makes the folder of what is the daemon's, and sees to it that there is one daemon.
+// takeRoot makes the daemon's own folder, and locks it against other daemons.
 func (d *Daemon) takeRoot() (own string, err error) {
 	root := d.opts.Settings.Root
 	if _, err := os.Stat(root); err != nil {
@@ -299,7 +301,7 @@ func (d *Daemon) report(r transfer.Report) {
 		"received_bytes", r.Traffic.Received, "elapsed", r.Elapsed, "outcome", outcome(r.Err), "error", text(r.Err))
 }
 
-// levelOf returns how much an operator has to know of a refusal: all that lies with this machine.
+// levelOf returns the log level of a refusal: it is an error if this machine is at fault.
 func levelOf(ctx context.Context, err error) slog.Level {
 	switch problem.Of(ctx, err).Exit {
 	case problem.ExitStorage, problem.ExitIntegrity, problem.ExitBug:
@@ -321,7 +323,7 @@ func (d *Daemon) Addresses() []peer.Address { return d.peers.Addresses() }
 // ID returns the name of the daemon's key.
 func (d *Daemon) ID() peer.ID { return d.peers.ID() }
 
-// Repositories returns those that are served.
+// Repositories returns the served repositories.
 func (d *Daemon) Repositories() *Repositories { return d.repositories }
 
 // StatusURL returns where health, readiness and metrics are, empty if nowhere.
@@ -333,8 +335,8 @@ func (d *Daemon) GatewayURL() string { return d.gateway.url() }
 // Ready says whether peers are served.
 func (d *Daemon) Ready() bool { return d.ready.Load() }
 
-// Stop takes no new conversations, waits for those that are busy, no longer than the
-// settings say and ctx lasts, and ends. Stopping again does nothing.
+// Stop refuses new conversations, waits for busy ones, and shuts the daemon down. The wait ends with ctx or
+// after Settings.StopWait. Calling it again does nothing.
 func (d *Daemon) Stop(ctx context.Context) error {
 	if !d.ready.CompareAndSwap(true, false) {
 		return nil

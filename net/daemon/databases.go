@@ -30,11 +30,12 @@ const (
 // databases are the repositories as clients of Postgres see them.
 type databases struct {
 	d *Daemon
-	// turns has a channel for each repository. Whoever has sent to it writes, so that no transaction meets another on its way.
+	// turns has a channel for each repository. It is the lock of writers, so that their transactions do not
+	// overlap.
 	turns sync.Map
 }
 
-// guest is who has connected to a repository. It implements database.Writer.
+// guest is a client that has connected to a repository. It implements database.Writer.
 type guest struct {
 	*databases
 	token      string // empty for anybody
@@ -42,7 +43,7 @@ type guest struct {
 	repository string
 }
 
-// connect finds the database of a login. To who may not read a repository, it does not exist.
+// connect finds the database of a login. A repository that the client may not read is reported as missing.
 func (all *databases) connect(ctx context.Context, login postgres.Login) (*database.Database, error) {
 	g := &guest{databases: all, token: login.Password}
 	stay, leave := all.d.present.enter(ctx, func() { login.End(errToken) })
@@ -182,11 +183,12 @@ func (g *guest) Write(ctx context.Context, r *repo.Repo, branch ref.Name, messag
 	return out, database.Outcome(submitted)
 }
 
-// statementPatience is how long a statement waits for a busy network. Clients of Postgres know no time to wait.
+// statementPatience is how long a statement waits for a busy network. Clients of Postgres know no time to
+// wait.
 const statementPatience = 10 * time.Second
 
-// submit signs what fn writes, and has the branch accept it. Several transactions go into a block at once, so that none is
-// applied without the others. The status is zero if nothing would change.
+// submit signs what fn writes, and has the branch accept it. Several transactions go into a block at once, so
+// that none is applied without the others. The status is zero if nothing would change.
 func (g *guest) submit(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error) (repo.Prepared, repo.Submitted, error) {
 	found, _ := g.turns.LoadOrStore(g.repository, make(chan struct{}, 1))
 	turn, _ := found.(chan struct{})

@@ -25,8 +25,8 @@ type delegated struct {
 
 var _ repo.Door = (*delegated)(nil)
 
-// inTurn does something in the node's turn, in the name of whoever by acts for, and returns what the
-// last attempt has found out. Whoever gives up gets nothing: an attempt may be under way still.
+// inTurn runs a verb in the node's turn, with the identity of by, and returns the result of the last attempt.
+// If ctx ends first there is no result, since an attempt may still be running.
 func inTurn[T any](ctx context.Context, m *membership, by *repo.Repo, verb func(r *repo.Repo) (T, error)) (T, error) {
 	var found, nothing T
 	err := m.node.Do(ctx, by, func(r *repo.Repo) (err error) {
@@ -39,8 +39,9 @@ func inTurn[T any](ctx context.Context, m *membership, by *repo.Repo, verb func(
 	return found, err
 }
 
-// write is inTurn for what changes a branch or a tag, the branch that is checked out if name is empty. The node signs blocks
-// for everybody who reaches its socket, so the caller has to have the right that a push asks for.
+// write is inTurn for what changes a branch or a tag, the branch that is checked out if name is empty. The
+// node signs blocks for everybody who reaches its socket, so the caller has to have the right that a push
+// asks for.
 func write[T any](ctx context.Context, d *delegated, name ref.Name, verb func(r *repo.Repo) (T, error)) (T, error) {
 	if err := d.mayWrite(ctx, name); err != nil {
 		var nothing T
@@ -80,7 +81,7 @@ func (d *delegated) mayWrite(ctx context.Context, name ref.Name) error {
 	return err
 }
 
-// undecided tells who has not waited for the delegates what to do.
+// undecided adds a hint to the error of a caller that has stopped waiting for the delegates.
 func undecided(err error) error {
 	if errors.Is(err, replica.ErrUndecided) {
 		return problem.WithHint("it may still happen when enough delegates are there: check aergo log before you run it again", err)
@@ -198,7 +199,8 @@ func (d *delegated) FoundBranch(ctx context.Context, name ref.Name, at, logic st
 	return write(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.FoundBranch(ctx, name, at, logic) })
 }
 
-// DeleteBranch implements repo.Door. Delegates let nothing go that no other branch has, nor a tag.
+// DeleteBranch implements repo.Door. Delegates refuse if that would lose blocks that no other branch or tag
+// has.
 func (d *delegated) DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error) {
 	return write(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.DeleteBranch(ctx, name, force) })
 }

@@ -60,8 +60,8 @@ func (d *Daemon) unwatch(w *watched) {
 }
 
 const (
-	// quiet is how long a conversation is silent that nobody minds the end of: a client that
-	// has what it wants may keep it open while it works.
+	// quiet is how long a conversation must be silent to count as idle. A client that has its answer may keep
+	// the conversation open while it works.
 	quiet      = 300 * time.Millisecond
 	drainEvery = 20 * time.Millisecond
 )

@@ -18,7 +18,8 @@ type ethereumPort struct {
 	web    *web
 }
 
-// startEthereum starts to answer them, if the settings ask for it. They have the rights and the bounds of the gateway.
+// startEthereum starts to answer them, if the settings ask for it. They have the rights and the bounds of the
+// gateway.
 func (d *Daemon) startEthereum() (err error) {
 	s := d.opts.Settings
 	if s.Ethereum == "" {

@@ -13,7 +13,8 @@ import (
 	"aergo/repo/object"
 )
 
-// TestGatheredRequests has requests of one identity change the same row at the same time, each beside a line that is refused.
+// TestGatheredRequests has requests of one identity change the same row at the same time, each beside a line
+// that is refused.
 func TestGatheredRequests(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t, 1)

@@ -21,7 +21,8 @@ import (
 
 const aRow = `{"op":"put","table":"t","key":"late","fields":{"n":1}}`
 
-// TestHealth has two of four delegates leave a network at rest, and one come back: all who tell of its health say so.
+// TestHealth has two of four delegates leave a network at rest, and one come back: all who tell of its health
+// say so.
 func TestHealth(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t, 4)
@@ -100,7 +101,8 @@ func (l *league) submitFirst(d *Daemon) func() (repo.Submitted, error) {
 	return func() (repo.Submitted, error) { return to.Submit(ctx, s) }
 }
 
-// wantHealth waits until the route of a network has a state, with so many delegates away, and /readyz a status.
+// wantHealth waits until the route of a network has a state, with so many delegates away, and /readyz a
+// status.
 func (l *league) wantHealth(d *Daemon, status int, state health.State, away int) {
 	t := l.t
 	t.Helper()

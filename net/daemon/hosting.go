@@ -32,7 +32,7 @@ type hosting struct {
 	listeners []*listener
 }
 
-// listener is who hears of changes.
+// listener is a subscriber to changes.
 type listener struct {
 	changed []string // repositories that it has not heard of yet, each once
 	wake    chan struct{}
@@ -108,7 +108,8 @@ func (h *hosting) UseAs(ctx context.Context, who object.Identity, repository, ve
 	return h.Use(ctx, repository, func(r *repo.Repo) error { return actAs(ctx, r, opts, fn) })
 }
 
-// actAs runs fn with a view of a repository that has other options: another signer, or another name in its log.
+// actAs runs fn with a view of a repository that has other options: another signer, or another name in its
+// log.
 func actAs(ctx context.Context, r *repo.Repo, opts repo.Options, fn func(*repo.Repo) error) error {
 	as, err := r.As(ctx, opts)
 	if err != nil {

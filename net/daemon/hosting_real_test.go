@@ -59,7 +59,8 @@ func (m manual) shell(line string) *exec.Cmd {
 	return cmd
 }
 
-// follow runs the manual's line with a beginning, and returns what it has printed, which has to say something.
+// follow runs the manual's line with a beginning, and returns what it has printed, which has to say
+// something.
 func (m manual) follow(beginning, says string) string {
 	m.t.Helper()
 	line := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(beginning) + `.*$`).FindString(m.text)
@@ -85,7 +86,8 @@ func (m manual) serve() (kill func()) {
 	}
 }
 
-// newManual sets up what the manual takes for granted, and follows it as far as the proxy. It returns the host's address.
+// newManual sets up what the manual takes for granted, and follows it as far as the proxy. It returns the
+// host's address.
 func newManual(t *testing.T) (m manual, site string) {
 	m = manual{t: t, machine: t.TempDir(), programs: t.TempDir(), gateway: loopback.FreePort(t)}
 	if said, err := exec.Command("go", "build", "-o", m.programs, "aergo/cmd/aergo").CombinedOutput(); err != nil {
@@ -144,8 +146,9 @@ func found(t *testing.T, pattern, page string) string {
 	return match[1]
 }
 
-// TestRealHosting follows docs/hosting.md from an empty machine to a merged proposal, and then loses the machine. It needs
-// Debian's nginx beside the servers of sign-in. It leaves out what takes root: the package, systemd, and the user aergo.
+// TestRealHosting follows docs/hosting.md from an empty machine to a merged proposal, and then loses the
+// machine. It needs Debian's nginx beside the servers of sign-in. It leaves out what takes root: the package,
+// systemd, and the user aergo.
 func TestRealHosting(t *testing.T) {
 	m, site := newManual(t)
 	began, pages, api := time.Now(), site+"/r/prices/-/", site+"/api/v1/repositories/prices/-/"

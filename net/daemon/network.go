@@ -167,7 +167,7 @@ func (n *networks) run(name string, r *repo.Repo, watcher *monitor.Monitor) erro
 		return err
 	}
 	defer func() { _ = m.net.Close() }()
-	defer replicated.Machine{Repo: r}.LeaveSealing()() // who sees the node may submit at once, before it runs
+	defer replicated.Machine{Repo: r}.LeaveSealing()() // callers may submit as soon as they see the node, before it runs
 	stopWatching, err := watcher.Watch(n.ctx, monitor.Node{Repo: r, Status: m.node.Status, Peers: m.peers})
 	if err != nil {
 		return err
@@ -183,8 +183,8 @@ func (n *networks) run(name string, r *repo.Repo, watcher *monitor.Monitor) erro
 	return m.node.Run(n.ctx)
 }
 
-// tellEdition sees to it that the Directory says that this delegate is ready for the network's
-// edition, and for the one that comes by itself. For a later one only the delegate's owner votes.
+// tellEdition keeps the Directory saying that this delegate is ready for the network's edition, and for the
+// one that is adopted automatically. Only the delegate's owner votes for a later one.
 func (m *membership) tellEdition(ctx context.Context) {
 	for {
 		req, needed, err := m.repo.EditionToTell(ctx)
@@ -220,7 +220,7 @@ func (n *networks) ended(name string) {
 	n.tell()
 }
 
-// tell wakes who waits for a node. The caller holds mu.
+// tell wakes the callers of await. The caller holds mu.
 func (n *networks) tell() {
 	close(n.came)
 	n.came = make(chan struct{})
@@ -239,7 +239,7 @@ func (n *networks) of(name string) *membership {
 // nodeWait is how long callers wait for a node that the daemon is about to start.
 const nodeWait = time.Minute
 
-// await is of for who needs the node: it waits for one that is about to start, unless the last one has
+// await is like of, but waits for a node that is about to start, unless the last one has
 // failed.
 func (n *networks) await(ctx context.Context, name string) *membership {
 	ctx, cancel := context.WithTimeout(ctx, nodeWait)

@@ -268,8 +268,7 @@ func (l *league) push(to ...string) {
 	}
 }
 
-// workAt does all that somebody can do at a daemon's machine: it is the same everywhere when he is
-// answered.
+// workAt runs every kind of change at a daemon's machine. When one is answered, all nodes have it.
 func (l *league) workAt(at string) {
 	t := l.t
 	t.Helper()

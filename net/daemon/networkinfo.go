@@ -46,7 +46,8 @@ func (d *Daemon) visitedNetwork(v gateway.Visit) (repo.NetworkInfo, error) {
 	})
 }
 
-// absentAfter is how long a node may be silent, though it is pinged every second, before it counts as not there.
+// absentAfter is how long a node may be silent, though it is pinged every second, before it counts as not
+// there.
 const absentAfter = 4 * time.Second
 
 // peers lists the other nodes by the names of those whose they are.

@@ -11,8 +11,8 @@ const (
 	stateStopping = "STOPPING=1"
 )
 
-// notify tells the service manager, which listens at a socket of datagrams, in which state the daemon is. Without a socket
-// nobody is told.
+// notify tells the service manager, which listens at a socket of datagrams, in which state the daemon is.
+// Without a socket nobody is told.
 func notify(socket, state string) error {
 	if socket == "" {
 		return nil
@@ -25,9 +25,9 @@ func notify(socket, state string) error {
 	return errors.Join(err, c.Close())
 }
 
-// tellManager is notify for a daemon, to which it makes no difference whether it arrives.
+// tellManager calls notify, and only logs a failure.
 func (d *Daemon) tellManager(state string) {
 	if err := notify(d.opts.NotifySocket, state); err != nil {
-		d.log.Warn("the service manager is not told", "state", state, "error", err.Error())
+		d.log.Warn("the service manager could not be notified", "state", state, "error", err.Error())
 	}
 }

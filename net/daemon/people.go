@@ -31,7 +31,8 @@ func (d *Daemon) allowByName(ctx context.Context, req Request) error {
 	return d.hosting.Use(ctx, req.Repository, func(r *repo.Repo) error { return d.allow(ctx, r, req) })
 }
 
-// ChangeDirectory implements repo.Door. A grant may name one of the host's people whom the Directory does not list yet.
+// ChangeDirectory implements repo.Door. A grant may name one of the host's people whom the Directory does not
+// list yet.
 func (d *door) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
 	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
 		return out, err
@@ -39,7 +40,8 @@ func (d *door) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (o
 	return d.Repo.ChangeDirectory(ctx, req)
 }
 
-// settle waits until a repository's Directory has followed the people, so that nothing counts that a revoked one has signed.
+// settle waits until a repository's Directory has followed the people, so that nothing counts that a revoked
+// one has signed.
 func (d *Daemon) settle(ctx context.Context, repository string) error {
 	book := d.people.Book()
 	if _, err := book.Last(); err != nil || book.IsEmpty() {
@@ -48,8 +50,8 @@ func (d *Daemon) settle(ctx context.Context, repository string) error {
 	return d.hosting.Use(ctx, repository, func(r *repo.Repo) error { return d.people.Follower().Settle(ctx, repository, r) })
 }
 
-// bearerOf returns who a token stands for: one of the people, or an identity that the operator has made a token for.
-// The error wraps gateway.ErrBadToken if it is nobody.
+// bearerOf returns who a token stands for: one of the people, or an identity that the operator has made a
+// token for. The error wraps gateway.ErrBadToken if it is nobody.
 func (d *Daemon) bearerOf(token string) (object.Identity, error) {
 	book := d.people.Book()
 	p, err := book.WithToken(token)
@@ -70,7 +72,8 @@ func (d *Daemon) bearerOf(token string) (object.Identity, error) {
 	return who, err
 }
 
-// isRevoked says whether a key was that of one of the people, and is no more. If the book cannot be read, all are.
+// isRevoked says whether a key was that of one of the people, and is no more. If the book cannot be read, all
+// are.
 func (d *Daemon) isRevoked(k key.Public) bool {
 	p, err := d.people.Book().WithKey(k)
 	return err != nil || p != nil && !p.Has(k)
@@ -103,8 +106,8 @@ func (d *Daemon) session(r *http.Request) (object.Identity, error) {
 	return p.Identity(), nil
 }
 
-// dropTokensOfLeft removes the tokens that the operator has made for those who have left, so that none counts again when
-// its person is restored.
+// dropTokensOfLeft removes the tokens that the operator made for people who have left, so that restoring a
+// person does not revive them.
 func (d *Daemon) dropTokensOfLeft() {
 	_, err := TokensOf(d.opts.Settings.Root).remove(func(who object.Identity) bool {
 		p, _ := d.people.Book().Named(who.Name)
@@ -115,7 +118,8 @@ func (d *Daemon) dropTokensOfLeft() {
 	}
 }
 
-// keysFor returns keys among which is that of an identity. The error wraps key.ErrNoKey if the daemon does not hold it.
+// keysFor returns keys among which is that of an identity. The error wraps key.ErrNoKey if the daemon does
+// not hold it.
 func (d *Daemon) keysFor(ctx context.Context, who object.Identity, own *key.Keyring) (*key.Keyring, error) {
 	p, err := d.people.Book().WithKey(who.Key)
 	if err != nil {
@@ -187,7 +191,8 @@ func (h *hosting) Govern(ctx context.Context, who object.Identity, repository st
 	return out, err
 }
 
-// asOwner runs fn with a repository that signs as its owner or, in a network, as the daemon, to change the Directory.
+// asOwner runs fn with a repository that signs as its owner or, in a network, as the daemon, to change the
+// Directory.
 func (h *hosting) asOwner(ctx context.Context, r *repo.Repo, repository string, fn func(*repo.Repo) error) error {
 	opts, err := h.d.optionsOf(repository, "directory")
 	if err != nil {

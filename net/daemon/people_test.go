@@ -42,7 +42,8 @@ func (c *company) connectAs(v *visitor, repository string) *sqlClient {
 	return &sqlClient{conn: conn}
 }
 
-// The daemon signs for a person what comes by HTTP and Postgres, and their machine signs by itself. A clone can tell.
+// The daemon signs for a person what comes by HTTP and Postgres, and their machine signs by itself. A clone
+// can tell.
 func TestTheHostSignsForItsPeople(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
@@ -118,13 +119,13 @@ func TestWhoLeavesIsOutEverywhere(t *testing.T) {
 	ben, cyd := c.hire("ben", "finance"), c.hire("cyd", "finance")
 	machine, kept := c.withMachine(ben, "ben", "bob"), c.person("ben").Key
 
-	// One repository has known his machine for long, under another name; another one knows another ben.
+	// One repository has known ben's machine for long, under another name; another one knows another ben.
 	c.init("old")
 	c.govern("old", directory.Change{Add: &directory.Identity{Name: "benjamin", Kind: directory.Client, Key: machine}})
 	c.init("other")
 	c.govern("other", directory.Change{Add: &directory.Identity{Name: "ben", Kind: directory.Client, Key: repotest.Key("namesake").Public()}})
 
-	// All that he can have open.
+	// All that ben can have open.
 	earlier := c.visitor()
 	var err error
 	earlier.Token, err = TokensOf(c.root).Add(repotest.Identity("ben"))
@@ -144,26 +145,26 @@ func TestWhoLeavesIsOutEverywhere(t *testing.T) {
 	ben.Wants(401, "", shopAPI+"status", nil)
 	earlier.Wants(401, "", shopAPI+"status", nil)
 	if _, err := c.connect(c.d, "bob", "shop"); !errors.Is(err, repo.ErrNoRepository) {
-		t.Errorf("his machine connects: %v", err)
+		t.Errorf("ben's machine connects: %v", err)
 	}
 
-	must.Become(t, "his are cut, though he asks nothing", func() bool {
+	must.Become(t, "ben's idle connections are cut", func() bool {
 		return c.d.present.count() == 1 && c.d.talking.Load() == 0 && c.d.postgresConnections() == 1
 	})
 	if got, others := sql.ask("SELECT 1"), staying.ask("SELECT 1"); got != "28P01" || others != "[1]" {
-		t.Errorf("he is answered %s, and cyd %s", got, others)
+		t.Errorf("ben is answered %s, and cyd %s", got, others)
 	}
 
 	troubles := c.followed()
 	shop, old := c.directory("shop"), c.directory("old")
 	if shop.KeyState(kept) != directory.Revoked || shop.KeyState(machine) != directory.Revoked || old.KeyState(machine) != directory.Revoked {
-		t.Errorf("his keys are %v and %v", shop.Keys("ben"), old.Keys("benjamin"))
+		t.Errorf("ben's keys are %v and %v", shop.Keys("ben"), old.Keys("benjamin"))
 	}
 	if len(troubles) != 1 || troubles[0].Repository != "other" || c.directory("other").Identity("ben").Key == (directory.Key{}) {
 		t.Errorf("the troubles are %v", troubles)
 	}
 
-	// He comes back under his name, with nothing that he had.
+	// Ben comes back under the same name, with no earlier key or token.
 	must.Become(t, "the operator's token is gone", func() bool {
 		_, known, err := TokensOf(c.root).Find(earlier.Token)
 		return err == nil && !known
@@ -228,6 +229,6 @@ func TestPeopleInANetwork(t *testing.T) {
 	c.hire("ben", "finance").Wants(200, "", "/api/v1/repositories/stock/-/submit?branch=master&wait=final", repotest.PutLine("a", 1))
 	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
 	if troubles := c.followed(); len(troubles) > 0 || c.directory("stock").Identity("ben").Key != (directory.Key{}) {
-		t.Errorf("he is not revoked: %v", troubles)
+		t.Errorf("ben is not revoked: %v", troubles)
 	}
 }

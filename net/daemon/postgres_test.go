@@ -32,7 +32,8 @@ type sqlClient struct {
 	notices []string
 }
 
-// connectSQL connects by TLS, and checks the daemon's certificate. Each call makes a token, unless it is for anybody.
+// connectSQL connects by TLS, and checks the daemon's certificate. Each call makes a token, unless it is for
+// anybody.
 func (w *world) connectSQL(d *Daemon, who, database string) *sqlClient {
 	w.t.Helper()
 	at, err := url.Parse(d.PostgresURL())

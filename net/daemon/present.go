@@ -11,11 +11,12 @@ import (
 	"aergo/net/peer"
 )
 
-// recheckEvery is how long it takes at most until those are cut off who have left. What they ask meanwhile is refused.
+// recheckEvery is how often open connections are checked for people who have left. Their new requests are
+// refused at once.
 const recheckEvery = 100 * time.Millisecond
 
-// present are the requests, streams and connections that are open, so that they end with the right that they were opened
-// by. The zero value is ready, and safe for concurrent use.
+// present tracks the open requests, streams and connections, so that each can be cut when its caller's access
+// ends. The zero value is ready, and safe for concurrent use.
 type present struct {
 	mu  sync.Mutex
 	all map[*stay]func() bool // whether each may go on
@@ -43,8 +44,8 @@ func (p *present) enter(ctx context.Context, cut func()) (within context.Context
 	}
 }
 
-// watch has what ctx belongs to cut as soon as counts says no, when the people have changed. It does nothing if ctx is not
-// from enter, or is watched already.
+// watch registers what ctx belongs to: after each change of the people it is cut unless counts returns true.
+// It does nothing if ctx is not from enter, or is watched already.
 func (p *present) watch(ctx context.Context, counts func() bool) {
 	s, entered := ctx.Value(stayKey{}).(*stay)
 	if !entered {
@@ -85,8 +86,8 @@ func (s *stay) end() {
 	}
 }
 
-// handler lets the requests of another one be cut. Those that post are left to end by themselves, which they do within the
-// gateway's time: one of them may be the very request by which somebody signs out.
+// handler lets the requests of another one be cut. Those that post are left to end by themselves, which they
+// do within the gateway's time: one of them may be the very request by which somebody signs out.
 func (p *present) handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet {
@@ -98,7 +99,7 @@ func (p *present) handler(next http.Handler) http.Handler {
 		defer cancel()
 		ctx, leave := p.enter(ctx, func() {
 			cancel()
-			_ = http.NewResponseController(w).SetWriteDeadline(time.Now()) // for who has stopped reading
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Now()) // in case the client has stopped reading
 		})
 		defer leave()
 		next.ServeHTTP(w, r.WithContext(ctx))
@@ -114,9 +115,10 @@ func (d *Daemon) enterStream(ctx context.Context, stream peer.Stream) (within co
 	return within, leave
 }
 
-// cutOffLeft ends what those have open whose keys, tokens or sessions have ended, until ctx ends.
+// cutOffLeft cuts the connections of keys, tokens and sessions that are no longer valid, until ctx ends.
 func (d *Daemon) cutOffLeft(ctx context.Context) {
-	// Each change is looked at twice, for whoever was let in just before it, and is watched only just after.
+	// Each change is checked twice, to catch a caller that was admitted just before it and registered just
+	// after.
 	var seen [2]uint64
 	service.Every(ctx, recheckEvery, func() {
 		if last, _ := d.people.Book().Last(); last != seen[0] {

@@ -11,8 +11,8 @@ import (
 	"aergo/repo/proposal"
 )
 
-// proposed is a company whose master takes one approval, where ben has proposed a change from his machine. All three are
-// in @finance.
+// proposed is a company whose master takes one approval, where ben has proposed a change from a clone. All
+// three are in @finance.
 type proposed struct {
 	*company
 	ben, cyd, fay *visitor
@@ -46,11 +46,11 @@ func (p *proposed) act(v *visitor, kind string, status int, says string) {
 	v.Wants(status, says, shopAPI+"proposals/1", map[string]string{"kind": kind, "head": p.head})
 }
 
-func TestNobodyApprovesHimselfByHisOtherKey(t *testing.T) {
+func TestAuthorsCannotApproveWithAnotherKey(t *testing.T) {
 	p := newProposed(t)
 	p.act(p.ben, "approve", 409, "nobody approves their own")
 	if page := p.ben.Wants(200, "ben, 1 transaction", "/r/shop/-/proposals/1", nil); strings.Contains(page, `value="approve"`) {
-		t.Error("his page has the button")
+		t.Error("ben's page has the button")
 	}
 
 	p.hire("sam", "sales").Wants(404, "", shopAPI+"proposals/1", nil)

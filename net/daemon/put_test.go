@@ -12,7 +12,8 @@ import (
 	"aergo/repo"
 )
 
-// TestAPageOfAnotherSitePutsFiles has ada write and bob read, from a site that the operator has named and from another.
+// TestAPageOfAnotherSitePutsFiles has ada write and bob read, from a site that the operator has named and
+// from another.
 func TestAPageOfAnotherSitePutsFiles(t *testing.T) {
 	t.Parallel()
 	const app = "https://app.test"

@@ -23,8 +23,8 @@ import (
 // repositoryFolder is the folder of a repository, in the one that it is called by.
 const repositoryFolder = ".aergo"
 
-// Repositories are those below a root. No more than a number of them are open at the same
-// time, but for those that are just being used. It is safe for concurrent use.
+// Repositories are the repositories below a root. A limited number of them are kept open, plus any that are
+// in use. It is safe for concurrent use.
 type Repositories struct {
 	root    string
 	options func(folder string) (repo.Options, error)
@@ -51,8 +51,7 @@ type opened struct {
 	last  uint64 // use
 }
 
-// NewRepositories returns those below root. options gives what the door needs to know about
-// one in a folder.
+// NewRepositories returns the repositories below root. options returns the options for the one in a folder.
 func NewRepositories(root string, limit int, options func(folder string) (repo.Options, error)) *Repositories {
 	return &Repositories{root: root, options: options, limit: limit, open: map[string]*opened{}}
 }
@@ -105,8 +104,8 @@ func (r *Repositories) find(name string) (at string, info fs.FileInfo, err error
 	return at, info, nil
 }
 
-// Check returns an error that wraps repo.ErrNoRepository if there is no repository of this
-// name any more, and sees to it that the one that is there now is used, if it is another one.
+// Check returns an error that wraps repo.ErrNoRepository if the name no longer has a repository. If another
+// repository has replaced the open one, the next use gets the new one.
 func (r *Repositories) Check(name string) error {
 	r.mu.Lock()
 	o := r.open[name]
@@ -156,7 +155,7 @@ func (r *Repositories) hold(ctx context.Context, name string, allow func(*repo.R
 }
 
 // errClosed says that the daemon is stopping.
-var errClosed = errors.New("the daemon stops")
+var errClosed = errors.New("the daemon is stopping")
 
 // take opens a repository, or finds it open.
 func (r *Repositories) take(ctx context.Context, name string) (*opened, error) {
@@ -250,8 +249,7 @@ func (r *Repositories) oldest() (name string, found *opened) {
 	return name, found
 }
 
-// Forget has a repository opened anew by whoever asks for it next, since nothing is known of
-// what state it is in.
+// Forget drops an open repository whose state is unknown, so that the next use opens it again.
 func (r *Repositories) Forget(name string) {
 	r.mu.Lock()
 	o := r.open[name]
@@ -287,7 +285,7 @@ func (o *opened) close() error {
 	return o.repo.Close()
 }
 
-// Open returns the names of those that are open, sorted.
+// Open returns the names of the open repositories, sorted.
 func (r *Repositories) Open() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -66,8 +66,7 @@ func (h host) Repository(_ context.Context, name string) (transfer.Repository, e
 	return served{h.d, name}, nil
 }
 
-// Allow implements transfer.Host. Where there is no repository everybody is denied, in the
-// same words as those who may not read one.
+// Allow implements transfer.Host. A repository that does not exist is denied like one that may not be read.
 func (h host) Allow(ctx context.Context, from, name string, verb transfer.Verb, branch ref.Name) error {
 	who, err := keyOf(ctx, peer.ID(from))
 	if err != nil {
@@ -152,7 +151,7 @@ func (s served) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerg
 	s.d.metrics.merges.WithLabelValues(outcome(err)).Observe(elapsed.Seconds())
 	s.d.log.Info("merge", "peer", string(pusher), "repository", s.name, "branch", string(req.Branch), "head", req.Head.Short(), "applied", out.Merged.Applied,
 		"excluded", len(out.Merged.Excluded), "elapsed", elapsed, "error", text(err))
-	if errors.Is(err, key.ErrNoKey) { // no permission would help who pushes
+	if errors.Is(err, key.ErrNoKey) { // no permission would help the pusher
 		err = fmt.Errorf("the daemon cannot sign for the owner: %w", key.ErrNoKey)
 	}
 	return out, err
@@ -173,8 +172,8 @@ func (s served) receive(ctx context.Context, r *repo.Repo, pusher peer.ID, from 
 	return out, byNode(err)
 }
 
-// mayTag takes those tags out of a push that are new here and that the pusher may not write, as if they were branches. The
-// tag of an erasure is judged by its signer.
+// mayTag takes those tags out of a push that are new here and that the pusher may not write, as if they were
+// branches. The tag of an erasure is judged by its signer.
 func (s served) mayTag(ctx context.Context, r *repo.Repo, pusher peer.ID, req *repo.RemoteMerge) (refused []repo.TagConflict, err error) {
 	who, err := pusher.Key()
 	if err != nil {
@@ -207,7 +206,7 @@ func (s served) mayTag(ctx context.Context, r *repo.Repo, pusher peer.ID, req *r
 func byNode(err error) error {
 	switch {
 	case errors.Is(err, replica.ErrStopped), errors.Is(err, repo.ErrDelegated), // it is not there now
-		errors.Is(err, errClosed), errors.Is(err, context.Canceled): // who has left does not read this
+		errors.Is(err, errClosed), errors.Is(err, context.Canceled): // a client that has left never reads this
 		return fmt.Errorf("%w: %w", transfer.ErrBusy, err)
 	case errors.Is(err, replica.ErrNoSeat):
 		return fmt.Errorf("%w: %w", transfer.ErrDenied, err)

@@ -17,8 +17,8 @@ import (
 	"aergo/net/transfer"
 )
 
-// TestLongManySessions holds 10,000 sessions open on this machine, each of which has asked something, and has somebody else
-// clone meanwhile.
+// TestLongManySessions holds 10,000 sessions open on this machine, each of which has asked something, and has
+// somebody else clone meanwhile.
 func TestLongManySessions(t *testing.T) {
 	const peers, each = 100, 100
 	w := newWorld(t)

@@ -11,7 +11,7 @@ import (
 	"aergo/net/gateway/cors"
 )
 
-// Settings say how a daemon runs. List has what each is for.
+// Settings say how a daemon runs. List describes each of them.
 type Settings struct {
 	Root             string
 	Stores           []string
@@ -40,7 +40,7 @@ type Settings struct {
 	Services []service.Service
 }
 
-// Defaults are what holds where nothing else is said. The root is empty.
+// Defaults returns the default settings. The root is empty.
 func Defaults() Settings {
 	return Settings{
 		Listen: []string{"127.0.0.1:7846"}, LogFormat: "text", LogLevel: "info",
@@ -57,24 +57,24 @@ func (s *Settings) settings() []setting.Setting {
 		{Name: "listen", Help: "listen at `IP:PORT`, by TCP and QUIC; port 0 is any that is free; may be repeated", Into: &s.Listen},
 		{Name: "public", Help: "listen where other machines can reach it", Into: &s.Public},
 		{Name: "readable", Help: "let everybody read the repositories that match `PATTERN`, such as open or team/*; may be repeated", Into: &s.Readable},
-		{Name: "status", Help: "answer for health, readiness and metrics by HTTP at `IP:PORT` (default: not at all)", Into: &s.Status},
+		{Name: "status", Help: "serve health, readiness and metrics over HTTP at `IP:PORT` (default: not at all)", Into: &s.Status},
 		{Name: "gateway", Help: "show repositories by HTTP, as JSON and as pages, at `IP:PORT` (default: not at all)", Into: &s.Gateway},
-		{Name: "gateway_names", Help: "answer there to those who ask for host `NAME`, as a proxy in front does; may be repeated (default: to who asks for this machine)", Into: &s.GatewayNames},
+		{Name: "gateway_names", Help: "accept requests for the host `NAME` there, as sent by a proxy in front; may be repeated (default: the names of this machine)", Into: &s.GatewayNames},
 		{Name: "proxies", Help: "take the client's address from X-Forwarded-For, as a proxy at `IP` writes it; or a range, as in 10.0.0.0/8; may be repeated", Into: &s.Proxies},
 		{Name: "origins", Help: "let pages of the site `URL`, such as https://app.example.org, use the gateway's API; may be repeated", Into: &s.Origins},
 		{Name: "postgres", Help: "answer clients of Postgres at `IP:PORT` (default: not at all)", Into: &s.Postgres},
-		{Name: "postgres_certificate", Help: "show them the certificate in `FILE` (default: one of the daemon's own)", Into: &s.PostgresCertificate, IsPath: true},
-		{Name: "postgres_key", Help: "the key of that certificate is in `FILE`", Into: &s.PostgresKey, IsPath: true},
+		{Name: "postgres_certificate", Help: "present the TLS certificate in `FILE` to them (default: one of the daemon's own)", Into: &s.PostgresCertificate, IsPath: true},
+		{Name: "postgres_key", Help: "read that certificate's key from `FILE`", Into: &s.PostgresKey, IsPath: true},
 		{Name: "postgres_clear", Help: "let other machines send their tokens there without TLS", Into: &s.PostgresClear},
 		{Name: "ethereum", Help: "answer Ethereum's tools and wallets at `IP:PORT` (default: not at all)", Into: &s.Ethereum},
 		{Name: "ethereum_dev", Help: "give `REPOSITORY` a branch dev with funded accounts, on which everybody on this machine may do anything there, without a token", Into: &s.EthereumDev},
 		{Name: "ready_file", Help: "write the addresses as JSON to `FILE` when ready", Into: &s.ReadyFile, IsPath: true},
 		{Name: "log_format", Help: "`FORMAT` of the log on stderr: text or json", Into: &s.LogFormat},
-		{Name: "log_level", Help: "the least `LEVEL` that is logged: debug, info, warn or error", Into: &s.LogLevel},
+		{Name: "log_level", Help: "the lowest `LEVEL` that is logged: debug, info, warn or error", Into: &s.LogLevel},
 		{Name: "open_repositories", Help: "keep at most `N` repositories open", Into: &s.OpenRepositories},
 		{Name: "conversations", Help: "hold at most `N` conversations with peers at the same time, and as many with clients of Postgres", Into: &s.Conversations},
-		{Name: "push_bytes", Help: "take at most `N` bytes by one push", Into: &s.PushBytes},
-		{Name: "stop_wait", Help: "when asked to stop, wait at most `DURATION` for what goes on", Into: &s.StopWait},
+		{Name: "push_bytes", Help: "accept at most `N` bytes in one push", Into: &s.PushBytes},
+		{Name: "stop_wait", Help: "when asked to stop, wait at most `DURATION` for work in progress", Into: &s.StopWait},
 	}
 	for _, each := range s.Services {
 		if c, ok := each.(service.Configurable); ok {
@@ -107,7 +107,8 @@ func Load(from Sources) (Settings, []setting.Setting, error) {
 	return s, all, s.check()
 }
 
-// Paths returns the settings that name a file, for the caller to make them absolute. The root is not among them.
+// Paths returns the settings that name a file, for the caller to make them absolute. The root is not among
+// them.
 func (s *Settings) Paths() []*string {
 	var paths []*string
 	for _, each := range s.settings() {
@@ -118,21 +119,21 @@ func (s *Settings) Paths() []*string {
 	return paths
 }
 
-// check finds what makes no sense.
+// check returns an error for the first invalid setting.
 func (s Settings) check() error {
 	switch {
 	case s.LogFormat != "text" && s.LogFormat != "json":
 		return fmt.Errorf("log_format: %w: text or json", ErrBadSetting)
 	case s.OpenRepositories < 1 || s.Conversations < 1 || s.PushBytes < 1:
-		return fmt.Errorf("%w: open_repositories, conversations and push_bytes are at least 1", ErrBadSetting)
+		return fmt.Errorf("%w: open_repositories, conversations and push_bytes must be at least 1", ErrBadSetting)
 	case (s.PostgresCertificate == "") != (s.PostgresKey == ""):
 		return fmt.Errorf("%w: postgres_certificate and postgres_key go together", ErrBadSetting)
 	case s.EthereumDev != "" && s.Ethereum == "":
 		return fmt.Errorf("ethereum_dev: %w: it needs an address, as in --ethereum 127.0.0.1:8545", ErrBadSetting)
 	case s.EthereumDev != "" && (s.Public || len(s.GatewayNames)+len(s.Proxies) > 0):
-		return fmt.Errorf("ethereum_dev: %w: it is for this machine alone, and goes with none of public, gateway_names and proxies", ErrBadSetting)
+		return fmt.Errorf("ethereum_dev: %w: it is for this machine only, and cannot be combined with public, gateway_names or proxies", ErrBadSetting)
 	case s.StopWait < 0:
-		return fmt.Errorf("stop_wait: %w: it is not below 0", ErrBadSetting)
+		return fmt.Errorf("stop_wait: %w: it must not be negative", ErrBadSetting)
 	}
 	if _, err := s.level(); err != nil {
 		return err
@@ -162,7 +163,7 @@ func (s Settings) proxies() ([]netip.Prefix, error) {
 			at, err = netip.PrefixFrom(one, one.BitLen()), nil
 		}
 		if err != nil {
-			return nil, fmt.Errorf("proxies: %w: %q is no IP", ErrBadSetting, typed)
+			return nil, fmt.Errorf("proxies: %w: %q is not an IP address or range", ErrBadSetting, typed)
 		}
 		out = append(out, at)
 	}

@@ -33,7 +33,8 @@ func TestSignInByOpenID(t *testing.T) {
 	ben.Wants(200, `"email":"ben@example.org","teams":["finance"]`, accountAPI, nil)
 	ben.Wants(200, "", shopAPI+"status", nil)
 
-	// A session outlasts the daemon. The account is the person, whatever it is called later; its groups are read anew.
+	// A session outlasts the daemon. The account is the person, whatever it is called later; its groups are
+	// read anew.
 	must.Do(t, c.d.Stop(t.Context()))
 	c.open(withProvider(t, provider))
 	ben.Wants(200, "", shopAPI+"status", nil)

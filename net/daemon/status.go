@@ -25,8 +25,8 @@ func (d *Daemon) startStatus(at string) (*web, error) {
 	})
 }
 
-// answerReady says whether the daemon serves, and all its networks are healthy: or that of ?repository=NAME alone. A line for each
-// network follows the first.
+// answerReady says whether the daemon serves, and all its networks are healthy: or that of ?repository=NAME
+// alone. A line for each network follows the first.
 func (d *Daemon) answerReady(w http.ResponseWriter, r *http.Request) {
 	if !d.Ready() {
 		http.Error(w, "stopping", http.StatusServiceUnavailable)
@@ -37,7 +37,7 @@ func (d *Daemon) answerReady(w http.ResponseWriter, r *http.Request) {
 	names := slices.Sorted(maps.Keys(samples))
 	if only := r.URL.Query().Get("repository"); only != "" {
 		if _, known := samples[only]; !known {
-			http.Error(w, "this daemon is no node of a repository with that name", http.StatusNotFound)
+			http.Error(w, "this daemon is not a node of a repository with that name", http.StatusNotFound)
 			return
 		}
 		names = []string{only}

@@ -66,6 +66,6 @@ func TestBugsWhileSealing(t *testing.T) {
 	if err != nil || after.State != repo.SubmissionSealed || after.Changed {
 		t.Errorf("it is %+v, %v", after, err)
 	}
-	// The submitter may have his answer before the sealer has written its line.
+	// The submitter may have the answer before the sealer has written its line.
 	must.Become(t, "the bug in the log", func() bool { return broken.was.Load() && strings.Contains(w.log.String(), "a broken lock") })
 }

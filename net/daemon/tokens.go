@@ -18,12 +18,12 @@ import (
 	"aergo/repo/object"
 )
 
-// Tokens are what clients of the HTTP gateway and of Postgres show instead of a key. Each stands for an
-// identity. They are kept in a file of the root as their hashes, in lines of
+// Tokens are the credentials of HTTP and Postgres clients. Each stands for an identity. A file in the root
+// holds their hashes, one per line:
 //
 //	SHA-256 of the token, public key of the identity, its name
 //
-// in lower-case hex but for the name.
+// The hash and the key are in lower-case hex.
 type Tokens struct {
 	path     string
 	maxBytes int // of the file
@@ -31,7 +31,7 @@ type Tokens struct {
 
 const tokensFile = "tokens"
 
-// ErrBadTokens says that the file of tokens has a line that is none.
+// ErrBadTokens means that the file of tokens is malformed.
 var ErrBadTokens = errors.New("bad file of tokens")
 
 // TokensOf returns the tokens of a daemon's root.
@@ -51,7 +51,7 @@ func (t Tokens) Find(token string) (object.Identity, bool, error) {
 	return object.Identity{}, false, err
 }
 
-// Add makes a new token for an identity. It is not kept, and cannot be shown again.
+// Add makes a new token for an identity. Only its hash is stored, so it cannot be shown again.
 func (t Tokens) Add(identity object.Identity) (token string, err error) {
 	if err := key.CheckName(identity.Name); err != nil {
 		return "", err

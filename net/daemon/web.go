@@ -41,7 +41,7 @@ func (d *Daemon) listen(setting, at string) (net.Listener, error) {
 	return net.Listen("tcp", at)
 }
 
-// startWeb has a server listen at IP:PORT.
+// startWeb starts a server at IP:PORT.
 func (d *Daemon) startWeb(setting, at string, server *http.Server) (*web, error) {
 	l, err := d.listen(setting, at)
 	if err != nil {

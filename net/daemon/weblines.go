@@ -25,8 +25,8 @@ func (s shown) HasKey(ctx context.Context, who object.Identity, repository strin
 	return err == nil
 }
 
-// optionsAs returns what the door of a repository needs to do a verb as an identity, whose key the daemon has to hold.
-// The Directory has followed the people by then.
+// optionsAs returns what the door of a repository needs to do a verb as an identity, whose key the daemon has
+// to hold. The Directory has followed the people by then.
 func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository, verb string) (repo.Options, error) {
 	opts, err := d.optionsOf(repository, verb)
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 )
 
 var (
-	// ErrDenied is what Access answers if an identity may not do something.
+	// ErrDenied is wrapped by Access.Allow if an identity may not do something.
 	ErrDenied = errors.New("denied")
-	// ErrBadToken is what Access answers to a token that it does not know.
+	// ErrBadToken is wrapped by Access.Authenticate for an unknown token.
 	ErrBadToken = errors.New("unknown token")
 )
 
@@ -30,7 +30,7 @@ const (
 	Edit    Verb = "edit" // by forms on pages; see Editor
 )
 
-// Access knows who may do what. It is safe for concurrent use. The zero identity is anybody.
+// Access decides who may do what. It is safe for concurrent use. The zero identity is an anonymous caller.
 type Access interface {
 	// Authenticate returns the identity that a bearer token belongs to, or an error that
 	// wraps ErrBadToken.
@@ -43,15 +43,15 @@ type Access interface {
 
 // Repositories are those that a gateway shows. They are safe for concurrent use.
 type Repositories interface {
-	// Names returns the names of all, ascending: who may know of which is for Access to say.
+	// Names returns all names, sorted. Access decides which of them a caller sees.
 	Names(ctx context.Context) ([]string, error)
 	// Open returns a repository by its name, or an error that wraps repo.ErrNoRepository. The
-	// gateway calls release when it has done with it.
+	// gateway calls release when it is done with it.
 	Open(ctx context.Context, name string) (r Repository, release func(), err error)
 }
 
-// Repository is the door, and what a process can do that has the repository open itself. repo.Repo implements it. It is
-// safe for concurrent use.
+// Repository is the door, plus the methods that need the repository open in this process. repo.Repo
+// implements it. It is safe for concurrent use.
 type Repository interface {
 	repo.Door
 	Inside() *plumbing.Repository
@@ -78,9 +78,9 @@ func bearerToken(header string) (token string, ok bool) {
 	return strings.TrimSpace(token), strings.EqualFold(scheme, "Bearer")
 }
 
-// identify returns the caller: anybody if no token came with the request. A browser sends the
-// token as the password of Basic authentication; what is submitted has to bear it, which
-// no other site can have a browser do.
+// identify returns the caller, who is anonymous if the request has no token. A browser sends the token as the
+// password of Basic authentication. Submissions need a bearer token, which no other site can make a browser
+// send.
 func (g *Gateway) identify(r *http.Request) (who object.Identity, bearer bool, err error) {
 	header := r.Header.Values("Authorization")
 	if len(header) == 0 && g.opts.Session != nil {

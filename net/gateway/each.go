@@ -18,7 +18,7 @@ type LineGatherer interface {
 	GatherLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (*gather.Ticket, error)
 }
 
-// submitEach has operations signed together with others of the caller, and answers for each line.
+// submitEach signs operations together with the caller's other ones, and answers for each line.
 func (v *visit) submitEach(name ref.Name, until repo.Until) (answer, error) {
 	gatherer, ok := v.g.opts.Lines.(LineGatherer)
 	if !ok {

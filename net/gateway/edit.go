@@ -16,8 +16,8 @@ import (
 	"aergo/repo/shape"
 )
 
-// Editor opens a repository for changes that are made on its pages, in the name of its own user. It is safe for
-// concurrent use.
+// Editor opens a repository for a change made on its pages, signed by the repository's own user. It is safe
+// for concurrent use.
 type Editor func(ctx context.Context, repository string, fn func(r repo.Door) error) error
 
 // editRoutes are the addresses to which the forms on pages are sent.
@@ -65,8 +65,8 @@ func (v *visit) readForm() error {
 	return nil
 }
 
-// edit sets the fields of a row that were changed in a form. They are signed and in a block at once, and what is pending
-// stays pending.
+// edit sets the fields of a row that were changed in a form. They are signed and in a block at once, and what
+// is pending stays pending.
 func (v *visit) edit() (answer, error) {
 	if err := v.form(); err != nil {
 		return answer{}, err
@@ -78,7 +78,7 @@ func (v *visit) edit() (answer, error) {
 		return answer{}, usage("there is no branch " + quoted(string(branch)))
 	}
 	if n := len(f["field"]); name == "" || key == "" || n != len(f["was"]) || n != len(f["value"]) {
-		return answer{}, usage("the form is not whole")
+		return answer{}, usage("the form is incomplete")
 	}
 	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.Door) error {
 		row, err := r.Get(v.ctx, name, key, at.Head.String())
@@ -116,12 +116,13 @@ func (v *visit) edit() (answer, error) {
 	return v.led(err, Link(v.name, "row", "table", name, "key", key, "at", f.Get("at")))
 }
 
-// led leads a browser on to a page when a form has done its work.
+// led redirects the browser after a form has been processed.
 func (v *visit) led(err error, to string) (answer, error) {
 	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, err
 }
 
-// settle decides about an excluded transaction: to leave it out, to try it again, or to do it with the values in the form.
+// settle decides about an excluded transaction: to leave it out, to try it again, or to do it with the values
+// in the form.
 func (v *visit) settle() (answer, error) {
 	if err := v.form(); err != nil {
 		return answer{}, err
@@ -136,7 +137,7 @@ func (v *visit) settle() (answer, error) {
 		case "replay":
 			out, err := r.ReplayExcluded(v.ctx, tx, message)
 			if err == nil && len(out.Excluded) > 0 {
-				err = &requestError{http.StatusConflict, "excluded", "it conflicts still: " + out.Excluded[0].Reason.String(), "go back, and choose the values"}
+				err = &requestError{http.StatusConflict, "excluded", "it still conflicts: " + out.Excluded[0].Reason.String(), "go back, and choose the values"}
 			}
 			return err
 		case "set":
@@ -150,7 +151,7 @@ func (v *visit) settle() (answer, error) {
 			}
 			return err
 		}
-		return usage("the form is not whole")
+		return usage("the form is incomplete")
 	})
 	return v.led(err, Link(v.name, "excluded"))
 }
@@ -158,7 +159,7 @@ func (v *visit) settle() (answer, error) {
 // repairs returns the changes of rows that the cells of a form stand for.
 func (v *visit) repairs(r repo.Door, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
 	if len(cells) != len(values) || len(cells) == 0 {
-		return nil, usage("the form is not whole")
+		return nil, usage("the form is incomplete")
 	}
 	var out []repo.RowChange
 	for i, cell := range cells {

@@ -61,7 +61,8 @@ func filled(t *testing.T, page, action string, number int) url.Values {
 	return out
 }
 
-// TestCellsAreEdited changes a row by the form on its page. What is pending stays pending, and a value keeps its type.
+// TestCellsAreEdited changes a row by the form on its page. What is pending stays pending, and a value keeps
+// its type.
 func TestCellsAreEdited(t *testing.T) {
 	w := newWorld(t)
 	s := w.empty("mine")
@@ -172,7 +173,8 @@ func TestPagesReadUnlessTold(t *testing.T) {
 	}
 }
 
-// TestTypedCellsKeepTheirColumns sends what does not fit, nothing at all, and a value for a column that the row lacks.
+// TestTypedCellsKeepTheirColumns sends what does not fit, nothing at all, and a value for a column that the
+// row lacks.
 func TestTypedCellsKeepTheirColumns(t *testing.T) {
 	w := newWorld(t)
 	s := w.empty("mine")

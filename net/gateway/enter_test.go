@@ -10,8 +10,8 @@ import (
 )
 
 // Enter in a field presses the first button of its form. This holds for all forms, and without a browser,
-// what net/localweb proves in one: where buttons mean different things, the first uses what was typed: it sets
-// the values, or tries a call with them.
+// what net/localweb proves in one: where buttons mean different things, the first uses what was typed: it
+// sets the values, or tries a call with them.
 func TestEnterUsesWhatWasTyped(t *testing.T) {
 	pages, err := fs.Glob(os.DirFS("."), "web/*.html")
 	must.Do(t, err)

@@ -11,13 +11,13 @@ import (
 	"aergo/repo/shape"
 )
 
-// eventsJSON is a list of events. Whoever asks again with after=PLACE of the last one misses none.
+// eventsJSON is a list of events. A client that asks again with the last event's place as after misses none.
 type eventsJSON struct {
 	Items []json.RawMessage `json:"items"`
 	More  bool              `json:"more"`
 }
 
-// events tells what contracts have told.
+// events lists the events that contracts have emitted.
 func (v *visit) events() (answer, error) {
 	l, err := v.page()
 	if err != nil {

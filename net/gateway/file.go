@@ -73,7 +73,8 @@ func (v *visit) fileIn(a answer, row repo.Row, enc []byte) (answer, error) {
 	return v.content(a, ref, v.query["key"], string(text))
 }
 
-// content answers with what a file holds. Its tag is that of the content, so that a new block changes nothing for whoever has it.
+// content answers with what a file holds. Its tag is that of the content, so a cached copy stays valid across
+// new blocks.
 func (v *visit) content(a answer, ref object.FileRef, name, kind string) (answer, error) {
 	a.etag = `"` + ref.Hash.String() + `"`
 	if err := v.fresh(a.etag); err != nil {

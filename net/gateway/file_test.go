@@ -136,7 +136,8 @@ func TestPageOfFiles(t *testing.T) {
 	}
 }
 
-// TestUpload sends a file in parts, and submits a row that names it. Garbage collection keeps it from then on.
+// TestUpload sends a file in parts, and submits a row that names it. Garbage collection keeps it from then
+// on.
 func TestUpload(t *testing.T) {
 	w := newWorld(t)
 	g := w.gateway(func(o *Options) { o.Submissions = true })

@@ -17,26 +17,26 @@ import (
 	"aergo/repo/object"
 )
 
-// Options are what a gateway gets from outside.
+// Options configure a gateway.
 type Options struct {
 	Repositories Repositories
 	Access       Access
 	// Parts are the routes and pages that other packages bring.
 	Parts []Part
-	// Aside is offered each request for one of Hosts first, and says whether it has answered. It has no turn to wait for, no
-	// Timeout and no Report. It may be nil.
+	// Aside sees each request for one of Hosts first, and returns whether it has answered it. Such requests
+	// bypass the limits, Timeout and Report. It may be nil.
 	Aside func(w http.ResponseWriter, r *http.Request) bool
-	// Session says who sends a request that bears no token, as a cookie may: the zero identity is anybody, and so is nil.
+	// Session identifies the sender of a request without a token, for example by a cookie. If it is nil or
+	// returns the zero identity, the sender is anonymous.
 	Session func(r *http.Request) (object.Identity, error)
 	// Submissions lets identities submit to repositories. Otherwise there is no such address.
 	Submissions bool
-	// Lines signs and submits operations for identities whose keys it has; nil is nobody.
+	// Lines signs and submits operations for identities whose keys it has. It may be nil.
 	Lines LineSubmitter
-	// Edit lets those change rows and settle exclusions on the pages whom Access allows to Edit; nil is nobody.
+	// Edit, unless it is nil, lets callers with the verb Edit change rows and settle exclusions on the pages.
 	Edit Editor
-	// Hosts are the names that requests may be addressed to, without ports; none is any. A
-	// gateway on a loopback address names what it is known by, so that no other site can
-	// lead a browser to it under a name of its own.
+	// Hosts are the host names that requests may be addressed to, without ports; if it is empty, any name is
+	// accepted. A gateway on a loopback address must list its names, to prevent DNS rebinding.
 	Hosts []string
 	// Origins are the sites whose pages may use the API.
 	Origins cors.Origins
@@ -49,16 +49,16 @@ type Options struct {
 	// Timeout bounds how long an answer may take, its way to the client not included: 30
 	// seconds if it is 0.
 	Timeout time.Duration
-	// Report is told of each request that has been answered; nil is nobody. It must be safe
+	// Report, unless it is nil, is called after each request. It must be safe
 	// for concurrent use.
 	Report func(Report)
-	// Proxies are those whose X-Forwarded-For is believed.
+	// Proxies are the addresses whose X-Forwarded-For is trusted.
 	Proxies []netip.Prefix
 
 	limits limits
 }
 
-// Report is what became of a request.
+// Report describes an answered request.
 type Report struct {
 	Who        object.Identity // zero for anybody
 	Client     string          // the address
@@ -179,7 +179,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	g.opts.Report(report)
 	if broken != nil {
-		panic(http.ErrAbortHandler) // so that nobody takes what was sent for all of it
+		panic(http.ErrAbortHandler) // so that the client does not take a partial answer for a whole one
 	}
 }
 
@@ -187,7 +187,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	r := v.req
 	if !v.g.isMeant(r) {
-		return answer{}, &requestError{http.StatusMisdirectedRequest, "misdirected", "this gateway is not known by that name", ""}
+		return answer{}, &requestError{http.StatusMisdirectedRequest, "misdirected", "this gateway does not answer to that host name", ""}
 	}
 	// Pages are for browsers, whatever goes wrong on the way to them.
 	v.route.page = !strings.HasPrefix(r.URL.Path, apiPrefix)
@@ -198,9 +198,9 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	v.route, v.rest = rt, rest
 	switch {
 	case rt.post && r.Method != v.methods():
-		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes " + v.methods() + " alone", ""}
+		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes " + v.methods() + " only", ""}
 	case !rt.post && r.Method != http.MethodGet && r.Method != http.MethodHead:
-		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes GET and HEAD alone", ""}
+		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes GET and HEAD only", ""}
 	}
 	if err := v.readQuery(); err != nil {
 		return answer{}, err

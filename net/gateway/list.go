@@ -28,7 +28,7 @@ func (c cursor) String() string {
 	return base64.RawURLEncoding.EncodeToString(data)
 }
 
-var errBadCursor = usage("the cursor is not one that was given here")
+var errBadCursor = usage("the cursor is not valid here")
 
 // readCursor returns the cursor of a request with so many blocks; ok is false if there is none.
 func (v *visit) readCursor(blocks int) (c cursor, ok bool, err error) {
@@ -161,8 +161,8 @@ func answerAll[T, S any](v *visit, a answer, items []T, err error, shaped func(T
 	return v.answerList(a, l, err)
 }
 
-// answerAt answers with what read finds at the block of the revision in a parameter. read gets the block's hash,
-// and is not called if the caller's copy is current.
+// answerAt answers with what read finds at the block of the revision in a parameter. read gets the block's
+// hash, and is not called if the caller's copy is current.
 func answerAt[S any](v *visit, param string, read func(at string) (S, error)) (answer, error) {
 	a, at, err := v.about(param)
 	if err != nil {
@@ -178,8 +178,8 @@ func (v *visit) wantsLines() bool {
 	return strings.HasPrefix(strings.TrimSpace(v.req.Header.Get("Accept")), "application/x-ndjson")
 }
 
-// begin begins an answer about blocks: named by hashes it is so for good. Whoever has it already
-// gets errNotModified.
+// begin starts an answer about blocks, which never changes if they are named by their hashes. It returns
+// errNotModified if the caller's copy is current.
 func (v *visit) begin(forGood bool, version string) (answer, error) {
 	if v.wantsLines() {
 		version += "-lines"
@@ -219,7 +219,7 @@ func (v *visit) listAbout(param string) (a answer, l *list, at, place string, er
 // isHash says whether a text is a whole hash.
 func isHash(s string) bool { return len(s) == 64 && strings.Trim(s, "0123456789abcdef") == "" }
 
-// counted makes a walk whose places are numbers: skip says how many items stand before.
+// counted returns how many items precede the place of a list whose places are numbers.
 func counted(place string) (skip int, err error) {
 	if place == "" {
 		return 0, nil

@@ -29,7 +29,8 @@ type triedMain struct {
 	call table.Call
 }
 
-// branchToCall returns the branch that a page's revision names, and whether the caller may call contracts there.
+// branchToCall returns the branch that a page's revision names, and whether the caller may call contracts on
+// it.
 func (v *visit) branchToCall(rev string) (ref.Name, bool) {
 	b, known := v.branchOrHome(rev)
 	if !known || v.who == (object.Identity{}) {
@@ -50,7 +51,8 @@ func (v *visit) try() (answer, error) {
 	return v.triedPage(m)
 }
 
-// tryForm reads a form and runs its call. What is wrong with the arguments, or refuses them, is the Problem of the result.
+// tryForm reads a form and runs its call. What is wrong with the arguments, or refuses them, is the Problem
+// of the result.
 func (v *visit) tryForm() (m triedMain, err error) {
 	if err := v.readForm(); err != nil {
 		return m, err
@@ -103,7 +105,8 @@ func (v *visit) triedPage(m triedMain) (answer, error) {
 	return v.render(a, "tried", frame{Title: cells.Line(m.Form.Contract + "." + m.Form.Name), At: m.At, Page: "contracts", Main: m})
 }
 
-// call has the call of a form signed, waits for its block, and leads on to its transaction. What is pending stays pending.
+// call signs the call of a form, waits for its block, and redirects to its transaction. Pending transactions
+// stay pending.
 func (v *visit) call() (answer, error) {
 	if err := v.checkOrigin(); err != nil {
 		return answer{}, err

@@ -243,7 +243,7 @@ func (v *visit) rowPage() (answer, error) {
 			}
 		}
 	}
-	if schema, err := v.schemaOf(name, at); err == nil { // which a clone of a part may lack
+	if schema, err := v.schemaOf(name, at); err == nil { // which a partial clone may lack
 		place := form.Places(schema)
 		slices.SortStableFunc(m.Fields, func(a, b blamedItem) int { return place[a.Field] - place[b.Field] })
 		if m.Branch != "" {

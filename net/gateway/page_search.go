@@ -35,7 +35,7 @@ const maxSearchBytes = 1 << 10
 func (v *visit) searchPage() (answer, error) {
 	q := strings.TrimSpace(v.query["q"])
 	if len(q) > maxSearchBytes {
-		return answer{}, usage("that is too long to look for")
+		return answer{}, usage("the search text is too long")
 	}
 	m := searchMain{Query: q, most: v.g.opts.limits.found}
 	if q != "" {

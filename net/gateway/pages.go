@@ -35,8 +35,8 @@ func newPages(parts []Part) (*look.Pages, error) {
 	return look.New(trees, staticPrefix, template.FuncMap{"link": Link, "subject": messageOf, "author": authorOf})
 }
 
-// Link is the address of a page of a repository, with parameters in pairs; those without a
-// value are left away, but for the key of a row.
+// Link returns the address of a page of a repository. pairs are names and values of parameters. Empty values
+// are omitted, except for the key of a row.
 func Link(repository, page string, pairs ...any) string {
 	var address strings.Builder
 	address.WriteString(pagePrefix + repository)
@@ -193,7 +193,7 @@ func (v *visit) static() (answer, error) {
 	return a, v.fresh(a.etag)
 }
 
-// signIn asks a browser for a token. It does not lead on: a browser would go there without it.
+// signIn asks a browser for a token. It does not redirect, since the browser would not send the token there.
 func (v *visit) signIn() (answer, error) {
 	if v.who == (object.Identity{}) {
 		return answer{}, errNoToken

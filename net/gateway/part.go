@@ -15,18 +15,18 @@ import (
 	"aergo/repo/ref"
 )
 
-// Part is what another package brings to a gateway.
+// Part is a set of routes and pages that another package adds to a gateway.
 type Part struct {
 	// Routes take the place of earlier ones with the same address, the gateway's own among them.
 	Routes []Route
 	Tabs   []Tab
-	// Files are templates, scripts and styles, as look.New takes them; nil is none. A page defines "main", and may
-	// define "head".
+	// Files are templates, scripts and styles, as look.New takes them; nil is none. A page defines "main",
+	// and may define "head".
 	Files fs.FS
 }
 
-// Route is an address: /api/v1/repositories/REPOSITORY/-/NAME, or for a page /r/REPOSITORY/-/NAME. Only those reach it
-// who may read some branch of the repository.
+// Route is an address: /api/v1/repositories/REPOSITORY/-/NAME, or for a page /r/REPOSITORY/-/NAME. The caller
+// must be allowed to read at least one branch of the repository.
 type Route struct {
 	Name   string
 	Page   bool     // it is for people, and so are its errors
@@ -44,7 +44,7 @@ type Tab struct {
 	Shown       func(v Visit) bool // nil is always
 }
 
-// Answer is what a route sends. Nobody keeps it.
+// Answer is what a route sends. It is never cached.
 type Answer struct {
 	Status int    // 200 if it is 0
 	Type   string // of the content
@@ -58,17 +58,17 @@ type Answer struct {
 // JSON answers with a shape.
 func JSON(shape any) Answer { return Answer{Type: jsonType, Body: encode(shape)} }
 
-// SeeOther leads a browser on when a form has done its work.
+// SeeOther redirects the browser after a form has been processed.
 func SeeOther(to string) Answer {
 	return Answer{Status: http.StatusSeeOther, Type: pageType, Header: [][2]string{{"Location", to}}}
 }
 
-// Refusal returns an error that is answered as it is given. Other errors mean what net/problem says.
+// Refusal returns an error that is sent exactly as given. Other errors are classified by net/problem.
 func Refusal(status int, code, message, hint string) error {
 	return &requestError{status, code, message, hint}
 }
 
-// IsDenial says whether an error is about the caller, and not about what has gone wrong.
+// IsDenial says whether an error means that the caller lacks a right, rather than that something has failed.
 func IsDenial(err error) bool {
 	var own *requestError
 	if errors.As(err, &own) {
@@ -86,7 +86,7 @@ func (v Visit) Context() context.Context { return v.v.ctx }
 // Request is the request. Its body is bounded, and the form that was posted to a page is in PostForm.
 func (v Visit) Request() *http.Request { return v.v.req }
 
-// Who is the caller; the zero identity is anybody.
+// Who returns the caller. The zero identity is anonymous.
 func (v Visit) Who() object.Identity { return v.v.who }
 
 // Param returns a parameter of the address, which is empty if it is not there.
@@ -98,10 +98,11 @@ func (v Visit) Need(name string) (string, error) { return v.v.mandatory(name) }
 // Rest is the path behind the route's name.
 func (v Visit) Rest() string { return v.v.rest }
 
-// Name is the repository's.
+// Name returns the repository's name.
 func (v Visit) Name() string { return v.v.known }
 
-// Repository is all of it, whatever the caller may read: find revisions by Block, and branches by Branch.
+// Repository returns the whole repository, regardless of the caller's rights. Use Block and Branch to look up
+// what the caller may read.
 func (v Visit) Repository() Repository { return v.v.repo }
 
 // Block finds the block of a revision, the empty one too, among those that the caller may read.
@@ -110,10 +111,10 @@ func (v Visit) Block(rev string) (branch.Block, error) { return v.v.block(rev) }
 // Branch returns a branch that the caller may read. Without a name it is the one that the pages begin with.
 func (v Visit) Branch(name string) (ref.Branch, bool) { return v.v.branchOrHome(name) }
 
-// Branches are those that the caller may read.
+// Branches returns the branches that the caller may read.
 func (v Visit) Branches() []ref.Branch { return v.v.branches }
 
-// SignedIn refuses anybody, so that a browser asks for a token.
+// SignedIn returns an error for an anonymous caller, which makes a browser ask for a token.
 func (v Visit) SignedIn() error {
 	if v.v.who == (object.Identity{}) {
 		return errNoToken
@@ -121,7 +122,8 @@ func (v Visit) SignedIn() error {
 	return nil
 }
 
-// Allow refuses who may not do something with a branch, or with all branches if name is empty.
+// Allow returns an error unless the caller may do something with a branch, or with all branches if name is
+// empty.
 func (v Visit) Allow(verb Verb, name ref.Name) error {
 	err := v.v.g.opts.Access.Allow(v.v.ctx, v.v.who, v.v.name, verb, name)
 	if errors.Is(err, ErrDenied) {
@@ -148,7 +150,7 @@ func (v Visit) Decode(shape any) error {
 
 	err := dec.Decode(shape)
 	if tooLarge := new(http.MaxBytesError); err != nil && !errors.As(err, &tooLarge) {
-		return Refusal(http.StatusBadRequest, "usage", "the body cannot be read: "+err.Error(), "send one object of JSON")
+		return Refusal(http.StatusBadRequest, "usage", "the body cannot be read: "+err.Error(), "send one JSON object")
 	}
 	return err
 }

@@ -67,6 +67,6 @@ func TestAPartHasTheRightsAndTheLayoutOfTheGateway(t *testing.T) {
 	}
 
 	if out := ask(t, g, "bob", "/r/codecs"); out.Code != http.StatusOK || strings.Contains(out.Body.String(), "Notes") {
-		t.Errorf("bob is shown a tab that is not for him: %d", out.Code)
+		t.Errorf("bob is shown a tab that is for others: %d", out.Code)
 	}
 }

@@ -71,7 +71,7 @@ func (v *visit) problem(err error) explained {
 	switch {
 	case errors.As(err, &own):
 	case errors.As(err, &tooLarge):
-		own = &requestError{http.StatusRequestEntityTooLarge, "too-large", "this is more than is taken at once", "send it in parts"}
+		own = &requestError{http.StatusRequestEntityTooLarge, "too-large", "the request is too large", "send it in parts"}
 	case errors.Is(err, turns.ErrBusy):
 		own = &requestError{http.StatusServiceUnavailable, "busy", err.Error(), "try again in a moment"}
 	case errors.Is(err, context.DeadlineExceeded):
@@ -93,8 +93,8 @@ func (v *visit) problem(err error) explained {
 	return explained{own.status, own.code, own.message, own.hint}
 }
 
-// errNoRepository is the answer to whoever may not know of a repository, and to whoever names one
-// that is not there.
+// errNoRepository is the answer both for a repository that does not exist and for one that the caller may not
+// see.
 func errNoRepository(name string) *requestError {
 	message := "there is no such repository"
 	if name != "" {

@@ -17,8 +17,8 @@ import (
 
 // FileSubmitter is a LineSubmitter that puts files, too.
 type FileSubmitter interface {
-	// SubmitFile submits the row of a file whose content is stored, and returns when a block has decided it. Access has
-	// allowed Propose. The error wraps repo.ErrNothing if the row says so already.
+	// SubmitFile submits the row of a file whose content is stored, and returns when a block has decided it.
+	// Access has allowed Propose. The error wraps repo.ErrNothing if the row says so already.
 	SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.Submitted, error)
 }
 
@@ -58,7 +58,8 @@ func (v *visit) putFile() (answer, error) {
 	return answer{contentType: jsonType, body: encode(shape.OfFile(&p.File)), etag: `"` + stored.Hash.String() + `"`, transient: true}, nil
 }
 
-// placement reads where a file is to go. It refuses what would be taken for a condition, or for a part, and is none here.
+// placement reads where a file is to go. It refuses conditional and partial requests, which would otherwise
+// be silently ignored.
 func (v *visit) placement() (filetable.Placement, error) {
 	path, err := v.mandatory("path")
 	if err == nil {
@@ -71,7 +72,7 @@ func (v *visit) placement() (filetable.Placement, error) {
 	h := v.req.Header
 	unless := h.Get("If-None-Match")
 	if cmp.Or(h.Get("If-Match"), h.Get("If-Unmodified-Since"), h.Get("Content-Range"), h.Get("Content-Encoding")) != "" || unless != "" && unless != "*" {
-		return filetable.Placement{}, usage("a file comes whole and as it is, and the only condition is If-None-Match: *")
+		return filetable.Placement{}, usage("a file must be sent whole and unencoded, and the only supported condition is If-None-Match: *")
 	}
 
 	kind, _, _ := mime.ParseMediaType(h.Get("Content-Type"))

@@ -16,8 +16,8 @@ import (
 // csvType is what tables are sent as if nobody wants JSON.
 const csvType = "text/csv; charset=utf-8"
 
-// beginQuery asks, as far as the caller may read, and waits for the first row: an error up to there has an answer of its own. A
-// query takes its turn, and its time ends it.
+// beginQuery asks, as far as the caller may read, and waits for the first row: an error up to there has an
+// answer of its own. A query waits for its turn, and has a time limit.
 func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
 	params, err := param.ParseJSON(v.query["params"])
 	if err != nil {

@@ -91,7 +91,7 @@ func (v *visit) status() (answer, error) {
 		}
 		st = repo.Status{Branch: b.Name, Head: head.ID, Height: head.Height}
 	}
-	st.Pending, st.Others = 0, nil // nobody's business but theirs who work there
+	st.Pending, st.Others = 0, nil // private to those who work in the folder
 	a, err := v.ofRefs()
 	a.body = encode(shape.OfStatus(st))
 	return a, err

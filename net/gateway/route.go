@@ -96,8 +96,8 @@ func apiRoutes() []route {
 	}
 }
 
-// find returns the route of a path, the repository that it names, and what stands behind. Where a path has two routes,
-// post says which.
+// find returns the route of a path, the repository that it names, and what stands behind. Where a path has
+// two routes, post says which.
 func (g *Gateway) find(path string, post bool) (rt route, repository, rest string, ok bool) {
 	at := address{page: !strings.HasPrefix(path, apiPrefix), post: post}
 	switch {

@@ -88,8 +88,8 @@ func (g *Gateway) narrow(ctx context.Context, who object.Identity, name string, 
 }
 
 // block finds the block of a revision; the empty one is that of the repository's own branch.
-// What leads to no block that the caller may read is not there. Operations and what is known of
-// remotes are nobody's business here.
+// A block that the caller may not read is reported as missing, and so are revisions that refer to the
+// operation log or to remotes.
 func (v *visit) block(rev string) (branch.Block, error) {
 	missing := fmt.Errorf("%s: %w", quoted(rev), repo.ErrNoRevision)
 	if strings.Contains(rev, "@{") {
@@ -143,7 +143,7 @@ func (v *visit) headOf(name ref.Name) (object.Hash, bool) {
 	return object.Hash{}, false
 }
 
-// isLacking says whether an error is that a clone of a part has not got something.
+// isLacking says whether an error means that a partial clone lacks something.
 func isLacking(err error) bool {
 	return errors.Is(err, repo.ErrBeyond) || errors.Is(err, repo.ErrLeftOut) || errors.Is(err, repo.ErrOtherTable)
 }

@@ -12,8 +12,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// TestNamesWithSlashes asks for branches and tags with a slash, which is not taken for a branch of a remote: nobody but
-// the repository's own people knows of those.
+// TestNamesWithSlashes asks for branches and tags with a slash, which is not taken for a branch of a remote:
+// nobody but the repository's own people knows of those.
 func TestNamesWithSlashes(t *testing.T) {
 	w := newWorld(t)
 	may := w.may

@@ -103,10 +103,10 @@ func (v *visit) submit() (answer, error) {
 	case "application/x-ndjson":
 		return v.submitLines(to, name, until)
 	}
-	return answer{}, &requestError{http.StatusUnsupportedMediaType, "media-type", "what is submitted is application/json or application/x-ndjson", "send the header Content-Type: application/x-ndjson with operations, one on each line"}
+	return answer{}, &requestError{http.StatusUnsupportedMediaType, "media-type", "a submission must be application/json or application/x-ndjson", "send the header Content-Type: application/x-ndjson with operations, one on each line"}
 }
 
-// submitLines has operations signed with the key of the caller.
+// submitLines signs operations with the key of the caller.
 func (v *visit) submitLines(to repo.Submitter, name ref.Name, until repo.Until) (answer, error) {
 	if v.g.opts.Lines == nil {
 		return answer{}, v.mayNot("have operations signed here")
@@ -148,7 +148,8 @@ func (v *visit) submitBatch(to repo.Submitter, name ref.Name, until repo.Until) 
 	return submitted(out), refused(err)
 }
 
-// refused tells a batch that does not hold from a repository that does not.
+// refused turns the errors of an invalid batch into a bad request, so that they are not taken for damage to
+// the repository.
 func refused(err error) error {
 	for _, is := range []error{branch.ErrInvalid, object.ErrMalformed, key.ErrBadSignature, key.ErrBadPublic} {
 		if errors.Is(err, is) {

@@ -33,7 +33,8 @@ func inNode(t *testing.T, dir, name string, args ...string) string {
 	return string(out)
 }
 
-// compiled returns a folder with the client of a contract and the program that uses it, compiled as strictly as there is.
+// compiled returns a folder with the client of a contract and the program that uses it, compiled as strictly
+// as there is.
 func compiled(t *testing.T, contract, program string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -49,7 +50,8 @@ func compiled(t *testing.T, contract, program string) string {
 	return dir
 }
 
-// TestTypeScriptTakesEveryNumber sends numbers that JavaScript would round through arguments, answers, rows and events.
+// TestTypeScriptTakesEveryNumber sends numbers that JavaScript would round through arguments, answers, rows
+// and events.
 func TestTypeScriptTakesEveryNumber(t *testing.T) {
 	dir := compiled(t, "coin", "visit.ts")
 	w, s := farm(t)

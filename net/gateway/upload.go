@@ -21,7 +21,7 @@ func (v *visit) upload() (answer, error) { return v.store(v.req.Body) }
 func (v *visit) join() (answer, error) {
 	var parts []uploadedJSON
 	if err := json.NewDecoder(v.req.Body).Decode(&parts); err != nil || len(parts) == 0 {
-		return answer{}, usage("the parts of a file are a JSON array of what upload has answered")
+		return answer{}, usage("the body must be a JSON array of the answers from upload")
 	}
 	refs := make([]object.FileRef, len(parts))
 	for i, p := range parts {

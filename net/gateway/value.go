@@ -13,7 +13,7 @@ import (
 
 const textType = "text/plain; charset=utf-8"
 
-// value answers with what a field holds, however long it is. Whoever may read the row may read it.
+// value answers with what a field holds, however long it is. The right to read the row is enough.
 func (v *visit) value() (answer, error) {
 	name := v.query["field"]
 	row, a, err := v.row()

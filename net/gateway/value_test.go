@@ -12,7 +12,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestLongValuesAreFetched reads values that rows only name, as those who may read the row, and in forms that no browser runs.
+// TestLongValuesAreFetched reads values that rows only name, as those who may read the row, and in forms that
+// no browser runs.
 func TestLongValuesAreFetched(t *testing.T) {
 	w := newWorld(t)
 	g := w.gateway()

@@ -49,7 +49,7 @@ type visit struct {
 
 	// Of a repository:
 	name  string
-	known string // its name, once who asks may know of it
+	known string // its name, once the caller is known to be allowed to see it
 	repo  Repository
 	scope
 
@@ -78,7 +78,7 @@ func (v *visit) readQuery() error {
 		case !slices.Contains(v.route.params, name):
 			return usage("no parameter is called " + quoted(name) + " here")
 		case len(list) != 1:
-			return usage("parameter " + name + " stands more than once")
+			return usage("parameter " + name + " is given more than once")
 		case !utf8.ValidString(list[0]):
 			return usage("parameter " + name + " is not UTF-8")
 		}
@@ -151,7 +151,7 @@ func (v *visit) fresh(etag string) error {
 	return nil
 }
 
-// policy lets pages use what the gateway itself serves, and nothing else.
+// These policies let pages use what the gateway itself serves, and nothing else.
 const (
 	pagePolicy = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 	dataPolicy = "default-src 'none'; frame-ancestors 'none'; sandbox"
@@ -187,7 +187,7 @@ func (v *visit) write(w http.ResponseWriter, a answer) (status int, sizeBytes in
 	if err == nil && a.stream != nil {
 		broken = a.stream(counted)
 	}
-	return a.status, counted.n, broken // whoever does not read it has gone
+	return a.status, counted.n, broken // a failed write only means that the client has gone
 }
 
 // setHeaders sets what an answer says about security and caching, and then its own headers.

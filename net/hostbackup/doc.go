@@ -1,7 +1,8 @@
-// Package hostbackup copies a whole host into a folder while its daemon runs, and brings it back on an empty machine.
+// Package hostbackup copies a whole host into a folder while its daemon runs, and brings it back on an empty
+// machine.
 //
-// The folder has a series of backups for each repository, as repo/backup makes them, in repositories/NAME/.backups, and a
-// series of the host's own archives. Each of those holds
+// The folder has a series of backups for each repository, as repo/backup makes them, in
+// repositories/NAME/.backups, and a series of the host's own archives. Each of those holds
 //
 //	daemon/     what the daemon and its services keep: its key, people, kept keys, tokens, schedules, hooks
 //	home/       the keys of the daemon's user, and the files beside them
@@ -10,8 +11,9 @@
 //
 // and is completed last, so one that is interrupted leaves the earlier ones as they were.
 //
-// Each repository is copied as it is at one moment, but not all at the same one. Nothing is encrypted. Of a repository in an
-// object store it copies the address alone. A restore writes over nothing, and nowhere but into the root and the home.
+// Each repository is copied as it is at one moment, but not all at the same one. Nothing is encrypted. Of a
+// repository in an object store it copies the address alone. A restore overwrites nothing, and writes only to
+// the root and the home.
 package hostbackup
 
 import (

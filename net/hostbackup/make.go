@@ -40,10 +40,11 @@ type Made struct {
 	Removed      int    `json:"removed"`      // older backups
 }
 
-// Make adds a backup to a folder, which it makes if need be, and removes the oldest if there are more than keep; 0 keeps all.
+// Make adds a backup to a folder, which it creates if needed, and removes the oldest ones beyond keep; 0
+// keeps all.
 //
-// A repository that cannot be copied does not keep the others from it. The backup then has the last copy of that one, if
-// there is any, nothing is removed, and the error names it.
+// If a repository cannot be copied, the others still are. The backup then refers to that repository's last
+// copy, if there is one, nothing is removed, and the error names the repository.
 func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Made, error) {
 	if err := os.MkdirAll(into, 0o700); err != nil {
 		return Made{}, err
@@ -104,9 +105,9 @@ type copying struct {
 	failed error // of repositories
 }
 
-// run copies in an order in which a restored daemon catches up by itself. What services have noted of the repositories
-// comes before those, so work is repeated rather than missed. People and keys come after them, so each key that a
-// repository knows is there, and whoever was revoked meanwhile is out.
+// run copies in an order in which a restored daemon catches up by itself. What services have noted of the
+// repositories comes before those, so work is repeated rather than missed. People and keys come after them,
+// so each key that a repository knows is there, and anyone revoked meanwhile stays revoked.
 func (c *copying) run(ctx context.Context) error {
 	own, book := filepath.Join(c.Root, daemonFolder), people.Open(c.Root, people.Options{})
 	skipped := []string{book.Folder(), filepath.Join(own, "unfinished"), filepath.Join(own, "ethereum")} // the last one is derived
@@ -140,7 +141,8 @@ func (c *copying) add(name string, data []byte) error {
 	return c.to.Add(name, bytes.NewReader(data), int64(len(data)))
 }
 
-// tree copies the files below a folder, which need not be there, but for locks and the folders that skip names.
+// tree copies the files below a folder, which need not be there, but for locks and the folders that skip
+// names.
 func (c *copying) tree(part, top string, skip func(folder string) bool) error {
 	return fs.WalkDir(os.DirFS(top), ".", func(name string, d fs.DirEntry, err error) error {
 		at := filepath.Join(top, filepath.FromSlash(name))

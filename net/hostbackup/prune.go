@@ -12,7 +12,8 @@ import (
 	"aergo/repo/durable"
 )
 
-// prune removes all but the newest backups of a host, and then what those do not need of the repositories' series.
+// prune removes all but the newest backups of a host, and then what those do not need of the repositories'
+// series.
 func prune(folder string, keep int) (removed int, err error) {
 	disk := durable.Disk(folder)
 	numbers, err := archive.Numbers(disk)

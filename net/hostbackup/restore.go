@@ -35,8 +35,9 @@ type Restored struct {
 	Settings     map[string]string `json:"settings"` // where each file of settings was, by where it lies now
 }
 
-// Restore brings a host back into a root, which is empty or not there, and its keys into a home. from is a folder of
-// backups, of which the newest is taken, or an archive in it. Every file is checked before any has its place.
+// Restore brings a host back into a root, which is empty or not there, and its keys into a home. from is a
+// folder of backups, of which the newest is taken, or an archive in it. Every file is checked before any is
+// moved into place.
 func Restore(ctx context.Context, from, root, home string) (Restored, error) {
 	backups, name := from, ""
 	if info, err := os.Stat(from); err != nil {
@@ -94,7 +95,7 @@ func open(backups, name string) (held *archive.Folder, all index, err error) {
 
 	at := slices.IndexFunc(held.Manifest.Files, func(e archive.Entry) bool { return e.Name == indexFile })
 	if held.Manifest.Kind != Kind || at < 0 {
-		return nil, all, problem.Usagef("aergo backup restore brings one repository back", "%s is no backup of a host", filepath.Join(backups, name))
+		return nil, all, problem.Usagef("aergo backup restore brings one repository back", "%s is not a backup of a host", filepath.Join(backups, name))
 	}
 	var text bytes.Buffer
 	if err := held.Copy(&text, held.Manifest.Files[at]); err != nil {
@@ -187,7 +188,7 @@ func write(top string, all files) error {
 
 func restoreRepository(ctx context.Context, backups, root string, r Repository) error {
 	if transfer.CheckRepository(r.Name) != nil || !filepath.IsLocal(filepath.FromSlash(r.Name)) {
-		return fmt.Errorf("%w: that is no name of a repository", archive.ErrDamaged)
+		return fmt.Errorf("%w: that is not a valid repository name", archive.ErrDamaged)
 	}
 	at := filepath.Join(root, filepath.FromSlash(r.Name), repositoryFolder)
 	if err := os.MkdirAll(at, 0o777); err != nil {

@@ -10,7 +10,8 @@ import (
 	"aergo/net/daemon/service"
 )
 
-// Service tells among a daemon's metrics when its last backup was. It makes none. It is a service.Service.
+// Service adds the time of the last backup to a daemon's metrics. It makes no backups. It is a
+// service.Service.
 type Service struct{ root string }
 
 // Start implements service.Service.

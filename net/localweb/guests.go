@@ -12,13 +12,13 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrGuests is wrapped when guests, or the address at which they come, make no sense.
+// ErrGuests is wrapped if a guest's name, or the address for guests, is invalid.
 var ErrGuests = errors.New("guests cannot come")
 
 // Guest is somebody whom the owner lets read the repository, and edit its sheets.
 type Guest struct {
 	Name string `json:"name"`
-	URL  string `json:"url"` // signs in whoever opens it, until the server stops
+	URL  string `json:"url"` // signs in any browser that opens it, until the server stops
 }
 
 // guest has a secret, which is both the end of their address and their cookie.
@@ -30,14 +30,15 @@ type guest struct {
 // maxGuestBytes bounds a guest's name.
 const maxGuestBytes = 64
 
-// guestsOf gives each name an identity. Its key signs nothing: it names the guest's draft, which so outlasts the server.
+// guestsOf gives each name an identity. Its key signs nothing: it only names the guest's draft, which
+// therefore survives a restart.
 func guestsOf(names []string, owner string) ([]guest, error) {
 	var out []guest
 	for _, name := range names {
 		isTaken := func(g guest) bool { return strings.EqualFold(g.who.Name, name) }
 		switch {
 		case name == "" || len(name) > maxGuestBytes || name != strings.TrimSpace(name) || strings.ContainsFunc(name, isUnprintable):
-			return nil, fmt.Errorf("%w: %.80q is no name of 1 to %d bytes", ErrGuests, name, maxGuestBytes)
+			return nil, fmt.Errorf("%w: %.80q is not a name of 1 to %d bytes", ErrGuests, name, maxGuestBytes)
 		case strings.EqualFold(name, owner) || slices.ContainsFunc(out, isTaken):
 			return nil, fmt.Errorf("%w: two people are called %s", ErrGuests, name)
 		}

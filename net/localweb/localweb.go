@@ -1,12 +1,12 @@
-// Package localweb shows one repository to its owner, in a browser on the same machine, and to the guests whom the
-// owner names.
+// Package localweb shows one repository in a browser: to its owner on the same machine, and to the guests
+// whom the owner names.
 //
-// Whoever opens the address that it gives out is signed in, once: a second browser that comes with it, and whoever reads
-// it in a list of processes later, is not. It listens on a loopback address, answers to no other name than that, and takes
-// forms from its own pages alone. Users of the machine who have not got the address see nothing.
+// The address that it gives out signs in the first browser that opens it, and no later one, so it is useless
+// to somebody who finds it in a list of processes. The server listens on a loopback address, answers to no
+// other host name, and accepts forms only from its own pages. Other users of the machine see nothing.
 //
-// Guests come at another address, each with a secret of their own. They read, and edit sheets; the owner's key
-// signs what they commit, under their names. The owner's secrets are refused there.
+// Guests use another address, each with a secret of their own. They can read, and edit sheets; the owner's
+// key signs their commits, under their names. The owner's secrets are refused at that address.
 //
 // The pages are those of net/gateway. The package opens no repository itself.
 package localweb
@@ -33,17 +33,17 @@ import (
 	"aergo/repo/ref"
 )
 
-// Options are what a server gets from outside.
+// Options configure a Server.
 type Options struct {
 	// Name is what pages call the repository. It keeps the rules of ref.ParseName.
 	Name string
-	// Owner is who changes are signed by.
+	// Owner is the identity that signs changes.
 	Owner object.Identity
 	// Open opens the repository for one answer. The server closes it.
 	Open func(ctx context.Context) (*repo.Repo, error)
 	// Edit opens it for a change. It is called for one change after the other.
 	Edit func(ctx context.Context, fn func(r repo.Door) error) error
-	// Committed is called within Edit when a sheet has moved a branch; nil is nobody.
+	// Committed is called within Edit when a sheet has moved a branch. It may be nil.
 	Committed func(ctx context.Context, r repo.Door)
 	// Guests are the names of others who may read, and edit sheets. They come at GuestsAt, IP or IP:PORT.
 	Guests   []string
@@ -104,8 +104,8 @@ func (s *Server) edit(ctx context.Context, _ string, fn func(r repo.Door) error)
 	return s.opts.Edit(ctx, fn)
 }
 
-// listen listens on a loopback address. Where all of 127.0.0.0/8 is one, it takes any of them: browsers send the cookies
-// of a host to all its ports, and on 127.0.0.1 other programs listen.
+// listen listens on a loopback address. Where all of 127.0.0.0/8 is one, it takes any of them: browsers send
+// the cookies of a host to all its ports, and on 127.0.0.1 other programs listen.
 func listen() (net.Listener, error) {
 	if runtime.GOOS == "linux" {
 		var b [3]byte
@@ -128,7 +128,7 @@ func (s *Server) host() string { return s.listener.Addr().String() }
 // openPath, with the token behind it, signs in.
 const openPath = "/open/"
 
-// URL is the address that signs in whoever opens it first.
+// URL returns the address that signs in the first browser to open it.
 func (s *Server) URL() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -162,7 +162,7 @@ func (s *Server) Serve(ctx context.Context) error {
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	// Where a request has come in says whose it is: anybody can write any name into it.
+	// The listener tells the owner from guests, since anybody can forge the Host header.
 	at, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	isOwner := at != nil && at.String() == s.host()
 	if isOwner && r.Host != s.host() || !isOwner && r.Host != s.guestHost() {
@@ -193,7 +193,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// open signs in who comes first.
+// open signs in the first browser that comes.
 func (s *Server) open(w http.ResponseWriter, token string) {
 	s.mu.Lock()
 	first := s.once != "" && same(token, s.once)
@@ -202,13 +202,13 @@ func (s *Server) open(w http.ResponseWriter, token string) {
 	}
 	s.mu.Unlock()
 	if !first {
-		refuse(w, http.StatusForbidden, "This address has been opened before, or is none. Run aergo web again. If it was not you who opened it, end the other aergo web first.")
+		refuse(w, http.StatusForbidden, "This address has been opened before, or is not valid. Run aergo web again. If it was not you who opened it, end the other aergo web first.")
 		return
 	}
 	s.signIn(w, s.session, http.SameSiteStrictMode, gateway.Link(s.opts.Name, ""))
 }
 
-// signIn gives a browser its cookie, and leads it on.
+// signIn gives a browser its cookie, and redirects it.
 func (s *Server) signIn(w http.ResponseWriter, session string, sameSite http.SameSite, to string) {
 	http.SetCookie(w, &http.Cookie{Name: s.cookie, Value: session, Path: "/", HttpOnly: true, SameSite: sameSite})
 	w.Header().Set("Cache-Control", "no-store")

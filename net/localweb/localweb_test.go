@@ -41,7 +41,8 @@ func serve(t *testing.T) (*Server, *repo.Repo) {
 // serveTo serves a repository to its owner and to guests, until the test ends.
 func serveTo(t *testing.T, r *repo.Repo, guests ...string) *Server {
 	t.Helper()
-	// With locks of its own a reader would take back what another request is writing, as that of a dead process.
+	// With locks of its own a reader would take back what another request is writing, as that of a dead
+	// process.
 	opts := repotest.Options(t)
 	opts.Lock, opts.Intake = r.Inside().Opts.Lock, r.Inside().Opts.MempoolLock
 	s, err := Listen(Options{
@@ -130,7 +131,8 @@ func TestTheFirstIsSignedIn(t *testing.T) {
 	}
 }
 
-// TestOtherSitesChangeNothing sends a form with the owner's cookie, as a page of another site has a browser do.
+// TestOtherSitesChangeNothing sends a form with the owner's cookie, as a page of another site has a browser
+// do.
 func TestOtherSitesChangeNothing(t *testing.T) {
 	s, r := serve(t)
 	owner := visitor(t)

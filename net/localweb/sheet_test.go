@@ -80,7 +80,8 @@ func (c *caller) commit() (clashes bool) {
 	return status == http.StatusConflict
 }
 
-// TestTenPeopleLoseNoCell has each fill a column of his own in the same rows, and add his name to one cell that all want.
+// TestTenPeopleLoseNoCell has each fill a column of their own in the same rows, and add their name to one
+// cell that all want.
 func TestTenPeopleLoseNoCell(t *testing.T) {
 	const people, rows = 10, 3
 	var names []string
@@ -135,7 +136,7 @@ func TestGuestsEditSheetsAndNothingElse(t *testing.T) {
 	r := withTable(t, "sku,price\na,1\n")
 	s := serveTo(t, r, "Bo")
 	bo := come(t, s, s.Guests()[0])
-	come(t, s, s.Guests()[0]) // on his phone, too
+	come(t, s, s.Guests()[0]) // on a phone, too
 	outside, inside := "http://"+s.guestHost(), "http://"+s.host()
 	_, ownerSecret, _ := strings.Cut(s.URL(), openPath)
 	const api = "/api/v1/repositories/shop/-/"

@@ -31,7 +31,7 @@ func HeadsOf(ctx context.Context, r repo.Branching) (Heads, error) {
 	return heads, err
 }
 
-// ButProposals returns h with the branch of proposals where it is in later.
+// ButProposals returns a copy of h in which the branch of proposals is taken from later.
 func (h Heads) ButProposals(later Heads) Heads {
 	out := maps.Clone(h)
 	if head, has := later[proposal.Branch]; has {
@@ -40,9 +40,9 @@ func (h Heads) ButProposals(later Heads) Heads {
 	return out
 }
 
-// Between returns the events that lead from earlier heads to later ones, without ID, repository and URL: those of branches
-// by their names, then those of proposals by their times. A branch that has moved several times has moved once. The cost
-// follows the blocks in between.
+// Between returns the events that lead from earlier heads to later ones, without ID, repository and URL:
+// those of branches by their names, then those of proposals by their times. A branch that has moved several
+// times has moved once. The cost follows the blocks in between.
 func Between(ctx context.Context, r *repo.Repo, before, after Heads, now time.Time) ([]Event, error) {
 	all := maps.Clone(after)
 	maps.Copy(all, before)
@@ -99,7 +99,8 @@ func (m *move) read(ctx context.Context, r *repo.Repo) error {
 		return err
 	}
 
-	// A conflict that a side has won leaves nothing to decide, and one of the branch that was merged is in no block here.
+	// A conflict that a side has won leaves nothing to decide, and one of the branch that was merged is in no
+	// block here.
 	was, is := open(ctx, r, m.Before), open(ctx, r, m.After)
 	m.conflicts.Count = min(is, max(m.conflicts.Count, is-min(is, was+m.broken.Count)))
 	return nil

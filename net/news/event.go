@@ -1,7 +1,7 @@
-// Package news says what has happened in a repository, in the form in which webhooks and mail tell it.
+// Package news describes what has happened in a repository, in the form that webhooks and mail deliver.
 //
-// It finds events by comparing the heads of branches, so it misses nothing while nobody looks, and in a network it sees
-// only what is final. It keeps nothing and sends nothing: the packages below it do.
+// It finds events by comparing the heads of branches, so it misses nothing between two looks, and in a
+// network it sees only what is final. Storing and sending events is left to the packages below it.
 package news
 
 import (
@@ -74,7 +74,7 @@ type Event struct {
 	Time time.Time `json:"timestamp"`
 	Data Data      `json:"data"`
 
-	// Concerned are the names of identities and roles that hear of it without watching.
+	// Concerned are the names of identities and roles that are notified even if they do not watch.
 	Concerned []string `json:"-"`
 }
 

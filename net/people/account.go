@@ -10,7 +10,7 @@ import (
 	"aergo/repo"
 )
 
-// Account is who a provider says that somebody is.
+// Account is an identity as a sign-in provider reports it.
 type Account struct {
 	ID     string // never changes, is never given to another, and begins with the provider
 	Name   string // that a new person gets
@@ -18,9 +18,9 @@ type Account struct {
 	Groups []string
 }
 
-// Admit returns the person whose account it is, who from now on is in the teams that Groups names. For a new account that
-// is a new person, or the one who was invited under its name. The error wraps repo.ErrNotPermitted for whoever has left, and
-// for a name that is taken or cannot be one.
+// Admit returns the person who holds an account, and sets their teams from its Groups. A new account gets a
+// new person, or the one who was invited under its name. The error wraps repo.ErrNotPermitted if the person
+// has left, or if the name is taken or invalid.
 func (b *Book) Admit(ctx context.Context, a Account) (*Person, error) {
 	provider, _, _ := strings.Cut(a.ID, " ")
 	name := a.Name
@@ -49,7 +49,7 @@ func (b *Book) Admit(ctx context.Context, a Account) (*Person, error) {
 	return b.Named(name)
 }
 
-// holder returns whose an account is going to be: a person without a key if that one is new.
+// holder returns the person who is going to hold an account. A new person has no key yet.
 func (b *Book) holder(ctx context.Context, a Account) (*Person, error) {
 	p, err := look(b, func(s *state) *Person { return s.person(s.accounts[a.ID]) })
 	isNew := p == nil

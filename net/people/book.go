@@ -19,16 +19,16 @@ import (
 	"aergo/repo/object"
 )
 
-// Options are what a book gets from outside.
+// Options configure a book.
 type Options struct {
-	// Own are the keys of the daemon's user. Their names are not given to whoever signs in. It may be nil.
+	// Own are the keys of the daemon's user. Nobody can sign in under their names. It may be nil.
 	Own *key.Keyring
 	// Clock tells the time; nil is the system's.
 	Clock func() time.Time
 }
 
-// Book is the people of one host. Each answer includes all changes that any process has made until then. It is safe for
-// concurrent use.
+// Book is the people of one host. Each answer includes all changes that any process has made until then. It
+// is safe for concurrent use.
 type Book struct {
 	opts            Options
 	folder, journal string
@@ -83,17 +83,17 @@ func (b *Book) IsEmpty() bool {
 	return len(b.state.people) == 0
 }
 
-// Named returns who has a name, in any case of its letters, and nil for nobody. That one may have left.
+// Named returns the person with a name, ignoring case, or nil. The person may have left.
 func (b *Book) Named(name string) (*Person, error) {
 	return look(b, func(s *state) *Person { return s.person(name) })
 }
 
-// WithKey returns who has or had a key, and nil for nobody. Person.Has says whether it counts.
+// WithKey returns the person who has or had a key, or nil. Person.Has says whether the key is still valid.
 func (b *Book) WithKey(k key.Public) (*Person, error) {
 	return look(b, func(s *state) *Person { return s.person(s.keys[k]) })
 }
 
-// WithToken returns who a token stands for now, and nil for nobody.
+// WithToken returns the person whose valid token this is, or nil.
 func (b *Book) WithToken(token string) (*Person, error) {
 	hash := HashToken(token)
 	return look(b, func(s *state) *Person {

@@ -35,8 +35,8 @@ type Request struct {
 	Days   int      `json:"days"`   // with AddToken: for how long it counts; 0 is for good
 	Label  string   `json:"label"`  // of a key or token; else why the change is made
 
-	// ByOperator says that who runs the daemon asks. Nobody else can add a key without its proof, or hand out one of the
-	// daemon's own.
+	// ByOperator says that the request comes from the daemon's operator. Nobody else can add a key without
+	// its proof, or hand out one of the daemon's own.
 	ByOperator bool `json:"-"`
 }
 
@@ -46,8 +46,9 @@ type Done struct {
 	Secret string `json:"secret,omitempty"` // the token that was made, which cannot be shown again
 }
 
-// Do makes a change, and records who asked for it. The error wraps directory.ErrUnknown for a person who is not there,
-// directory.ErrNameTaken or ErrKeyTaken, repo.ErrNothing if the book says so already, or problem.ErrUsage.
+// Do makes a change, and records who asked for it. The error wraps directory.ErrUnknown for a person who is
+// not there, directory.ErrNameTaken or ErrKeyTaken, repo.ErrNothing if the book says so already, or
+// problem.ErrUsage.
 func (b *Book) Do(ctx context.Context, by string, req Request) (Done, error) {
 	if len(req.Label) > maxLabelBytes || !utf8.ValidString(req.Label) || strings.ContainsFunc(req.Label, unicode.IsControl) {
 		return Done{}, problem.Usagef("make it shorter", "a label or reason is one line of at most %d bytes", maxLabelBytes)
@@ -101,7 +102,7 @@ func Unknown(name string) error {
 }
 
 func nothing(format string, args ...any) error {
-	return problem.WithHint("aergo people shows what holds", fmt.Errorf("%w: %s", repo.ErrNothing, fmt.Sprintf(format, args...)))
+	return problem.WithHint("aergo people shows the present state", fmt.Errorf("%w: %s", repo.ErrNothing, fmt.Sprintf(format, args...)))
 }
 
 // checkName returns an error that wraps key.ErrBadName if no person or team can have a name.
@@ -119,7 +120,8 @@ func checkName(name string) error {
 // IsTeamName says whether people can be put into a team of this name.
 func IsTeamName(name string) bool { return name != Everyone && checkName(name) == nil }
 
-// complete checks what is particular to a verb, and writes it into the entry. It returns the token, if it makes one.
+// complete checks what is particular to a verb, and writes it into the entry. It returns the token, if it
+// makes one.
 func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (secret string, err error) {
 	switch req.Verb {
 	case Add:
@@ -152,7 +154,7 @@ func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (
 		}
 	case SetMail:
 		if e.Email = req.Email; letter.CheckAddress(req.Email) != nil {
-			err = problem.Usagef("write it as in ben@example.org", "%.80q is no address for mail", req.Email)
+			err = problem.Usagef("write it as in ben@example.org", "%.80q is not a mail address", req.Email)
 		}
 	case SignOut, Revoke:
 	default:
@@ -161,8 +163,8 @@ func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (
 	return "", err
 }
 
-// giveKey finds the key with which the daemon is to sign for a person: the one that its user has under this name, else a
-// new one.
+// giveKey finds the key with which the daemon is to sign for a person: the one that its user has under this
+// name, else a new one.
 func (b *Book) giveKey(ctx context.Context, e *Entry, byOperator bool) error {
 	if b.opts.Own != nil {
 		private, err := b.opts.Own.Load(ctx, e.Person)

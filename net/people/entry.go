@@ -101,10 +101,11 @@ func newState() state {
 	}
 }
 
-// person returns who has a name in any case of its letters, and nil for nobody.
+// person returns the person with a name, ignoring case, or nil.
 func (s *state) person(name string) *Person { return s.people[strings.ToLower(name)] }
 
-// apply takes the next entry. It checks no more than keeps the state whole: the rules were kept when it was written.
+// apply takes the next entry. It checks no more than keeps the state whole: the rules were kept when it was
+// written.
 func (s *state) apply(e Entry) error {
 	known := s.person(e.Person)
 	switch {

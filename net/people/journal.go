@@ -15,8 +15,8 @@ import (
 	"aergo/repo/durable"
 )
 
-// The journal is a file with one entry in each line, as JSON. It only grows. A last line without its end is what a crash
-// has left: it does not count, and the next change takes its place.
+// The journal is a file with one entry in each line, as JSON. It only grows. A last line without its end is
+// what a crash has left: it does not count, and the next change takes its place.
 
 // entries calls fn with each entry from an offset on, and with the offset behind it.
 func (b *Book) entries(offset int64, fn func(e Entry, end int64) error) error {
@@ -59,7 +59,8 @@ func (b *Book) damaged(offset int64, err error) error {
 	return problem.WithHint("bring the file back from a backup, or use the aergo that has written it", err)
 }
 
-// refresh reads what has been written since the last time, by any process. If nothing has, that takes one system call.
+// refresh reads what has been written since the last time, by any process. If nothing has, that takes one
+// system call.
 func (b *Book) refresh() error {
 	info, err := os.Stat(b.journal)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -75,7 +76,7 @@ func (b *Book) refresh() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.roll.Store(nil)
-	if info, err = os.Stat(b.journal); err != nil { // one that vanishes does not let those in again who have left
+	if info, err = os.Stat(b.journal); err != nil { // an error: a lost journal must not readmit people who have left
 		return err
 	}
 	if !os.SameFile(info, b.file) || info.Size() < b.read { // a backup has taken its place

@@ -29,7 +29,7 @@ type Person struct {
 	Invited  bool     // the next new account with this name is this person's
 	Left     bool
 
-	Key      key.Public // the daemon signs with it; zero for who has left
+	Key      key.Public // the daemon signs with it; zero if the person has left
 	Kept     bool       // it is in the book's folder, and not among the keys of the daemon's user
 	Machines []Machine
 	Former   []key.Public // keys that count no more
@@ -57,7 +57,7 @@ type Token struct {
 	Until time.Time `json:"until,omitzero"`
 }
 
-// Identity returns who the person's requests act as.
+// Identity returns the identity that the person's requests act as.
 func (p *Person) Identity() object.Identity { return object.Identity{Name: p.Name, Key: p.Key} }
 
 // Teams returns the person's teams but Everyone, ascending.

@@ -9,8 +9,8 @@ import (
 	"aergo/repo/object"
 )
 
-// A public key is no secret. Without a proof anybody could register another's, be taken for the author of all that it
-// signs, and have it revoked by leaving.
+// A public key is no secret. Without a proof anybody could register another's, be taken for the author of all
+// that it signs, and have it revoked by leaving.
 
 const proofDomain key.Domain = "aergo/machine/v1"
 
@@ -25,7 +25,7 @@ func readProof(name, typed string, vouched bool) (key.Public, error) {
 	public, signed, hasProof := strings.Cut(strings.TrimSpace(typed), ".")
 	k, err := key.ParsePublic(public)
 	if err != nil {
-		return key.Public{}, problem.Usagef(hint, "%.70q is no key", public)
+		return key.Public{}, problem.Usagef(hint, "%.70q is not a key", public)
 	}
 	if vouched && !hasProof {
 		return k, nil
@@ -34,7 +34,7 @@ func readProof(name, typed string, vouched bool) (key.Public, error) {
 	raw, _ := hex.DecodeString(signed) // what is no hex is too short then
 	signature, err := key.SignatureFromBytes(raw)
 	if err != nil || key.Verify(k, proofDomain, object.Hash{}, object.Sum([]byte(name)), signature) != nil {
-		return key.Public{}, problem.Usagef(hint, "the key %s comes without a proof that it is one of %s", k.Short(), name)
+		return key.Public{}, problem.Usagef(hint, "the key %s comes without a proof that it belongs to %s", k.Short(), name)
 	}
 	return k, nil
 }

@@ -1,6 +1,6 @@
 package people
 
-// PersonJSON is a person as commands and routes tell of one.
+// PersonJSON is a person as commands and routes show them.
 type PersonJSON struct {
 	Name     string    `json:"name"`
 	State    string    `json:"state"` // active, invited or left
@@ -8,7 +8,7 @@ type PersonJSON struct {
 	Teams    []string  `json:"teams"`
 	Groups   []string  `json:"groups"` // those of the teams that the last sign-in has given
 	Accounts []string  `json:"accounts"`
-	Key      string    `json:"key"` // that the daemon signs with; empty for who has left
+	Key      string    `json:"key"` // that the daemon signs with; empty if the person has left
 	Machines []Machine `json:"machines"`
 	Tokens   []Token   `json:"tokens"`
 }

@@ -7,17 +7,19 @@ import (
 	"aergo/repo/durable"
 )
 
-// makerFile, in a repository's folder, has the name of whoever has made it on this host. So the count follows a repository
-// that is moved, removed or restored.
+// makerFile, in a repository's folder, has the name of the person who made it on this host. So the count
+// follows a repository that is moved, removed or restored.
 const makerFile = "maker"
 
-// Reserve lets a person make one more repository, which counts until done is called. The error wraps plumbing.ErrQuota.
+// Reserve lets a person make one more repository, which counts until done is called. The error wraps
+// plumbing.ErrQuota.
 func (s *Service) Reserve(person string) (done func(), err error) {
 	if s == nil || s.PerPerson == 0 {
 		return func() {}, nil
 	}
 
-	// It counts as under way before the others are counted, so that two at once do not both take the last place.
+	// It counts as under way before the others are counted, so that two at once do not both take the last
+	// place.
 	count := s.countMaking(person, 1)
 	done = func() { s.countMaking(person, -1) }
 
@@ -44,7 +46,7 @@ func (s *Service) countMaking(person string, change int) int {
 	return s.making[person]
 }
 
-// Maker returns who has had a host make the repository in a folder; it is empty for one that has come otherwise.
+// Maker returns who asked the host to make the repository in a folder, or "" if it was made in another way.
 func Maker(folder billy.Filesystem) string {
 	name, _ := util.ReadFile(folder, makerFile)
 	return string(name)

@@ -1,8 +1,8 @@
-// Package quota bounds what a host keeps: the bytes of each repository, the bytes of all of them, and how many
-// repositories one person makes.
+// Package quota bounds what a host keeps: the bytes of each repository, the bytes of all of them, and how
+// many repositories one person makes.
 //
-// It measures folders on the daemon's disk, and so counts nothing in volumes and object stores. It removes nothing, and
-// does not bind who writes to a folder while no daemon serves it.
+// It measures folders on the daemon's disk, and so counts nothing in volumes and object stores. It removes
+// nothing, and does not limit commands that write to a folder while no daemon serves it.
 package quota
 
 import (
@@ -23,7 +23,8 @@ import (
 )
 
 const (
-	// A measurement is used again, for what comes in small pieces, until it is this old or this much has come since.
+	// A measurement is used again, for what comes in small pieces, until it is this old or this much has come
+	// since.
 	freshFor   = time.Second
 	freshBytes = 64 << 10
 
@@ -78,7 +79,7 @@ func (s *Service) Check() (err error) {
 		}
 
 		if _, err := path.Match(r.pattern, ""); err != nil {
-			return setting.Bad("quota_repository", "%q is no pattern", r.pattern)
+			return setting.Bad("quota_repository", "%q is not a valid pattern", r.pattern)
 		}
 		if r.bytes, err = parseSize(size); err != nil {
 			return setting.Bad("quota_repository", "%v", err)
@@ -92,7 +93,7 @@ func (s *Service) Check() (err error) {
 		}
 	}
 	if s.PerPerson < 0 {
-		return setting.Bad("quota_person", "it is not below 0")
+		return setting.Bad("quota_person", "it must not be negative")
 	}
 	return nil
 }
@@ -156,7 +157,8 @@ func (s *Service) limitOf(repository string) (limit int64) {
 	return limit
 }
 
-// left returns how many more bytes a repository of a size may take, which can be below 0, and the refusal for more.
+// left returns how many more bytes a repository of a size may take, which can be below 0, and the refusal for
+// more.
 func (s *Service) left(repository string, sizeBytes int64) (leftBytes int64, full error) {
 	leftBytes = math.MaxInt64
 	if limit := s.limitOf(repository); limit > 0 && repository != "" {
@@ -180,8 +182,8 @@ func (s *Service) left(repository string, sizeBytes int64) (leftBytes int64, ful
 	return leftBytes, full
 }
 
-// Left returns how many more bytes a repository may take, and the error with which more is refused; that is nil if no
-// quota bounds it. The empty name is that of a new one, which only the host's quota bounds so far.
+// Left returns how many more bytes a repository may take, and the error for exceeding that, which is nil if
+// no quota applies. The empty name stands for a new repository, to which only the host's quota applies.
 func (s *Service) Left(repository string) (leftBytes int64, full error) {
 	if !s.countsBytes() {
 		return math.MaxInt64, nil
@@ -212,7 +214,8 @@ func (s *Service) Room(repository string) func(moreBytes int64) error {
 	}
 }
 
-// recall returns the last measurement of a repository, and whether it will do for so many bytes that are to come.
+// recall returns the last measurement of a repository, and whether it will do for so many bytes that are to
+// come.
 func (s *Service) recall(repository string, moreBytes int64) (usedBytes int64, fresh bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -240,7 +243,8 @@ func (s *Service) RoomOfNew(repository, folder string) func(moreBytes int64) err
 	}
 }
 
-// fullError says that a repository is full, or the host if there is no name. It tells nothing of other repositories.
+// fullError says that a repository is full, or the host if there is no name. It tells nothing of other
+// repositories.
 type fullError struct {
 	repository string
 	limitBytes int64
@@ -258,5 +262,5 @@ func (e *fullError) Unwrap() error { return plumbing.ErrQuota }
 // tooMany is the refusal of one more repository.
 func tooMany(person string, limit int) error {
 	err := fmt.Errorf("%w: %s has made as many repositories as one person may, which is %d", plumbing.ErrQuota, person, limit)
-	return problem.WithHint("ask who runs the host to remove one, or for more: aergo daemon --quota-person N", err)
+	return problem.WithHint("ask the host's operator to remove one, or to raise the limit: aergo daemon --quota-person N", err)
 }

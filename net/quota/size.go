@@ -27,7 +27,7 @@ func parseSize(typed string) (sizeBytes int64, err error) {
 			return n * u.bytes, nil
 		}
 	}
-	return 0, fmt.Errorf("%q is no size, such as 500MB or 2GiB", typed)
+	return 0, fmt.Errorf("%q is not a size, such as 500MB or 2GiB", typed)
 }
 
 // formatSize writes a size exactly, in the largest unit that allows it.
@@ -40,8 +40,8 @@ func formatSize(sizeBytes int64) string {
 	return ""
 }
 
-// sizeOf returns the bytes of the files in a repository's folder, without what is on its way in and what is derived.
-// Files that go meanwhile do not count.
+// sizeOf returns the bytes of the files in a repository's folder, without what is on its way in and what is
+// derived. Files that go meanwhile do not count.
 func sizeOf(folder string) (sizeBytes int64) {
 	_ = filepath.WalkDir(folder, func(at string, d fs.DirEntry, err error) error {
 		switch {

@@ -1,5 +1,5 @@
-// Package review brings proposals to a gateway: their list, the page of each with its cells and comments, and the routes
-// for programs. API.md in net/gateway documents those, and repo/proposal does the work.
+// Package review brings proposals to a gateway: their list, the page of each with its cells and comments, and
+// the routes for programs. API.md in net/gateway documents those, and repo/proposal does the work.
 //
 // It holds no key and decides no right to act: an act is signed for the caller, and judged as any other.
 package review
@@ -20,7 +20,8 @@ import (
 //go:embed web
 var files embed.FS
 
-// Act calls fn with the door through which a repository signs for the caller. It refuses who may not sign.
+// Act calls fn with the door through which a repository signs for the caller. It returns an error if nothing
+// can be signed for the caller.
 type Act func(v gateway.Visit, fn func(repo.Door) error) error
 
 type server struct{ act Act }
@@ -48,8 +49,8 @@ func hasProposals(v gateway.Visit) bool {
 	return r != nil && r.Inside().Config().Edition >= branch.LawEdition
 }
 
-// reading returns the handler of a list, and of each proposal below it. Proposals tell of all branches, so they are for
-// those who may read all.
+// reading returns the handler of a list, and of each proposal below it. Proposals tell of all branches, so
+// they are for those who may read all.
 func reading(list func(gateway.Visit) (gateway.Answer, error), one func(gateway.Visit, proposal.Details) (gateway.Answer, error)) func(gateway.Visit) (gateway.Answer, error) {
 	return func(v gateway.Visit) (gateway.Answer, error) {
 		if err := v.Allow(gateway.Read, ""); err != nil {
@@ -150,7 +151,7 @@ func (s server) signed(v gateway.Visit, fn func(repo.Door) error) error {
 	return s.act(v, fn)
 }
 
-// Service brings proposals to a daemon's pages. Those act there whose keys the daemon keeps.
+// Service adds proposals to a daemon's pages. To act there, a caller needs a key that the daemon holds.
 type Service struct{}
 
 // Start implements service.Service.

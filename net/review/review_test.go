@@ -19,7 +19,8 @@ const (
 
 type fields = map[string]any
 
-// newShop returns a host whose repository has the branch dearer, which adds some rows, and that branch's head.
+// newShop returns a host whose repository has the branch dearer, which adds some rows, and that branch's
+// head.
 func newShop(t *testing.T, rows int) (h *hosttest.Host, head string) {
 	t.Helper()
 	h = hosttest.NewShop(t, review.Service{})

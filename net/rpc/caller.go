@@ -24,7 +24,7 @@ import (
 const (
 	RepositoryFolder = ".aergo"
 	LockFile         = "lock"
-	intakeFile       = "intake"  // the lock of who accepts submissions
+	intakeFile       = "intake"  // locked by the process that accepts submissions
 	derivedFolder    = "derived" // data that can be worked out again
 	KeysFolder       = "keys"    // in a home
 )
@@ -37,23 +37,22 @@ type Caller struct {
 	Identity string `json:"identity"`
 	// Folder is where relative paths begin, an absolute path.
 	Folder string `json:"folder"`
-	// Verb is the command, such as "op log", and Args are its words, for the operation log
-	// and for who waits.
+	// Verb is the command, such as "op log", and Args are its arguments. The operation log records them, and
+	// processes that wait for the lock are shown them.
 	Verb string   `json:"verb"`
 	Args []string `json:"args"`
-	// Process is the caller's, for who waits; 0 is this one.
+	// Process is the caller's process ID, shown to those waiting for the lock; 0 means this process.
 	Process int `json:"process"`
-	// Wait is how long to wait for other commands; below 0 until they end.
+	// Wait is how long to wait for other commands; a negative value means no limit.
 	Wait Timeout `json:"wait_ms"`
 	// Program is what the caller runs, with its version.
 	Program string `json:"program"`
 }
 
-// Timeout is how long somebody waits for others; below 0 is until they end. In JSON it is
-// in milliseconds.
+// Timeout is how long to wait for others; a negative value means no limit. JSON has it in milliseconds.
 type Timeout time.Duration
 
-// MarshalJSON implements json.Marshaler. It rounds up, so that a short wait is not none.
+// MarshalJSON implements json.Marshaler. It rounds up, so that a short wait does not become zero.
 func (p Timeout) MarshalJSON() ([]byte, error) {
 	ms := (time.Duration(p) + time.Millisecond - 1) / time.Millisecond
 	if p < 0 {
@@ -73,7 +72,7 @@ func (p *Timeout) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// Notes are what a caller is told while it waits; each may be nil.
+// Notes are the callbacks that keep a waiting caller informed. Each may be nil.
 type Notes struct {
 	// Waiting is called when another process holds the lock, with a description of it.
 	Waiting func(holder string)
@@ -83,8 +82,8 @@ type Notes struct {
 	Note, Detail func(line string)
 }
 
-// Options returns what a repository, the folder at an absolute path, has to know to act for
-// the caller. Clock, Random, Dial and OpenPath are left to who opens it.
+// Options returns the options with which the repository at an absolute path acts for the caller. Clock,
+// Random, Dial and OpenPath are left for the code that opens it to set.
 func (c Caller) Options(path string, tell Notes) repo.Options {
 	process := cmp.Or(c.Process, os.Getpid())
 	return repo.Options{
@@ -107,9 +106,9 @@ func (c Caller) command() string {
 	return strings.TrimSpace(program + " " + c.Verb)
 }
 
-// OpenPath opens another repository for the caller, by the path of its folder or of the one
-// around it, which may be relative to the caller's folder. options are those that it gets. Whoever asks for it says in an
-// error what was typed.
+// OpenPath opens another repository for the caller. typed is the path of its folder or of the one around it,
+// and may be relative to the caller's folder. options returns the options to open it with. Errors do not
+// repeat the path: the caller adds it.
 func (c Caller) OpenPath(typed string, options func(path string) repo.Options) (*repo.Repo, error) {
 	path := filepath.Clean(strings.TrimPrefix(typed, "file://"))
 	if !filepath.IsAbs(path) {
@@ -142,17 +141,17 @@ func openAt(path string, opts repo.Options) (*repo.Repo, error) {
 // Folder opens a folder so that what is written there can be made durable.
 func Folder(path string) billy.Filesystem { return durable.Disk(path) }
 
-// patient is a lock that is waited for so long and no longer.
+// patient is a lock with a limit on how long Acquire waits.
 type patient struct {
 	lock.Lock
 	limit time.Duration // below 0 is forever
 }
 
-// Around returns a lock that is waited for as long, around the same one.
+// Around returns a lock with the same limit that wraps fn's result.
 func (p patient) Around(fn func(lock.Lock) lock.Lock) lock.Lock { return patient{fn(p.Lock), p.limit} }
 
-// Acquire implements lock.Lock. The time counts from when somebody is in the way: a lock that is free
-// is had in any.
+// Acquire implements lock.Lock. The limit starts when the lock is found to be held, so a free lock is
+// acquired even with a limit of zero.
 func (p patient) Acquire(ctx context.Context, wait func(holder string)) (func(), error) {
 	if p.limit < 0 {
 		return p.Lock.Acquire(ctx, wait)

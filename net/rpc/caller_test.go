@@ -46,7 +46,8 @@ func TestTimeoutHasALimit(t *testing.T) {
 	}
 }
 
-// TestWaitersAreToldOfAProcess has a caller who names no process hold the lock, as a daemon does for its peers.
+// TestWaitersAreToldOfAProcess has a caller who names no process hold the lock, as a daemon does for its
+// peers.
 func TestWaitersAreToldOfAProcess(t *testing.T) {
 	folder := t.TempDir()
 	release, err := Caller{Verb: "daemon"}.Options(folder, Notes{}).Lock.Acquire(t.Context(), nil)

@@ -17,9 +17,8 @@ import (
 	"aergo/repo"
 )
 
-// Client is a repository's door in another process. It is safe for concurrent use, and a
-// function that it calls with an item may use it, too: calls that overlap have connections
-// of their own.
+// Client is the door of a repository in another process. It is safe for concurrent use, even from the
+// callbacks of its own methods: overlapping calls get separate connections.
 type Client struct {
 	path   string // of the socket
 	caller Caller
@@ -32,10 +31,9 @@ type Client struct {
 
 var _ repo.Door = (*Client)(nil)
 
-// Dial returns the door of the repository whose folder is at an absolute path, on behalf of
-// a caller. If nobody serves it, or nobody who speaks this version of the protocol, answers
-// in time, and serves this user, the error wraps ErrNoServer: then the repository can be
-// opened here. The caller closes the client.
+// Dial returns the door of the repository at an absolute path, on behalf of a caller. The error wraps
+// ErrNoServer unless a server of this user answers in time and speaks this version of the protocol; the
+// caller can then open the repository itself. The caller closes the client.
 func Dial(ctx context.Context, repository string, caller Caller, tell Notes) (*Client, error) {
 	c := &Client{path: filepath.Join(repository, SocketFile), caller: caller, tell: tell}
 	first, err := c.connect(ctx)
@@ -58,7 +56,7 @@ func newConnection(conn net.Conn) *connection {
 	return &connection{conn: conn, in: bufio.NewReader(conn), out: &sender{conn: conn}}
 }
 
-// connect makes a connection. It takes a server that does not answer in time for none.
+// connect makes a connection. A server that does not answer in time counts as absent.
 func (c *Client) connect(ctx context.Context) (*connection, error) {
 	conn, err := connect(ctx, c.path)
 	if err != nil {
@@ -104,7 +102,7 @@ func (n *connection) greet(caller Caller) error {
 	}
 }
 
-// take returns a connection that nobody uses.
+// take returns an idle connection, or a new one.
 func (c *Client) take(ctx context.Context) (*connection, error) {
 	c.mu.Lock()
 	if c.closed {
@@ -136,7 +134,7 @@ func (c *Client) give(n *connection) {
 	c.idle = append(c.idle, n)
 }
 
-// Close ends the connections. Calls that are under way go on.
+// Close ends the connections. Calls in progress continue.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -158,8 +156,8 @@ type request struct {
 	out   []any                      // pointers to the results
 }
 
-// do makes a call and waits until it is over, also if ctx ends: then the other side is told
-// and says what became of it.
+// do makes a call and waits until it is over, even if ctx ends: the server is then asked to cancel, and
+// reports the outcome.
 func (c *Client) do(ctx context.Context, r request) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -222,7 +220,7 @@ type exchanging struct {
 	buf        []byte
 	values     [][]byte
 	stopped    error // by the function that takes the items
-	unread     error // why the reader could not be read, but for its end
+	unread     error // the reader's error, other than io.EOF
 }
 
 // wait answers what the server says until it says that the call is over.
@@ -261,7 +259,7 @@ func (e *exchanging) wait() (*result, error) {
 	}
 }
 
-// take hands items to whom they are for, until that one wants no more.
+// take passes items to the callback, until that returns an error.
 func (e *exchanging) take(payload []byte) error {
 	if e.stopped != nil {
 		return nil

@@ -29,7 +29,7 @@ type exchange struct {
 // errStopped ends a walk whose caller wants no more. It never leaves this side.
 var errStopped = errors.New("rpc: stopped")
 
-// dispatch calls the method of a door that a call names. Beside context, the method may take
+// dispatch calls the method of a door that a call names. Besides a context, the method may take
 // one reader and one function that is called for each item, both of which are the caller's.
 // The values are in JSON.
 func dispatch(ctx context.Context, door repo.Door, c call, x *exchange) (values [][]byte, err error) {
@@ -127,9 +127,9 @@ func (x *exchange) sendAll(seq reflect.Value) (err error) {
 }
 
 const (
-	// itemsBytes is from which size on items are sent.
+	// itemsBytes is the size at which buffered items are sent.
 	itemsBytes = 32 << 10
-	// itemsInterval is after how long they are sent though they are few.
+	// itemsInterval is the time after which they are sent anyway.
 	itemsInterval = 10 * time.Millisecond
 )
 

@@ -17,8 +17,8 @@ import (
 	"aergo/repo/object"
 )
 
-// fault is an error on its way. The error that comes out at the other end has its text and
-// hint, wraps the same sentinels of net/problem, and holds the same typed errors.
+// fault is an error in transit. The error rebuilt from it has the same text and hint, wraps the same
+// sentinels of net/problem, and holds the same typed errors.
 type fault struct {
 	Code    string `json:"code,omitempty"` // a word as with --json; of the outermost only
 	Message string `json:"message"`
@@ -38,7 +38,7 @@ type fault struct {
 // canceledKind stands among the kinds of what a cancelled context has stopped.
 const canceledKind = "canceled"
 
-// maxCauseDepth bounds how deep errors lie in each other.
+// maxCauseDepth bounds how deeply errors are nested.
 const maxCauseDepth = 16
 
 // faultOf puts an error, which is not nil, in the words of the protocol. ctx is that of the
@@ -164,8 +164,7 @@ func (f *fault) err() error {
 	return err
 }
 
-// decodeFault makes the error. What it does not understand it takes for an error without a
-// type: the text is there in any case.
+// decodeFault makes the error. A type that it does not know becomes a plain error with the same text.
 func decodeFault(f *fault, depth int) error {
 	plain := &remoteError{text: f.Message, is: sentinels(f.Kinds), fault: f.Fault}
 	if depth >= maxCauseDepth {
@@ -243,7 +242,7 @@ func (e *remoteError) Is(target error) bool {
 	return slices.ContainsFunc(e.is, func(s error) bool { return errors.Is(s, target) })
 }
 
-// As gives away the fault.
+// As lets errors.As find the branch.Fault.
 func (e *remoteError) As(target any) bool {
 	f, ok := target.(*branch.Fault)
 	if ok && e.fault != "" {

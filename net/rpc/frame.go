@@ -7,8 +7,7 @@ import (
 	"io"
 )
 
-// ErrProtocol says that the other side of a socket sent what is no message, or one that has
-// no place there.
+// ErrProtocol means that the other side of a socket sent a malformed or unexpected message.
 var ErrProtocol = errors.New("rpc: the other side breaks the protocol")
 
 // kind is what a message is.
@@ -91,9 +90,8 @@ func appendMessage(to []byte, m message) ([]byte, error) {
 	}
 }
 
-// readMessage reads one message. It allocates no more than it has received, but for one
-// frame. The error is io.EOF before the first byte, wraps io.ErrUnexpectedEOF within, or
-// wraps ErrProtocol.
+// readMessage reads one message. It allocates at most one frame more than it has received. The error is
+// io.EOF before the first byte, wraps io.ErrUnexpectedEOF within, or wraps ErrProtocol.
 func readMessage(from io.Reader) (message, error) {
 	var m message
 	for first := true; ; first = false {
@@ -129,7 +127,7 @@ func readMessage(from io.Reader) (message, error) {
 	}
 }
 
-// unexpected makes of an end an end in the middle.
+// unexpected turns io.EOF into io.ErrUnexpectedEOF.
 func unexpected(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF

@@ -15,7 +15,7 @@ const besideRepository = true
 // newFolder makes a folder for a socket, which nobody else can enter.
 func newFolder() (string, error) { return os.MkdirTemp("", "aergo-*") }
 
-// lead has a path lead to a socket.
+// lead makes a path point to a socket.
 func lead(path, socket string) error { return os.Symlink(socket, path) }
 
 // follow returns the socket to which a path leads, if it is one of this user's.

@@ -9,8 +9,9 @@ import (
 	"strings"
 )
 
-// On Windows whoever may write in a folder can connect to the sockets in it, and it takes a privilege to make a link. So
-// sockets are in a folder of the user's own data, and a file in the repository's folder says where.
+// On Windows anyone who may write in a folder can connect to the sockets in it, and it takes a privilege to
+// make a link. So sockets are in a folder of the user's own data, and a file in the repository's folder says
+// where.
 
 // besideRepository says that a socket may stand in the repository's folder.
 const besideRepository = false
@@ -33,7 +34,7 @@ func newFolder() (string, error) {
 	return os.MkdirTemp(parent, "*")
 }
 
-// lead has a path lead to a socket.
+// lead makes a path point to a socket.
 func lead(path, socket string) error { return os.WriteFile(path, []byte(socket), 0o600) }
 
 // follow returns the socket to which a path leads, if it is one of this user's.

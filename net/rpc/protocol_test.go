@@ -155,8 +155,8 @@ func word(t reflect.Type, structs map[string]reflect.Type) string {
 	}
 }
 
-// doorName returns the name by which a program knows a type: package repo has all that its door speaks of, wherever
-// it is declared.
+// doorName returns the name by which a program knows a type: package repo has all that its door speaks of,
+// wherever it is declared.
 func doorName(t reflect.Type) string {
 	if t == reflect.TypeFor[repo.RemoteInfo]() {
 		return "repo.RemoteInfo"

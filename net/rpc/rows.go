@@ -67,8 +67,8 @@ func eachRow(items []byte, fn func(repo.Row) error) error {
 	return nil
 }
 
-// scanRows reads an array of rows as appendRow writes most of them, all of one table. It
-// says false for any other: that may be a good array all the same.
+// scanRows reads an array of rows as appendRow writes most of them, all of one table. It returns false for
+// any other array, which may still be valid.
 func scanRows(items []byte) ([]repo.Row, bool) {
 	first, found := bytes.CutPrefix(items, []byte("["+rowTable))
 	name, _, named := bytes.Cut(first, []byte(rowTuple))

@@ -15,16 +15,16 @@ import (
 // Server answers callers of one repository.
 type Server struct {
 	// Open gives the door of a caller, once for each connection; the server closes it when
-	// the caller leaves. What tell is told reaches the caller. repo.Repo.As is such a door,
-	// with what Caller.Options returns and what else the repository has to know.
+	// the caller leaves. The callbacks in tell reach the caller. repo.Repo.As returns such a door, given the
+	// result of Caller.Options.
 	Open func(ctx context.Context, caller Caller, tell Notes) (repo.Door, error)
-	// Program is what serves, with its version, for people.
+	// Program is the server's name and version, for display.
 	Program string
 	// Grace is how long callers may go on when the server is told to stop.
 	Grace time.Duration
 	// Called, if it is not nil, is told of each call when it is over. It must not block.
 	Called func(caller Caller, verb string, took time.Duration, err error)
-	// Callers is how many are served at once: 512 if it is 0. More wait.
+	// Callers is how many are served at once, 512 by default. Further ones wait.
 	Callers int
 
 	valueBytes int // of the largest value that is sent: maxValueBytes if it is 0
@@ -51,8 +51,8 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		free <- struct{}{}
 		conn, err := l.Accept()
 		if ours, ok := l.(*listener); err == nil && ok && !Listens(ours) {
-			// The repository is somewhere else now, and its new place leads here still. Whoever finds nobody
-			// opens it there.
+			// The repository has moved, and its socket still leads here. Stop, so that callers open it
+			// themselves.
 			err = errors.Join(net.ErrClosed, conn.Close())
 			stop()
 		}
@@ -86,7 +86,7 @@ func (s *Server) serve(work context.Context, conn net.Conn) {
 	go func() {
 		defer close(received)
 		n.receive(conn)
-		cancel(context.Canceled) // the caller is gone, and so is who would read the answer
+		cancel(context.Canceled) // the caller is gone, so nobody would read the answer
 	}()
 	n.answer()
 	_ = conn.Close()

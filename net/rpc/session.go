@@ -76,7 +76,7 @@ func (n *session) refuse(err error) bool {
 }
 
 // receive reads messages until the connection ends or the caller breaks the protocol. It
-// never waits for a call: what it hands over has a place.
+// never waits for a call: its channels always have room.
 func (n *session) receive(conn net.Conn) {
 	defer close(n.calls)
 	in := bufio.NewReader(conn)
@@ -88,7 +88,7 @@ func (n *session) receive(conn net.Conn) {
 	}
 }
 
-// take takes one message. It returns false for one that has no place here.
+// take takes one message. It returns false for one that breaks the protocol.
 func (n *session) take(m message) bool {
 	n.mu.Lock()
 	now := n.now
@@ -236,7 +236,7 @@ func (n *session) notes() Notes {
 // progressInterval is how often progress is told at most.
 const progressInterval = 50 * time.Millisecond
 
-// progress returns a function that passes on what of the progress a person can see: each
+// progress returns a function that passes on as much progress as a person can follow: each
 // phase's beginning and end, and now and then what is in between.
 func (n *session) progress() func(repo.Progress) {
 	var mu sync.Mutex

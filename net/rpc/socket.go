@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// SocketFile is the socket in the folder of a repository that is served: the socket itself,
-// or what leads to it where the path is too long for one, and on Windows.
+// SocketFile is the name of the socket in the folder of a served repository. On Windows, and where the path
+// is too long for a socket, the file only points to the socket.
 const SocketFile = "daemon.sock"
 
 // maxSocketPathBytes is what every operating system takes as the path of a socket.
@@ -69,7 +69,7 @@ func removeSocket(path string) error {
 		return err
 	}
 	if !isLead(info) {
-		return fmt.Errorf("%s: %w and is no socket", path, fs.ErrExist)
+		return fmt.Errorf("%s: %w and is not a socket", path, fs.ErrExist)
 	}
 	return os.Remove(path)
 }
@@ -90,8 +90,8 @@ func newListener(l net.Listener, path, folder string) (net.Listener, error) {
 	return &listener{Listener: l, path: path, made: made, folder: folder}, nil
 }
 
-// Listens says whether a socket that Listen has made is still where callers look for it. It
-// goes, for one, with the repository.
+// Listens says whether a socket made by Listen is still where callers look for it. It is not if, for example,
+// the repository has been moved.
 func Listens(l net.Listener) bool {
 	ours, ok := l.(*listener)
 	if !ok {
@@ -114,8 +114,8 @@ func (l *listener) Close() error {
 	return errors.Join(err, l.Listener.Close())
 }
 
-// connectTimeout bounds how long a server may take to say that it is there. One that is
-// stopped, or stuck, is none.
+// connectTimeout bounds how long a server may take to say that it is there. One that is stopped or stuck
+// counts as absent.
 const connectTimeout = 5 * time.Second
 
 // connect connects to the socket at a path, or where the link there leads. Sockets of other

@@ -72,7 +72,7 @@ func shareRows(s *repo.Schedule) {
 }
 
 // Text that was typed need not be UTF-8, and what is wrong with it is for the door to say.
-// JSON has no form for it, so bytes that are none travel as code points that nobody uses.
+// JSON cannot hold it, so invalid bytes travel as private-use code points.
 const firstEscape = 0x10ff00
 
 // mayHideBytes says whether there may be text in JSON that was not UTF-8: encoding/json

@@ -5,7 +5,8 @@ import "github.com/prometheus/client_golang/prometheus"
 // Describe implements prometheus.Collector.
 func (s *Service) Describe(to chan<- *prometheus.Desc) { prometheus.DescribeByCollect(s, to) }
 
-// Collect implements prometheus.Collector. Each series is always there, so that a rule sees the first failure.
+// Collect implements prometheus.Collector. Each series is always there, so that a rule sees the first
+// failure.
 func (s *Service) Collect(to chan<- prometheus.Metric) {
 	standing := prometheus.NewDesc("aergo_schedules", "Mirrors and merges on a schedule, by how they stand.", []string{"state"}, nil)
 	runs := prometheus.NewDesc("aergo_schedule_runs_total", "Runs of schedules, by outcome.", []string{"outcome"}, nil)

@@ -38,7 +38,7 @@ func (s *Service) readable(v gateway.Visit) []State {
 
 	out := []State{}
 	for _, state := range s.States() {
-		// That a schedule's branch is missing is told to whoever may read all branches.
+		// Only callers who may read all branches learn that a schedule's branch is missing.
 		if state.Repository != v.Name() || hidden(Branch{Name: state.Into}) && v.Allow(gateway.Read, "") != nil {
 			continue
 		}
@@ -48,7 +48,8 @@ func (s *Service) readable(v gateway.Visit) []State {
 	return out
 }
 
-// shownTo is readable without sources and errors, which tell of other hosts and branches, for whoever may not write.
+// shownTo is like readable, but hides sources and errors from callers who may not write: those reveal other
+// hosts and branches.
 func (s *Service) shownTo(v gateway.Visit) []State {
 	out := s.readable(v)
 	for i, state := range out {

@@ -58,8 +58,8 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 	return branches, err
 }
 
-// use runs fn with a repository whose log of operations says that a schedule is at work. A daemon whose own identity
-// has no key works as the repository's owner, under its command line.
+// use runs fn with a repository whose log of operations says that a schedule is at work. A daemon whose own
+// identity has no key works as the repository's owner, under its command line.
 func (s *Service) use(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
 	own, err := s.host.Owner(ctx)
 	if err != nil {
@@ -89,8 +89,8 @@ func sources(ctx context.Context, r *repo.Repo, j job) (repo.Fetched, error) {
 	return r.Fetch(ctx, j.remote, j.source)
 }
 
-// bring has a branch take what another one has, and returns how it stands then, even if that fails. A mirror makes
-// the branches that it lacks.
+// bring merges one branch into another, and returns the target's state afterwards, even if that fails. A
+// mirror makes the branches that it lacks.
 func bring(ctx context.Context, r *repo.Repo, j job, from repo.FetchedBranch, into ref.Name) (Branch, error) {
 	in := r.Inside()
 	target, err := in.Refs.Branch(ctx, into)

@@ -1,8 +1,10 @@
-// Package schedule has a daemon fetch and merge again and again: a mirror follows all branches of another repository,
-// and a merge brings one branch into another. How each stands is kept in a file, and shown by a route and a page.
+// Package schedule makes a daemon fetch and merge periodically: a mirror follows all branches of another
+// repository, and a merge brings one branch into another. The state of each is kept in a file, and shown by a
+// route and a page.
 //
-// It decides no conflict, and removes no branch: a conflict is recorded in the branch, as by every merge, and counted
-// here until somebody settles it. Only the operator's settings make schedules, since they fetch with the daemon's key.
+// It decides no conflict, and removes no branch: a conflict is recorded in the branch, as by every merge, and
+// counted here until somebody settles it. Only the operator's settings make schedules, since they fetch with
+// the daemon's key.
 package schedule
 
 import (
@@ -36,7 +38,7 @@ type Service struct {
 func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
 		{Name: "mirror", Help: "keep a copy of another repository, by a `RULE` such as 'prices from https://HOST/prices every 10m'; may be repeated", Into: &s.Mirrors},
-		{Name: "merge", Help: "merge again and again, by a `RULE` such as 'prices:ours from origin:master every 1h'; may be repeated", Into: &s.Merges},
+		{Name: "merge", Help: "merge periodically, by a `RULE` such as 'prices:ours from origin:master every 1h'; may be repeated", Into: &s.Merges},
 	}
 }
 
@@ -108,7 +110,7 @@ func resume(jobs []job, kept []State, now time.Time) []State {
 	return states
 }
 
-// States returns how all schedules stand. Nobody may change their branches.
+// States returns how all schedules stand. The caller must not modify their Branches.
 func (s *Service) States() []State {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -26,7 +26,7 @@ type Outcome string
 const (
 	Waiting   Outcome = "waiting"   // it has not run yet
 	Current   Outcome = "ok"        // the last run has brought all that there was
-	Conflicts Outcome = "conflicts" // so it has, and a branch has conflicts that somebody has to decide
+	Conflicts Outcome = "conflicts" // likewise, but a branch has conflicts that somebody has to decide
 	Failed    Outcome = "failed"
 )
 

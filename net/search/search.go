@@ -1,8 +1,8 @@
-// Package search finds a text in all repositories of a host that somebody may read: in the names of repositories and
-// tables, and in the keys and cells of the branch that each has checked out.
+// Package search finds a text in all repositories of a host that somebody may read: in the names of
+// repositories and tables, and in the keys and cells of the branch that each has checked out.
 //
-// It keeps no index and reads every row, so each search has bounds, and says where they have cut it short. It looks at no
-// earlier revision and into no stored file.
+// It keeps no index and reads every row, so each search has limits, and reports where they cut it short. It
+// searches neither earlier revisions nor stored files.
 package search
 
 import (
@@ -36,11 +36,11 @@ type Request struct {
 	In    string // a pattern of repositories, as of path.Match; empty is all
 	After string // the repositories whose names follow this one
 
-	// MayRead says whether a repository is searched; nil is all. Nothing is told of the others.
+	// MayRead says whether a repository is searched; nil searches all. Nothing is revealed about the others.
 	MayRead func(name string, r *repo.Repo) (bool, error)
 }
 
-// Hit is a repository, table, key or cell that has the text. What is more particular than that is empty.
+// Hit is a repository, table, key or cell that has the text. The more specific fields are empty.
 type Hit struct {
 	Repository string `json:"repository"`
 	Table      string `json:"table"`
@@ -58,10 +58,10 @@ type Result struct {
 
 func (req Request) check() error {
 	if strings.TrimSpace(req.Text) == "" || len(req.Text) > MaxTextBytes {
-		return problem.Usagef("look for a word, or a part of one", "the text to look for has from 1 to %d bytes", MaxTextBytes)
+		return problem.Usagef("look for a word, or a part of one", "the search text must have 1 to %d bytes", MaxTextBytes)
 	}
 	if _, err := path.Match(req.In, ""); err != nil {
-		return problem.Usagef("name a repository, or some, as in finance/*", "%q is no pattern", req.In)
+		return problem.Usagef("name a repository, or some, as in finance/*", "%q is not a valid pattern", req.In)
 	}
 	return nil
 }

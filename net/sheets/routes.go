@@ -18,7 +18,7 @@ const usualRows = 100
 type windowJSON struct {
 	sheet.Window
 	Stamp    string `json:"stamp"`
-	ReadOnly string `json:"read_only,omitempty"` // why who asks cannot edit
+	ReadOnly string `json:"read_only,omitempty"` // why the caller cannot edit
 	Proposes bool   `json:"proposes,omitempty"`  // a commit becomes a proposal
 }
 
@@ -80,7 +80,7 @@ func requestOf(v gateway.Visit) (req sheet.Request, err error) {
 	for name, into := range map[string]*int{"from": &req.From, "limit": &req.Count} {
 		if text := v.Param(name); text != "" {
 			if *into, err = strconv.Atoi(text); err != nil || *into < 0 {
-				return req, usage(name + " is a number from 0 on")
+				return req, usage(name + " must be a number, 0 or more")
 			}
 		}
 	}

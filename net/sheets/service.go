@@ -7,7 +7,8 @@ import (
 	"aergo/repo/plumbing"
 )
 
-// Service brings sheets to a daemon's pages. Those edit who may write or propose, and whose keys the daemon keeps.
+// Service adds sheets to a daemon's pages. To edit, a caller must be allowed to write or propose, and needs a
+// key that the daemon holds.
 type Service struct{}
 
 // Start implements service.Service.

@@ -1,7 +1,7 @@
-// Package sheets brings tables that are edited like a spreadsheet to a gateway: a page, its scripts, and the routes that
-// these ask. API.md in net/gateway documents the routes, and repo/sheet does the work.
+// Package sheets adds spreadsheet-like editing of tables to a gateway: a page, its scripts, and the routes
+// that they call. API.md in net/gateway documents the routes, and repo/sheet does the work.
 //
-// It holds no key. Drafts are shown to those alone who may write the branch, or propose for it.
+// It holds no key. Drafts are shown only to callers who may write to the branch, or propose changes to it.
 package sheets
 
 import (
@@ -27,11 +27,13 @@ const (
 	Decide gateway.Verb = "decide conflicts"
 )
 
-// Options are what sheets get from outside.
+// Options configure sheets.
 type Options struct {
-	// As calls fn with the repository as it signs for the caller, and with the door through which its branches move.
+	// As calls fn with the repository as it signs for the caller, and with the door through which its
+	// branches move.
 	As func(v gateway.Visit, verb string, fn func(signs *plumbing.Repository, door repo.Door) error) error
-	// Signs says why nothing can be signed for the caller; nil is that it always can.
+	// Signs returns an error if nothing can be signed for the caller. If it is nil, signing is always
+	// possible.
 	Signs func(v gateway.Visit) error
 	// Local shows what is pending on the command line.
 	Local bool
@@ -70,7 +72,7 @@ func branchOf(v gateway.Visit) (ref.Branch, error) {
 	return b, nil
 }
 
-// mayEdit refuses who has no draft on a branch.
+// mayEdit returns an error unless the caller may have a draft on a branch.
 func (s *server) mayEdit(v gateway.Visit, name ref.Name) error {
 	if err := v.SignedIn(); err != nil {
 		return err
@@ -123,7 +125,8 @@ type pageMain struct {
 	Branches      []ref.Branch
 }
 
-// uncommitted returns the tables that are pending on the command line alone, if the sheets show what is pending there.
+// uncommitted returns the tables that are pending on the command line alone, if the sheets show what is
+// pending there.
 func (s *server) uncommitted(v gateway.Visit, b ref.Branch, committed []repo.Table) (names []string, err error) {
 	if !s.Local {
 		return nil, nil

@@ -19,9 +19,9 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Accept checks a signed act, which travels as a submission to the branch of proposals, does what it asks for and
-// records it, as one operation. The rights of its signer count, not those of the caller. An act that comes again
-// changes nothing. Where delegates run the repository, the caller runs Accept in a node's turn.
+// Accept checks a signed act, which travels as a submission to the branch of proposals, does what it asks for
+// and records it, as one operation. The rights of its signer count, not those of the caller. An act that
+// comes again changes nothing. Where delegates run the repository, the caller runs Accept in a node's turn.
 //
 // The error wraps plumbing.ErrNotPermitted, branch.ErrUpgrade, key.ErrBadSignature, or one of this package.
 func Accept(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.Submitted, error) {
@@ -195,7 +195,7 @@ func (a *acceptance) add(ctx context.Context) (ref.Branch, error) {
 	return p.target, err
 }
 
-// mayEnd lets those close and reopen a proposal who have made it or could merge it.
+// mayEnd lets a proposal be closed or reopened by its author, and by anyone who could merge it.
 func (a *acceptance) mayEnd(p *standing) error {
 	if a.event.Name == p.Author {
 		return nil
@@ -214,8 +214,8 @@ func (a *acceptance) reopen(ctx context.Context, p *standing) error {
 	return err
 }
 
-// merge adds the merge to the change, with the approvals that count. It leaves nothing to be decided: on a protected
-// branch that would take another proposal.
+// merge adds the merge to the change, with the approvals that count. It leaves nothing to be decided: on a
+// protected branch that would take another proposal.
 func (a *acceptance) merge(ctx context.Context, p *standing) error {
 	if err := a.needs(directory.Write, p.Into); err != nil {
 		return err
@@ -245,7 +245,8 @@ func (a *acceptance) merge(ctx context.Context, p *standing) error {
 	return a.tidy(ctx, p)
 }
 
-// tidy deletes the branch of a merged proposal if that was made for it, as ben+master is, and nobody works on it.
+// tidy deletes the branch of a merged proposal if that was made for it, as ben+master is, and nobody works on
+// it.
 func (a *acceptance) tidy(ctx context.Context, p *standing) error {
 	r := a.repo
 	source, err := a.need(ctx, p.From)
@@ -271,8 +272,8 @@ func (a *acceptance) tidy(ctx context.Context, p *standing) error {
 	return err
 }
 
-// judge says why the rule refuses the block of a merge that seemed to keep it. The law may take more than the plan
-// has shown, and the two sides may have keyed a table differently, which takes several blocks.
+// judge says why the rule refuses the block of a merge that seemed to keep it. The law may take more than the
+// plan has shown, and the two sides may have keyed a table differently, which takes several blocks.
 func (a *acceptance) judge(ctx context.Context, p *standing, made object.Hash) error {
 	if a.directory.ProtectionOf(p.target.ID) == nil {
 		return nil

@@ -27,7 +27,8 @@ type Details struct {
 	// The rest is set while it is open.
 
 	Commits []Commit // that the merge would bring, in its order
-	// Conflicts counts the transactions that the merge would leave to be decided, and Cells has the first of their cells.
+	// Conflicts counts the transactions that the merge would leave to be decided, and Cells has the first of
+	// their cells.
 	Conflicts uint64
 	Cells     []exchange.OpenCell
 }
@@ -42,8 +43,8 @@ type Commit struct {
 	Transactions uint64 // that come
 }
 
-// Proposal returns one proposal of this repository, or of a remote as of the last fetch. It tries the merge of an open
-// one, which takes no lock and no key, and stores nothing.
+// Proposal returns one proposal of this repository, or of a remote as of the last fetch. It tries the merge
+// of an open one, which takes no lock and no key, and stores nothing.
 func (v Verbs) Proposal(ctx context.Context, remote string, number uint64) (Details, error) {
 	at, err := placeOf(ctx, v.in, remote)
 	if err != nil {
@@ -86,7 +87,8 @@ func (at *place) commitsOf(plan *merge.Plan) (out []Commit) {
 	return out
 }
 
-// try finds the conflicts of the merge. A clone of a part cannot, and leaves that to the repository that merges.
+// try finds the conflicts of the merge. A partial clone cannot, and leaves that to the repository that
+// merges.
 func (at *place) try(ctx context.Context, p *standing, out *Details) error {
 	if at.repo.Lacking() != nil {
 		return nil
@@ -117,8 +119,9 @@ func (at *place) try(ctx context.Context, p *standing, out *Details) error {
 	return err
 }
 
-// Between returns the events that the branch of proposals has got from one of its heads to a later one, by proposal and
-// in their order. from is zero if the branch is new. It is for programs that watch branches move.
+// Between returns the events that the branch of proposals has got from one of its heads to a later one, by
+// proposal and in their order. from is zero if the branch is new. It is for programs that watch branches
+// move.
 func Between(ctx context.Context, r *plumbing.Repository, from, to object.Hash) ([]Event, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {

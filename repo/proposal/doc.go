@@ -1,11 +1,13 @@
-// Package proposal keeps the proposals of a repository: somebody asks for the merge of a branch, and others comment,
-// approve, merge or close.
+// Package proposal keeps the proposals of a repository: somebody asks for the merge of a branch, and others
+// comment, approve, merge or close.
 //
-// All that people do is a signed Act. The repository that has the branches checks it (Accept), and appends it to the
-// tables of the branch aergo.proposals, which clones, bundles, backups and delegates have as they have any other. A
-// Proposal is what its acts and the present heads of its two branches come to. docs/proposals.md specifies both.
+// All that people do is a signed Act. The repository that has the branches checks it (Accept), and appends it
+// to the tables of the branch aergo.proposals, which clones, bundles, backups and delegates have as they have
+// any other. A Proposal is what its acts and the present heads of its two branches come to. docs/proposals.md
+// specifies both.
 //
-// The package refuses to say whether a block is valid: a merge takes its approvals along, for branch/approval.
+// The package does not decide whether a block is valid: a merge carries its approvals, and branch/approval
+// checks them.
 package proposal
 
 import (
@@ -22,10 +24,10 @@ const Branch = plumbing.ProposalsBranch
 var (
 	// ErrNotFound says that no proposal has a number.
 	ErrNotFound = errors.New("proposal not found")
-	// ErrRefused says that a proposal does not allow something as it stands: it is closed, has moved on, lacks
-	// approvals or has conflicts.
+	// ErrRefused says that a proposal does not allow something as it stands: it is closed, has moved on,
+	// lacks approvals or has conflicts.
 	ErrRefused = errors.New("not now")
-	// ErrBadAct says that an act lacks something, or has what its kind has not.
+	// ErrBadAct means that an act lacks a field, or has one that its kind does not allow.
 	ErrBadAct = errors.New("invalid act")
 )
 

@@ -187,8 +187,9 @@ func record(e *Event, place int, from ref.Name) []table.Spec {
 	return specs
 }
 
-// appendBlock adds a block of transactions to the branch of proposals. If that is new, it begins with the empty
-// block that the chain of another branch begins with: delegates take no branch that has a root of its own.
+// appendBlock adds a block of transactions to the branch of proposals. If that is new, it begins with the
+// empty block that the chain of another branch begins with: delegates take no branch that has a root of its
+// own.
 func appendBlock(ctx context.Context, c *plumbing.Change, beside ref.Branch, message string, transactions [][]table.Spec) (branch.Block, error) {
 	r, l, now := c.Repo, c.Ledger, c.Repo.Now()
 	was, err := r.Refs.Branch(ctx, Branch)

@@ -12,8 +12,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// office is ada's repository. bob may propose, carol and dan may write, and fay, of finance, may read. master asks for
-// two approvals, one of finance.
+// office is ada's repository. bob may propose, carol and dan may write, and fay, of finance, may read. master
+// asks for two approvals, one of finance.
 type office struct {
 	*repotest.World
 	t    *testing.T

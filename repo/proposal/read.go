@@ -27,7 +27,7 @@ const (
 	IsClosed State = "closed"
 )
 
-// Proposal is what the acts of a proposal and the heads of its branches come to.
+// Proposal is the state that follows from a proposal's acts and the heads of its branches.
 type Proposal struct {
 	Number          uint64
 	Title           string
@@ -57,7 +57,8 @@ type Query struct {
 	Limit  int    // 0 for none
 }
 
-// Proposals lists proposals, the newest first. Its cost follows those that are listed, and what the open ones bring.
+// Proposals lists proposals, the newest first. Its cost follows those that are listed, and what the open ones
+// bring.
 func (v Verbs) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
 	at, err := placeOf(ctx, v.in, q.Remote)
 	if err != nil {
@@ -337,7 +338,8 @@ func (at *place) count(p *standing) {
 	}
 }
 
-// holds says whether the signatures of an event hold. An approval does not depend on its text, which may be erased.
+// holds says whether the signatures of an event hold. An approval does not depend on its text, which may be
+// erased.
 func (at *place) holds(e *Event) bool {
 	l := at.ledger
 	if e.Kind == Approve {

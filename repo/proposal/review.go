@@ -31,8 +31,8 @@ type Request struct {
 	Number uint64 // 0 to open one
 	Text   string
 	Cell   Cell // of a comment; its row is a key as people type it
-	// Head is the first digits of the head that the signer has seen. If it is empty, that is the present one, of a
-	// remote as of the last fetch.
+	// Head is the first digits of the head that the signer has seen. If it is empty, that is the present one,
+	// of a remote as of the last fetch.
 	Head string
 
 	// The rest is for opening a proposal.
@@ -42,9 +42,9 @@ type Request struct {
 	Title string   // empty for the message of the first commit
 }
 
-// Review signs an act, has the repository or its remote accept it, and returns the proposal afterwards. From a remote
-// it fetches then. To open a proposal of what is checked out there it pushes first; if the signer has one of that
-// branch open, the push is all. The errors are those of Accept.
+// Review signs an act, has the repository or its remote accept it, and returns the proposal afterwards. From
+// a remote it fetches then. To open a proposal of what is checked out there it pushes first; if the signer
+// has one of that branch open, the push is all. The errors are those of Accept.
 func (v Verbs) Review(ctx context.Context, req Request) (Proposal, error) {
 	r := v.in
 	signer, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
@@ -103,7 +103,7 @@ func folderError() error {
 	return plumbing.Ungranted("write", fmt.Errorf("%w: in a folder that no daemon serves, proposals are for those who may write", plumbing.ErrNotPermitted))
 }
 
-// deliver has an act accepted, and fetches what has become of it.
+// deliver submits an act, and fetches the result.
 func (v Verbs) deliver(ctx context.Context, to string, s mempool.Submission) error {
 	if to == "" {
 		_, err := Accept(ctx, v.in, s)
@@ -158,7 +158,8 @@ func (v Verbs) draft(ctx context.Context, req Request, act *Act) error {
 // minHeadDigits keeps a head that is named from fitting another one by chance.
 const minHeadDigits = 7
 
-// find returns a cell with the key of its row as pages write it. It has to be there after the change, or before it.
+// find returns a cell with the key of its row as pages write it. It has to be there after the change, or
+// before it.
 func (v Verbs) find(ctx context.Context, p *standing, c Cell) (Cell, error) {
 	found, err := v.findAt(ctx, p.Head, c)
 	if err == nil {
@@ -261,7 +262,8 @@ func titleOf(plan *merge.Plan) string {
 	return "Changes"
 }
 
-// push brings a branch of this clone to one of the signer's own in the remote, which the act names afterwards.
+// push brings a branch of this clone to one of the signer's own in the remote, which the act names
+// afterwards.
 func (at *place) push(ctx context.Context, source, target ref.Branch, act *Act) (isOpen bool, err error) {
 	who, err := at.member(act.By)
 	if err != nil {
@@ -289,8 +291,8 @@ func (at *place) push(ctx context.Context, source, target ref.Branch, act *Act) 
 	return isOpen, errors.Join(err, pushed.Behind)
 }
 
-// takes says whether a head may be pushed to a branch of the place: that has an open proposal for the target, or none
-// and nothing that would come along unasked.
+// takes says whether a head may be pushed to a branch of the place: that has an open proposal for the target,
+// or none and nothing that would come along unasked.
 func (at *place) takes(ctx context.Context, name ref.Name, head object.Hash, target ref.Branch) (fits, isOpen bool, err error) {
 	number, err := at.log.number(ctx, tableWaiting, rowkey.Text(string(name)))
 	if err != nil {

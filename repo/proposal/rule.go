@@ -39,8 +39,8 @@ func (v Verbs) Rules(ctx context.Context, remote string) (out []directory.Protec
 	return out, nil
 }
 
-// SetRule protects a branch from its present head on, or lifts that, and returns the rules afterwards. The errors are
-// those of govern.ChangeDirectory.
+// SetRule protects a branch from its present head on, or lifts that, and returns the rules afterwards. The
+// errors are those of govern.ChangeDirectory.
 func (v Verbs) SetRule(ctx context.Context, req RuleRequest) ([]directory.Protection, error) {
 	change, err := RuleChange(ctx, v.in, req)
 	switch {

@@ -128,7 +128,7 @@ func (o *office) forge(source ref.Name, f forgery) {
 	})
 }
 
-// setMaster moves master as somebody does who writes the files himself.
+// setMaster moves master by writing its files directly.
 func (o *office) setMaster(head func(w store.Writer) object.Hash) {
 	o.t.Helper()
 	ctx, in := o.t.Context(), o.home.Inside()
@@ -142,8 +142,8 @@ func (o *office) setMaster(head func(w store.Writer) object.Hash) {
 	must.Do(o.t, in.Refs.SetBranch(ctx, was, next))
 }
 
-// wantFault has all who verify find a fault, or none: the repository itself, an earlier clone that fetches, and new
-// clones of all or a part.
+// wantFault has all who verify find a fault, or none: the repository itself, an earlier clone that fetches,
+// and new clones of all or a part.
 func (o *office) wantFault(earlier *repo.Repo, want branch.Fault) {
 	o.t.Helper()
 	ctx := o.t.Context()
@@ -213,7 +213,7 @@ func TestWhoVerifiesRefusesAHeadOfAnotherBranch(t *testing.T) {
 	o.wantFault(earlier, chain.FaultProtected)
 }
 
-// Who commits with a key that nobody knows could approve that with his own.
+// An author who commits with an unknown key could approve that commit with their known one.
 func TestAStrangersWorkTakesOneApprovalMore(t *testing.T) {
 	o := newOffice(t)
 	o.rule(1)

@@ -55,7 +55,7 @@ func (e *Event) Caveat() string {
 	return ""
 }
 
-// By says whose a commit is, so that no reviewer takes a name on trust.
+// By names the author and the signer of a commit, so that no reviewer takes a name on trust.
 func (c Commit) By() string {
 	switch c.Signer {
 	case "":

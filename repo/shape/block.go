@@ -18,7 +18,7 @@ type Status struct {
 	Height  uint64              `json:"height"`
 	Pending uint64              `json:"pending"`
 	Others  map[ref.Name]uint64 `json:"others,omitempty"`
-	Lacking *Lacking            `json:"lacking,omitempty"` // in a clone of a part
+	Lacking *Lacking            `json:"lacking,omitempty"` // in a partial clone
 	// Unexecuted is there as long as a clone has blocks on the word of its remote.
 	Unexecuted *Unexecuted `json:"unexecuted,omitempty"`
 	Network    *Standing   `json:"network,omitempty"` // in a repository that delegates run
@@ -61,7 +61,8 @@ type logics interface {
 	MergeLogic(ctx context.Context, name ref.Name) (*repo.MergeLogic, error)
 }
 
-// LogicOf returns the merge logic of a branch in a list; nil if it has none, or if somebody has deleted it since it was listed.
+// LogicOf returns the merge logic of a branch in a list; nil if it has none, or if somebody has deleted it
+// since it was listed.
 func LogicOf(ctx context.Context, r logics, listed ref.Branch) (*Logic, error) {
 	l, err := r.MergeLogic(ctx, listed.Name)
 	if errors.Is(err, ref.ErrNotFound) {
@@ -70,7 +71,7 @@ func LogicOf(ctx context.Context, r logics, listed ref.Branch) (*Logic, error) {
 	return OfLogic(l), err
 }
 
-// Batch is a batch as log and show tell of it.
+// Batch is a batch as log and show print it.
 type Batch struct {
 	ID           object.Hash `json:"id"`
 	Author       string      `json:"author"`
@@ -81,7 +82,7 @@ type Batch struct {
 	Excluded     uint64      `json:"excluded"`
 }
 
-// Order is an order as log and show tell of it.
+// Order is an order as log and show print it.
 type Order struct {
 	ID      object.Hash  `json:"id"`
 	Kind    string       `json:"kind"`

@@ -8,7 +8,8 @@ import (
 	"aergo/repo/shape"
 )
 
-// TestListsOutliveTheirBranches asks for the merge logic of a branch that somebody deletes after it was listed.
+// TestListsOutliveTheirBranches asks for the merge logic of a branch that somebody deletes after it was
+// listed.
 func TestListsOutliveTheirBranches(t *testing.T) {
 	ctx, r := t.Context(), repotest.New(t)
 	b, err := r.CreateBranch(ctx, "short-lived", "")

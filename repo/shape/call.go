@@ -58,7 +58,7 @@ type Told struct {
 	Events      []Event         `json:"events"`
 }
 
-// OfTold is the shape of what a call has told.
+// OfTold is the shape of a call's answer and events.
 func OfTold(t *lightclient.ShownCall) Told {
 	out := Told{Transaction: fmt.Sprintf("%s.%d", t.Batch, t.Index), Answer: json.RawMessage("null"), Events: all(t.Events, OfEvent)}
 	if len(t.Answer) > 0 {

@@ -48,8 +48,8 @@ type Operation struct {
 	Args   []json.RawMessage `json:"args,omitempty"`
 }
 
-// Side is what one side has in a cell. Is tells what Value is: the field's value, the
-// row's fields, nothing for absent and unknown, or what is added or taken away.
+// Side is what one side has in a cell. Is says what Value holds: the field's value, the row's fields, nothing
+// for absent and unknown, or the amount that is added or removed.
 type Side struct {
 	Is          string          `json:"is"` // value, row, absent, unknown, incr, append or remove
 	Value       json.RawMessage `json:"value"`

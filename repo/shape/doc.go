@@ -1,9 +1,9 @@
-// Package shape holds the shapes of JSON results about rows and history: what aergo prints with
-// --json and what the HTTP gateway answers is the same. All of them are part of the interface, are
-// documented in docs/json.md, and grow only.
+// Package shape defines the JSON of results about rows and history, so that aergo --json and the HTTP gateway
+// give the same. All shapes are part of the interface, are documented in docs/json.md, and only ever gain
+// fields.
 //
-// It turns the door's answers into shapes and knows nothing of where they go. Results of commands
-// that change something are cmd/aergo's own.
+// It converts the door's answers, and does not know where they are sent. The results of most commands that
+// change something are defined in cmd/aergo.
 package shape
 
 import (

@@ -55,7 +55,8 @@ type Function struct {
 	Parameters []Typed `json:"parameters"`
 	Returns    string  `json:"returns"` // empty if it is not declared
 	Digest     string  `json:"digest"`
-	// OnlyAnswers says that it changes no row, emits nothing and calls no other contract, whatever it is given.
+	// OnlyAnswers says that it changes no row, emits nothing and calls no other contract, whatever it is
+	// given.
 	OnlyAnswers bool     `json:"only_answers"`
 	Writes      []string `json:"writes"`
 	Calls       []string `json:"calls"` // CONTRACT.FUNCTION, of other contracts

@@ -6,7 +6,7 @@ import (
 	"aergo/repo"
 )
 
-// OpenCell is a cell with the value that a branch shows, and what stands against that, or stood.
+// OpenCell is a cell with the value that a branch shows, and the values that compete with it or once did.
 type OpenCell struct {
 	Table  string          `json:"table"`
 	Key    json.RawMessage `json:"key"` // null if it is the table's schema
@@ -28,7 +28,7 @@ func OfOpenCells(cells []repo.OpenCell) []OpenCell {
 	})
 }
 
-// OfClaims are the shapes of what stands against the value of a field.
+// OfClaims are the shapes of the values that compete with the one shown in a field.
 func OfClaims(list []repo.Claim, field string) []Claim {
 	out := make([]Claim, len(list))
 	for i, c := range list {

@@ -140,7 +140,7 @@ type DiffStat struct {
 	Changed uint64 `json:"changed"`
 }
 
-// Blamed is who gave a field its value.
+// Blamed is the origin of a field's value.
 type Blamed struct {
 	Field   string          `json:"field"`
 	Value   json.RawMessage `json:"value"`
@@ -154,7 +154,7 @@ type Blamed struct {
 	SignedByHost bool `json:"signed_by_host,omitempty"` // with a key that it keeps for the author
 }
 
-// OfBlamed is the shape of who gave a field its value.
+// OfBlamed is the shape of the origin of a field's value.
 func OfBlamed(b repo.Blamed) Blamed {
 	return Blamed{
 		Field: b.Field, Value: Value(b.Value), Block: b.Block, Height: b.Height, Time: b.Time, Author: b.Author.Name, Batch: b.Batch, Message: b.Note,
@@ -162,7 +162,7 @@ func OfBlamed(b repo.Blamed) Blamed {
 	}
 }
 
-// Contract is a contract as list and show tell of it.
+// Contract is a contract as list and show print it.
 type Contract struct {
 	Name   string      `json:"name"`
 	Kind   string      `json:"kind"`

@@ -8,7 +8,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Submitted is what became of a batch that was submitted.
+// Submitted is the outcome of a submitted batch.
 type Submitted struct {
 	Branch   string       `json:"branch"`
 	Batch    object.Hash  `json:"batch"`

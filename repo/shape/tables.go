@@ -81,8 +81,8 @@ func NameFields(ctx context.Context, r repo.Reading, list []repo.Exclusion) {
 	}
 }
 
-// OtherColumns adds to the columns of a schema those that only rows have: they were made before the schema was, or
-// on another branch.
+// OtherColumns adds to the columns of a schema those that only rows have: they were made before the schema
+// was, or on another branch.
 func OtherColumns(columns []format.Column, rows func(fn func(repo.Row) error) error) ([]format.Column, error) {
 	known := make(map[string]bool, len(columns))
 	for _, c := range columns {

@@ -1,5 +1,5 @@
-// Package hosttest runs the services of a daemon without one: repositories in a folder, the book of people, and
-// a gateway on the loopback. It has no peers, delegates or sockets, and seals no submissions.
+// Package hosttest runs the services of a daemon without one: repositories in a folder, the book of people,
+// and a gateway on the loopback. It has no peers, delegates or sockets, and seals no submissions.
 package hosttest
 
 import (
@@ -90,7 +90,8 @@ func NewShop(t testing.TB, services ...service.Service) *Host {
 	return h
 }
 
-// Start stops the services that run, and starts new ones. Unless the first is a reception, one is put before it.
+// Start stops the services that run, and starts new ones. Unless the first is a reception, one is put before
+// it.
 func (h *Host) Start(services ...service.Service) {
 	h.t.Helper()
 	h.Stop()

@@ -26,7 +26,8 @@ type Visitor struct {
 	home func() string
 }
 
-// NewVisitor returns a visitor with no cookies. home returns the gateway's address, which a restart may change.
+// NewVisitor returns a visitor with no cookies. home returns the gateway's address, which a restart may
+// change.
 func NewVisitor(t testing.TB, home func() string) *Visitor {
 	jar, _ := cookiejar.New(nil)
 	return &Visitor{Client: &http.Client{Jar: jar}, Header: http.Header{}, t: t, home: home}
@@ -56,8 +57,8 @@ func (v *Visitor) Send(method, to, contentType, body string) (status int, answer
 	return res.StatusCode, string(text)
 }
 
-// Wants sends a request whose answer has to have a status, and to say something. Without a body it is a GET; a text is
-// posted as it is, url.Values as a form, and anything else as JSON.
+// Wants sends a request whose answer has to have a status, and to say something. Without a body it is a GET;
+// a text is posted as it is, url.Values as a form, and anything else as JSON.
 func (v *Visitor) Wants(status int, says, to string, body any) string {
 	t := v.t
 	t.Helper()

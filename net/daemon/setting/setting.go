@@ -1,6 +1,6 @@
-// Package setting reads what an operator tells a daemon: by options, by variables of the environment and in a file.
+// Package setting reads a daemon's settings from options, environment variables and a file.
 //
-// It knows no setting itself and checks no meaning: the daemon and each of its services list their own.
+// It defines no settings and checks only their types: the daemon and each of its services list their own.
 package setting
 
 import (
@@ -15,7 +15,7 @@ import (
 	"aergo/net/problem"
 )
 
-// ErrBad says that a setting is unknown or makes no sense.
+// ErrBad means that a setting is unknown or invalid.
 var ErrBad = problem.Usagef("aergo daemon --help tells about the settings, --show-config where each comes from", "bad setting")
 
 // Bad returns an error that wraps ErrBad, and says what is wrong with the setting of a name.
@@ -23,8 +23,8 @@ func Bad(name, format string, args ...any) error {
 	return fmt.Errorf("%s: %w: %s", name, ErrBad, fmt.Sprintf(format, args...))
 }
 
-// Setting is one of them. Its value is printed and seen by other users of the machine, so a secret is named by the
-// path of a file that holds it.
+// Setting is one setting. Its value is printed, and visible to other users of the machine, so a secret is
+// given as the path of a file that holds it.
 type Setting struct {
 	Name   string // "stop_wait": in the environment AERGO_DAEMON_STOP_WAIT, as an option --stop-wait
 	Help   string // with the word for the value in backquotes
@@ -100,12 +100,12 @@ func (s Setting) set(typed ...string) error {
 		*v, err = time.ParseDuration(last)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w: %q is no value for it", s.Name, ErrBad, last)
+		return fmt.Errorf("%s: %w: %q is not a valid value", s.Name, ErrBad, last)
 	}
 	return nil
 }
 
-// Sources are where settings come from. What stands further down holds.
+// Sources are where settings come from. Later fields override earlier ones.
 type Sources struct {
 	File        string // in TOML
 	FileName    string // for errors
@@ -113,8 +113,8 @@ type Sources struct {
 	Options     map[string][]string // by Setting.Option
 }
 
-// Load gives each setting its value: that of the options, else of the environment, else of the file. A setting in the
-// file that is not among them is refused. The error wraps ErrBad.
+// Load gives each setting its value: that of the options, else of the environment, else of the file. A
+// setting in the file that is not among them is refused. The error wraps ErrBad.
 func Load(all []Setting, from Sources) error {
 	inFile := map[string]any{}
 	if _, err := toml.Decode(from.File, &inFile); err != nil {

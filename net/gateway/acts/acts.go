@@ -1,5 +1,5 @@
-// Package acts has what pages show of a transaction: its operations, and the cells in which it disagrees with a branch. It
-// refuses to read a repository, and to decide anything.
+// Package acts prepares a transaction for display: its operations, and the cells in which it disagrees with a
+// branch. It reads no repository and decides nothing.
 package acts
 
 import (

@@ -35,7 +35,7 @@ type Request struct {
 type Page struct {
 	Events  []Event
 	Next    *Place // nil at the beginning of the history
-	Lacking bool   // a clone of a part does not have what comes before
+	Lacking bool   // a partial clone does not have what comes before
 }
 
 // Event is an event with the names of its values.
@@ -44,7 +44,7 @@ type Event struct {
 	Names []string // one for each value; empty where the present source gives none
 }
 
-// Newest returns a page of events. It may have none and still go on.
+// Newest returns a page of events. A page can be empty and still have a next one.
 func Newest(ctx context.Context, h History, req Request) (Page, error) {
 	var page Page
 	at := req.From
@@ -72,7 +72,8 @@ func Newest(ctx context.Context, h History, req Request) (Page, error) {
 	return page, nil
 }
 
-// lastOf returns the last ones among a block's first events, the newest first, and how many stand before them.
+// lastOf returns the last ones among a block's first events, the newest first, and how many stand before
+// them.
 func lastOf(ctx context.Context, h History, b branch.Block, c shape.Interface, first, most int) (events []Event, before int, err error) {
 	err = h.Events(ctx, repo.EventsRequest{At: b.ID.String(), After: b.Parent.String(), Contract: c.Name}, func(e repo.TracedEvent) error {
 		if first > 0 && before+len(events) == first {

@@ -1,5 +1,5 @@
-// Package calling has what pages show of a contract: forms for its functions, the calls that they stand for, and its
-// events from the newest backwards. It refuses to know who asks, and signs and changes nothing.
+// Package calling prepares a contract for display: forms for its functions, the calls that they stand for,
+// and its events, newest first. It does not know the caller, and signs and changes nothing.
 package calling
 
 import (
@@ -32,7 +32,7 @@ type Input struct {
 }
 
 // ErrArguments says that a form does not have one text for each parameter.
-var ErrArguments = errors.New("the form is not whole")
+var ErrArguments = errors.New("the form is incomplete")
 
 // NewForm returns the empty form of a function.
 func NewForm(contract string, f shape.Function) Form {
@@ -45,10 +45,11 @@ func NewForm(contract string, f shape.Function) Form {
 
 // Help says how a value of the parameter's type is written, where the type does not.
 func (in Input) Help() string {
-	return map[string]string{"list": `as JSON: [1, "a"]`, "bytes": "in small hexadecimal digits", "file": "HASH/SIZE of a stored one"}[in.Type]
+	return map[string]string{"list": `as JSON: [1, "a"]`, "bytes": "in lower-case hexadecimal digits", "file": "HASH/SIZE of a stored one"}[in.Type]
 }
 
-// Fill puts texts into the form, and returns the call that they stand for. An empty one is NULL, except for a text.
+// Fill puts texts into the form, and returns the call that they stand for. An empty one is NULL, except for a
+// text.
 func (f *Form) Fill(texts []string) (table.Call, error) {
 	call := table.Call{Contract: f.Contract, Function: f.Name, Digest: f.Digest}
 	if len(texts) != len(f.Inputs) {
@@ -79,7 +80,8 @@ func (in Input) value() ([]byte, error) {
 	return value.ParsePlain(nil, typ, []byte(in.Text))
 }
 
-// Line returns a call as aergo apply and aergo submit read it. Characters that a page would not show are escaped.
+// Line returns a call as aergo apply and aergo submit read it. Characters that a page would not show are
+// escaped.
 func Line(c table.Call) string {
 	args := make([]json.RawMessage, len(c.Args))
 	for i, arg := range c.Args {
@@ -104,7 +106,8 @@ func Line(c table.Call) string {
 	return line.String()
 }
 
-// Command returns the command that makes a call, quoted for a shell; nothing if a page could not show it as it is.
+// Command returns the command that makes a call, quoted for a shell; nothing if a page could not show it as
+// it is.
 func Command(c table.Call) string {
 	parts, separator := []string{c.Contract + "." + c.Function}, ""
 	for _, arg := range c.Args {

@@ -1,5 +1,5 @@
-// Package cells turns values, texts and differences of rows into what pages show of them: bounded, and without characters
-// that act on a reader's screen. It refuses to write HTML: templates escape what it returns.
+// Package cells prepares values, texts and differences of rows for display: cut to a bounded length, and
+// without control characters. It writes no HTML: templates escape what it returns.
 package cells
 
 import (
@@ -46,7 +46,7 @@ const (
 	MaxTextBytes = 64 << 10
 )
 
-// Line is a text that strangers wrote, as it stands on a page: one line that does nothing.
+// Line returns an untrusted text as one bounded line without control characters.
 func Line(text string) string {
 	if len(text) > 4*MaxRunes {
 		text = strings.ToValidUTF8(text[:4*MaxRunes], "")
@@ -57,7 +57,7 @@ func Line(text string) string {
 	return words.Clean(text)
 }
 
-// Lines is text of many lines in which nothing but the ends of lines does anything.
+// Lines is like Line, but keeps line breaks.
 func Lines(text string) string {
 	if len(text) > MaxTextBytes {
 		text = strings.ToValidUTF8(text[:MaxTextBytes], "") + "…"

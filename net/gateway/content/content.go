@@ -1,6 +1,7 @@
-// Package content sends what files hold to browsers and programs: whole or in parts, and by types that no browser runs.
+// Package content sends the contents of files to browsers and programs, whole or in ranges, and with media
+// types that no browser executes.
 //
-// It refuses to know who may read a file.
+// It checks no rights.
 package content
 
 import (
@@ -17,7 +18,8 @@ import (
 	"aergo/repo/object"
 )
 
-// SafeType returns the type by which a browser gets a file, and whether it may show it. What can run, or holds what can, is saved.
+// SafeType returns the media type with which a file is sent, and whether a browser may display it. Files that
+// can hold executable content are downloads.
 func SafeType(kind string) (shown string, inline bool) {
 	kind, _, _ = strings.Cut(strings.ToLower(kind), ";")
 	switch {
@@ -49,7 +51,7 @@ type Reader struct {
 	at   uint64
 	from uint64 // of buf
 	buf  []byte
-	more func() // called before more is read; nil is nobody
+	more func() // called before more is read; may be nil
 }
 
 // NewReader returns a reader of a file.
@@ -106,7 +108,8 @@ func (c *Reader) Seek(offset int64, whence int) (int64, error) {
 	return offset, nil
 }
 
-// Serve sends a file, or the part that is asked for. It may take as long as it goes on: each part has so much time.
+// Serve sends the file, or the range that is asked for. There is no limit on the total time, but each part
+// must be sent within each.
 func (c *Reader) Serve(w http.ResponseWriter, control *http.ResponseController, req *http.Request, each time.Duration) {
 	c.more = func() { _ = control.SetWriteDeadline(time.Now().Add(each)) } // a writer that knows none has none
 	http.ServeContent(w, req, "", time.Time{}, c)

@@ -1,7 +1,8 @@
 // Package cors lets the pages of other sites use an API, if its operator has named those sites.
 //
-// It allows no credentials that a browser would add by itself, so such a page acts with the token that it sends, or as
-// anybody. It has no wildcard: a host inside a company's network is not to be read by every site that somebody there visits.
+// It allows no credentials that a browser would add by itself, so such a page acts with the token that it
+// sends, or anonymously. It has no wildcard: a host inside a company's network is not to be read by every
+// site that somebody there visits.
 package cors
 
 import (
@@ -12,7 +13,7 @@ import (
 	"strings"
 )
 
-// Origins are the sites that may, each as browsers write it in the header Origin.
+// Origins are the allowed sites, each as browsers write it in the header Origin.
 type Origins []string
 
 // Parse reads sites that are written as https://HOST or https://HOST:PORT, or with http.
@@ -35,8 +36,8 @@ func Parse(typed []string) (Origins, error) {
 // Has says whether a request comes from a page of one of them.
 func (o Origins) Has(r *http.Request) bool { return slices.Contains(o, r.Header.Get("Origin")) }
 
-// Admit lets the page that has sent a request read its answer, if that page is of one of them. If the request is a
-// browser's question ahead of the real one, it answers it, and returns true.
+// Admit lets the page that has sent a request read its answer, if that page is of one of them. If the request
+// is a preflight request, it answers it, and returns true.
 func (o Origins) Admit(w http.ResponseWriter, r *http.Request) (answered bool) {
 	if !o.Has(r) {
 		return false

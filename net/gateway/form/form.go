@@ -1,4 +1,5 @@
-// Package form turns values into what people type on pages, and back. It refuses what would change the type of a column.
+// Package form turns values into what people type on pages, and back. It refuses what would change the type
+// of a column.
 package form
 
 import (
@@ -47,8 +48,9 @@ func Text(enc []byte) string {
 	return string(value.AppendPlain(nil, enc))
 }
 
-// Typed returns the value of a text that was typed into a column of a table. What does not fit the column is refused: it would get
-// another type, for all rows. Nothing in a column that has no texts is null.
+// Typed returns the value of a text that was typed into a column of a table. A value that does not fit is
+// refused, since it would change the column's type for all rows. An empty text is null, unless the column
+// holds texts.
 func Typed(schema *table.Schema, column string, before []byte, text string) ([]byte, error) {
 	t := value.TypeAny
 	if schema != nil {
@@ -71,7 +73,8 @@ func Typed(schema *table.Schema, column string, before []byte, text string) ([]b
 	return enc, value.CheckGiven(enc)
 }
 
-// typed returns the value of a text that was typed in place of another: a text stays one, whatever it looks like.
+// typed returns the value of a text that was typed in place of another: a text stays one, whatever it looks
+// like.
 func typed(before []byte, text string) ([]byte, error) {
 	t := value.TypeAny
 	if value.KindOf(before) == value.KindText {
@@ -84,7 +87,8 @@ func typed(before []byte, text string) ([]byte, error) {
 	return enc, err
 }
 
-// Places returns where the columns of a table stand, by their names: before 0, where all else does.
+// Places returns the order of a table's columns by their names. The numbers are negative, so that unknown
+// fields sort last.
 func Places(schema *table.Schema) map[string]int {
 	place := map[string]int{}
 	for i := range schema.Columns {
@@ -93,7 +97,8 @@ func Places(schema *table.Schema) map[string]int {
 	return place
 }
 
-// Whole returns the fields of a row's form in the order of the columns, with those that the row does not have yet.
+// Whole returns the fields of a row's form in the order of the columns, with those that the row does not have
+// yet.
 func Whole(inputs []Field, schema *table.Schema, row []value.Field) []Field {
 	for i := range schema.Columns {
 		name := schema.Columns[i].Name

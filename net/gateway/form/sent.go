@@ -36,7 +36,7 @@ func (s *Sent) Take(id string) bool {
 	return true
 }
 
-// Forget lets a form come again that has changed nothing.
+// Forget allows a form to be sent again, after an attempt that changed nothing.
 func (s *Sent) Forget(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,4 +1,4 @@
-// Package look makes pages of templates, and has the files that browsers get as they are. It knows nothing of requests.
+// Package look renders pages from templates, and holds the static files. It knows nothing of requests.
 package look
 
 import (
@@ -23,9 +23,9 @@ type Pages struct {
 	templates map[string]*template.Template
 }
 
-// New reads the files of trees, in whichever folder they lie. NAME.html is a page, NAME.part.html has templates for all
-// pages, and anything else is static. No name may come twice. Templates call own beside the package's functions, and
-// asset for the address of a static file, which begins with prefix.
+// New reads the files of trees, in whichever folder they lie. NAME.html is a page, NAME.part.html has
+// templates for all pages, and anything else is static. No name may come twice. Templates call own beside the
+// package's functions, and asset for the address of a static file, which begins with prefix.
 func New(trees []fs.FS, prefix string, own template.FuncMap) (*Pages, error) {
 	files, digest, err := read(trees)
 	if err != nil {

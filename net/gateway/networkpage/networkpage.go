@@ -1,6 +1,6 @@
 // Package networkpage is the page Network of a repository that delegates run, and its route for programs.
 //
-// It refuses to judge: package repo/health does.
+// The verdict that it shows comes from repo/health.
 package networkpage
 
 import (

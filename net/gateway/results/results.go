@@ -1,5 +1,5 @@
-// Package results writes the answer to a query as JSON, lines of JSON or CSV, row by row while it is computed.
-// It knows neither HTTP nor who may read what.
+// Package results writes the answer to a query as JSON, lines of JSON or CSV, row by row while it is
+// computed. It knows neither HTTP nor who may read what.
 package results
 
 import (
@@ -24,8 +24,8 @@ type Answer struct {
 	next    func() (repo.QueryRow, error, bool)
 }
 
-// Begin reads the columns and the first row of an answer, of which at most so many rows are given. next returns
-// the rows of one statement, and false behind the last.
+// Begin reads the columns and the first row of an answer, of which at most so many rows are given. next
+// returns the rows of one statement, and false behind the last.
 func Begin(next func() (repo.QueryRow, error, bool), most int) (*Answer, error) {
 	q := &Answer{next: next, left: most + 1}
 	head, err, _ := next()
@@ -39,8 +39,8 @@ func Begin(next func() (repo.QueryRow, error, bool), most int) (*Answer, error) 
 // aheadBytes bounds what ReadAhead keeps.
 const aheadBytes = 256 << 10
 
-// ReadAhead computes the beginning of an answer before any of it is written. If that is all of it, it returns what the
-// query has left out.
+// ReadAhead computes the beginning of an answer before any of it is written. If that is all of it, it returns
+// what the query has left out.
 func (q *Answer) ReadAhead() []table.Exceptions {
 	type result struct {
 		row repo.QueryRow

@@ -1,4 +1,5 @@
-// Package turns bounds how many requests are answered at a time, and says which client sent one. It knows no identities.
+// Package turns bounds how many requests are answered at a time, and says which client sent one. It knows no
+// identities.
 package turns
 
 import (
@@ -77,8 +78,9 @@ func (g *Gate) discount(client string) {
 	}
 }
 
-// Client returns the address that a request comes from, without its port. Of a request that a proxy passes on, it is the
-// last one in X-Forwarded-For that is not a proxy's: what stands before that one, the client may have made up.
+// Client returns the address that a request comes from, without its port. Of a request that a proxy passes
+// on, it is the last one in X-Forwarded-For that is not a proxy's: the client may have forged the earlier
+// ones.
 func Client(r *http.Request, proxies []netip.Prefix) string {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package wide chooses which columns of a wide table a page shows. It refuses to know what rows hold.
+// Package wide chooses which columns of a wide table a page shows. It does not look at rows.
 package wide
 
 import (
@@ -13,8 +13,8 @@ type Part struct {
 	Before, After    string // where the parts before and after begin; empty for the beginning, and if none comes after
 }
 
-// PartOf returns the columns of the key and, behind those that a page's address skips, so many others that there are no more than most. What
-// is no number skips none. The part is nil if all columns are shown.
+// PartOf returns the key columns and as many others as fit within most. from is how many of the others to
+// skip; if it is not a number, none are skipped. The part is nil if all columns are shown.
 func PartOf(columns []format.Column, from string, most int) ([]format.Column, *Part) {
 	skip, _ := strconv.Atoi(from)
 	all := 0

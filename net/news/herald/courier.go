@@ -23,7 +23,7 @@ type route struct {
 	hook       int // 0 for mail
 }
 
-// dispatch sees to it that each queue of a state in which something waits has a courier, who knows of it.
+// dispatch wakes or starts a courier for each queue of a state that is not empty.
 func (s *Service) dispatch(state *outbox.State) {
 	for _, h := range state.Hooks {
 		if len(h.Waiting) > 0 {
@@ -89,7 +89,8 @@ func (s *Service) retire(r route, woken chan struct{}) bool {
 	return true
 }
 
-// post tries the first event of a webhook, if that is due. It returns when to look again, and false if nothing waits.
+// post tries the first event of a webhook, if that is due. It returns when to look again, and false if
+// nothing waits.
 func (s *Service) post(ctx context.Context, r route) (pause time.Duration, waits bool, err error) {
 	state, err := s.box.Read(r.repository)
 	if err != nil {
@@ -123,7 +124,7 @@ func (s *Service) post(ctx context.Context, r route) (pause time.Duration, waits
 	})
 }
 
-// attempt reads an event, and has it sent once. send says with an error whether trying again is of no use.
+// attempt reads an event and sends it once. If send fails, isFinal says that retrying is pointless.
 func (s *Service) attempt(repository string, number uint64, send func(news.Event, *outbox.Attempt) (isFinal bool, err error)) outbox.Attempt {
 	e, err := s.box.Event(repository, number)
 	a := outbox.Attempt{Event: number, ID: e.ID, Type: e.Type, Outcome: outbox.Delivered}

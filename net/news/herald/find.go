@@ -33,7 +33,8 @@ var errOvertaken = errors.New("the heads have changed")
 // opener is Host.Use or Host.Peek.
 type opener func(ctx context.Context, repository string, fn func(*repo.Repo) error) error
 
-// look queues what has happened in a repository since the last look. What it fails to queue, the next one finds.
+// look queues what has happened in a repository since the last look. What it fails to queue, the next one
+// finds.
 func (s *Service) look(ctx context.Context, repository string, open opener) {
 	err := errOvertaken
 	for errors.Is(err, errOvertaken) {

@@ -1,8 +1,9 @@
-// Package herald is the service of a daemon that tells of what happens in its repositories: it finds the events, and
-// delivers them by webhooks and by mail, at least once and in order. It has the routes and pages that manage both.
+// Package herald is the service that sends a daemon's notifications: it finds the events of its repositories,
+// and delivers them by webhooks and by mail, at least once and in order. It also has the routes and pages
+// that manage both.
 //
-// No change of a repository waits for it, and no receiver for another one. It writes nothing into a ledger, and no
-// secret and no webhook's address into the log.
+// It never delays a change of a repository, and no receiver delays another. It writes nothing to a ledger,
+// and logs neither secrets nor the addresses of webhooks.
 package herald
 
 import (
@@ -58,7 +59,7 @@ func (s *Service) Settings() []setting.Setting {
 		{Name: "smtp_url", Help: "send mail by the server at `URL`: smtps://HOST, or smtp://HOST for STARTTLS", Into: &s.SMTP.URL},
 		{Name: "smtp_from", Help: "send mail from `ADDRESS`", Into: &s.From},
 		{Name: "smtp_user", Help: "log in to the mail server as `NAME`", Into: &s.SMTP.User},
-		{Name: "smtp_password", Help: "and with the password in `FILE`", Into: &s.PasswordFile, IsPath: true},
+		{Name: "smtp_password", Help: "log in to the mail server with the password in `FILE`", Into: &s.PasswordFile, IsPath: true},
 		{Name: "smtp_clear", Help: "do without STARTTLS, for a mail server on this machine or in a trusted network", Into: &s.SMTP.Clear},
 	}
 }
@@ -80,11 +81,11 @@ func (s *Service) Check() error {
 	}
 	switch from, err := mail.ParseAddress(s.From); {
 	case err != nil || letter.CheckAddress(from.Address) != nil:
-		return setting.Bad("smtp_from", "%q is no address such as aergo@example.org", s.From)
+		return setting.Bad("smtp_from", "%q is not an address such as aergo@example.org", s.From)
 	case (s.SMTP.User == "") != (s.PasswordFile == ""):
 		return setting.Bad("smtp_user", "it goes together with smtp_password")
 	case s.SMTP.Clear && (s.SMTP.User != "" || strings.HasPrefix(s.SMTP.URL, "smtps:")):
-		return setting.Bad("smtp_clear", "it goes neither with a password nor with smtps://")
+		return setting.Bad("smtp_clear", "it cannot be combined with a password or with smtps://")
 	}
 	return nil
 }
@@ -165,7 +166,7 @@ func (s *Service) answerKnocks(ctx context.Context) {
 	})
 }
 
-// resume has all that waits in a repository's outbox delivered.
+// resume starts to deliver all that waits in a repository's outbox.
 func (s *Service) resume(ctx context.Context, repository string) {
 	state, err := s.box.Read(repository)
 	if s.complain(ctx, repository, err); err == nil {
@@ -174,7 +175,7 @@ func (s *Service) resume(ctx context.Context, repository string) {
 	}
 }
 
-// change changes the state of a repository, and has what waits then delivered.
+// change changes the state of a repository, and starts to deliver what then waits.
 func (s *Service) change(ctx context.Context, repository string, fn func(*outbox.State) error) error {
 	state, err := s.box.Change(ctx, repository, func(state *outbox.State) error {
 		err := fn(state)

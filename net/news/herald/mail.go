@@ -55,7 +55,8 @@ func (s *Service) mail(ctx context.Context, r route) (pause time.Duration, waits
 	})
 }
 
-// dueReaders returns the readers of the next round; or how long it is until there is one, and false if nothing waits.
+// dueReaders returns the readers of the next round; or how long it is until there is one, and false if
+// nothing waits.
 func dueReaders(state *outbox.State, now time.Time) (due []outbox.Reader, pause time.Duration, waits bool) {
 	for _, reader := range state.Readers {
 		switch in, has := reader.Due(now); {
@@ -72,7 +73,8 @@ func dueReaders(state *outbox.State, now time.Time) (due []outbox.Reader, pause 
 // errBarred says that somebody gets no mail about a repository.
 var errBarred = errors.New("the person has no address, or may not read the repository")
 
-// sendRound returns the attempts by the names of readers: nil for whoever is barred, and none where ctx has ended.
+// sendRound returns the attempts by the names of readers: nil for a reader who is barred, and none where ctx
+// has ended.
 func (s *Service) sendRound(ctx context.Context, repository string, due []outbox.Reader) map[string]*outbox.Attempt {
 	line := line{server: &s.SMTP}
 	defer line.close()
@@ -166,7 +168,8 @@ func (s *Service) letterOf(e news.Event, to string) *letter.Letter {
 	return l
 }
 
-// textOf writes an event for people. What users have written is indented or quoted, so that it cannot pass for the host's.
+// textOf writes an event for people. What users have written is indented or quoted, so that it cannot pass
+// for the host's.
 func textOf(e news.Event) string {
 	d := e.Data
 	var details []string

@@ -56,7 +56,8 @@ func (m *metrics) count(state *outbox.State) {
 // Describe implements prometheus.Collector.
 func (s *Service) Describe(to chan<- *prometheus.Desc) { prometheus.DescribeByCollect(s, to) }
 
-// Collect implements prometheus.Collector. Each series is always there, so that a rule sees the first failure.
+// Collect implements prometheus.Collector. Each series is always there, so that a rule sees the first
+// failure.
 func (s *Service) Collect(to chan<- prometheus.Metric) {
 	attempts := prometheus.NewDesc("aergo_deliveries_total", "Attempts to deliver an event, by channel and outcome.", []string{"channel", "outcome"}, nil)
 	waiting := prometheus.NewDesc("aergo_deliveries_waiting", "Events that receivers have yet to get, by channel.", []string{"channel"}, nil)

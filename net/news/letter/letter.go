@@ -1,7 +1,7 @@
 // Package letter writes a message of plain text, and hands it to a mail server by SMTP.
 //
-// No text that it is given can add a header or be read as an encoded word. It sends no password in the clear to
-// another machine, and it does not try again.
+// No text that it is given can add a header or be read as an encoded word. It sends no password in the clear
+// to another machine, and it does not try again.
 package letter
 
 import (
@@ -37,7 +37,7 @@ type Letter struct {
 func CheckAddress(typed string) error {
 	a, err := mail.ParseAddress(typed)
 	if err != nil || a.Address != typed || len(typed) > maxAddressBytes || !isPlain(typed) {
-		return fmt.Errorf("%.80q is no address such as ben@example.org", typed)
+		return fmt.Errorf("%.80q is not an address such as ben@example.org", typed)
 	}
 	return nil
 }
@@ -74,8 +74,8 @@ func (l *Letter) Bytes() ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// encode returns the beginning of a text as the value of a header. Package mime would leave a text as it is that looks
-// like an encoded word, and would not fold a long one.
+// encode returns the beginning of a text as the value of a header. Package mime would leave a text as it is
+// that looks like an encoded word, and would not fold a long one.
 func encode(text string) string {
 	if runes := []rune(text); len(runes) > maxSubjectRunes {
 		text = string(runes[:maxSubjectRunes]) + "..."

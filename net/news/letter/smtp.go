@@ -35,7 +35,7 @@ type Server struct {
 	Roots          *x509.CertPool // nil for the system's
 }
 
-// Check returns an error if the URL is none of a mail server.
+// Check returns an error unless the URL is that of a mail server.
 func (s *Server) Check() error {
 	_, err := s.address()
 	return err
@@ -137,8 +137,8 @@ func (l *login) Next(_ []byte, more bool) ([]byte, error) {
 	return []byte(answer), nil
 }
 
-// Send hands a letter over. The error wraps ErrRejected if trying again is of no use. After an error the session is
-// only to be closed.
+// Send hands a letter over. The error wraps ErrRejected if trying again is of no use. After an error the
+// session is only to be closed.
 func (s *Session) Send(l *Letter) error {
 	message, err := l.Bytes()
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// Wish is what somebody asks of a webhook.
+// Wish is the configuration of a webhook.
 type Wish struct {
 	URL    string   `json:"url"`
 	Events []string `json:"events"`           // types and topics; empty for all
@@ -88,8 +88,8 @@ type Request struct {
 	Event string `json:"event"` // with Redeliver: the ID of one of the last deliveries
 }
 
-// Do does what somebody asks for, and returns the webhook; a new one with its secret. The error wraps problem.ErrUsage, or
-// fs.ErrNotExist if the webhook or the event is not there.
+// Do does what somebody asks for, and returns the webhook; a new one with its secret. The error wraps
+// problem.ErrUsage, or fs.ErrNotExist if the webhook or the event is not there.
 func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
 	if req.Verb == Add {
 		return s.addHook(req.Wish, by, now)
@@ -110,7 +110,7 @@ func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
 	case Redeliver:
 		at := slices.IndexFunc(h.Recent, func(a Attempt) bool { return a.ID == req.Event })
 		if at < 0 {
-			return HookJSON{}, s.missing(fmt.Sprintf("%.80q is none of the last deliveries of webhook %d", req.Event, h.ID))
+			return HookJSON{}, s.missing(fmt.Sprintf("%.80q is not among the last deliveries of webhook %d", req.Event, h.ID))
 		}
 		number = h.Recent[at].Event
 	default:
@@ -120,7 +120,7 @@ func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
 	if !slices.Contains(h.Waiting, number) {
 		h.push(number, MaxHookWaiting)
 	}
-	h.Next = time.Time{} // who asks has probably mended the receiver
+	h.Next = time.Time{} // the caller has probably fixed the receiver
 	return h.JSON(), nil
 }
 
@@ -131,7 +131,7 @@ func (s *State) addHook(w Wish, by string, now time.Time) (HookJSON, error) {
 	for _, name := range w.Events {
 		if !slices.ContainsFunc(news.Types(), func(t news.Type) bool { return t.Is(name) }) {
 			hint := "name a type such as proposal.merged, or a topic: " + strings.Join(news.Topics(), ", ")
-			return HookJSON{}, problem.Usagef(hint, "%.40q is no kind of event", name)
+			return HookJSON{}, problem.Usagef(hint, "%.40q is not a kind of event", name)
 		}
 	}
 	if err := w.Branch.Check(); w.Branch != "" && err != nil {

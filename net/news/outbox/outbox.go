@@ -1,8 +1,10 @@
-// Package outbox keeps, for each repository of a host, who is to be told of its events, and what each has yet to get.
+// Package outbox stores, for each repository of a host, who subscribes to its events, and what each
+// subscriber has yet to receive.
 //
-// A repository has a folder with a file for each event, and one state, which is replaced as a whole under a lock. The
-// state has the heads up to which events were found together with the queues that those are in: so a crash neither loses
-// an event nor gives it a second ID. Commands and the daemon may change it at the same time.
+// A repository has a folder with a file for each event, and one state file, which is replaced as a whole
+// under a lock. The state holds both the heads up to which events were found and the queues of those events,
+// so a crash neither loses an event nor gives it a second ID. Commands and the daemon may change it at the
+// same time.
 //
 // The package sends nothing and checks no rights.
 package outbox
@@ -80,7 +82,8 @@ func readJSON(path string, into any) error {
 	return nil
 }
 
-// Change has fn change the state of a repository, and returns that when it is durable. If it fails, nothing has changed.
+// Change calls fn to change the state of a repository, and returns the new state once it is durable. If it
+// fails, nothing has changed.
 func (b *Box) Change(ctx context.Context, repository string, fn func(*State) error) (*State, error) {
 	folder := filepath.Join(b.folder, placeOf(repository))
 	if err := os.MkdirAll(folder, 0o700); err != nil {

@@ -7,8 +7,8 @@ import (
 	"aergo/net/news"
 )
 
-// A queue is tried again after firstRetry, then after twice as long each time, up to lastRetry. So MaxAttempts of one
-// event take about three days.
+// A queue is tried again after firstRetry, then after twice as long each time, up to lastRetry. So
+// MaxAttempts of one event take about three days.
 const (
 	firstRetry  = 5 * time.Second
 	lastRetry   = time.Hour
@@ -64,8 +64,8 @@ func (q *Queue) push(number uint64, room int) bool {
 	return false
 }
 
-// note records an attempt of the first event, keeps a number of attempts, and returns the outcome, which is GivenUp for
-// the last failure.
+// note records an attempt of the first event, keeps a number of attempts, and returns the outcome, which is
+// GivenUp for the last failure.
 func (q *Queue) note(a Attempt, keep int) Outcome {
 	if len(q.Waiting) == 0 || q.Waiting[0] != a.Event {
 		return a.Outcome // the queue was emptied meanwhile

@@ -32,8 +32,8 @@ type State struct {
 	fresh map[uint64]news.Event // that are not in files yet
 }
 
-// Follow makes the state that of a repository with some heads, before somebody is added. What has happened while nobody
-// listened is no news, and a new repository has nothing of an earlier one of its name.
+// Follow makes the state that of a repository with some heads, before somebody is added. What has happened
+// while nobody listened is no news, and a new repository has nothing of an earlier one of its name.
 func (s *State) Follow(genesis object.Hash, heads news.Heads) {
 	if s.Genesis != genesis {
 		s.Genesis, s.Hooks, s.Readers = genesis, nil, nil
@@ -51,7 +51,8 @@ func (s *State) HasAudience() bool {
 // Dropped counts the events that have made room for a new one.
 type Dropped struct{ Hooks, Readers int }
 
-// Add gives an event its ID, and queues it for the webhooks that ask for it, and for the people with some names.
+// Add gives an event its ID, and queues it for the webhooks that ask for it, and for the people with some
+// names.
 func (s *State) Add(e news.Event, readers []string) (dropped Dropped) {
 	number := s.store(e)
 	for i := range s.Hooks {
@@ -77,7 +78,8 @@ func (s *State) store(e news.Event) (number uint64) {
 	return s.LastEvent
 }
 
-// named returns the numbers of the events that have to be kept: those that wait, and those that can be delivered again.
+// named returns the numbers of the events that have to be kept: those that wait, and those that can be
+// delivered again.
 func (s *State) named() map[uint64]bool {
 	numbers := map[uint64]bool{}
 	for _, h := range s.Hooks {
@@ -103,7 +105,7 @@ type Level string
 const (
 	All       Level = "all"
 	Important Level = "important" // all but what is about branches
-	Own       Level = "own"       // the proposals that concern the person; it holds for who has chosen none
+	Own       Level = "own"       // the proposals that concern the person; the default
 	None      Level = "none"
 )
 
@@ -133,7 +135,7 @@ func (s *State) Reader(name string) *Reader {
 	return nil
 }
 
-// reader is Reader that adds who is not there.
+// reader is like Reader, but adds a person who is missing.
 func (s *State) reader(name string) *Reader {
 	if s.Reader(name) == nil {
 		s.Readers = append(s.Readers, Reader{Name: name, Level: Own})
@@ -152,7 +154,7 @@ func (s *State) LevelOf(name string) Level {
 // Watch sets the level of a person. None takes back what waits, too.
 func (s *State) Watch(name string, level Level) error {
 	if !slices.Contains([]Level{All, Important, Own, None}, level) {
-		return problem.Usagef("the levels are all, important, own and none", "%.40q is no level of watching", level)
+		return problem.Usagef("the levels are all, important, own and none", "%.40q is not a level of watching", level)
 	}
 
 	r := s.reader(name)

@@ -1,7 +1,7 @@
 // Package webhook posts a message, signed as the Standard Webhooks specification says.
 //
-// It connects to no address that is not public and follows no redirect, unless it is allowed to, and it uses no proxy,
-// behind which it could not tell. It does not try again, and its errors hold nothing of an address but the host.
+// Unless it is allowed to, it connects only to public addresses and follows no redirect. It uses no proxy,
+// which would hide the receiver's address. It does not retry, and its errors reveal only the host of a URL.
 package webhook
 
 import (
@@ -100,7 +100,8 @@ func NewPoster(allowed []netip.Prefix, followsRedirects bool) *Poster {
 // Close closes the connections that are kept for later messages.
 func (p *Poster) Close() { p.client.CloseIdleConnections() }
 
-// Post posts a body of JSON once. The error is nil for a status of 2xx; the status is 0 if there was no answer.
+// Post posts a body of JSON once. The error is nil for a status of 2xx; the status is 0 if there was no
+// answer.
 func (p *Poster) Post(ctx context.Context, to, secret, id string, body []byte) (status int, err error) {
 	now := time.Now()
 	signature, err := Sign(secret, id, now, body)

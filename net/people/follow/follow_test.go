@@ -119,14 +119,14 @@ func TestPeopleWhomADirectoryKnewBefore(t *testing.T) {
 	pia.Wants(200, "", status, nil)
 	hosttest.Followed(t, h.Book)
 	if roles := h.Directory("shop").Identity("pia").Roles; !slices.Equal(roles, []string{"auditors", "everyone", "finance"}) {
-		t.Errorf("her roles are %v", roles)
+		t.Errorf("pia's roles are %v", roles)
 	}
 
-	// The machine is lost, with the first of her keys.
+	// The machine is lost, with the first of pia's keys.
 	pia.Wants(200, "", "/api/v1/people/remove-key", people.Request{Key: machine.Short()})
 	pia.Wants(200, "", status, nil)
 	if d := h.Directory("shop"); d.KeyState(machine) != directory.Revoked || d.Identity("pia").Key != keptKey(t, h, "pia") {
-		t.Errorf("her keys are %v", d.Keys("pia"))
+		t.Errorf("pia's keys are %v", d.Keys("pia"))
 	}
 
 	h.Change("shop", directory.Change{Revoke: "pia"})

@@ -30,7 +30,7 @@ const (
 	retryAfter = 30 * time.Second
 )
 
-// Follower keeps the Directories of a host up to its book. It is safe for concurrent use.
+// Follower keeps the Directories of a host in step with its book. It is safe for concurrent use.
 type Follower struct {
 	book *people.Book
 	host service.Host
@@ -85,9 +85,10 @@ func (f *Follower) planner(ctx context.Context, r *repo.Repo) (*planner, error) 
 	return &planner{l.Directory, l.Edition, grantedTeams(l.Directory), f.book.IsTeam}, nil
 }
 
-// Admit is asked before a repository's Directory judges a key, and returns an error that wraps repo.ErrNotPermitted
-// if the book says no. A reader waits for the Directory only if it is behind in what it says of them. A writer may
-// bring along what others have signed, and waits until it says all.
+// Admit is called before a repository's Directory judges a key. It returns an error that wraps
+// repo.ErrNotPermitted if the book refuses the key. A reader waits only if the Directory is out of date about
+// that reader. A writer may bring work signed by others, and so waits until the Directory is fully up to
+// date.
 func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.Public, writes bool) error {
 	p, err := f.book.WithKey(k)
 	if err != nil || p == nil && (!writes || f.book.IsEmpty()) {
@@ -112,14 +113,16 @@ func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.P
 	return nil
 }
 
-// Settle returns when a repository's Directory says all that it can of the book. It is for what brings or counts the
-// signatures of others, and takes no more than the right to read: a submission, or the merge of a proposal.
+// Settle returns once a repository's Directory has taken all that it can from the book. Call it before
+// accepting or counting the signatures of others in a request that needs only the right to read: a
+// submission, or the merge of a proposal.
 func (f *Follower) Settle(ctx context.Context, name string, r *repo.Repo) error {
 	_, err := f.follow(ctx, name, r)
 	return err
 }
 
-// Introduce returns changes of a Directory, after those that list the people whom they grant something by name.
+// Introduce returns the changes of a Directory, preceded by ones that add the people who are granted
+// something by name and are not listed yet.
 func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []directory.Change) ([]directory.Change, error) {
 	d, err := f.planner(ctx, r)
 	if err != nil {
@@ -237,8 +240,8 @@ func (d *planner) plan(roll people.Roll, refused map[string]error) (steps []step
 	return steps, troubles
 }
 
-// take makes steps in as few blocks as will do. Those that the Directory refuses are found by halving, so that they hold
-// up no others.
+// take makes steps in as few blocks as will do. Those that the Directory refuses are found by halving, so
+// that they hold up no others.
 func (f *Follower) take(ctx context.Context, name string, steps []step, entry uint64, refused map[string]error) {
 	if refused[""] != nil {
 		return

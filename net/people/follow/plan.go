@@ -1,9 +1,9 @@
-// Package follow keeps the Directories of a host's repositories in step with its people, so that whoever verifies a
-// clone needs no host. A team is a role there. A Directory lists those who are in a team that it grants something,
-// with their keys and teams, and revokes those who have left.
+// Package follow keeps the Directories of a host's repositories in step with its people, so that a clone can
+// be verified without the host. A team is a role there. A Directory lists those who are in a team that it
+// grants something, with their keys and teams, and revokes those who have left.
 //
-// It grants nothing, and leaves alone the owner, servers, roles that are no teams, and an identity that shares no more
-// than its name with one of the host's people.
+// It grants nothing, and leaves alone the owner, servers, roles that are no teams, and an identity that
+// shares no more than its name with one of the host's people.
 package follow
 
 import (
@@ -88,7 +88,8 @@ func (d *planner) allowed(s step, c directory.Change) step {
 	return s
 }
 
-// retire returns the change that ends one of a person's former keys, under whatever name the Directory has it.
+// retire returns the change that ends one of a person's former keys, under whatever name the Directory has
+// it.
 func (d *planner) retire(p *people.Person) (directory.Change, bool) {
 	for _, k := range p.Former {
 		record, known := d.Record(k)

@@ -94,7 +94,8 @@ func ReadReport(book *people.Book) (Report, error) {
 	return report, err
 }
 
-// Await returns the report as soon as it includes a change, or an earlier one as soon as no daemon follows the book.
+// Await returns the report as soon as it includes a change, or an earlier one as soon as no daemon follows
+// the book.
 func Await(ctx context.Context, book *people.Book, entry uint64) (Report, error) {
 	tick := time.NewTicker(lookEvery / 10)
 	defer tick.Stop()

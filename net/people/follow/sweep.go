@@ -101,8 +101,8 @@ func (s *sweeper) due() (names []string) {
 	return names
 }
 
-// concerned returns the repositories that grant something to a team of somebody who has changed, or that are not known yet.
-// If a key has ended, all others follow: they may know it by itself.
+// concerned returns the repositories that grant something to a team of somebody who has changed, or that are
+// not known yet. If a key has ended, all others follow: they may know it by itself.
 func (s *sweeper) concerned(now people.Roll) ([]string, error) {
 	names, err := s.host.Names()
 	if err != nil {
@@ -130,7 +130,8 @@ func (s *sweeper) concerned(now people.Roll) ([]string, error) {
 	return append(first, others...), nil
 }
 
-// news returns the teams, before and after, of those whose teams or keys have changed, and whether a key has ended.
+// news returns the teams, before and after, of those whose teams or keys have changed, and whether a key has
+// ended.
 func news(before, now people.Roll) (teams map[string]bool, ended bool) {
 	earlier := map[string]*people.Person{}
 	for _, p := range before.People {

@@ -20,8 +20,8 @@ func IsFilter(text string) bool {
 	return err == nil
 }
 
-// Find returns the entries that a filter finds, each with its "dn" and the values of some attributes. The error wraps
-// ErrSearch if there are more than limit.
+// Find returns the entries that a filter finds, each with its "dn" and the values of some attributes. The
+// error wraps ErrSearch if there are more than limit.
 func (s Server) Find(ctx context.Context, filter string, attributes []string, limit int) ([]map[string][]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -13,8 +13,8 @@ const (
 	maxGuessed    = 1 << 16 // names that are remembered
 )
 
-// Guesses counts the passwords that were tried, so that a service that checks them for others cannot be used to
-// guess one. The zero value is ready.
+// Guesses counts the passwords that were tried, so that a service that checks them for others cannot be used
+// to guess one. The zero value is ready.
 type Guesses struct {
 	mu    sync.Mutex
 	names map[string]guessed
@@ -25,8 +25,8 @@ type guessed struct {
 	count int
 }
 
-// folded returns one form for the spellings of a name that LDAP takes for the same. Beyond ASCII it has too many of them
-// to follow, so all such names count as one.
+// folded returns one form for the spellings of a name that LDAP takes for the same. Beyond ASCII it has too
+// many of them to follow, so all such names count as one.
 func folded(name string) string {
 	if strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r > '~' }) {
 		return ""
@@ -52,8 +52,8 @@ func (g *Guesses) Try(name string, now time.Time) bool {
 	return n.count <= maxGuesses
 }
 
-// Forget is for a name whose password was right. Of the names that count as one it takes back that try alone: else who
-// has an account could make room for guesses at another's.
+// Forget resets the count of a name whose password was right. For names that share one count it takes back
+// only this try, or else a user with an account could make room for guesses at another's password.
 func (g *Guesses) Forget(name string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -1,7 +1,7 @@
-// Package ldap asks a directory server whether a name and a password belong together, for the groups of that person, and
-// for entries.
+// Package ldap checks a name and a password against a directory server, and looks up groups and entries.
 //
-// It keeps no password and no connection, follows no referral, and speaks in the clear to this machine alone.
+// It keeps no password and no connection, follows no referral, and uses an unencrypted connection only to
+// this machine.
 package ldap
 
 import (
@@ -45,20 +45,20 @@ type Server struct {
 	TLS            *tls.Config // nil is the system's, and none for ldap:// on this machine
 }
 
-// CheckURL returns an error if a text is no address of a server.
+// CheckURL returns an error unless a text is the address of a server.
 func CheckURL(typed string) error {
 	u, err := url.Parse(typed)
 	if err != nil || u.Scheme != "ldap" && u.Scheme != "ldaps" || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" {
-		return errors.New("it is ldaps://HOST or ldap://HOST, with a port or without")
+		return errors.New("it must be ldaps://HOST[:PORT] or ldap://HOST[:PORT]")
 	}
 	return nil
 }
 
-// CheckFilter returns an error if a text is no filter, or finds the same for everybody.
+// CheckFilter returns an error if a filter is invalid, or has no placeholder.
 func CheckFilter(filter string) error {
 	filled := fill(filter, "name", "dn")
 	if _, err := client.CompileFilter(filled); err != nil || filled == filter {
-		return errors.New("it is a filter of LDAP with {name} or {dn} in it, as (uid={name}) is")
+		return errors.New("it must be an LDAP filter that contains {name} or {dn}, such as (uid={name})")
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func fill(filter, name, dn string) string {
 
 // SignIn returns the account with a name, if the password is right. The error wraps ErrPassword or ErrServer.
 func (s Server) SignIn(ctx context.Context, name, password string) (people.Account, error) {
-	// Many servers take a bind without a password for one of anybody, and say that it has succeeded.
+	// Many servers treat a bind without a password as anonymous, and report success.
 	if name == "" || password == "" || len(name) > maxTypedBytes || len(password) > maxTypedBytes {
 		return people.Account{}, ErrPassword
 	}

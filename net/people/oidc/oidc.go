@@ -1,7 +1,8 @@
-// Package oidc asks a provider of OpenID Connect who somebody is, by the code flow with PKCE, state and nonce.
+// Package oidc asks a provider of OpenID Connect who somebody is, by the code flow with PKCE, state and
+// nonce.
 //
-// It keeps nothing between the two halves of a sign-in, and no token of the provider's afterwards. It speaks in the clear
-// to this machine alone.
+// It keeps nothing between the two halves of a sign-in, and no token of the provider's afterwards. It uses an
+// unencrypted connection only to this machine.
 package oidc
 
 import (
@@ -28,9 +29,9 @@ import (
 const timeout = 10 * time.Second // of one request to the provider
 
 var (
-	// ErrRefused says that the answer which a browser has brought proves nothing.
+	// ErrRefused means that the provider's answer, as the browser has relayed it, does not prove a sign-in.
 	ErrRefused = errors.New("the sign-in is refused")
-	// ErrProvider says that the provider does not answer, or not as one.
+	// ErrProvider means that the provider is unreachable, or does not follow the protocol.
 	ErrProvider = errors.New("the provider cannot be asked")
 )
 
@@ -62,7 +63,7 @@ func IsSafe(u *url.URL) bool {
 	return u.Scheme == "https" && u.Host != "" || u.Scheme == "http" && (u.Hostname() == "localhost" || err == nil && at.IsLoopback())
 }
 
-// guarded sends nothing to an address that is not safe, whoever has named it.
+// guarded sends nothing to an address that is not safe, even if the provider has named it.
 type guarded struct{ next http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
@@ -114,8 +115,8 @@ func (p *Provider) flow(ctx context.Context, callback string) (*openid.Provider,
 	return found, flow, nil
 }
 
-// Finish returns who has signed in, by the parameters with which the browser has come back. The error wraps ErrRefused or
-// ErrProvider.
+// Finish returns who has signed in, by the parameters with which the browser has come back. The error wraps
+// ErrRefused or ErrProvider.
 func (p *Provider) Finish(ctx context.Context, a Attempt, answer url.Values) (people.Account, error) {
 	switch {
 	case a.State == "" || !same(answer.Get("state"), a.State):
@@ -199,7 +200,7 @@ func (p *Provider) account(subject string, said map[string]any) (people.Account,
 	a := people.Account{ID: "oidc " + p.config.Issuer + " " + subject}
 	a.Email, _ = said["email"].(string)
 	if a.Name, _ = said[p.config.NameClaim].(string); a.Name == "" {
-		return a, fmt.Errorf("%w: the provider tells no %s, which oidc_name takes names from", ErrRefused, p.config.NameClaim)
+		return a, fmt.Errorf("%w: the provider sends no %s, which oidc_name takes names from", ErrRefused, p.config.NameClaim)
 	}
 
 	switch groups := said[p.config.GroupsClaim].(type) {

@@ -25,8 +25,8 @@ const (
 	attemptCookie = "aergo-signin"
 )
 
-// cookies are what the host has browsers keep for it. They are signed, so that nothing has to be kept here, and they
-// outlast a restart.
+// cookies makes and reads the host's cookies. They are signed, so the host stores no sessions, and they
+// survive a restart.
 type cookies struct {
 	secret []byte
 	secure bool // browsers come by HTTPS
@@ -72,7 +72,8 @@ func (c *cookies) sign(kind, content string) string {
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// set returns the header that has a browser keep a value for some time, or forget it if that is negative.
+// set returns the header that stores a value in a browser for some time, or deletes it if the time is
+// negative.
 func (c *cookies) set(kind string, value any, lasts time.Duration) [2]string {
 	text, _ := json.Marshal(sealed[any]{c.now().Add(lasts).Unix(), value}) // ours are of texts and numbers
 	content := base64.RawURLEncoding.EncodeToString(text)
@@ -109,7 +110,7 @@ type session struct {
 	Sessions uint64 // as people.Person had it
 }
 
-// Session returns who has signed in with the browser that sends a request, and nil for nobody.
+// Session returns the person who is signed in with the browser that sent a request, or nil.
 func (s *Service) Session(r *http.Request) (*people.Person, error) {
 	if s.cookies == nil {
 		return nil, nil

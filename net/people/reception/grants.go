@@ -24,7 +24,7 @@ type grantJSON struct {
 type grantsJSON struct {
 	Owner  string      `json:"owner"`
 	Grants []grantJSON `json:"grants"`
-	Admin  bool        `json:"admin"` // who asks may change them
+	Admin  bool        `json:"admin"` // the caller may change them
 }
 
 func (s *Service) grantRoutes() []gateway.Route {
@@ -36,7 +36,7 @@ func (s *Service) grantRoutes() []gateway.Route {
 	}
 }
 
-// directoryOf returns the Directory of a visit's repository, to whoever has signed in.
+// directoryOf returns the Directory of a visit's repository, if the caller is signed in.
 func (s *Service) directoryOf(v gateway.Visit) (d *directory.Directory, admin bool, err error) {
 	if err := v.SignedIn(); err != nil {
 		return nil, false, err

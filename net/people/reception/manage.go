@@ -30,7 +30,7 @@ func (s *Service) peopleRoutes() []gateway.Route {
 	}
 }
 
-// signedIn has a browser sign in first, and come back.
+// signedIn wraps a page so that an anonymous browser signs in first, and then returns to it.
 func (s *Service) signedIn(page func(gateway.Visit) (gateway.Answer, error)) func(gateway.Visit) (gateway.Answer, error) {
 	return func(v gateway.Visit) (gateway.Answer, error) {
 		if s.cookies != nil && v.Who() == (object.Identity{}) {
@@ -40,7 +40,8 @@ func (s *Service) signedIn(page func(gateway.Visit) (gateway.Answer, error)) fun
 	}
 }
 
-// meant returns the caller, and the person who is named: the caller, if none is. Only administrators name others.
+// meant returns the caller, and the person who is named: the caller, if none is. Only administrators name
+// others.
 func (s *Service) meant(v gateway.Visit, name string) (asker, p *people.Person, err error) {
 	if asker, err = s.Asker(v); err != nil || name == "" || strings.EqualFold(name, asker.Name) {
 		return asker, asker, err
@@ -125,13 +126,14 @@ func (s *Service) history(v gateway.Visit) (gateway.Answer, error) {
 func number(name, typed string) (int, error) {
 	n, err := strconv.ParseUint(typed, 10, 31)
 	if err != nil && typed != "" {
-		return 0, gateway.Refusal(http.StatusBadRequest, "usage", name+" is no number", "write it in digits, or leave it out")
+		return 0, gateway.Refusal(http.StatusBadRequest, "usage", name+" is not a number", "write it in digits, or leave it out")
 	}
 	return int(n), nil
 }
 
-// do makes a change, if the caller may: everybody looks after their own keys, tokens and sessions, and administrators
-// after all else. They make no token for whoever has an account, since they could sign as that one.
+// do makes a change, if the caller may: everybody looks after their own keys, tokens and sessions, and
+// administrators after all else. Administrators cannot make a token for a person with an account, since they
+// could then sign as that person.
 func (s *Service) do(v gateway.Visit, req people.Request) (people.Done, error) {
 	req.Verb = people.Verb(v.Rest())
 	asker, err := s.Asker(v)

@@ -1,8 +1,9 @@
-// Package reception is the service of a daemon by which people come in: it signs them in, knows their sessions, has the
-// routes and pages that manage people, teams and grants, and keeps the repositories following the book.
+// Package reception is the service through which people enter a daemon. It signs them in, recognises their
+// sessions, has the routes and pages that manage people, teams and grants, and keeps the repositories in step
+// with the book.
 //
-// It keeps no password, and of a session nothing but the key that signs its cookie. What somebody may do with a repository
-// is for that one's Directory to say.
+// It stores no passwords, and for sessions only the key that signs their cookies. What a person may do in a
+// repository is decided by that repository's Directory.
 package reception
 
 import (
@@ -96,8 +97,8 @@ func (s *Service) Book() *people.Book { return s.book }
 // Follower returns what keeps the repositories up to the book.
 func (s *Service) Follower() *follow.Follower { return s.follower }
 
-// Creator returns whose a key is, and whether that one may make repositories: all may who have not left. The name is empty
-// for a key that is none of the book's.
+// Creator returns the name of a key's holder, and whether they may make repositories, as all may who have not
+// left. The name is empty if the book does not know the key.
 func (s *Service) Creator(_ context.Context, k key.Public) (name string, may bool) {
 	p, err := s.book.WithKey(k)
 	if err != nil || p == nil {
@@ -128,7 +129,7 @@ func (s *Service) Asker(v gateway.Visit) (*people.Person, error) {
 	return p, nil
 }
 
-// checkAdmin refuses all but who manages people and teams.
+// checkAdmin returns an error unless the caller manages people and teams.
 func (s *Service) checkAdmin(v gateway.Visit) error {
 	p, err := s.Asker(v)
 	if err == nil && !p.In(people.Admins) {

@@ -16,7 +16,7 @@ import (
 	"aergo/net/people/oidc"
 )
 
-// Config says how people sign in. Settings has what each is for.
+// Config says how people sign in. Settings describes each field.
 type Config struct {
 	URL     string
 	Lasts   time.Duration
@@ -45,21 +45,21 @@ func (c *Config) Settings() []setting.Setting {
 		{Name: "signin_url", Help: "browsers reach the gateway at `URL`, as in https://ledger.example.org (default: people sign in from this machine alone)", Into: &c.URL},
 		{Name: "signin_lasts", Help: "a session ends `DURATION` after its sign-in", Into: &c.Lasts},
 		{Name: "signin_groups", Help: "make teams of the groups that match `PATTERN`, or of one by GROUP=TEAM; may be repeated (default: of all)", Into: &c.Groups},
-		{Name: "signin_require", Help: "let only those sign in who are in `GROUP`", Into: &c.Require},
+		{Name: "signin_require", Help: "let only members of `GROUP` sign in", Into: &c.Require},
 		{Name: "signin_ca", Help: "trust the certificates in `FILE`, not the system's, for OpenID Connect and LDAP", Into: &c.CA, IsPath: true},
 
 		{Name: "oidc_issuer", Help: "let people sign in at the OpenID provider with `URL`", Into: &c.OIDC.Issuer},
-		{Name: "oidc_client", Help: "it knows this host by `ID`", Into: &c.OIDC.Client},
-		{Name: "oidc_secret", Help: "and by the secret in `FILE`", Into: &c.OIDCSecretFile, IsPath: true},
-		{Name: "oidc_name", Help: "a new person is called what `CLAIM` says", Into: &c.OIDC.NameClaim},
+		{Name: "oidc_client", Help: "the client `ID` of this host at that provider", Into: &c.OIDC.Client},
+		{Name: "oidc_secret", Help: "read the client secret from `FILE`", Into: &c.OIDCSecretFile, IsPath: true},
+		{Name: "oidc_name", Help: "take the name of a new person from `CLAIM`", Into: &c.OIDC.NameClaim},
 		{Name: "oidc_groups", Help: "the groups of a person are in `CLAIM`", Into: &c.OIDC.GroupsClaim},
 
 		{Name: "ldap_url", Help: "let people sign in at the LDAP server with `URL`: ldaps://HOST, or ldap://HOST for StartTLS", Into: &c.LDAP.URL},
 		{Name: "ldap_base", Help: "people and groups are below `DN`", Into: &c.LDAP.Base},
-		{Name: "ldap_bind", Help: "search as `DN` (default: as anybody)", Into: &c.LDAP.Bind},
-		{Name: "ldap_password", Help: "with the password in `FILE`", Into: &c.LDAPPasswordFile, IsPath: true},
+		{Name: "ldap_bind", Help: "search as `DN` (default: anonymously)", Into: &c.LDAP.Bind},
+		{Name: "ldap_password", Help: "read the password for searching from `FILE`", Into: &c.LDAPPasswordFile, IsPath: true},
 		{Name: "ldap_filter", Help: "find a person by `FILTER`, in which {name} is what was typed", Into: &c.LDAP.Filter},
-		{Name: "ldap_name", Help: "a new person is called what `ATTRIBUTE` says", Into: &c.LDAP.NameAttribute},
+		{Name: "ldap_name", Help: "take the name of a new person from `ATTRIBUTE`", Into: &c.LDAP.NameAttribute},
 		{Name: "ldap_groups", Help: "find the groups of a person by `FILTER`, with {dn} and {name}; empty for none", Into: &c.LDAP.GroupFilter},
 	}
 }
@@ -70,11 +70,11 @@ func (c *Config) Check() error {
 	_, isSafeIssuer := safeURL(c.OIDC.Issuer)
 	switch {
 	case c.URL != "" && (!isSafe || strings.Trim(at.Path, "/") != ""):
-		return setting.Bad("signin_url", "it is https://HOST, with a port or without, and has no path")
+		return setting.Bad("signin_url", "it must be https://HOST or https://HOST:PORT, without a path")
 	case c.Lasts < time.Second:
-		return setting.Bad("signin_lasts", "it is at least a second")
+		return setting.Bad("signin_lasts", "it must be at least a second")
 	case c.OIDC.Issuer != "" && !isSafeIssuer:
-		return setting.Bad("oidc_issuer", "it begins with https://")
+		return setting.Bad("oidc_issuer", "it must begin with https://")
 	case (c.OIDC.Issuer == "") != (c.OIDC.Client == ""):
 		return setting.Bad("oidc_issuer", "it goes together with oidc_client")
 	case (c.LDAP.URL == "") != (c.LDAP.Base == ""):
@@ -85,9 +85,9 @@ func (c *Config) Check() error {
 
 	for _, rule := range c.Groups {
 		if _, team, maps := cutRule(rule); maps && !people.IsTeamName(team) {
-			return setting.Bad("signin_groups", "%q is no name of a team", team)
+			return setting.Bad("signin_groups", "%q is not a valid team name", team)
 		} else if _, err := path.Match(rule, ""); !maps && err != nil {
-			return setting.Bad("signin_groups", "%q is no pattern", rule)
+			return setting.Bad("signin_groups", "%q is not a valid pattern", rule)
 		}
 	}
 	return c.checkLDAP()
@@ -162,8 +162,8 @@ func cutRule(rule string) (group, team string, maps bool) {
 	return rule[:at], rule[at+1:], true
 }
 
-// teamsOf returns the teams that groups stand for. A name that cannot be a team's is passed over, not mended: two groups
-// would come to one team.
+// teamsOf returns the teams that groups stand for. A name that cannot be a team's is passed over, not mended:
+// two groups would come to one team.
 func (c *Config) teamsOf(groups []string) (teams []string) {
 	for _, g := range groups {
 		plain := strings.TrimPrefix(g, "/") // as Keycloak writes a group at the top

@@ -62,8 +62,8 @@ func here(next string) string {
 	return next
 }
 
-// origin returns how the browser of a request reaches the host. Without signin_url that has to be on this machine, since
-// nothing says that passwords and cookies are safe on their way.
+// origin returns how the browser of a request reaches the host. Without signin_url that has to be on this
+// machine, since nothing says that passwords and cookies are safe on their way.
 func (s *Service) origin(v gateway.Visit) (string, error) {
 	if s.URL != "" {
 		return strings.TrimRight(s.URL, "/"), nil
@@ -95,7 +95,7 @@ func (s *Service) renderSignIn(v gateway.Visit, status int, page signInPage) (ga
 	return a, err
 }
 
-// askForToken has a browser ask for a token, as /signin does on a host without a provider.
+// askForToken makes a browser ask for a token, as /signin does on a host without a provider.
 func askForToken(v gateway.Visit) (gateway.Answer, error) {
 	if err := v.SignedIn(); err != nil {
 		return gateway.Answer{}, err
@@ -167,7 +167,7 @@ func (s *Service) failed(err error) error {
 // admit begins the session of an account that a provider has vouched for.
 func (s *Service) admit(v gateway.Visit, account people.Account, next string) (gateway.Answer, error) {
 	var p *people.Person
-	err := forbidden(fmt.Sprintf("%.80q is not in the group %s", account.Name, s.Require), "ask who manages the accounts")
+	err := forbidden(fmt.Sprintf("%.80q is not in the group %s", account.Name, s.Require), "ask the administrator of the accounts")
 	if s.lets(account.Groups) {
 		account.Groups = s.teamsOf(account.Groups)
 		p, err = s.book.Admit(v.Context(), account)
