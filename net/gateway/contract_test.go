@@ -128,7 +128,7 @@ func TestContractsAreTried(t *testing.T) {
 	pageSays(t, try("balance", "it's"), http.StatusOK, "answernull")
 	pageSays(t, try("mint", hostileName, "0"), http.StatusConflict, "nothing to mint for", "line 6 of coin", "REQUIRE n > 0")
 	pageSays(t, try("mint", "a", "many"), http.StatusBadRequest, `n: "many"`)
-	pageSays(t, try("mint", "a"), http.StatusBadRequest, "not whole")
+	pageSays(t, try("mint", "a"), http.StatusBadRequest, "incomplete")
 
 	stale := formFor(t, g, "", "mint", "a", "1")
 	stale.Set("digest", "00")

@@ -99,8 +99,8 @@ func (e upgradedError) Hint() string {
 	return "give it another name, and aergo contract set runs it"
 }
 
-// MayOnlyAnswer says whether a function, which may be nil, writes and emits nothing itself. The contracts that
-// it calls still may.
+// MayOnlyAnswer says whether a function, which may be nil, writes and emits nothing itself. The contracts
+// that it calls still may.
 func MayOnlyAnswer(f *engine.Function) bool { return f != nil && len(f.Writes) == 0 && !f.Tells }
 
 // argumentsOf reads arguments as the parameters of a function say. The contract is nil if it is not a

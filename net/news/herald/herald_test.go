@@ -164,7 +164,7 @@ func TestProposalsAndRefusalsAreTold(t *testing.T) {
 
 	// ben watches, and then may read no more; fay is asked for her approval; lea has nothing to do with it.
 	ben.Wants(200, `value="all" checked`, "/r/shop/-/watch", url.Values{"level": {"all"}})
-	ben.Wants(400, "no level", hosttest.ShopAPI+"watch", map[string]string{"level": "some"})
+	ben.Wants(400, "not a level", hosttest.ShopAPI+"watch", map[string]string{"level": "some"})
 	h.Do(people.Request{Verb: people.Leave, Person: "ben", Teams: []string{"finance"}})
 	hosttest.Followed(t, h.Book)
 
