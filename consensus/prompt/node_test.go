@@ -98,6 +98,7 @@ func TestOnlyTheHeaderThatIsDueIsAdmitted(t *testing.T) {
 		"other delegates":   b.block(nil, func(h *consensus.Header) { h.NextDelegates[0]++ }),
 		"no next delegates": b.block(consensus.AppendKeys(nil, nil), nil),
 		"unsorted ones":     b.block(consensus.AppendKeys(nil, descending), nil),
+		"one of them twice": b.block(consensus.AppendKeys(nil, []key.Public{b.Self, b.Self}), nil),
 	} {
 		if v := b.Examine(block); v != Invalid || len(b.Take()) > 0 {
 			t.Errorf("%s: verdict %d", name, v)
@@ -144,12 +145,16 @@ func TestACertificateTakesAQuorumOfDelegates(t *testing.T) {
 	}
 
 	b.Collect(consensus.Attest(b.signers[2], d.Block))
-	b.Collect(consensus.Attest(b.signers[3], d.Block))
 	got := taken[consensus.Certified](b)
 	if len(got) != 1 {
 		t.Fatalf("%d certificates", len(got))
 	}
 	must.Do(t, got[0].Certificate.Verify(b.Genesis.Lineage, got[0].Delegates, b.Verifier))
+
+	b.Collect(consensus.Attest(b.signers[3], d.Block))
+	if len(taken[consensus.Certified](b)) > 0 {
+		t.Error("a late attestation certified the block again")
+	}
 }
 
 func TestTheHistoryIsBoundedAndLoadsAgain(t *testing.T) {

@@ -84,7 +84,7 @@ func TestWhatIsFinalIsNeverTakenBack(t *testing.T) {
 
 	n.Skip(1)
 	next := add(n.Chain)
-	for name, blocks := range map[string][]object.Hash{"none": nil, "a gap": n.Blocks[4:], "another end": n.Blocks[:4]} {
+	for name, blocks := range map[string][]object.Hash{"none": nil, "a gap": n.Blocks[4:], "another end": {n.Blocks[3], {9}}} {
 		if n.set(next, blocks) == nil {
 			t.Errorf("blocks with %s are taken", name)
 		}
