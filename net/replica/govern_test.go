@@ -77,14 +77,14 @@ func TestChangeIsMadeOnce(t *testing.T) {
 			_, err := d0.node.Govern(t.Context(), d0.repo, tokens(200))
 			governed <- err
 		}()
-		time.Sleep(time.Second)
+		letPass(t, time.Second)
 		d0.node.directoryChanged.notify()
-		time.Sleep(time.Second)
+		letPass(t, time.Second)
 
 		w.member("d1").start()
 		w.member("d2").start()
 		must.Do(t, <-governed)
-		time.Sleep(3 * time.Second)
+		letPass(t, 3*time.Second)
 		after, err := d0.repo.Directory(t.Context())
 		must.Do(t, err)
 		if after.Height != before.Height+1 {
