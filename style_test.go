@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"unicode/utf8"
 )
 
 const (
@@ -20,6 +21,8 @@ const (
 	maxTestFileLines = 700
 	maxFunctionLines = 80
 	maxPackageLines  = 5000 // without its tests
+	maxParameters    = 6
+	maxCommentWidth  = 110 // of a line that holds only a comment; a tab counts as four
 )
 
 // packageLines are other bounds than maxPackageLines. Those above it may only shrink.
@@ -35,6 +38,7 @@ type source struct {
 	path  string // from the root of the module, with slashes
 	file  *ast.File
 	fset  *token.FileSet
+	text  string
 	lines int
 }
 
@@ -44,6 +48,12 @@ func (s *source) folder() string {
 }
 func (s *source) at(p token.Pos) string {
 	return fmt.Sprintf("%s:%d", s.path, s.fset.Position(p).Line)
+}
+
+// textBefore returns what a line has before a position.
+func (s *source) textBefore(p token.Pos) string {
+	at := s.fset.Position(p)
+	return s.text[at.Offset-at.Column+1 : at.Offset]
 }
 
 // walkModule calls fn for every file of the module.
@@ -78,9 +88,14 @@ var parsed = sync.OnceValues(func() ([]*source, error) {
 		if !strings.HasSuffix(path, ".go") {
 			return nil
 		}
-		f, err := parser.ParseFile(fset, path, nil, parser.ParseComments|parser.SkipObjectResolution)
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		f, err := parser.ParseFile(fset, path, text, parser.ParseComments|parser.SkipObjectResolution)
 		if err == nil {
-			all = append(all, &source{path: path, file: f, fset: fset, lines: fset.File(f.FileStart).LineCount()})
+			lines := fset.File(f.FileStart).LineCount()
+			all = append(all, &source{path: path, file: f, fset: fset, text: string(text), lines: lines})
 		}
 		return err
 	})
@@ -115,6 +130,25 @@ func TestFilesAndFunctionsAreShort(t *testing.T) {
 			}
 			if n := s.fset.Position(fn.End()).Line - s.fset.Position(fn.Pos()).Line + 1; n > maxFunctionLines {
 				t.Errorf("%s: %s has %d lines, more than %d", s.at(fn.Pos()), fn.Name.Name, n, maxFunctionLines)
+			}
+			if n := fn.Type.Params.NumFields(); n > maxParameters {
+				t.Errorf("%s: %s has %d parameters, more than %d", s.at(fn.Pos()), fn.Name.Name, n, maxParameters)
+			}
+		}
+	}
+}
+
+func TestCommentsAreNarrow(t *testing.T) {
+	for _, s := range sources(t) {
+		for _, group := range s.file.Comments {
+			for _, c := range group.List {
+				indent := s.textBefore(c.Pos())
+				if strings.Trim(indent, "\t") != "" || strings.HasPrefix(c.Text, "//go:") {
+					continue
+				}
+				if n := 4*len(indent) + utf8.RuneCountInString(c.Text); n > maxCommentWidth {
+					t.Errorf("%s: the comment is %d wide, more than %d", s.at(c.Pos()), n, maxCommentWidth)
+				}
 			}
 		}
 	}
@@ -296,7 +330,8 @@ func TestOnlyTheCommandSeesTheTerminal(t *testing.T) {
 		}
 		ast.Inspect(s.file, func(n ast.Node) bool {
 			name := selector(n)
-			// The keys of object stores are the process's, as its proxy is: no caller holds them, or could store them.
+			// The keys of object stores are the process's, as its proxy is: no caller holds them, or could
+			// store them.
 			isForKeys := name == "os.Getenv" && s.path == "repo/store/bucket/s3/client.go"
 			if slices.Contains(ours, name) && !isForKeys {
 				t.Errorf("%s: %s is for cmd/aergo", s.at(n.Pos()), name)
@@ -321,7 +356,8 @@ func TestTestsNeitherSkipNorSleep(t *testing.T) {
 	}
 }
 
-// TestRandomTestsCanBeRunAgain has random numbers come from a seed: internal/test/random logs it, and takes it back.
+// TestRandomTestsCanBeRunAgain has random numbers come from a seed: internal/test/random logs it, and takes
+// it back.
 func TestRandomTestsCanBeRunAgain(t *testing.T) {
 	drawn := regexp.MustCompile(`^rand\.(Uint|Int|Float|Perm|Shuffle)`)
 	for _, s := range sources(t) {

@@ -46,8 +46,8 @@ func pages(t *testing.T, extension string) map[string]string {
 	return all
 }
 
-// userTexts returns what people read, by where it is: the prose of documents and web pages, and the strings of the
-// program that have several words.
+// userTexts returns what people read, by where it is: the prose of documents and web pages, and the strings
+// of the program that have several words.
 func userTexts(t *testing.T) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
