@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"aergo/internal/test/must"
@@ -255,6 +256,29 @@ func TestGatewayAndTokens(t *testing.T) {
 
 // There is an end to how many tokens there are. Nobody loses one by it, and there is room again for others
 // once some have been revoked.
+func TestTokensChangeAtTheSameTime(t *testing.T) {
+	t.Parallel()
+	tokens, public := TokensOf(t.TempDir()), key.FromSeed([32]byte{1}).Public()
+	var all sync.WaitGroup
+	for i := range 8 {
+		all.Go(func() {
+			gone, stays := fmt.Sprint("gone-", i), fmt.Sprint("stays-", i)
+			_, first := tokens.Add(object.Identity{Key: public, Name: gone})
+			_, second := tokens.Add(object.Identity{Key: public, Name: stays})
+			if n, err := tokens.Revoke(gone); n != 1 || errors.Join(first, second, err) != nil {
+				t.Errorf("revoked %d tokens of %s: %v", n, gone, errors.Join(first, second, err))
+			}
+		})
+	}
+	all.Wait()
+
+	left, err := tokens.read()
+	must.Do(t, err)
+	if len(left) != 8 || strings.Contains(fmt.Sprint(left), "gone") {
+		t.Errorf("these tokens are left: %v", left)
+	}
+}
+
 func TestTokensHaveALimit(t *testing.T) {
 	t.Parallel()
 	tokens := TokensOf(t.TempDir())

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/key"
+	"aergo/repo/lock"
 	"aergo/repo/object"
 )
 
@@ -56,6 +58,15 @@ func (t Tokens) Add(identity object.Identity) (token string, err error) {
 	if err := key.CheckName(identity.Name); err != nil {
 		return "", err
 	}
+	if err := os.MkdirAll(filepath.Dir(t.path), 0o700); err != nil {
+		return "", err
+	}
+	unlock, err := t.lock()
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+
 	all, err := t.read()
 	if err != nil {
 		return "", err
@@ -66,9 +77,7 @@ func (t Tokens) Add(identity object.Identity) (token string, err error) {
 		err := fmt.Errorf("%s: %w: it has %d tokens", t.path, repo.ErrTooLarge, len(all))
 		return "", problem.WithHint("end tokens that nobody uses: aergo daemon token NAME --revoke", err)
 	}
-	if err := os.MkdirAll(filepath.Dir(t.path), 0o700); err != nil {
-		return "", err
-	}
+
 	f, err := os.OpenFile(t.path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return "", err
@@ -84,6 +93,15 @@ func (t Tokens) Revoke(name string) (gone int, err error) {
 
 // remove removes the tokens of the identities that are meant.
 func (t Tokens) remove(meant func(object.Identity) bool) (gone int, err error) {
+	if _, err := os.Stat(t.path); errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	}
+	unlock, err := t.lock()
+	if err != nil {
+		return 0, err
+	}
+	defer unlock()
+
 	all, err := t.read()
 	if err != nil {
 		return 0, err
@@ -100,6 +118,12 @@ func (t Tokens) remove(meant func(object.Identity) bool) (gone int, err error) {
 		return 0, nil
 	}
 	return gone, durable.Replace(durable.Disk(filepath.Dir(t.path)), tokensFile, []byte(left.String()), 0o600)
+}
+
+// lock keeps other writers out, in all processes. Without it, one revocation could bring back the tokens
+// that another has removed.
+func (t Tokens) lock() (unlock func(), err error) {
+	return lock.NewFile(t.path+".lock", "aergo daemon token").Acquire(context.Background(), nil)
 }
 
 type tokenLine struct {
