@@ -34,7 +34,11 @@ func New() *Runtime { return over(table.NewRuntime()) }
 func Of(edition uint64) *Runtime { return over(table.RuntimeOf(edition)) }
 
 func over(tables *table.Runtime) *Runtime {
-	return &Runtime{Runtime: tables, languages: languages.Of(tables.Edition()), builtins: languages.Builtins(tables.Edition())}
+	edition := tables.Edition()
+	return &Runtime{
+		Runtime: tables, languages: languages.Of(edition), builtins: languages.Builtins(edition),
+		book: rule.Book{AllowsMixed: edition >= 2},
+	}
 }
 
 // Languages returns those that the runtime knows.

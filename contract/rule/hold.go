@@ -34,6 +34,10 @@ const Anyone = "*"
 
 // Book reads the rules of tables, and keeps those that it has read. It is safe for concurrent use.
 type Book struct {
+	// AllowsMixed lets one transaction change tables with and without rules. Before edition 2 such a
+	// transaction fails to execute, so aergo 0.2 would refuse a block that has one.
+	AllowsMixed bool
+
 	sets sync.Map // of known, by table
 }
 
@@ -143,7 +147,7 @@ func (h *holding) gather(out *contract.Outcome) error {
 			continue // what lies beside tables
 		}
 		before, exists, err := h.view.Row(e.Key)
-		if errors.Is(err, contract.ErrUndeclared) && h.by == "" && e.Kind == contract.EffectFields {
+		if errors.Is(err, contract.ErrUndeclared) && h.book.AllowsMixed && h.by == "" && e.Kind == contract.EffectFields {
 			// In a table without rules an operation declares only its fields. No rule asks more about such a
 			// row than whether it exists afterwards.
 			if kind != key.KindSchema {

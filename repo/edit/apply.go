@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/contract"
 	"aergo/contract/program"
 	"aergo/contract/table"
 	"aergo/contract/table/format"
@@ -100,6 +101,9 @@ func Prepare(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, ou
 	if p.Count() == before {
 		return nil
 	}
+	if err := checkMixed(ctx, l, p, head); err != nil {
+		return err
+	}
 	if p.Count()-p.Done.Count > branch.MaterialiseTransactions || len(p.Closed) > 0 {
 		_, w, err := c.Begin(ctx)
 		if err != nil {
@@ -115,6 +119,20 @@ func Prepare(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, ou
 		}
 	}
 	c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: b.Name, From: contents, Pending: p})
+	return nil
+}
+
+// checkMixed refuses, in edition 1, a transaction that changes tables with and without rules. Only executing
+// it shows that, and once it was pending, no row could be read.
+func checkMixed(ctx context.Context, l *branch.Ledger, p *branch.Pending, head branch.Block) error {
+	if l.Edition != 1 || p.Count()-p.Done.Count > branch.MaterialiseTransactions || len(p.Closed) > 0 {
+		return nil // Prepare executes larger pools anyway
+	}
+
+	// Other errors say nothing: the pool may name objects that this change has not stored yet.
+	if _, err := l.PendingState(ctx, p, head); errors.Is(err, contract.ErrUndeclared) {
+		return fmt.Errorf("a transaction changes tables with and without rules, which edition 1 cannot execute: %w", branch.ErrUpgrade)
+	}
 	return nil
 }
 
