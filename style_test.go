@@ -140,6 +140,9 @@ func TestFilesAndFunctionsAreShort(t *testing.T) {
 
 func TestCommentsAreNarrow(t *testing.T) {
 	for _, s := range sources(t) {
+		if ast.IsGenerated(s.file) {
+			continue
+		}
 		for _, group := range s.file.Comments {
 			for _, c := range group.List {
 				indent := s.textBefore(c.Pos())

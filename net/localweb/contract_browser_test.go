@@ -31,7 +31,8 @@ CREATE FUNCTION balance(who TEXT) RETURNS INTEGER AS
 END;
 `
 
-// fits fails if the page is wider than the window, or has a field without a label, and leaves a picture of it.
+// fits fails if the page is wider than the window, or has a field without a label, and leaves a picture of
+// it.
 func (w *worker) fits(name string, width int64) {
 	w.t.Helper()
 	const wrong = `(document.documentElement.scrollWidth > innerWidth ? "it is too wide " : "") +
@@ -42,7 +43,8 @@ func (w *worker) fits(name string, width int64) {
 	w.picture(fmt.Sprintf("%s-%d", name, width))
 }
 
-// TestBrowserCallsAContract finds a function, is refused, tries it, calls it and reads its event, without scripts.
+// TestBrowserCallsAContract finds a function, is refused, tries it, calls it and reads its event, without
+// scripts.
 func TestBrowserCallsAContract(t *testing.T) {
 	s, r := serve(t)
 	_, err := r.SetContract(t.Context(), "coin", []byte(coinSource))

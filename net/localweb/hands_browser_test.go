@@ -148,8 +148,8 @@ func (h *hands) drag(from, to string) {
 		chromedp.MouseEvent(chromedp.MouseReleased, toX, toY, chromedp.ButtonLeft, chromedp.ClickCount(1)))
 }
 
-// press presses keys such as Enter or Ctrl+z, and types whatever names no key. As on a keyboard, a key's letter comes with
-// it, so that a page can hold that back.
+// press presses keys such as Enter or Ctrl+z, and types whatever names no key. As on a keyboard, a key's
+// letter comes with it, so that a page can hold that back.
 func (h *hands) press(keys ...string) {
 	h.t.Helper()
 	codes := map[string]int64{
@@ -192,7 +192,8 @@ func (h *hands) strike(key input.DispatchKeyEventParams) {
 	}
 }
 
-// elsewhere does something with the clipboard in a field of its own, as another program would, and returns what that holds.
+// elsewhere does something with the clipboard in a field of its own, as another program would, and returns
+// what that holds.
 func (h *hands) elsewhere(text, key string) string {
 	h.t.Helper()
 	h.evaluate(fmt.Sprintf(`window.other = document.body.appendChild(document.createElement("textarea")); other.value = %q; other.select(); other.focus(); ""`, text))

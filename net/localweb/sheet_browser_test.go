@@ -97,7 +97,8 @@ func TestBrowserSheetByKeyboard(t *testing.T) {
 		h.press("Escape", "Tab")
 		h.until(`document.activeElement.id`, "history")
 
-		// A browser reports late that a dialog has closed. By then the keyboard may be elsewhere, and stays there.
+		// A browser reports late that a dialog has closed. By then the keyboard may be elsewhere, and stays
+		// there.
 		h.press("Ctrl+s")
 		h.says("#drafts", "You have nothing pending")
 		focused := h.await(`new Promise((resolve) => {
