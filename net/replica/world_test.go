@@ -43,6 +43,7 @@ type world struct {
 	names    []string
 	protocol consensus.Protocol
 	first    *directorytree.Tree
+	latency  time.Duration // the most that a message takes; zero for a tenth of a slot
 
 	mu    sync.Mutex
 	nodes map[peer.ID]*member
@@ -310,7 +311,7 @@ func (m *member) Spread(message []byte) error {
 func (m *member) Send(to peer.ID, message []byte) error {
 	message = m.lies.bend(m, message)
 	if _, node := m.reach(to); node != nil {
-		time.AfterFunc(rand.N(slotMillis/10*time.Millisecond), func() { node.Receive(m.id, message) })
+		time.AfterFunc(rand.N(cmp.Or(m.w.latency, slot/10)), func() { node.Receive(m.id, message) })
 	}
 	return nil
 }
