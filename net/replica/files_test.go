@@ -187,7 +187,8 @@ func TestFilesOfAMerge(t *testing.T) {
 		must.Do(t, (replicated.Machine{Repo: here}).SpreadMerged(t.Context(), head.ID))
 		holders := 0
 		for _, name := range w.names {
-			if has, err := stored.Has(t.Context(), w.member(name).repo.Inside(), f); err == nil && has {
+			lacking, err := stored.Lacking(t.Context(), w.member(name).repo.Inside(), stored.SetOf(f))
+			if err == nil && len(lacking) == 0 {
 				holders++
 			}
 		}
