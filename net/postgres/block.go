@@ -121,7 +121,7 @@ func (s *session) tellCommitted(done database.Committed) {
 			shape.ExceptionWords(e, namedExceptions)))
 	}
 	if done.Split {
-		s.notice(levelNotice, errorf(codeDone, "", "the changes do not fit in one aergo transaction: all are written, and merges decide them row by row"))
+		s.notice(levelNotice, errorf(codeDone, "", "the changes do not fit in one transaction of the ledger: all are written, and merges decide them row by row"))
 	}
 }
 

@@ -92,7 +92,7 @@ func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.Ground) 
 // atomically.
 func NotOne(transactions uint64) error {
 	const hint = "commit each change of columns by itself, and up to 512 KiB of rows at a time; or make the changes in a clone, and push them"
-	return problem.WithHint(hint, fmt.Errorf("%w: a network applies only one aergo transaction atomically, and these changes need %d", repo.ErrTooLarge, transactions))
+	return problem.WithHint(hint, fmt.Errorf("%w: a network applies only one transaction of the ledger atomically, and these changes need %d", repo.ErrTooLarge, transactions))
 }
 
 // Outcome returns nil if a block has applied a submission, and otherwise an error that says what happened.

@@ -47,7 +47,7 @@ func OnFunction(name string) string {
 	if instead, ok := functionsElsewhere[strings.ToLower(name)]; ok {
 		return instead + " does that"
 	}
-	return "aergo has the functions of SQLite"
+	return "the available functions are those of SQLite"
 }
 
 // ruleHelp is about rules of other databases.
