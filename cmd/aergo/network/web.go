@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -110,11 +111,11 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 		return err
 	}
 	out := WebJSON{URL: server.URL(), Repository: filepath.Dir(path), Guests: server.Guests()}
-	text := out.URL + "\n"
+	lines := []string{out.URL}
 	for _, g := range out.Guests {
-		text += g.URL + "  for " + g.Name + "\n"
+		lines = append(lines, g.URL+"  for "+g.Name)
 	}
-	if err := cmp.Or(a.UI.Result(out, "%s", text), a.UI.Flush()); err != nil {
+	if err := cmp.Or(a.UI.Result(out, "%s\n", strings.Join(lines, "\n")), a.UI.Flush()); err != nil {
 		return err
 	}
 	if len(out.Guests) > 0 {
