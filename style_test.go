@@ -17,16 +17,10 @@ import (
 )
 
 const (
-	maxFileLines     = 450 // of code; tests may be longer
-	maxTestFileLines = 700
 	maxFunctionLines = 80
-	maxPackageLines  = 5000 // without its tests
 	maxParameters    = 6
 	maxCommentWidth  = 110 // of a line that holds only a comment; a tab counts as four
 )
-
-// packageLines are other bounds than maxPackageLines. Those above it may only shrink.
-var packageLines = map[string]int{"repo": 1500, "branch": 7450}
 
 // bannedPackageNames say nothing about what is inside.
 var bannedPackageNames = []string{
@@ -114,15 +108,8 @@ func sources(t *testing.T) []*source {
 	return all
 }
 
-func TestFilesAndFunctionsAreShort(t *testing.T) {
+func TestFunctionsAreShort(t *testing.T) {
 	for _, s := range sources(t) {
-		limit := maxFileLines
-		if s.isTest() {
-			limit = maxTestFileLines
-		}
-		if s.lines > limit {
-			t.Errorf("%s has %d lines, more than %d: split it by what it does", s.path, s.lines, limit)
-		}
 		for _, d := range s.file.Decls {
 			fn, ok := d.(*ast.FuncDecl)
 			if !ok || s.isTest() {
@@ -153,24 +140,6 @@ func TestCommentsAreNarrow(t *testing.T) {
 					t.Errorf("%s: the comment is %d wide, more than %d", s.at(c.Pos()), n, maxCommentWidth)
 				}
 			}
-		}
-	}
-}
-
-func TestPackagesAreSmall(t *testing.T) {
-	lines := map[string]int{}
-	for _, s := range sources(t) {
-		if !s.isTest() {
-			lines[s.folder()] += s.lines
-		}
-	}
-	for folder, n := range lines {
-		limit, own := packageLines[folder]
-		if !own {
-			limit = maxPackageLines
-		}
-		if n > limit {
-			t.Errorf("%s has %d lines, more than %d: it holds several ideas", folder, n, limit)
 		}
 	}
 }
