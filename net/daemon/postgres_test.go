@@ -194,6 +194,26 @@ func TestPostgresInANetwork(t *testing.T) {
 	c.check(t, insert, "INSERT 0 1")
 	c.check(t, "UPDATE notes SET n = n * 2", "UPDATE 1")
 	c.check(t, "SELECT n, (SELECT author FROM aergo_log) FROM notes", "[2 bob]")
+
+	// Each transaction sets both rows, and changes one. They commit at two delegates at the same time.
+	c.check(t, "INSERT INTO notes VALUES (2, 2)", "INSERT 0 1")
+	l.root = l.roots["d0"]
+	other := l.connectSQL(l.daemons["d0"], "bob", "stock")
+	const sum = "SELECT sum(n) FROM notes"
+	must.Become(t, "both rows at the founder", func() bool { return other.ask(sum) == "[4]" })
+	var commits sync.WaitGroup
+	c.check(t, "BEGIN; UPDATE notes SET n = CASE id WHEN 1 THEN 2 ELSE 0 END", "UPDATE 2")
+	other.check(t, "BEGIN; UPDATE notes SET n = CASE id WHEN 1 THEN 0 ELSE 2 END", "UPDATE 2")
+	for _, each := range []*sqlClient{c, other} {
+		commits.Go(func() {
+			if got := each.ask("COMMIT"); got != "COMMIT" && got != "40001" {
+				t.Errorf("COMMIT gets %s: %q", got, each.notices)
+			}
+		})
+	}
+	commits.Wait()
+	c.check(t, sum, "[2]")
+	other.check(t, sum, "[2]")
 }
 
 // TestPostgresMeetsAnotherSubmitter has a batch arrive between the signing of a transaction and its receipt.

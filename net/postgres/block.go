@@ -14,6 +14,8 @@ const (
 	verbCommit    = "COMMIT"
 	verbRollback  = "ROLLBACK"
 	maxSavepoints = 1000
+
+	maxSavepointNameBytes = 1 << 10
 )
 
 // block is the transaction of a session, as its client sees it. An implicit one, without BEGIN, ends with
@@ -142,6 +144,9 @@ func (s *session) savepoint(name string) error {
 	}
 	if len(b.savepoints) == maxSavepoints {
 		return errorf(codeLimit, "RELEASE frees them", "a transaction has at most %d savepoints", maxSavepoints)
+	}
+	if len(name) > maxSavepointNameBytes {
+		return errorf(codeLimit, "", "the name of a savepoint has at most %d bytes", maxSavepointNameBytes)
 	}
 
 	p := savepoint{name: name, settings: s.settings.values, portals: s.opened}

@@ -69,7 +69,7 @@ func (s *session) copyTo(ctx context.Context, st *statement, format copyformat.F
 	}
 
 	out := s.newRows(p)
-	err := s.answer(ctx, p, func(values [][]byte) error {
+	err := s.fetch(ctx, p, 0, func(values [][]byte) error {
 		cells, err := out.cells(values)
 		if err != nil {
 			return err

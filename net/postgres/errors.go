@@ -44,6 +44,7 @@ const (
 	codeTwoCursors         = "42P03"
 	codeTwoStatements      = "42P05"
 	codeResources          = "53000"
+	codeNoMemory           = "53200"
 	codeTooManyConnections = "53300"
 	codeLimit              = "54000"
 	codeFixed              = "55P02"
@@ -122,6 +123,8 @@ func codeByWords(err error, otherwise string) string {
 		{" has no function ", "42883"}, {"there is no contract ", "42883"}, {"there is a view ", "42P07"}, {"there is no view ", "42P01"},
 		{"there is a table ", "42P07"}, {" has values of type ", "22P02"}, {" is not a date", "22007"},
 		{" is not a number", "22P02"}, {" is no number", "22P02"}, // the second is how contracts say it
+		{" levels are nested", codeLimit}, {" operations are chained", codeLimit}, {"the script has more than ", codeLimit},
+		{"the pattern has more than ", codeLimit},
 	} {
 		if strings.Contains(err.Error(), k[0]) {
 			return k[1]

@@ -24,17 +24,22 @@ func (s *session) parse(msg *pgproto3.Parse) error {
 	if s.statements[msg.Name] != nil {
 		return errorf(codeTwoStatements, "", "there is a prepared statement %.40q already", msg.Name)
 	}
-	if len(s.statements) >= maxStatements || s.statementBytes+len(msg.Name)+len(msg.Query) > maxStatementBytes {
-		return errorf(codeLimit, "close some, or write DEALLOCATE ALL", "a connection has at most %d prepared statements of %d MiB together",
-			maxStatements, maxStatementBytes>>20)
+	if err := s.checkStatementFits(len(msg.Name) + len(msg.Query)); err != nil {
+		return err
 	}
 
-	all := append(command.Split(msg.Query), "")
-	if len(all) > 2 {
-		return errorf(pgsql.CodeSyntax, "prepare them one by one", "there are %d statements", len(all)-1)
+	sql, at := command.Cut(msg.Query, 0)
+	if next, _ := command.Cut(msg.Query, at+len(sql)); next != "" {
+		return errorf(pgsql.CodeSyntax, "prepare them one by one", "there are several statements")
 	}
-	st, err := s.prepare(all[0], msg.ParameterOIDs)
+	st, err := s.prepare(sql, msg.ParameterOIDs)
 	if err != nil {
+		return err
+	}
+	if err := s.checkStatementFits(st.sizeBytes(msg.Name)); err != nil {
+		return err
+	}
+	if err := s.reserveKept(st.sizeBytes(msg.Name)); err != nil {
 		return err
 	}
 
@@ -44,9 +49,25 @@ func (s *session) parse(msg *pgproto3.Parse) error {
 	return nil
 }
 
+// checkStatementFits fails unless the connection may prepare one more statement of a size.
+func (s *session) checkStatementFits(sizeBytes int) error {
+	if len(s.statements) >= maxStatements || s.statementBytes+sizeBytes > maxStatementBytes {
+		return errorf(codeLimit, "close some, or write DEALLOCATE ALL", "a connection has at most %d prepared statements of %d MiB together",
+			maxStatements, maxStatementBytes>>20)
+	}
+	return nil
+}
+
 // sizeBytes is about what a statement takes under a name.
 func (st *statement) sizeBytes(name string) int {
-	return len(name) + len(st.sql) + 8*len(st.params) + 64*len(st.columns)
+	n := len(name) + len(st.sql) + 8*len(st.params)
+	if st.translated != nil {
+		n += len(st.translated.SQL)
+	}
+	for _, c := range st.columns {
+		n += 64 + len(c.Name)
+	}
+	return n
 }
 
 // deallocate forgets a statement, if there is one of the name.

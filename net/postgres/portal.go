@@ -12,11 +12,15 @@ import (
 	"aergo/net/postgres/database"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/repo/sqledit"
 	"aergo/repo/sqlquery/param"
 )
 
 // maxSuspended bounds the answers of a connection that are under way at once. Each has the memory of a query.
 const maxSuspended = 8
+
+// valueBytes is about what the value of a parameter takes beside its content.
+const valueBytes = 64
 
 // portal is a statement with the values of its parameters. It lasts until its transaction ends.
 type portal struct {
@@ -24,8 +28,9 @@ type portal struct {
 	values  []param.Param
 	formats formats
 
-	number uint64 // among those of its session, from 1
-	isDone bool
+	number    uint64 // among those of its session, from 1
+	heldBytes int    // of its statement and values
+	isDone    bool
 	// While its answer is under way:
 	next   func() ([][]byte, error, bool)
 	stop   func()
@@ -47,23 +52,42 @@ func (s *session) openPortal(name string, p *portal) error {
 		return errorf(codeTwoCursors, "", "there is a cursor %.40q already", name)
 	}
 
-	size := p.valueBytes()
+	p.heldBytes = p.sizeBytes(name)
+	for _, v := range p.values {
+		p.heldBytes += valueBytes + len(v.Value)
+	}
+	size := p.heldBytes
 	for _, other := range s.portals {
-		size += len(other.sql) + other.valueBytes()
+		size += other.heldBytes
 	}
 	if len(s.portals) >= maxPortals || size > maxStatementBytes {
 		return errorf(codeLimit, "close some", "a connection has at most %d cursors of %d MiB together", maxPortals, maxStatementBytes>>20)
+	}
+	if err := s.reserveKept(p.heldBytes); err != nil {
+		return err
 	}
 	s.opened++
 	s.portals[name], p.number = p, s.opened
 	return nil
 }
 
-func (p *portal) valueBytes() (n int) {
-	for _, v := range p.values {
-		n += len(v.Value)
+// portalBytes is about what the portals take, with the trees of the statements that are under way.
+func (s *session) portalBytes() (n int) {
+	for _, p := range s.portals {
+		n += p.heldBytes
+		if p.next != nil {
+			n += p.treeBytes()
+		}
 	}
 	return n
+}
+
+// treeBytes is about what a statement takes while it runs, or 0 if that is too little to count.
+func (st *statement) treeBytes() int {
+	if st.tokens <= freeTokens {
+		return 0
+	}
+	return min(tokenBytes*st.tokens, allKeptBytes/2)
 }
 
 func (s *session) closePortal(name string) {
@@ -143,7 +167,11 @@ func (s *session) change(ctx context.Context, p *portal, fn func(values [][]byte
 		return "", database.ReadOnly("write BEGIN READ WRITE", "the transaction is READ ONLY")
 	}
 
-	effect, err := tx.Run(ctx, p.translated.SQL, p.values, s.hearing(ctx, p, fn))
+	var effect sqledit.Effect
+	err = s.withTokens(ctx, p.tokens, func() (err error) {
+		effect, err = tx.Run(ctx, p.translated.SQL, p.values, s.hearing(ctx, p, fn))
+		return err
+	})
 	for _, lost := range effect.Lost {
 		s.notice(levelNotice, errorf(codeDone, "", "%s", lost))
 	}
@@ -180,6 +208,10 @@ func (s *session) fetch(ctx context.Context, p *portal, most uint64, fn func(val
 	if p.isDone {
 		return nil
 	}
+	return s.withTokens(ctx, p.tokens, func() error { return s.fetchRows(ctx, p, most, fn) })
+}
+
+func (s *session) fetchRows(ctx context.Context, p *portal, most uint64, fn func(values [][]byte) error) error {
 	if p.next == nil && most == 0 {
 		p.isDone = true
 		return s.answer(ctx, p, fn)
@@ -218,6 +250,9 @@ func (s *session) start(p *portal) error {
 	}
 	if suspended >= maxSuspended {
 		return errorf(codeLimit, "read one to its end, or close it", "a connection reads at most %d cursors at a time", maxSuspended)
+	}
+	if err := s.reserveKept(p.treeBytes()); err != nil {
+		return err
 	}
 
 	ctx, cancel := context.WithCancelCause(s.ctx)

@@ -61,7 +61,9 @@ type Report struct {
 
 // Server serves the connections of a listener.
 type Server struct {
-	opts Options
+	opts   Options
+	writes database.WriteLog
+	limits memoryLimits
 
 	mu       sync.Mutex
 	sessions map[uint32]*session // that have logged in, by the numbers that clients take for process ids
@@ -77,7 +79,7 @@ func NewServer(opts Options) *Server {
 	if opts.Report == nil {
 		opts.Report = func(Report) {}
 	}
-	return &Server{opts: opts, sessions: map[uint32]*session{}, arriving: map[string]int{}}
+	return &Server{opts: opts, limits: newMemoryLimits(), sessions: map[uint32]*session{}, arriving: map[string]int{}}
 }
 
 // acceptPause follows a failure to accept, such as for want of file descriptors.

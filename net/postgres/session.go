@@ -32,6 +32,10 @@ type session struct {
 	lost   error  // of reading
 	broken error  // of writing
 
+	received     pgproto3.FrontendMessage // last
+	messageBytes int                      // taken from memoryLimits.messages
+	keptBytes    int                      // taken from memoryLimits.kept
+
 	name     string // of the database, as the client has written it
 	db       *database.Database
 	catalog  *catalog.Catalog
@@ -95,6 +99,7 @@ func (s *session) converse(end context.CancelCauseFunc) error {
 			break
 		}
 		s.handle(msg)
+		_ = s.reserveKept(0) // only releases
 		if s.ctx.Err() != nil {
 			return context.Cause(s.ctx)
 		}
@@ -154,26 +159,25 @@ func (s *session) handle(msg pgproto3.FrontendMessage) {
 func (s *session) query(script string) error {
 	s.closePortal("")
 	s.deallocate("")
-	all := command.Split(script)
-	if len(all) == 0 {
+	sql, at := command.Cut(script, 0)
+	if sql == "" {
 		s.send(&pgproto3.EmptyQueryResponse{})
 	}
 
-	before := 0 // bytes of the script
-	for i, sql := range all {
-		before += strings.Index(script[before:], sql)
+	for sql != "" {
+		next, nextAt := command.Cut(script, at+len(sql))
 		tag, err := s.runAlone(sql)
-		if err == nil && i == len(all)-1 {
+		if err == nil && next == "" {
 			err = s.endImplicit()
 		}
 		if err != nil {
-			return shifted(err, script[:before])
+			return shifted(err, script[:at])
 		}
 		s.send(&pgproto3.CommandComplete{CommandTag: []byte(tag)})
 		if err := s.flushIfFull(); err != nil {
 			return err
 		}
-		before += len(sql)
+		sql, at = next, nextAt
 	}
 	return nil
 }
@@ -260,6 +264,7 @@ func (s *session) ready() error {
 
 // close takes back what is open.
 func (s *session) close() {
+	defer s.releaseMemory()
 	s.rollback()
 	s.db.Close()
 }

@@ -77,6 +77,7 @@ func (s *session) arrive(end context.CancelCauseFunc) error {
 	if s.db, err = s.server.opts.Connect(s.ctx, login); err != nil {
 		return err
 	}
+	s.db.Log = &s.server.writes
 	_, _ = rand.Read(s.secret[:]) // it never fails
 	if err := s.server.enter(s); err != nil {
 		return err

@@ -12,6 +12,8 @@ import (
 	"aergo/net/postgres/command"
 	"aergo/net/postgres/wiretype"
 	"aergo/repo"
+	"aergo/repo/sqledit"
+	"aergo/repo/sqlquery/lexeme"
 	"aergo/repo/sqlquery/param"
 )
 
@@ -35,6 +37,7 @@ type statement struct {
 
 	command    command.Command
 	translated *catalog.Statement
+	tokens     int // that are parsed at a time when it runs
 	changes    bool
 	isInner    bool               // it is a part of a command
 	natural    []repo.QueryColumn // as aergo's SQL has described them
@@ -59,7 +62,11 @@ func (s *session) prepare(sql string, stated []uint32) (*statement, error) {
 	}
 
 	err := s.work(verbPrepare, func(ctx context.Context) (err error) {
-		if st.command, err = command.Parse(sql); err != nil {
+		err = s.withTokens(ctx, len(sql), func() (err error) {
+			st.command, err = command.Parse(sql)
+			return err
+		})
+		if err != nil {
 			return err
 		}
 		if err := s.block.admits(st.command); err != nil {
@@ -100,8 +107,17 @@ func (s *session) describeSQL(ctx context.Context, st *statement) (err error) {
 	if err != nil {
 		return err
 	}
-	if st.translated, err = s.catalog.Prepare(ctx, st.sql); err != nil {
+	// Each byte counts as a token here, since an array in a string becomes a list.
+	err = s.withTokens(ctx, len(st.sql), func() (err error) {
+		st.translated, err = s.catalog.Prepare(ctx, st.sql)
 		return err
+	})
+	if err != nil {
+		return err
+	}
+	st.tokens = lexeme.SQLite.Outline(st.translated.SQL, 0).Tokens
+	if st.translated.Own {
+		st.tokens = lexeme.Postgres.Outline(st.sql, 0).Tokens
 	}
 	for i, oid := range st.translated.Params {
 		if p := st.param(i); !p.isStated {
@@ -113,7 +129,11 @@ func (s *session) describeSQL(ctx context.Context, st *statement) (err error) {
 		return nil
 	}
 
-	d, err := tx.Describe(ctx, st.translated.SQL, st.samples())
+	var d sqledit.Description
+	err = s.withTokens(ctx, st.tokens, func() (err error) {
+		d, err = tx.Describe(ctx, st.translated.SQL, st.samples())
+		return err
+	})
 	if err != nil {
 		return st.place(err)
 	}

@@ -2,9 +2,11 @@ package postgres
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"io"
 	"net"
+	"reflect"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -61,18 +63,29 @@ func (s *session) flushIfFull() error {
 
 // receive returns the next message, which is valid until the one after it. A failure ends the connection.
 func (s *session) receive() (pgproto3.FrontendMessage, error) {
+	if s.received != nil { // the reader would keep the last message of each kind, at up to 16 MiB
+		reflect.ValueOf(s.received).Elem().SetZero()
+	}
 	msg, err := s.in.Receive()
 	if err != nil {
 		s.lost = violation(err)
 	}
+	s.received = msg
 	return msg, s.lost
 }
 
-// inbound reads ahead of a session, so that a query ends when its client has gone.
+// inbound reads ahead of a session, so that a query ends when its client has gone. It also follows the bounds
+// of messages: the reader allocates a message as soon as it knows the length, so the header of a large
+// message is held back until the server has memory for it.
 type inbound struct {
 	session *session
 	chunks  chan []byte // closed after the last
 	rest    []byte
+
+	header    [5]byte   // of the current message: its kind and length
+	unread    []byte    // part of the header
+	bodyBytes int       // that are still to come
+	due       time.Time // for the next bytes of a large message; zero for a small one
 }
 
 // readAhead starts reading. It calls gone shortly after the connection has ended, so that what a client
@@ -107,12 +120,66 @@ func afterFailure(err error) <-chan time.Time {
 	return time.After(farewellTime)
 }
 
-// Read implements io.Reader.
+// Read implements io.Reader. It never reads past the end of a message.
 func (in *inbound) Read(p []byte) (int, error) {
+	if len(in.unread) == 0 && in.bodyBytes <= 0 {
+		if err := in.beginMessage(); err != nil {
+			return 0, err
+		}
+	}
+	if len(in.unread) > 0 {
+		n := copy(p, in.unread)
+		in.unread = in.unread[n:]
+		return n, nil
+	}
+
+	n, err := in.readChunk(p[:min(len(p), in.bodyBytes)])
+	in.bodyBytes -= n
+	if !in.due.IsZero() {
+		in.due = in.due.Add(time.Duration(n) * time.Second / minBytesPerSecond)
+	}
+	return n, err
+}
+
+// beginMessage releases the memory of the last message, reads the next header, and waits for memory if that
+// message is large.
+func (in *inbound) beginMessage() error {
 	s := in.session
-	var impatient <-chan time.Time
+	limits := &s.server.limits
+	limits.messages.release(s.messageBytes)
+	s.messageBytes = 0
+	in.due = time.Time{}
+
+	for got := 0; got < len(in.header); {
+		n, err := in.readChunk(in.header[got:])
+		if err != nil {
+			return err
+		}
+		got += n
+	}
+	in.unread = in.header[:]
+	in.bodyBytes = int(int32(binary.BigEndian.Uint32(in.header[1:]))) - 4
+	if in.bodyBytes <= freeMessageBytes || in.bodyBytes > maxMessageBytes { // the reader refuses the latter
+		return nil
+	}
+
+	if err := limits.messages.acquire(s.ctx, in.bodyBytes, limits.wait); err != nil {
+		return err
+	}
+	s.messageBytes = in.bodyBytes
+	in.due = time.Now().Add(limits.stall)
+	return nil
+}
+
+// readChunk returns bytes that have arrived, and waits if there are none.
+func (in *inbound) readChunk(p []byte) (int, error) {
+	s := in.session
+	var impatient, stalled <-chan time.Time
 	if len(in.rest) == 0 && s.block.tx != nil {
 		impatient = time.After(s.server.opts.Patience)
+	}
+	if len(in.rest) == 0 && !in.due.IsZero() {
+		stalled = time.After(time.Until(in.due))
 	}
 
 	for len(in.rest) == 0 {
@@ -124,6 +191,8 @@ func (in *inbound) Read(p []byte) (int, error) {
 			}
 		case <-s.ctx.Done():
 			return 0, context.Cause(s.ctx)
+		case <-stalled:
+			return 0, errorf(codeProtocol, "send smaller statements", "a large message arrives at less than %d KiB a second", minBytesPerSecond>>10)
 		case <-impatient:
 			return 0, errorf(codeIdle, "end transactions with COMMIT or ROLLBACK", "the transaction has been idle for %v", s.server.opts.Patience)
 		}

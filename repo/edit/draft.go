@@ -33,7 +33,8 @@ func (s *Script) ExpectMore() { s.mostUndone = 16 }
 // caller sees it. It remembers what it was asked for, so that this can be written to another script later.
 type Draft struct {
 	*Script
-	scratch *store.Scratch
+	scratch      *store.Scratch
+	rewriteCount int // including those that were taken back
 }
 
 // NewDraft returns a draft on a base, which it leaves as it is. ctx bounds all of its work.
@@ -62,7 +63,7 @@ func NewDraft(ctx context.Context, r *plumbing.Repository, on Base) (*Draft, err
 // can change right after a mark, even if rows have changed before it.
 func (d *Draft) Mark() int {
 	t := d.top()
-	if len(d.levels) == 1 || len(t.rows)+len(t.schemas) > 0 {
+	if len(d.levels) == 1 || t.hasWrites() {
 		d.Begin()
 		t.author, t.counted = nil, nil // a level below the top is not written to again
 	}
@@ -80,27 +81,34 @@ func (d *Draft) Forget(behind int) {
 	for n := len(d.levels); n-1 > behind && len(d.top().schemas) == 0; n-- {
 		t, below := d.levels[n-1], d.levels[n-2]
 		t.schemas, t.rows = below.schemas, append(below.rows, t.rows...)
+		t.rewrites = append(below.rewrites, t.rewrites...)
 		d.levels = append(d.levels[:n-2], t)
 	}
 }
 
 // IsEmpty says whether nothing is remembered.
 func (d *Draft) IsEmpty() bool {
-	return !slices.ContainsFunc(d.levels, func(t *level) bool { return len(t.rows)+len(t.schemas) > 0 })
+	return d.rewriteCount <= maxRewrites && !slices.ContainsFunc(d.levels, (*level).hasWrites)
 }
 
-// FindsSame says whether two states agree on the rows that the draft writes, and on the columns of their
-// tables. It is false if the draft changes columns, since that depends on all rows.
+func (t *level) hasWrites() bool { return len(t.rows)+len(t.schemas)+len(t.rewrites) > 0 }
+
+// isNotOfRows reports whether a transaction changes columns or calls a contract.
+func isNotOfRows(specs []table.Spec) bool { return len(specs[0].Key) == 0 }
+
+// FindsSame reports whether two states agree on the rows that the draft changes or rewrites, and on the
+// columns of their tables. It is false if the draft changes columns, since that depends on all rows.
 func (d *Draft) FindsSame(before, now query.Snapshot) (bool, error) {
-	var all [][]table.Spec
+	if d.rewriteCount > maxRewrites {
+		return false, nil
+	}
 	for _, t := range d.levels {
-		if len(t.schemas) > 0 || slices.ContainsFunc(t.rows, func(specs []table.Spec) bool { return len(specs[0].Key) == 0 }) {
+		if len(t.schemas) > 0 || slices.ContainsFunc(t.rows, isNotOfRows) {
 			return false, nil
 		}
-		all = append(all, t.rows...)
 	}
 
-	keys, workers := rowKeys(all), d.repo.Workers.Workers()
+	keys, workers := rowKeys(d.writes()), d.repo.Workers.Workers()
 	was, err := before.Tree.GetAll(d.ctx, keys, workers)
 	if err != nil {
 		return false, err

@@ -45,6 +45,8 @@ type level struct {
 	schemas []SchemaChange
 	rows    [][]table.Spec // as they were asked for
 	counted [][]table.Spec // the same, with what edits of counters have become
+
+	rewrites []Rewrite // only in a Draft
 }
 
 // authorRows bounds the rows that an author keeps in memory.

@@ -32,13 +32,15 @@ type Effect struct {
 	Rows      uint64   // that it was about
 	Unchanged uint64   // of these, that are as they were
 	Lost      []string `json:",omitempty"` // values that have gone with a column, in words
+
+	rewritten uint64 // of the unchanged rows, those that an upsert in a Transaction has updated
 }
 
-// Affected returns the row count that other databases report: an INSERT does not count rows that it left
-// unchanged.
+// Affected returns the row count that other databases report: an INSERT does not count rows that it has
+// skipped.
 func (e Effect) Affected() uint64 {
 	if e.Statement == dialect.Insert.String() {
-		return e.Rows - e.Unchanged
+		return e.Rows - e.Unchanged + e.rewritten
 	}
 	return e.Rows
 }
@@ -116,6 +118,10 @@ func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source
 
 func (x *executor) all(script []*dialect.Statement) error {
 	for _, st := range script {
+		st, err := st.Load()
+		if err != nil {
+			return err
+		}
 		if err := x.run(st); err != nil {
 			return err
 		}
@@ -138,6 +144,7 @@ type executor struct {
 
 	ctx     context.Context
 	script  *edit.Script
+	draft   *edit.Draft // of the script, in a Transaction; otherwise nil, since the script holds the lock
 	source  sqlquery.Source
 	queries answerer
 	fn      func(sqlquery.Row) error

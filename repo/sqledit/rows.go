@@ -10,6 +10,7 @@ import (
 	"aergo/contract/table/format"
 	"aergo/contract/table/keyless"
 	"aergo/contract/value"
+	"aergo/repo/edit"
 	"aergo/repo/sqlquery"
 	"aergo/repo/sqlquery/dialect"
 	rowkey "aergo/repo/state/key"
@@ -48,7 +49,7 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 		u := &upsert{x: x, st: st, t: t, columns: columns, sets: sets, effect: effect, met: map[string]bool{}}
 		return u.run()
 	}
-	return x.queries.Answer(st.Inserted(columns, t.key), func(row sqlquery.Row) error {
+	take := func(row sqlquery.Row) error {
 		if row.Columns == nil {
 			effect.Rows++
 			return x.add(st, t, columns, row.Values, effect)
@@ -57,7 +58,27 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 			return st.ErrorAt("", "%d values for %d columns", len(row.Columns), len(columns))
 		}
 		return nil
-	})
+	}
+	return x.eachBatch(st, func(batch *dialect.Statement) error { return x.queries.Answer(batch.Inserted(columns, t.key), take) })
+}
+
+// eachBatch calls fn with each batch of an INSERT. All of them see the state before the statement.
+func (x *executor) eachBatch(st *dialect.Statement, fn func(batch *dialect.Statement) error) error {
+	if _, onlyDescribes := x.queries.(describer); onlyDescribes || !st.HasBatches() {
+		return fn(st)
+	}
+	if _, err := x.state(); err != nil {
+		return err
+	}
+	for batch, err := range st.Batches() {
+		if err == nil {
+			err = fn(batch)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // add inserts a row with values for some columns. Other columns get their defaults, even when the row
@@ -204,9 +225,13 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 	}
 	put, incr := table.Spec{Code: table.Put, Table: t.name, Key: key}, table.Spec{Code: table.Incr, Table: t.name, Key: key}
 	moves := map[string][]byte{}
+	var same []string // columns that get the value that they have
 	for i, name := range sets {
 		current, next, added := found[dialect.FoundSet(i, dialect.FoundCurrent)], found[dialect.FoundSet(i, dialect.FoundNext)], found[dialect.FoundSet(i, dialect.FoundAdded)]
 		if isNull(current) && isNull(next) || value.Equal(current, next) {
+			if isNull(added) && !slices.Contains(t.key, name) {
+				same = append(same, name)
+			}
 			continue
 		}
 		if slices.Contains(t.key, name) {
@@ -233,7 +258,18 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 	if len(moves) > 0 {
 		specs, err = x.move(st, t, key, moves, specs)
 	}
+	if len(specs) == 0 || len(same) > 0 {
+		x.noteRewrite(t, key, same)
+	}
 	return key, specs, err
+}
+
+// noteRewrite records a write that leaves columns of a row as they are, so that a Transaction notices if
+// others change the row before it commits.
+func (x *executor) noteRewrite(t target, key []rowkey.Component, columns []string) {
+	if x.draft != nil {
+		x.draft.NoteRewrite(edit.Rewrite{Table: t.name, Key: key, Columns: columns})
+	}
 }
 
 // move returns the operations that give a row another key, followed by further operations on it.

@@ -83,7 +83,10 @@ func parseOne(sql string, params []param.Param) (statement, error) {
 	if len(script) != 1 {
 		return statement{}, dialect.ErrorAt(sql, 0, "send them one by one", "there are %d statements", len(script))
 	}
-	st := script[0]
+	st, err := script[0].Load()
+	if err != nil {
+		return statement{}, err
+	}
 	if verb := st.Verb(); verb == dialect.Begin || verb == dialect.Commit || verb == dialect.Rollback {
 		return statement{}, st.ErrorAt("", "%s is not allowed inside a transaction", verb)
 	}
@@ -227,6 +230,7 @@ func (t *Transaction) open(ctx context.Context) error {
 	}
 	draft.Mark()
 	t.draft, t.x = draft, newExecutor(draft.Script, t.opts.Source)
+	t.x.draft = draft
 	t.x.mostBytes = t.opts.WriteBytes
 	return nil
 }
@@ -260,19 +264,31 @@ func (t *Transaction) Release(behind Savepoint) {
 	}
 }
 
-// HasChanges says whether there is something to write.
+// HasChanges reports whether there is something to write. Setting a row to the values that it has counts,
+// since the row may have other values by now.
 func (t *Transaction) HasChanges() bool { return t.draft != nil && !t.draft.IsEmpty() }
+
+// WrittenKeys returns the state keys of the rows that the transaction writes, changed or not.
+func (t *Transaction) WrittenKeys() [][]byte {
+	if t.draft == nil {
+		return nil
+	}
+	return t.draft.WrittenKeys()
+}
 
 // Ending says how the changes of a transaction are written.
 type Ending struct {
 	AsOne bool // as one transaction of aergo's, and not as one for each row
 	// Serializable requires everything that was read to be unchanged, not only the rows that are written.
 	Serializable bool
+	// Guarded is AsOne for changes that may be applied to a later state: see edit.Draft.WriteGuarded.
+	Guarded bool
 }
 
 // WriteTo writes the changes to a script on the current state of the branch. If others have changed the
 // same rows meanwhile, the statements run again on that state, and the error wraps ErrOvertaken unless each
-// gives the same answer as before. split says that the changes did not fit in one aergo transaction.
+// gives the same answer as before. split says that the changes did not fit in one aergo transaction. No
+// statement may run afterwards.
 func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how Ending) (split bool, err error) {
 	now, err := s.State()
 	if err != nil {
@@ -284,15 +300,18 @@ func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how Ending) (
 			return false, err
 		}
 	}
-	if same {
-		return t.draft.WriteTo(s, how.AsOne)
+	if !same {
+		again, err := t.again(ctx, s.Base())
+		if err != nil || !again.HasChanges() {
+			return false, err
+		}
+		t.draft = again.draft
 	}
 
-	again, err := t.again(ctx, s.Base())
-	if err != nil || !again.HasChanges() {
-		return false, err
+	if how.Guarded {
+		return t.draft.WriteGuarded(s)
 	}
-	return again.draft.WriteTo(s, how.AsOne)
+	return t.draft.WriteTo(s, how.AsOne)
 }
 
 // rowBytes is the approximate overhead of an operation or a value.

@@ -26,13 +26,16 @@ type upsert struct {
 	later [][][]byte      // values for columns, in the order of the statement
 }
 
-// upsertRows bounds how many rows that wait are in one query.
-const upsertRows = 1000
+// Bounds of the waiting rows in one query.
+const (
+	upsertRows   = 1000
+	upsertValues = 20_000
+)
 
 func (u *upsert) run() error {
-	err := u.ask(u.st)
+	err := u.x.eachBatch(u.st, u.ask)
 	for err == nil && len(u.later) > 0 {
-		n := min(len(u.later), upsertRows)
+		n := min(len(u.later), upsertRows, 1+upsertValues/len(u.columns))
 		now, rest := u.later[:n], u.later[n:]
 		u.later = nil
 		clear(u.met)
@@ -91,8 +94,14 @@ func (u *upsert) take(values, found [][]byte) error {
 	} else {
 		u.met[name] = adds && !u.st.IsConditional()
 	}
-	if !isUpdated {
-		return nil
+	if !isUpdated { // Postgres locks the row although the condition is false
+		if key, err = decodeKey(found[1]); err == nil {
+			u.x.noteRewrite(u.t, key, nil)
+		}
+		return err
+	}
+	if len(specs) == 0 && u.x.draft != nil {
+		u.effect.rewritten++
 	}
 	return u.x.writeRow(u.st, u.t, key, specs...)
 }

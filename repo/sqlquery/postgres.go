@@ -137,10 +137,23 @@ func inZone() dateFunction {
 	}
 }
 
+// maxPatternBytes bounds a pattern, whose compiled form is far larger.
+const maxPatternBytes = 256 << 10
+
+func checkPattern(pattern sqlite3.Value) error {
+	if len(pattern.RawText()) > maxPatternBytes {
+		return fmt.Errorf("the pattern has more than %d KiB", maxPatternBytes>>10)
+	}
+	return nil
+}
+
 // matcher returns regexp_like(text, pattern, flags), which keeps the last pattern compiled.
 func matcher() func(args []sqlite3.Value) (any, error) {
 	var compiled *regexp.Regexp
 	return func(args []sqlite3.Value) (_ any, err error) {
+		if err := checkPattern(args[1]); err != nil {
+			return nil, err
+		}
 		if source := "(?s" + args[2].Text() + ")" + args[1].Text(); compiled == nil || compiled.String() != source {
 			if compiled, err = regexp.Compile(source); err != nil {
 				return nil, err
@@ -153,6 +166,9 @@ func matcher() func(args []sqlite3.Value) (any, error) {
 // likeAsGlob returns the pattern of GLOB for one of LIKE, its escape character, and the flag i for letters in
 // any case.
 func likeAsGlob(args []sqlite3.Value) (any, error) {
+	if err := checkPattern(args[0]); err != nil {
+		return nil, err
+	}
 	escape, anyCase := args[1].Text(), args[2].Text() == "i"
 
 	var b strings.Builder

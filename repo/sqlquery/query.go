@@ -16,7 +16,7 @@ var (
 	// ErrStatement is wrapped by errors about statements that are invalid or cannot be answered.
 	ErrStatement = dialect.ErrStatement
 	// ErrLimit is wrapped by errors about queries that exceed a limit.
-	ErrLimit = errors.New("the query takes too much")
+	ErrLimit = dialect.ErrLimit
 )
 
 // Query answers the statements of a script in order. It checks all of them before it runs the first.
@@ -41,13 +41,21 @@ func within(ctx context.Context, most limits, source Source, req Request, fn fun
 	defer s.Close()
 	if len(script) > 1 {
 		for _, st := range script {
+			st, err := st.Load()
+			if err != nil {
+				return err
+			}
 			if _, err := s.Describe(st); err != nil {
 				return err
 			}
 		}
 	}
 	for _, st := range script {
-		err := NoteCut(fn, func(fn func(Row) error) error { return s.Answer(st, fn) })
+		st, err := st.Load()
+		if err != nil {
+			return err
+		}
+		err = NoteCut(fn, func(fn func(Row) error) error { return s.Answer(st, fn) })
 		if err == nil && req.LeftOut {
 			err = s.TellLeftOut(fn)
 		}

@@ -20,6 +20,7 @@ import (
 	"aergo/net/postgres/wiretype"
 	"aergo/repo/query"
 	"aergo/repo/sqlquery"
+	"aergo/repo/sqlquery/lexeme"
 )
 
 // Session is what the catalog knows of a connection. Its functions see what the connection sees: with its
@@ -61,7 +62,7 @@ type Statement struct {
 	Columns []Column
 	Params  []wiretype.OID
 
-	parsed *pgsql.Statement
+	source string // of a statement that is Own; its tree would take fifty times as much
 }
 
 // Column is a column of an answer.
@@ -73,6 +74,11 @@ type Column struct {
 // Prepare parses one statement. Text that is not in the syntax of Postgres may be in aergo's, and is
 // returned unchanged. Errors about the statement are of type *pgsql.Error.
 func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
+	d := c.newDatabase(ctx)
+	if batches := lexeme.Postgres.Outline(sql, 0).Batches; batches != nil {
+		return d.translateBatches(sql, batches)
+	}
+
 	parsed, err := pgsql.Parse(sql)
 	if hasCode(err, pgsql.CodeSyntax) && !pgsql.IsMeant(sql) {
 		return &Statement{SQL: sql}, nil
@@ -80,7 +86,6 @@ func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
 		return nil, err
 	}
 
-	d := c.newDatabase(ctx)
 	if !slices.ContainsFunc(parsed.Tables, d.isSystem) {
 		st, err := d.translate(parsed)
 		if parsed.Query == nil || parsed.Tables != nil || !hasCode(err, pgsql.CodeUnsupported) {
@@ -89,20 +94,64 @@ func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
 		// A query without tables may need arrays, or functions of the catalog.
 	}
 	if parsed.Query == nil {
-		return nil, pgsql.Unsupported("the catalog in a statement that changes something")
+		return nil, errCatalogInChange()
 	}
 
 	q, err := evaluate.Compile(ctx, parsed, d, c.session.MemoryBytes)
 	if err != nil {
 		return nil, err
 	}
-	st := &Statement{Own: true, parsed: parsed}
+	st := &Statement{Own: true, source: sql}
 	for _, column := range q.Columns {
 		st.Columns = append(st.Columns, Column{column.Name, onWire(column.Type)})
 	}
 	for _, t := range q.Params {
 		st.Params = append(st.Params, onWire(t))
 	}
+	return st, nil
+}
+
+func errCatalogInChange() error {
+	return pgsql.Unsupported("the catalog in a statement that changes something")
+}
+
+// translateBatches translates a long INSERT. It translates an INSERT for each batch of rows, and joins the
+// rows again, so that it never holds the tree of the whole statement.
+func (d *database) translateBatches(sql string, batches []lexeme.Span) (*Statement, error) {
+	var st *Statement
+	var text strings.Builder
+	text.Grow(len(sql))
+	head := sql[:batches[0].From]
+	for i, batch := range batches {
+		if i == len(batches)-1 {
+			batch.To = len(sql) // with ON CONFLICT and RETURNING
+		}
+		part := head + sql[batch.From:batch.To]
+		parsed, err := pgsql.Parse(part)
+		switch {
+		case hasCode(err, pgsql.CodeSyntax) && !pgsql.IsMeant(part):
+			return &Statement{SQL: sql}, nil
+		case err != nil:
+			return nil, err
+		case slices.ContainsFunc(parsed.Tables, d.isSystem):
+			return nil, errCatalogInChange()
+		}
+		if st, err = d.translate(parsed); err != nil {
+			return nil, err
+		}
+
+		rowsAt := 0
+		if i > 0 {
+			rowsAt = lexeme.SQLite.Outline(st.SQL, 0).RowsAt
+			text.WriteByte(',')
+		}
+		if text.Len()+len(st.SQL)-rowsAt > pgsql.MaxBytes {
+			err := pgsql.Errorf(pgsql.CodeLimit, "the statement has more than %d MiB in aergo's SQL", pgsql.MaxBytes>>20)
+			return nil, err.WithHint("insert fewer rows at a time, or use COPY")
+		}
+		text.WriteString(st.SQL[rowsAt:])
+	}
+	st.SQL = text.String()
 	return st, nil
 }
 
@@ -147,8 +196,12 @@ func (d *database) translate(parsed *pgsql.Statement) (*Statement, error) {
 // Run answers a statement that is Own. Parameters and values are encoded (see contract/value); a text is
 // parsed as the type of its parameter. Values are valid until fn returns.
 func (c *Catalog) Run(ctx context.Context, st *Statement, params [][]byte, fn func(values [][]byte) error) error {
+	parsed, err := pgsql.Parse(st.source)
+	if err != nil {
+		return err
+	}
 	d := c.newDatabase(ctx)
-	q, err := evaluate.Compile(ctx, st.parsed, d, c.session.MemoryBytes)
+	q, err := evaluate.Compile(ctx, parsed, d, c.session.MemoryBytes)
 	if err != nil {
 		return err
 	}

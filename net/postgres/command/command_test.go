@@ -41,8 +41,15 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestSplit(t *testing.T) {
-	got := Split("; a ';' \";\" -- ;\n b; /* ; */ ; $1; $t$;$$;$t$ E'\\';'; 'open ;")
+func split(script string) (all []string) {
+	for sql, at := Cut(script, 0); sql != ""; sql, at = Cut(script, at+len(sql)) {
+		all = append(all, sql)
+	}
+	return all
+}
+
+func TestCut(t *testing.T) {
+	got := split("; a ';' \";\" -- ;\n b; /* ; */ ; $1; $t$;$$;$t$ E'\\';'; 'open ;")
 	if want := []string{"a ';' \";\" -- ;\n b", "$1", "$t$;$$;$t$ E'\\';'", "'open ;"}; !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}
@@ -62,8 +69,8 @@ func FuzzParse(f *testing.F) {
 		f.Add(sql)
 	}
 	f.Fuzz(func(t *testing.T, script string) {
-		for _, sql := range Split(script) {
-			if again := Split(sql); !strings.Contains(script, sql) || len(again) != 1 || again[0] != sql {
+		for _, sql := range split(script) {
+			if again := split(sql); !strings.Contains(script, sql) || len(again) != 1 || again[0] != sql {
 				t.Errorf("%q is cut into %q", sql, again)
 			}
 			_, _ = Parse(sql)

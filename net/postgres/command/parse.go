@@ -9,24 +9,23 @@ import (
 	"aergo/repo/sqlquery/lexeme"
 )
 
-// Split cuts a script at its semicolons, and leaves out empty statements. It accepts any text, since the
-// statements may be in aergo's SQL too.
-func Split(script string) (all []string) {
-	from, to := 0, 0 // of the statement so far
-	for t := range lexeme.Postgres.Tokens(script) {
-		switch {
-		case t.Word != ";" && from == to:
-			from, to = t.At, t.After()
-		case t.Word != ";":
-			to = t.After()
-		case from < to:
-			all, from = append(all, script[from:to]), to
+// Cut returns the first statement of a script at or after an offset, and where it begins. It skips empty
+// statements, and returns "" at the end. It accepts any text, since the statements may be in aergo's SQL too.
+// A statement that is a small part of the script is a copy, so that keeping it does not keep the script.
+func Cut(script string, from int) (sql string, at int) {
+	for from < len(script) {
+		o := lexeme.Postgres.Outline(script, from)
+		if o.Tokens == 0 {
+			from = o.Next
+			continue
 		}
+		sql = script[o.From:o.To]
+		if len(sql) < len(script)/2 {
+			sql = strings.Clone(sql)
+		}
+		return sql, o.From
 	}
-	if from < to {
-		all = append(all, script[from:to])
-	}
-	return all
+	return "", len(script)
 }
 
 // verbs are the words that commands begin with.
@@ -43,7 +42,7 @@ func Parse(sql string) (_ Command, err error) {
 		return nil, nil
 	}
 
-	p := &parser{lexeme.Postgres.Cursor(sql)}
+	p := &parser{pgsql.Scan(sql)}
 	c := p.command()
 	if p.Next().Kind != lexeme.End {
 		p.unexpected()
@@ -77,15 +76,16 @@ func (p *parser) unexpected() {
 
 func (p *parser) unsupported(what, hint string) { panic(pgsql.Unsupported("%s", what).WithHint(hint)) }
 
-// name reads a name or a number, in lower case unless it is quoted.
+// name reads a name or a number, in lower case unless it is quoted. Like value it returns a copy, since
+// sessions keep names for longer than their statements.
 func (p *parser) name() string {
 	switch t := p.Next(); {
 	case t.Kind == lexeme.Word, t.Kind == lexeme.Number:
-		return strings.ToLower(p.Take().Text)
+		return strings.Clone(strings.ToLower(p.Take().Text))
 	case t.Kind != lexeme.Name || t.Unquoted() == "":
 		p.unexpected()
 	}
-	return p.Take().Unquoted()
+	return strings.Clone(p.Take().Unquoted())
 }
 
 // nameOrAll reads a name, or ALL, for which it returns nothing.
@@ -226,7 +226,7 @@ func (p *parser) set() Command {
 // value reads a string, a name or a number.
 func (p *parser) value() string {
 	if p.Next().Kind == lexeme.String {
-		return p.Take().Unquoted()
+		return strings.Clone(p.Take().Unquoted())
 	}
 	v := p.oneOf("-", "+") + p.name()
 	if p.Accept(".") {
@@ -251,7 +251,7 @@ func (p *parser) declare() Command {
 		p.unsupported("cursors that outlast their transaction", "leave WITH HOLD out, and write BEGIN first")
 	}
 	p.expect("for")
-	c.Query, p.Pos = p.Source[p.Next().At:], len(p.Tokens)-1
+	c.Query, p.Pos = strings.Clone(p.Source[p.Next().At:]), len(p.Tokens)-1
 	return c
 }
 

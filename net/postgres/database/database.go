@@ -62,6 +62,8 @@ type Database struct {
 	// Others returns the repositories that the user may read, this one among them.
 	Others func(ctx context.Context) ([]string, error)
 	Writer Writer
+	// Log is shared by all connections of a server. If it is nil, the connection has its own.
+	Log *WriteLog
 	// IsOwn says that the user owns the repository, and so also sees pending changes, earlier operations
 	// and remote branches.
 	IsOwn bool
@@ -91,6 +93,7 @@ type Transaction struct {
 	repo    *repo.Repo
 	release func()
 	branch  ref.Name // empty for a revision
+	began   uint64   // by the clock of the WriteLog
 }
 
 // Begin begins a transaction on the current state of the database. ctx bounds all of it.
@@ -100,7 +103,10 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 		return nil, err
 	}
 
-	t := &Transaction{db: db, repo: r, release: release}
+	if db.Log == nil {
+		db.Log = new(WriteLog)
+	}
+	t := &Transaction{db: db, repo: r, release: release, began: db.Log.now()}
 	opts := sqledit.Options{Repo: r.Inside(), Spare: &db.spare, MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes}
 	at := &revisions{repo: r, isOwn: db.IsOwn, blocks: map[string]string{}}
 	if opts.Base, err = t.find(ctx, at); err == nil {
@@ -202,9 +208,17 @@ func (t *Transaction) Commit(ctx context.Context, how sqledit.Ending, message st
 	}
 
 	how.AsOne = how.AsOne || !t.db.IsOwn
+	how.Guarded = !t.db.IsOwn && t.repo.IsDelegated() // other nodes accept transactions at the same time
+
+	log, commit, branch := t.db.Log, new(loggedCommit), t.db.Repository+"@"+string(t.branch)
+	defer log.finish(commit)
 	out.Prepared, err = t.db.Writer.Write(ctx, t.repo, t.branch, message, func(s *edit.Script) (err error) {
-		out.Split, err = t.WriteTo(ctx, s, how)
-		return err
+		how.Serializable = how.Serializable || log.isWrittenSince(t.began, branch, t.WrittenKeys())
+		if out.Split, err = t.WriteTo(ctx, s, how); err != nil {
+			return err
+		}
+		log.add(commit, branch, t.WrittenKeys())
+		return nil
 	})
 	return out, err
 }

@@ -198,3 +198,42 @@ func TestSubmissionThatNoBlockHoldsCanBeTriedAgain(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestGuardsStopAMixOfTwoTransactions signs two transactions on the same state, as two nodes of a network do.
+// Each sets both cells, and changes only one of them.
+func TestGuardsStopAMixOfTwoTransactions(t *testing.T) {
+	for _, c := range [][2]string{
+		{"UPDATE duty SET a = id % 2", "UPDATE duty SET a = 1 - id % 2"},
+		{"UPDATE duty SET a = 1, b = 0", "UPDATE duty SET a = 0, b = 1"},
+		{"UPDATE duty SET c = NULL, d = 1", "UPDATE duty SET c = 1, d = NULL"},
+	} {
+		s := newShop(t)
+		s.change("CREATE TABLE duty (id INT PRIMARY KEY, a INT, b INT, c INT, d INT); INSERT INTO duty (id, a, b) VALUES (1, 1, 1), (2, 1, 1)")
+		s.commit()
+
+		var signed [2]repo.Submission
+		for i, sql := range c {
+			tx := s.begin(Name{Branch: "master"}, false)
+			s.want(tx, sql, "")
+			var err error
+			signed[i], _, err = Sign(t.Context(), s.repo, "master", sql, func(script *edit.Script) error {
+				_, err := tx.WriteTo(t.Context(), script, sqledit.Ending{Guarded: true})
+				return err
+			})
+			must.Do(t, err)
+		}
+		const all = "SELECT * FROM duty"
+		first := s.begin(Name{Branch: "master"}, false)
+		s.want(first, c[0], "")
+		want, err := s.run(first, all)
+		must.Do(t, err)
+
+		for _, each := range signed {
+			_, err := s.repo.Submit(t.Context(), each)
+			must.Do(t, err)
+		}
+		_, err = s.repo.SealSubmissions(t.Context(), "master")
+		must.Do(t, err)
+		s.want(s.begin(Name{Branch: "master"}, false), all, want)
+	}
+}

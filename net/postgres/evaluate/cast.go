@@ -198,11 +198,14 @@ func (c *compiler) parse(text string, t Type) any {
 }
 
 func (c *compiler) parseArray(text string, t Type) (Array, bool) {
+	check(pgsql.CheckArray(pgsql.CountElements(text)))
 	elements, ok := pgsql.ParseArray(text)
 	a := Array{Lower: 1, Elements: elements}
 	if t == Int2Vector || t == OIDVector {
+		check(pgsql.CheckArray(len(text) / 2))
 		a, ok = ArrayOf(strings.Fields(text)...), true
 		a.Lower = 0
 	}
+	c.spend(weight(a))
 	return mapped(a, func(element any) any { return c.cast(element, Unknown, t.Element()) }), ok
 }

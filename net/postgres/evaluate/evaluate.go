@@ -46,6 +46,8 @@ type Query struct {
 const (
 	usualBytes   = 256 << 20 // that a query may make, if nobody says
 	maxTextBytes = 16 << 20  // of what a function makes of several texts
+
+	maxPatternBytes = 256 << 10 // of a regular expression, whose compiled form is far larger
 )
 
 // compiler turns a query into closures, and holds what they share while they run. At the first error both

@@ -123,6 +123,7 @@ func split(text, separator string) []string {
 	if separator == "" {
 		return []string{text}
 	}
+	check(pgsql.CheckArray(strings.Count(text, separator) + 1))
 	return strings.Split(text, separator)
 }
 

@@ -216,6 +216,9 @@ func (c *compiler) match(operator string, text, pattern, escape *expr) *expr {
 
 // regular compiles a regular expression. A dot matches the end of a line, too.
 func regular(source, flags string) *regexp.Regexp {
+	if len(source) > maxPatternBytes {
+		panic(tooLarge())
+	}
 	compiled, err := regexp.Compile("(?s" + flags + ")" + source)
 	if err != nil {
 		panic(pgsql.Errorf(pgsql.CodeInvalidPattern, "%v", err))

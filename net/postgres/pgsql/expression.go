@@ -84,7 +84,7 @@ func (p *parser) expression(above int) *Expr {
 
 	e := p.prefixed()
 	for n := 0; p.level() > above; n++ {
-		chain(n)
+		p.chain(n)
 		e = p.infix(e)
 	}
 	return e
@@ -113,7 +113,7 @@ func (p *parser) prefixed() *Expr {
 
 	e := p.primary()
 	for n := 0; ; n++ {
-		chain(n)
+		p.chain(n)
 		switch {
 		case p.Accept("::"):
 			e = &Expr{Op: Cast, Args: []*Expr{e}, Type: p.typeName()}

@@ -10,9 +10,19 @@ import (
 	"aergo/repo/sqlquery/lexeme"
 )
 
+// Scan returns a cursor at the first token of a statement. It panics, for Catch, if there are too many.
+func Scan(source string) lexeme.Cursor {
+	c, ok := lexeme.Postgres.Cursor(source)
+	if !ok {
+		const hint = "write several statements, or pass a long list as one parameter: WHERE id = ANY($1)"
+		panic(Errorf(CodeLimit, "the statement has more than %d tokens", lexeme.MaxTokens).WithHint(hint))
+	}
+	return c
+}
+
 // lex scans a source, and refuses the tokens that Postgres would refuse.
 func lex(source string) lexeme.Cursor {
-	c := lexeme.Postgres.Cursor(source)
+	c := Scan(source)
 	for _, t := range c.Tokens {
 		switch rest := source[t.After():]; {
 		case t.Kind == lexeme.OpenComment:

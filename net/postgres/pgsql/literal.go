@@ -2,8 +2,35 @@ package pgsql
 
 import "strings"
 
+// MaxArrayElements bounds an array.
+const MaxArrayElements = 1 << 20
+
+// CheckArray fails if an array has too many elements.
+func CheckArray(elements int) error {
+	if elements > MaxArrayElements {
+		return Errorf(CodeLimit, "an array has more than %d elements", MaxArrayElements)
+	}
+	return nil
+}
+
+// CountElements returns how many elements the text of an array has, if it is valid and not empty.
+func CountElements(text string) int {
+	count, isQuoted := 1, false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			isQuoted = !isQuoted
+		case c == ',' && !isQuoted:
+			count++
+		}
+	}
+	return count
+}
+
 // ParseArray reads an array with one dimension, as in {a,"b c",NULL}. Its elements are strings, and nil for
-// NULL.
+// NULL. It fails if there are more than MaxArrayElements.
 func ParseArray(text string) (elements []any, ok bool) {
 	rest, opened := strings.CutPrefix(strings.TrimSpace(text), "{")
 	if !opened || strings.TrimSpace(rest) == "}" {
@@ -12,7 +39,7 @@ func ParseArray(text string) (elements []any, ok bool) {
 
 	for {
 		var element any
-		if element, rest, ok = arrayElement(strings.TrimSpace(rest)); !ok {
+		if element, rest, ok = arrayElement(strings.TrimSpace(rest)); !ok || len(elements) == MaxArrayElements {
 			return nil, false
 		}
 		elements = append(elements, element)

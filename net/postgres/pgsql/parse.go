@@ -11,8 +11,9 @@ import (
 // Bounds of a statement.
 const (
 	MaxBytes   = 16 << 20
-	maxDepth   = 200 // of brackets and queries in each other
-	maxChain   = 900 // of operators, joins or unions in a row
+	maxDepth   = 200  // of brackets and queries in each other
+	maxChain   = 900  // of operators, joins or unions in a row
+	maxHeight  = 5000 // of the tree, in which a chain can hold further chains
 	maxParams  = 65535
 	maxColumns = 2000 // of a result, or to sort by
 )
@@ -48,6 +49,11 @@ type parser struct {
 	common   []string // names that WITH has given, and that hold here
 	found    *Statement
 	copiedTo int // the end of the last token that has become a piece
+
+	// height is at least that of the tallest tree made at this depth. A chain is read in a loop, but makes a
+	// tree as tall as it is long, which other packages walk by recursion.
+	height       int
+	outerHeights []int
 }
 
 func newParser(source string) *parser {
@@ -94,16 +100,23 @@ func (p *parser) finish() {
 
 // enter goes one level deeper, and leave comes back.
 func (p *parser) enter() {
+	p.outerHeights = append(p.outerHeights, p.height)
+	p.height = 0
 	if p.depth++; p.depth > maxDepth {
 		panic(Errorf(CodeLimit, "more than %d levels are nested", maxDepth))
 	}
 }
 
-func (p *parser) leave() { p.depth-- }
+func (p *parser) leave() {
+	p.depth--
+	p.height = max(p.outerHeights[p.depth], p.height+1)
+	p.outerHeights = p.outerHeights[:p.depth]
+}
 
 // chain refuses the nth link of a chain that is too long.
-func chain(n int) {
-	if n > maxChain {
+func (p *parser) chain(n int) {
+	p.height++
+	if n > maxChain || p.height > maxHeight {
 		panic(Errorf(CodeLimit, "more than %d operations are chained", maxChain))
 	}
 }

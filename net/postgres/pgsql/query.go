@@ -56,7 +56,7 @@ func around(q *Query) *Query {
 func (p *parser) queryFrom(first *Query) *Query {
 	q := p.intersections(first)
 	for n := 0; p.Is("union", "except"); n++ {
-		chain(n)
+		p.chain(n)
 		q = p.setOperation(q)
 		q.Right = p.intersections(p.operand())
 	}
@@ -75,7 +75,7 @@ func (p *parser) queryFrom(first *Query) *Query {
 
 func (p *parser) intersections(q *Query) *Query {
 	for n := 0; p.Is("intersect"); n++ {
-		chain(n)
+		p.chain(n)
 		q = p.setOperation(q)
 		q.Right = p.operand()
 	}
@@ -124,7 +124,7 @@ func (p *parser) with() []*Common {
 
 	var all []*Common
 	for more := true; more; more = p.Accept(",") {
-		chain(len(p.common))
+		p.chain(len(p.common))
 		c := &Common{Name: p.name(), Columns: p.names(), Recursive: recursive}
 		p.expect("as")
 		_ = p.Accept("materialized") || p.Accept("not", "materialized")
@@ -242,7 +242,7 @@ func (p *parser) window() *Window {
 	w.Order = p.ordering()
 
 	for n := 0; !p.Accept(")"); n++ {
-		chain(n)
+		p.chain(n)
 		t := p.take()
 		if t.Kind != lexeme.Word && t.Kind != lexeme.Number {
 			panic(Unsupported("window frames with offsets other than plain numbers"))
@@ -256,7 +256,7 @@ func (p *parser) window() *Window {
 func (p *parser) sources() []*Source {
 	var all []*Source
 	for more := true; more; more = p.Accept(",") {
-		chain(len(all))
+		p.chain(len(all))
 		all = append(all, p.joins())
 	}
 	return all
@@ -268,7 +268,7 @@ func (p *parser) joins() *Source {
 
 	s := p.origin()
 	for n := 0; p.Is("natural", "cross", "inner", "left", "right", "full", "join"); n++ {
-		chain(n)
+		p.chain(n)
 		s = &Source{Join: "inner", Left: s, Natural: p.Accept("natural")}
 		isCross := p.Accept("cross")
 		if p.Is("left", "right", "full") {

@@ -200,7 +200,7 @@ func (t *translator) membership(e *pgsql.Expr) string {
 		}
 		return t.tight(left) + words + list(array.Args, candidate) + ")"
 	case pgsql.String:
-		return t.tight(left) + words + list(elementsOf(array.Text), candidate) + ")"
+		return t.tight(left) + words + list(t.elementsOf(array.Text), candidate) + ")"
 	case pgsql.Param:
 		if t.params[array.N-1] = stated; stated == nil {
 			t.params[array.N-1] = &pgsql.Type{Name: nameOf(t.typeOf(left)), IsArray: true}
@@ -212,7 +212,9 @@ func (t *translator) membership(e *pgsql.Expr) string {
 }
 
 // elementsOf returns the elements of an array that is written as a string.
-func elementsOf(array string) (all []*pgsql.Expr) {
+func (t *translator) elementsOf(array string) (all []*pgsql.Expr) {
+	const elementBytes = 256
+	t.spend(elementBytes * pgsql.CountElements(array))
 	elements, ok := pgsql.ParseArray(array)
 	if !ok {
 		panic(pgsql.Errorf(pgsql.CodeInvalidText, "%.60q is not an array", array))

@@ -101,6 +101,17 @@ func appendArrayText(dst []byte, forms [][]byte) []byte {
 	return append(dst, '}')
 }
 
+// countElements returns how many elements an array says that it has.
+func countElements(isBinary bool, data []byte) int {
+	if !isBinary {
+		return pgsql.CountElements(string(data))
+	}
+	if len(data) < 20 {
+		return 0
+	}
+	return int(min(binary.BigEndian.Uint32(data[12:]), math.MaxInt32))
+}
+
 func parseArrayText(element OID, text string) ([]byte, bool) {
 	forms, ok := pgsql.ParseArray(text)
 	elements := make([][]byte, len(forms))
@@ -128,7 +139,7 @@ func parseArrayBinary(element OID, data []byte) ([]byte, bool) {
 
 	count := order.Uint32(data[12:])
 	var elements [][]byte
-	for data = data[20:]; len(data) >= 4; {
+	for data = data[20:]; len(data) >= 4 && uint64(len(elements)) < uint64(count); {
 		length := order.Uint32(data)
 		if data = data[4:]; length == nullLength {
 			elements = append(elements, value.AppendNull(nil))

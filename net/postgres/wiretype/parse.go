@@ -17,8 +17,14 @@ import (
 
 // Parse returns the encoded value that a client has sent as a value of a type. Floats become the shortest
 // decimals that round to them, arrays and JSON arrays become lists, and other JSON becomes its text. The
-// error wraps ErrMisfit.
+// error wraps ErrMisfit, unless it is about an array that is too long.
 func Parse(o OID, isBinary bool, data []byte) ([]byte, error) {
+	if o.Element() != 0 {
+		if err := pgsql.CheckArray(countElements(isBinary, data)); err != nil {
+			return nil, err
+		}
+	}
+
 	parse := parseText
 	if isBinary {
 		parse = parseBinary

@@ -218,6 +218,10 @@ func (p *parser) together(c *change, columns []name) {
 		p.Pos = from
 		at := p.Next().At
 		given := &common{name: nameToken("the query", at), query: p.subquery()}
+		p.repeatedTokens += p.Pos - from + len(columns)
+		if len(p.Tokens)+p.repeatedTokens > lexeme.MaxTokens {
+			refuseSize(p.Source, at, "set fewer columns at a time", "the query is too large to set %d columns", len(columns))
+		}
 		for n := range columns {
 			given.columns = append(given.columns, nameToken(strconv.Itoa(n), at))
 		}
@@ -262,7 +266,8 @@ func (s *Statement) Of(rows [][]string) (_ *Statement, err error) {
 	for i, row := range rows {
 		lists[i] = "(" + strings.Join(row, ", ") + ")"
 	}
-	p := newParser("VALUES " + strings.Join(lists, ", "))
+	text := "VALUES " + strings.Join(lists, ", ")
+	p := newParser(text, lexeme.Span{To: len(text)})
 	p.Source = s.source // errors point at the statement
 	for i := range p.Tokens {
 		p.Tokens[i].At = s.at

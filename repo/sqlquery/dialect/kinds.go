@@ -84,12 +84,21 @@ func (r *resolver) expr(e *expr, sc *scope) {
 	e.kind, e.source, e.as, e.wrap = Unknown, nil, "", wrapNone
 	e.odd, e.guard, e.instead = false, "", nil
 	if e.isSearch() {
+		before := len(e.args)
 		e.spread(sc)
+		r.spend(e.token.At, 2*tokenBytes*(len(e.args)-before))
+	}
+
+	r.height++
+	if r.height > maxHeight {
+		r.refuse(e.token, "", "more than %d operations are chained here", maxHeight)
 	}
 	r.all(e.args, sc)
 	if e.query != nil {
 		r.query(e.query, sc, nil)
 	}
+	r.height--
+
 	if r.hasParameters {
 		e.expectOperands()
 	}
@@ -197,6 +206,7 @@ func (r *resolver) literal(e *expr) {
 		}
 		if _, fits := n.Int64(); !fits || n.Scale() > 0 || n.Coefficient().String() != e.as {
 			e.kind, e.wrap, e.as = Number, wrapExact, "'"+string(n.Append(nil))+"'"
+			r.spend(e.token.At, max(len(e.as)-len(e.token.Text), 0)) // 1e900
 		}
 	default:
 		switch e.word {

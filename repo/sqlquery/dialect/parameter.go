@@ -23,12 +23,16 @@ type parameter struct {
 	first token
 	given *param.Param // nil while a statement is only described
 	kind  Kind         // that its places ask for; Null if none does
+
+	literals map[value.Type]*expr // of a long value, by the type that it was read as
 }
 
+// sharedBytes is the size from which the occurrences of a parameter share one copy of its value.
+const sharedBytes = 64
+
 // nameParameters sets the Word of each parameter to $ and its name. A bare ? gets the highest number so far
-// plus one.
-func nameParameters(tokens []token) {
-	highest := 0
+// plus one. It returns the new highest number.
+func nameParameters(tokens []token, highest int) int {
 	for i, t := range tokens {
 		if t.Kind != lexeme.Parameter {
 			continue
@@ -42,6 +46,7 @@ func nameParameters(tokens []token) {
 		}
 		tokens[i].Word = "$" + name
 	}
+	return highest
 }
 
 // parameter reads a parameter where a value is expected.
@@ -88,7 +93,9 @@ func Bind(script []*Statement, params []param.Param) error {
 	for _, s := range script {
 		for _, name := range s.Parameters() {
 			p := s.parameters[name]
-			if p.given, used[name] = given[name], true; p.given == nil {
+			p.given, p.literals = given[name], nil
+			used[name] = true
+			if p.given == nil {
 				return ErrorAt(s.source, p.first.At, "give it one, as aergo sql --param "+name+"=VALUE does", "parameter %s has no value", p.first.Text)
 			}
 		}
@@ -110,7 +117,7 @@ func (s *Statement) Parameters() []string {
 // given. A statement with missing values can be written, to learn its columns, but must not run.
 func (s *Statement) Give(params []param.Param) {
 	for _, p := range s.parameters {
-		p.given = nil
+		p.given, p.literals = nil, nil
 	}
 	for i, given := range params {
 		if p := s.parameters[given.Name]; p != nil {
@@ -166,6 +173,32 @@ var typesOfKinds = [Dated + 1]value.Type{
 
 // take turns a parameter into a literal, where a value of the kind is expected.
 func (e *expr) take(kind Kind) {
+	p := e.parameter
+	if p.given == nil || len(p.given.Value) < sharedBytes {
+		e.convert(kind)
+		return
+	}
+
+	typ := value.TypeAny
+	if p.given.Untyped {
+		typ = typesOfKinds[kind]
+	}
+	if p.literals == nil {
+		p.literals = map[value.Type]*expr{}
+	}
+	shared := p.literals[typ]
+	if shared == nil {
+		shared = &expr{parameter: p}
+		shared.convert(kind)
+		p.literals[typ] = shared
+	}
+	e.token.Kind, e.token.Text = shared.token.Kind, shared.token.Text
+	e.kind, e.bound = shared.kind, shared.bound
+	e.as, e.wrap = "", shared.wrap
+}
+
+// convert is take, with a new copy of the value.
+func (e *expr) convert(kind Kind) {
 	e.as, e.wrap = "", wrapNone
 	become := func(token lexeme.Kind, text string, k Kind, bound any) {
 		e.token.Kind, e.token.Text, e.kind, e.bound = token, text, k, bound
@@ -226,9 +259,9 @@ func (e *expr) expectOperands() {
 		}
 	case opCase:
 		last := len(e.args) - 1
-		when, results := e.args[:1:1], e.args[last:]
+		when, results := e.args[:1:1], slices.Clip(e.args[last:])
 		for i := 1; i < last; i += 2 {
-			when, results = append(when, e.args[i]), append(slices.Clip(results), e.args[i+1])
+			when, results = append(when, e.args[i]), append(results, e.args[i+1])
 		}
 		if expectAlike(results...); e.args[0] == nil {
 			expectAll(Bool, when...)

@@ -21,40 +21,11 @@ type Statement struct {
 	view       string      // that the query is to become
 
 	parameters map[string]*parameter // by name
-}
+	tokens     int                   // that it was parsed from
+	batches    []lexeme.Span         // of an INSERT: the rows after those in change
 
-// MaxScriptBytes bounds a script.
-const MaxScriptBytes = 16 << 20
-
-const (
-	maxDepth = 200 // of brackets and queries inside each other
-	maxChain = 900 // of operators, as in a OR b OR c
-)
-
-// Parse parses a script of statements separated by semicolons. It also returns all names in it, in lower
-// case. Errors are of type *Error.
-func Parse(source string) (_ []*Statement, _ map[string]bool, err error) {
-	defer catch(&err)
-	if len(source) > MaxScriptBytes {
-		return nil, nil, ErrorAt(source, 0, "run several scripts, or aergo import for rows in a file", "the script has more than %d MiB", MaxScriptBytes>>20)
-	}
-
-	p := newParser(source)
-	var script []*Statement
-	for p.Next().Kind != lexeme.End {
-		if from := p.Pos; !p.Accept(";") && !p.foreignKeys() {
-			script = append(script, p.statement())
-			p.checkParameters(p.Tokens[from:p.Pos])
-		}
-	}
-
-	names := map[string]bool{}
-	for _, t := range p.Tokens {
-		if t.Kind == lexeme.Word || t.Kind == lexeme.Name {
-			names[strings.ToLower(t.Unquoted())] = true
-		}
-	}
-	return script, names, nil
+	isUnloaded    bool // see Load
+	numberedAfter int  // the highest number of a parameter in the statements before an unloaded one
 }
 
 // foreignKeys skips PRAGMA foreign_keys=OFF, with which SQLite begins its dumps. References are enforced
@@ -71,8 +42,7 @@ func (p *parser) foreignKeys() bool {
 
 // statement reads a statement up to its semicolon.
 func (p *parser) statement() *Statement {
-	p.parameters = map[string]*parameter{}
-	s := &Statement{source: p.Source, at: p.Next().At, parameters: p.parameters}
+	s := &Statement{source: p.Source, at: p.Next().At, parameters: p.parameters, tokens: len(p.Tokens), batches: p.batches}
 	if p.Accept("explain") {
 		s.explain = "EXPLAIN"
 		if p.Accept("query") {
@@ -238,11 +208,10 @@ func (p *parser) identifier() token {
 
 // part reads SELECT ... up to ORDER BY, or VALUES.
 func (p *parser) part() *part {
-	c := &part{}
 	if p.Accept("values") {
-		c.values = lexeme.List(&p.Cursor, func() []*expr { return bracketed(p, p.value) })
-		return c
+		return p.rows()
 	}
+	c := &part{}
 	p.expect("select")
 	if p.Is("distinct", "all") {
 		c.distinct = strings.ToUpper(p.Take().Text)
@@ -266,14 +235,20 @@ func (p *parser) part() *part {
 	return c
 }
 
+// rows reads what follows VALUES.
+func (p *parser) rows() *part {
+	return &part{values: lexeme.List(&p.Cursor, func() []*expr { return bracketed(p, p.value) })}
+}
+
 func (p *parser) item() *item {
+	at := p.Next().At
 	if p.Accept("*") {
-		return &item{star: true}
+		return &item{star: true, at: at}
 	}
 	if p.Peek(1).Word == "." && p.Peek(2).Word == "*" {
 		of := p.identifier()
 		p.expect(".", "*")
-		return &item{star: true, of: &of}
+		return &item{star: true, at: at, of: &of}
 	}
 	from := p.Pos
 	return &item{value: p.value(), text: p.Since(from), alias: p.alias()}

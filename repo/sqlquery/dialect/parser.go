@@ -12,15 +12,23 @@ type token = lexeme.Token
 // parser reads tokens. At the first error it panics with a failure.
 type parser struct {
 	lexeme.Cursor
-	depth int
+	depth   int
+	batches []lexeme.Span // of rows that are not among the tokens
+
+	repeatedTokens int // that were parsed more than once
 
 	parameters map[string]*parameter // of the statement, by name
 	values     map[int]bool          // offsets in the source at which parameters were read
 }
 
-// newParser scans a source, and refuses what the lexer could not read.
-func newParser(source string) *parser {
-	p := &parser{Cursor: lexeme.SQLite.Cursor(source), values: map[int]bool{}}
+// newParser scans parts of a source, and refuses what the lexer could not read.
+func newParser(source string, parts ...lexeme.Span) *parser {
+	cursor, ok := lexeme.SQLite.Cursor(source, parts...)
+	if !ok {
+		refuseSize(source, parts[0].From, helpSplitStatement, "the statement has more than %d tokens", lexeme.MaxTokens)
+	}
+
+	p := &parser{Cursor: cursor, parameters: map[string]*parameter{}, values: map[int]bool{}}
 	for i, t := range p.Tokens {
 		switch {
 		case t.Kind == lexeme.OpenComment:
@@ -35,7 +43,6 @@ func newParser(source string) *parser {
 			p.Tokens[i].Kind = lexeme.Name // as in SQLite: 'accounts'.* and accounts.'id' can mean nothing else
 		}
 	}
-	nameParameters(p.Tokens)
 	return p
 }
 

@@ -67,7 +67,9 @@ func (q *Query) ErrorAt(offset int, help, format string, args ...any) *Error {
 
 // Write returns the statement as SQLite runs it, with the tables of a catalogue. If wide, integer results
 // may have more than 64 bits. Otherwise the functions named int_* fail on overflow.
-func (s *Statement) Write(c Catalogue, wide bool) (*Query, error) {
+func (s *Statement) Write(c Catalogue, wide bool) (_ *Query, err error) {
+	defer catch(&err)
+
 	r := &resolver{place: place{source: s.source}, catalogue: c, wide: wide, hasParameters: len(s.parameters) > 0}
 	if s.view != "" {
 		r.views = []string{s.view}

@@ -57,6 +57,9 @@ type resolver struct {
 	met       []*source // tables
 	viewUses  int
 
+	spentBytes int // see spend
+	height     int // of the expressions that are being resolved
+
 	hasParameters bool
 	isRandom      bool // something was met that differs each time
 	mixesKinds    bool // see Query
@@ -170,7 +173,7 @@ func (r *resolver) common(c *common, sc *scope) {
 			if c.result == nil {
 				c.result = named(columns)
 			}
-			sc.common = append(slices.Clone(before), c)
+			sc.common = append(before, c) //nolint:gocritic // only c ever gets this position
 		})
 		known := c.result
 		c.result = named(c.query.columns)
@@ -206,7 +209,9 @@ func (r *resolver) part(p *part, outer *scope) ([]Column, *scope) {
 					r.refuse(s.name, "name the columns that you want", "%s has more columns than a query can show", s.name.Unquoted())
 				}
 			}
-			columns = append(columns, sc.star(i.of)...)
+			all := sc.star(i.of)
+			r.spend(i.at, columnBytes*len(all))
+			columns = append(columns, all...)
 			continue
 		}
 		r.expr(i.value, sc)
@@ -262,6 +267,7 @@ func (r *resolver) origin(s *source, sc *scope) {
 		r.table(s, sc)
 		r.met = append(r.met, s)
 	}
+	r.spend(s.name.At, sourceBytes+columnBytes*len(s.columns))
 	sc.sources = append(sc.sources, s)
 }
 

@@ -74,6 +74,7 @@ type part struct {
 // item is a column of a result, or with a star several.
 type item struct {
 	star  bool
+	at    int    // of a star: byte of the source
 	of    *token // in accounts.*
 	value *expr
 	alias *token

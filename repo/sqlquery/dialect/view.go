@@ -67,9 +67,11 @@ func (r *resolver) view(s *source, revision string) {
 	}
 
 	script, _, err := Parse(text[:min(len(text), maxViewBytes)])
-	if err != nil || len(text) > maxViewBytes || len(script) != 1 || script[0].verb != Select || script[0].explain != "" || len(script[0].parameters) > 0 {
+	if err != nil || len(text) > maxViewBytes || len(script) != 1 || !script[0].canBeView() {
 		r.refuse(s.name, "CREATE OR REPLACE VIEW gives it one", "view %s has an invalid query", name)
 	}
+
+	r.spend(s.name.At, tokenBytes*script[0].tokens)
 
 	outer := r.place
 	r.place = place{source: text, revision: revision, views: append(slices.Clip(r.views), name)}
@@ -81,6 +83,10 @@ func (r *resolver) view(s *source, revision string) {
 	}
 	check(err)
 	s.table, s.view, s.columns = nil, script[0].query, script[0].query.columns
+}
+
+func (s *Statement) canBeView() bool {
+	return s.verb == Select && s.query != nil && s.explain == "" && len(s.parameters) == 0
 }
 
 // view writes the query of a view. Errors of SQLite in any part of it point at the view's name.

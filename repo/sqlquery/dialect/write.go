@@ -22,6 +22,7 @@ type writer struct {
 func (w *writer) put(words ...string) {
 	for _, word := range words {
 		if word != "" {
+			w.checkSize(len(word))
 			w.text.WriteString(word)
 			w.text.WriteByte(' ')
 		}

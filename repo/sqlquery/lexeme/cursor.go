@@ -9,9 +9,35 @@ type Cursor struct {
 	Pos    int     // index of the next token
 }
 
-// Cursor scans a whole source, and returns a cursor at its first token.
-func (x Syntax) Cursor(source string) Cursor {
-	return Cursor{Source: source, Tokens: append(slices.Collect(x.Tokens(source)), Token{Kind: End, At: len(source)})}
+// MaxTokens bounds the tokens of a Cursor, and so the memory that a parser takes for a statement.
+const MaxTokens = 1 << 19
+
+// Cursor scans parts of a source, or all of it if none is given, and returns a cursor at their first token.
+// If they have more than MaxTokens, it allocates nothing and returns false.
+func (x Syntax) Cursor(source string, parts ...Span) (Cursor, bool) {
+	if parts == nil {
+		parts = []Span{{0, len(source)}}
+	}
+	all := func(yield func(Token) bool) {
+		for _, part := range parts {
+			text := source[:part.To]
+			for t := x.Scan(text, part.From); t.Kind != End; t = x.Scan(text, t.After()) {
+				if !yield(t) {
+					return
+				}
+			}
+		}
+	}
+
+	count := 0
+	for range all {
+		count++
+		if count > MaxTokens {
+			return Cursor{}, false
+		}
+	}
+	tokens := slices.AppendSeq(make([]Token, 0, count+1), all)
+	return Cursor{Source: source, Tokens: append(tokens, Token{Kind: End, At: len(source)})}, true
 }
 
 // Next returns the next token without taking it.

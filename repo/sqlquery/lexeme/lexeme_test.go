@@ -61,7 +61,7 @@ func TestEscapes(t *testing.T) {
 }
 
 func TestCursor(t *testing.T) {
-	c := SQLite.Cursor(`Order /* so */ BY a, "by" `)
+	c, _ := SQLite.Cursor(`Order /* so */ BY a, "by" `)
 	if c.Accept("order", "a") || !c.Is("by", "order") || !c.Accept("order", "by") {
 		t.Fatal("words are accepted all together or not at all")
 	}
