@@ -29,7 +29,7 @@ func repoRooms() []room {
 			// Files that show tables, for people; no daemon has any.
 			path:    "repo/worktree",
 			below:   []string{"repo/imports/change", "repo/worktree/lockfile", "repo", "repo/imports", "contract/table", "contract/table/form", "contract/table/findkey", "contract/table/keyless", "contract/table/formats", "contract/table/format", "contract/table/format/charset", "contract/table/spelling", "contract/value", "repo/lock", "repo/object", "repo/state/key"},
-			outside: []string{zstd},
+			outside: []string{zstd, unix},
 			tests:   []string{"repo/local", excelize},
 		},
 		{path: "repo/worktree/lockfile"},

@@ -89,6 +89,10 @@ func fileKinds() []Kind {
 		{ID: "files.open", Sentinel: worktree.ErrOpen, Exit: ExitBusy, Code: "busy", Hint: "close it there, or remove the lock file if that program has crashed; then aergo sync"},
 		{ID: "files.cut", Sentinel: worktree.ErrCut, Exit: ExitNo, Code: "most-rows", Hint: "save it again; if it is whole: aergo add FILE"},
 		{ID: "files.form", Sentinel: worktree.ErrForm, Exit: ExitNo, Code: "disputed", Hint: "aergo add FILE --form mine gives others yours, and --form theirs gives you theirs; either way your rows are taken in"},
+		{ID: "files.owned", Sentinel: worktree.ErrOwned, Exit: ExitNo, Code: "shared",
+			Hint: "to use it in this clone instead: aergo add --take-over FILE"},
+		{ID: "files.shared-tie", Sentinel: worktree.ErrSharedTie, Exit: ExitUsage, Code: "usage",
+			Hint: "to make it an ordinary file in all clones: aergo del aergo-files FILE"},
 		{ID: "files.key", Sentinel: worktree.ErrKey, Exit: ExitUsage, Code: "usage", Hint: "name the column whose values name the rows: aergo add FILE --key COLUMN"},
 	}
 }

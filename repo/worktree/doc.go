@@ -8,7 +8,7 @@
 // That copy is the base against which package imports finds the file's edits and the table's changes. Merging
 // the two tells what each side lacks: Take updates the table, and Write the file. Where both have changed a
 // cell, the file keeps its value. A file that was saved over newer rows descends from a version older than
-// the copy (versions.go).
+// the copy (versions.go). A file belongs to one clone, whose base is the only valid one (owner.go).
 //
 // The package changes tables only through repo.Door. It refuses to follow links, to leave the folder, to
 // overwrite a file that it does not know, and to guess which of two values was meant.

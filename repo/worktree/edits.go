@@ -21,6 +21,7 @@ type edits struct {
 	saved    bool         // the file has other rows than aergo wrote last
 	unseen   change.List  // what aergo has written into the file, and it was saved without
 	dropped  change.Names // columns that aergo has taken out, and it was saved with, by field
+	kept     []string     // dropped columns that stay in the file because they have edits
 	disputed change.Cells // that aergo has written, and that are edited in the older version as well
 	returned change.Cell  // the one cell that was edited, if it goes back to what it was before aergo wrote it
 }
@@ -59,6 +60,9 @@ func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*
 	}
 	if fault != nil {
 		return &edits{Edits: imports.Edits{Table: e.Table, Copy: e.Copy}, fault: fault}, nil
+	}
+	for _, column := range droppedIn(e.Copy) {
+		e.keepEdited(column)
 	}
 	if e.saved = true; !mayBeOld {
 		return e, nil

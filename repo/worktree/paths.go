@@ -16,7 +16,8 @@ import (
 )
 
 // A file outside the repository's parent folder is a working file in this clone only. It is identified by its
-// absolute path, and forgotten once it is deleted. Its tie is kept in the record and never shared.
+// absolute path, and forgotten once it is deleted. Its tie is kept in the record and never shared. No other
+// clone may use it meanwhile (owner.go).
 
 func isElsewhere(name string) bool { return filepath.IsAbs(name) }
 
@@ -73,6 +74,9 @@ func formatOf(name string) string {
 // Path turns an absolute path into a working file's name. The path of a file outside the folder stays
 // absolute.
 func (t *Tree) Path(absolute string) (string, error) {
+	if t.record.Files[absolute] != nil { // its folder may have become a link since it was added
+		return absolute, nil
+	}
 	folder, err := filepath.EvalSymlinks(t.root.Name())
 	if err != nil {
 		return "", err
@@ -134,7 +138,7 @@ func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
 	}
 	var names []string
 	for i := range edited {
-		if e := &edited[i]; !e.Missing && t.isBelow(e.Path, folder) {
+		if e := &edited[i]; e.IsUsable() && t.isBelow(e.Path, folder) {
 			names = append(names, e.Path)
 		}
 	}
@@ -165,10 +169,7 @@ func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
 
 // isBelow says whether a working file lies in a folder, an absolute path, or in one of its folders.
 func (t *Tree) isBelow(name, folder string) bool {
-	if !isElsewhere(name) {
-		name = filepath.Join(t.root.Name(), filepath.FromSlash(name))
-	}
-	return isWithin(filepath.Dir(name), folder)
+	return isWithin(filepath.Dir(t.absolute(name)), folder)
 }
 
 // isWithin says whether a folder is another one or lies below it, links followed.

@@ -34,6 +34,7 @@ type record struct {
 	Files   map[string]*written `json:"files"`             // by path
 	Exports map[string]export   `json:"exports,omitempty"` // files elsewhere that were written once, by absolute path
 	Erased  []string            `json:"erased,omitempty"`  // tags of erasures that the lists of changes follow
+	Claims  map[string]claim    `json:"claims,omitempty"`  // on files that other clones can reach, by path
 }
 
 // written is what is remembered of one file.
@@ -121,8 +122,8 @@ func (t *Tree) begin() error {
 	return errors.Join(err, repository.Close())
 }
 
-// save writes the record, and removes contents that no file has any more.
-func (t *Tree) save() error {
+// writeRecord writes the record alone.
+func (t *Tree) writeRecord() error {
 	if err := t.begin(); err != nil {
 		return err
 	}
@@ -135,6 +136,17 @@ func (t *Tree) save() error {
 		return err
 	}
 	t.text = data
+	return nil
+}
+
+// save writes the record and the markers that follow it, and removes contents that no file has any more.
+func (t *Tree) save() error {
+	if err := t.writeRecord(); err != nil {
+		return err
+	}
+	if err := t.refreshMarkers(); err != nil {
+		return err
+	}
 	used := map[string]bool{recordFile: true, lockFile: true}
 	for _, w := range t.record.Files {
 		w.uses(used)

@@ -29,12 +29,21 @@ type Edited struct {
 	// not edits.
 	Back    uint64      `json:"back,omitempty"`
 	Example change.Cell `json:"-"`
+	// TableDropped is set if the file has edits and its table was dropped. DroppedColumns are the Columns
+	// that were dropped, and stay in the file because they have edits.
+	TableDropped   bool     `json:"table_dropped,omitempty"`
+	DroppedColumns []string `json:"dropped_columns,omitempty"`
+	// NotOwned says why this clone does not use the file, whose edits are then not looked at.
+	NotOwned string `json:"not_owned,omitempty"`
 }
 
 // IsEdited says whether there is anything to take in.
 func (e *Edited) IsEdited() bool {
 	return e.Added+e.Changed+e.Removed > 0 || len(e.Columns)+len(e.Renamed) > 0 || e.Form || e.Unread != ""
 }
+
+// IsUsable reports whether the file exists, has a table and belongs to this clone.
+func (e *Edited) IsUsable() bool { return !e.Missing && !e.TableDropped && e.NotOwned == "" }
 
 // Status returns the working files that somebody has changed, and those that are missing, by path.
 func (t *Tree) Status(ctx context.Context) (out []Edited, err error) {
@@ -52,6 +61,13 @@ func (t *Tree) status(ctx context.Context) ([]Edited, error) {
 			if err != nil {
 				return nil, err
 			}
+			if conflict := t.droppedTable(name); conflict != nil {
+				out = append(out, Edited{Path: name, Table: conflict.Table, TableDropped: true})
+			}
+			continue
+		}
+		if err := t.checkOwner(name); errors.Is(err, ErrOwned) {
+			out = append(out, Edited{Path: name, Table: t.record.Files[name].Table, NotOwned: err.Error()})
 			continue
 		}
 		e, err := t.edits(ctx, name)
@@ -78,6 +94,7 @@ func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {
 func (e *edits) summary(name string, w *written) Edited {
 	out := Edited{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Form: e.hasNewForm || e.hasOldForm, Missing: e.missing}
 	out.Added, out.Changed, out.Removed = e.count(e.Changes)
+	out.DroppedColumns = e.kept
 	out.Disputed = w.Disputed.With(e.disputed)
 	if back := e.back(); len(back) > 0 {
 		out.Back, out.Example = uint64(len(back)), back[0]
@@ -133,10 +150,14 @@ func (t *Tree) Behind(ctx context.Context) (out []Behind, err error) {
 	}
 	for _, name := range paths(t.record.Files) {
 		w := t.record.Files[name]
-		if _, err := t.stat(name); err != nil || w.Shows.Block == "" || w.Shows.Block == at.Block {
+		if _, err := t.stat(name); err != nil || w.Shows.Block == "" || w.Shows.Block == at.Block || t.checkOwner(name) != nil {
 			continue
 		}
-		if current, err := t.isCurrent(ctx, w.Shows, at); err != nil || current {
+		dropped, err := t.isDropped(ctx, w.Table)
+		if err != nil {
+			return nil, err
+		}
+		if current, err := t.isCurrent(ctx, w.Shows, at); err != nil || current || dropped {
 			if err != nil {
 				return nil, err
 			}

@@ -28,9 +28,14 @@ type Request struct {
 	// Unasked says that the user has not named the file. Disputed cells are then refused instead of being
 	// decided in its favour.
 	Unasked bool
+	// Unattended is set by sync. Edits in dropped columns are then refused instead of bringing the columns
+	// back.
+	Unattended bool
 	// Drops says that the new transactions are about to be discarded. Disputed cells are left out of them,
 	// since an undo would otherwise decide the dispute.
 	Drops bool
+	// TakeOver makes this clone the owner of a file that another clone uses.
+	TakeOver bool
 }
 
 // readingOf returns how a file is read that somebody has named.
@@ -108,6 +113,7 @@ type plan struct {
 // Take turns the edits in files into pending transactions: for all files, or for none if one is refused. A
 // file that is not tied to a table becomes a working file, and its table is created if necessary.
 func (t *Tree) Take(ctx context.Context, names []string, req Request) (out []Taken, err error) {
+	names = withoutRepeats(names)
 	for _, name := range names {
 		if err := t.mayTie(name); err != nil {
 			return nil, err
@@ -128,6 +134,16 @@ func (t *Tree) Take(ctx context.Context, names []string, req Request) (out []Tak
 	return out, err
 }
 
+// withoutRepeats returns each name once: the edits of a file that is named twice must not count twice.
+func withoutRepeats(names []string) []string {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		repeated := seen[name]
+		seen[name] = true
+		return repeated
+	})
+}
+
 // plans finds what is to be taken in of each file. It changes no table.
 func (t *Tree) plans(ctx context.Context, names []string, req Request) ([]plan, error) {
 	ties, err := t.ties(ctx)
@@ -135,8 +151,16 @@ func (t *Tree) plans(ctx context.Context, names []string, req Request) ([]plan, 
 	for i := 0; err == nil && i < len(names); i++ {
 		p := &plans[i]
 		p.Path, p.Table = names[i], ties[names[i]]
+		if err := t.admit(ctx, p, req, names[:i]); err != nil {
+			return nil, fmt.Errorf("%s: %w", p.Path, err)
+		}
 		if p.Tied = p.Table == ""; !p.Tied {
 			p.Tied, err = t.isDropped(ctx, p.Table) // then its file makes it anew
+		}
+		if err == nil && !p.Tied && isElsewhere(p.Path) && !req.Unasked && !req.Drops {
+			// An undo of the first add removes the table, but not the record of a file elsewhere.
+			schema, missing := t.door.Schema(ctx, p.Table, "")
+			p.Tied = schema == nil && missing == nil || errors.Is(missing, repo.ErrNoTable)
 		}
 		switch {
 		case err != nil:
@@ -265,6 +289,9 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 		w.Disputed = nil
 		return t.planForm(ctx, p, e, req)
 	}
+	if conflict := e.droppedColumns(p.Path, p.Table); conflict != nil && req.Unattended {
+		return fmt.Errorf("%s: %w", p.Path, conflict)
+	}
 	if err := e.Question(); err != nil && !req.AsIs {
 		// The answer may be to take the file as it is, which is not to be said of keys that have lost their
 		// zeros.
@@ -291,7 +318,7 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 	}
 	p.note(repo.Prepared{Grown: grown})
 	p.Added, p.Changed, p.Removed = e.count(m.ForTable)
-	p.Notes, p.Renamed, p.Transactions = append(e.noteOnVersion(), e.Notes()...), e.Renamed, uint64(len(p.transactions))
+	p.Notes, p.Renamed, p.Transactions = slices.Concat(p.Notes, e.noteOnVersion(), e.Notes()), e.Renamed, uint64(len(p.transactions))
 	p.edits, p.isBehind = e, len(m.ForFile)+len(e.unseen)+p.Dropped > 0
 	if err := t.planForm(ctx, p, e, req); err != nil {
 		return err

@@ -113,9 +113,26 @@ func (t *Tree) update(ctx context.Context, fn func() error) error {
 		return err
 	}
 	if err := fn(); err != nil {
+		return errors.Join(err, t.releaseAfterFailure())
+	}
+	if err := t.releaseUnused(); err != nil {
 		return err
 	}
 	return t.save()
+}
+
+// releaseAfterFailure removes the markers of files that a failed command has not added after all.
+func (t *Tree) releaseAfterFailure() error {
+	if len(t.record.Claims) == 0 {
+		return nil
+	}
+	if err := t.load(); err != nil {
+		return err
+	}
+	if err := t.releaseUnused(); err != nil {
+		return err
+	}
+	return t.writeRecord()
 }
 
 const (

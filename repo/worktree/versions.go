@@ -105,6 +105,7 @@ func (t *Tree) findDropped(name string, w *written, e *edits) error {
 				delete(e.File.Names, column)
 				e.Changes = e.Changes.Where(func(_ *format.Change, f *format.FieldChange) bool { return f.Name != column })
 			}
+			e.keepEdited(column)
 		}
 		if len(e.Fresh) < fresh { // then it has the form of that version, too
 			if err := e.compareForms(name, w, then); err != nil {
@@ -179,7 +180,7 @@ func (t *Tree) step(w *written, e *edits, wrote, ahead change.List) (err error) 
 	if e.saved { // nobody has an older version open any more
 		w.Since, w.Was, w.Open = nil, nil, len(e.Changes)+len(e.unseen) > 0
 	}
-	if e.saved && len(e.dropped) == 0 {
+	if e.saved && len(e.dropped)+len(e.kept) == 0 {
 		w.Wider = nil
 	}
 	if len(droppedIn(e.Copy)) > 0 && !t.Own {

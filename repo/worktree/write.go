@@ -23,10 +23,11 @@ type Written struct {
 	Path, Table string
 	Rows        uint64 // that have changed in the file
 	Created     bool
-	Disputed    change.Cells // that the file keeps as somebody has them there
-	Left        error        // why the file was left as it is
-	Notes       []string     // what people should know of it
-	Recoded     string       // the encoding that it had and has no longer, as that lacks a character
+	Disputed    change.Cells  // that the file keeps as somebody has them there
+	Dropped     *DroppedError // columns that the file keeps because they have edits
+	Left        error         // why the file was left as it is
+	Notes       []string      // what people should know of it
+	Recoded     string        // the encoding that it had and has no longer, as that lacks a character
 }
 
 // Write updates the files to match their tables, and keeps edits that are not taken in yet. It returns the
@@ -35,7 +36,7 @@ func (t *Tree) Write(ctx context.Context) (out []Written, err error) {
 	if t.record.None {
 		return nil, nil
 	}
-	if ties, err := t.ties(ctx); err != nil || len(ties)+len(t.record.Files) == 0 {
+	if ties, err := t.ties(ctx); err != nil || len(ties)+len(t.record.Files)+len(t.record.Claims) == 0 {
 		return nil, err
 	}
 	err = t.update(ctx, func() error {
@@ -47,14 +48,28 @@ func (t *Tree) Write(ctx context.Context) (out []Written, err error) {
 		maps.DeleteFunc(t.record.Files, func(name string, w *written) bool { return ties[name] != w.Table })
 
 		for _, name := range paths(ties) {
-			w, err := t.write(ctx, name, ties[name])
+			if t.record.Claims[name].Untracked {
+				continue
+			}
+			w := Written{Path: name, Table: ties[name]}
+			err := t.check(name)
+			if err == nil {
+				err = t.acquire(ctx, name, false)
+			}
+			if err == nil {
+				w, err = t.write(ctx, name, ties[name])
+			}
 			if err == nil {
 				err = t.reform(ctx, &w)
 			}
 			if t.record.Files[name] != nil && (errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey)) {
-				continue // this branch has other tables, or the table has been dropped
+				// This branch has other tables, or the table has been dropped.
+				if conflict := t.droppedTable(name); conflict != nil && errors.Is(err, ErrKey) {
+					out = append(out, Written{Path: name, Table: ties[name], Left: conflict})
+				}
+				continue
 			}
-			if w.Left = err; w.Rows > 0 || w.Created || w.Left != nil || len(w.Disputed)+len(w.Notes) > 0 {
+			if w.Left = err; w.Rows > 0 || w.Created || w.Left != nil || w.Dropped != nil || len(w.Disputed)+len(w.Notes) > 0 {
 				out = append(out, w)
 			}
 		}
@@ -213,6 +228,7 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 		return err
 	}
 	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), disputed, append(e.noteOnVersion(), notes...)
+	out.Dropped = e.droppedColumns(out.Path, w.Table)
 	if added, _, removed := theirs.Count(); out.Created {
 		out.Rows = uint64(e.Copy.Rows.Len()) + added - removed
 	}

@@ -75,7 +75,8 @@ func (a Commands) commit(ctx context.Context, all bool, seal func(context.Contex
 		}
 		done, err := seal(ctx, r)
 		if errors.Is(err, repo.ErrNothing) && !all {
-			if files, _, fault := tables.Of(a.App).EditedFiles(ctx, r); fault == nil && len(files) > 0 {
+			files, _, fault := tables.Of(a.App).EditedFiles(ctx, r)
+			if fault == nil && len(files) > 0 && files[0].NotOwned == "" && !files[0].TableDropped {
 				return cli.Hinted(`aergo commit -a -m "what and why" takes in what you have edited in `+ui.Clean(files[0].Path), err)
 			}
 		}

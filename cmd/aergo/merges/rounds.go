@@ -163,6 +163,9 @@ func (s *syncer) round(ctx context.Context) error {
 			return err
 		}
 		files := tables.Of(s.App)
+		if files.HasUnclaimedEdits() {
+			_ = s.exchange(ctx, r) // the exchange below reports the error
+		}
 		s.done.Taken, s.troubles = files.TakeEach(ctx, r)
 		if err = s.commit(ctx, r, st.Pending > 0); err == nil {
 			err = s.exchange(ctx, r)

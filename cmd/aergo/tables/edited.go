@@ -105,6 +105,7 @@ func (a Commands) TakeToDrop(ctx context.Context, r repo.Door, tableName string)
 		for i := range edited {
 			switch e := &edited[i]; {
 			case tableName != "" && e.Table != tableName:
+			case e.NotOwned != "", e.TableDropped:
 			case e.Missing:
 				found.Anew = true
 			default:

@@ -20,6 +20,7 @@ import (
 func (a Commands) Add() *cobra.Command {
 	var req worktree.Request
 	var reading worktree.Reading
+	var untrack bool
 	c := &cobra.Command{
 		Use:   "add FILE|FOLDER...",
 		Short: "Take in what you have edited in working files",
@@ -33,7 +34,12 @@ and XLSX files into working files.
 
 Only cells that you have edited since the file was written become transactions. Clones get the
 file as well, in its form: separators and titles, and a workbook's formulas and other sheets. A
-file outside the repository's folder is a working file of this clone only, until you remove it.`,
+file outside the repository's folder is a working file of this clone only, until you remove it or
+use --untrack.
+
+A file belongs to one clone, since two would count each edit twice. For a file outside the
+folder, a hidden file beside it (.NAME.aergo) says which. --take-over moves a file to this clone,
+for example after the other one was deleted; the other clone then stops using it.`,
 		Example: `  aergo add people.csv
   aergo add .
   aergo add prices.csv --table price_list --key region,sku
@@ -48,6 +54,12 @@ file outside the repository's folder is a working file of this clone only, until
 			if req.Form != "" && req.Form != worktree.Mine && req.Form != worktree.Theirs {
 				return cli.Usagef("write --form mine, or --form theirs", "add: --form takes mine or theirs, not %q", req.Form)
 			}
+			if untrack && (req.TakeOver || req.AsIs || req.Table != "" || len(req.Key) > 0 || req.Form != "" || req.Reading != nil) {
+				return cli.Usagef("aergo add --untrack FILE", "add: --untrack takes no other options")
+			}
+			if untrack {
+				return a.untrack(c.Context(), args)
+			}
 			return a.add(c.Context(), args, req)
 		},
 	}
@@ -55,6 +67,8 @@ file outside the repository's folder is a working file of this clone only, until
 	f.StringVarP(&req.Table, "table", "t", "", "`NAME` of the table (default: the file's name)")
 	f.StringSliceVarP(&req.Key, "key", "k", nil, "`COLUMN,...` of the key of a new table (default: one whose name suggests a key, or the first with no value twice)")
 	f.BoolVar(&req.AsIs, "as-is", false, "take the file as it is, even where it undoes what others did, or has lost most rows")
+	f.BoolVar(&req.TakeOver, "take-over", false, "use the file in this clone from now on, in place of another clone")
+	f.BoolVar(&untrack, "untrack", false, "stop using a file that is outside the folder or belongs to another clone")
 	f.StringVar((*string)(&req.Form), "form", "", "`WHOSE` titles, formulas and formatting win: mine or theirs (default: the side that changed them)")
 	f.StringVar(&reading.Delimiter, "delimiter", "", "`CHARACTER` separates cells (default: what the first lines show)")
 	f.StringVar(&reading.Encoding, "encoding", "", "the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")
@@ -76,7 +90,7 @@ func (a Commands) withFiles(r repo.Door, fn func(t *worktree.Tree) error) error 
 	if err != nil {
 		return err
 	}
-	return errors.Join(explainRead(fn(t)), t.Close())
+	return errors.Join(explainFile(fn(t)), t.Close())
 }
 
 // explainRead says how a value that does not fit its column can be taken in.
@@ -135,7 +149,7 @@ func (a Commands) TakeAll(ctx context.Context, r repo.Door) error {
 		}
 		var names []string
 		for i := range edited {
-			if !edited[i].Missing {
+			if edited[i].IsUsable() {
 				names = append(names, edited[i].Path)
 			}
 		}
@@ -221,6 +235,8 @@ func (a Commands) noteWritten(f *worktree.Written) {
 	switch {
 	case errors.Is(f.Left, worktree.ErrOpen):
 		a.UI.Note("%s is left as it is: %v; the next commit, pull or sync writes it once it is closed", f.Path, f.Left)
+	case fileAdvice(f.Left) != "":
+		a.UI.Note("%s is left as it is: %v; %s", f.Path, f.Left, fileAdvice(f.Left))
 	case f.Left != nil:
 		a.UI.Note("%s is left as it is: %v", f.Path, f.Left)
 	case f.Created:
@@ -230,6 +246,9 @@ func (a Commands) noteWritten(f *worktree.Written) {
 	}
 	for _, n := range f.Notes {
 		a.UI.Note("%s: %s", f.Path, n)
+	}
+	if f.Dropped != nil {
+		a.UI.Note("%s: %v; %s", f.Path, f.Dropped, dropAdvice(f.Dropped))
 	}
 	some, more := f.Disputed.Some()
 	for _, c := range some {
@@ -283,6 +302,10 @@ func (a Commands) PrintFiles(edited []worktree.Edited) {
 		switch {
 		case e.Missing:
 			said = "is not there; aergo restore " + e.Path + " writes it again"
+		case e.NotOwned != "":
+			said = "not used: " + ui.Clean(e.NotOwned) + "\n    " + takeOverAdvice(e.Path)
+		case e.TableDropped:
+			said = describeDrop(&worktree.DroppedError{Path: e.Path, Table: e.Table})
 		case e.Unread != "":
 			said = e.Unread
 		case len(e.Columns) > 0:
@@ -295,6 +318,9 @@ func (a Commands) PrintFiles(edited []worktree.Edited) {
 			said += ", " + ui.Clean(r.From) + " is called " + ui.Clean(r.To)
 		}
 		a.UI.Printf("  %s: %s\n", e.Path, said)
+		if len(e.DroppedColumns) > 0 {
+			a.UI.Printf("    %s\n", describeDrop(&worktree.DroppedError{Path: e.Path, Table: e.Table, Columns: e.DroppedColumns}))
+		}
 		if e.Back > 0 {
 			a.UI.Printf("    was saved over %s, which aergo add brings back: %s\n", cli.Count(e.Back, "newer value", ""), e.Example)
 		}
@@ -316,7 +342,7 @@ func (a Commands) diffFiles(ctx context.Context, r repo.Door, tableName string) 
 			return err
 		}
 		for _, e := range edited {
-			if e.Missing || tableName != "" && e.Table != tableName {
+			if !e.IsUsable() || tableName != "" && e.Table != tableName {
 				continue
 			}
 			err := t.Changes(ctx, e.Path, func(c format.Change) error {

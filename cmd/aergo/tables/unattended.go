@@ -2,6 +2,7 @@ package tables
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"aergo/repo"
@@ -19,6 +20,16 @@ func (a Commands) TouchedFiles() (touched map[string]worktree.Stamp, err error) 
 	return touched, err
 }
 
+// HasUnclaimedEdits reports whether sync should pull before it takes in the files, to see whether another
+// clone has counted their edits.
+func (a Commands) HasUnclaimedEdits() (found bool) {
+	_ = a.withFiles(nil, func(t *worktree.Tree) error { // TakeEach reports the error
+		found = t.HasUnclaimedEdits()
+		return nil
+	})
+	return found
+}
+
 // TakeEach takes in the files that somebody has edited, and returns an error for each file that it had to
 // skip.
 func (a Commands) TakeEach(ctx context.Context, r repo.Door) (taken []worktree.Taken, troubles []error) {
@@ -26,16 +37,19 @@ func (a Commands) TakeEach(ctx context.Context, r repo.Door) (taken []worktree.T
 		edited, err := t.Status(ctx)
 		for i := range edited {
 			e := &edited[i]
-			if e.Missing {
+			if !e.IsUsable() { // WriteEach reports a file without a table, or of another clone
 				continue
 			}
 			var done []worktree.Taken
 			err := t.CheckWhole(e)
 			if err == nil {
-				done, err = t.Take(ctx, []string{e.Path}, worktree.Request{Unasked: true})
+				done, err = t.Take(ctx, []string{e.Path}, worktree.Request{Unasked: true, Unattended: true})
+			}
+			if errors.Is(err, worktree.ErrOwned) {
+				continue
 			}
 			if err != nil {
-				troubles = append(troubles, explainRead(err))
+				troubles = append(troubles, explainFile(err))
 			} else if done[0].Transactions > 0 {
 				taken = append(taken, done[0])
 			}
@@ -58,7 +72,7 @@ func (a Commands) WriteEach(ctx context.Context, r repo.Door) (written []string,
 		done, err := t.Write(ctx)
 		for i := range done {
 			if f := &done[i]; f.Left != nil {
-				troubles = append(troubles, fmt.Errorf("%s is left as it is: %w", f.Path, f.Left))
+				troubles = append(troubles, explainFile(fmt.Errorf("%s is left as it is: %w", f.Path, f.Left)))
 			} else {
 				written = append(written, f.Path)
 				a.noteWritten(f)

@@ -1,0 +1,64 @@
+package tables
+
+import (
+	"errors"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo/worktree"
+)
+
+// explainFile adds a hint to an error about a working file.
+func explainFile(err error) error {
+	if advice := fileAdvice(err); advice != "" {
+		return cli.Hinted(advice, err)
+	}
+	return explainRead(err)
+}
+
+// fileAdvice returns how to decide about a file that aergo has stopped using, and "" for other errors.
+func fileAdvice(err error) string {
+	var refusal *worktree.OwnerError
+	var conflict *worktree.DroppedError
+	switch {
+	case errors.As(err, &refusal):
+		return ownerAdvice(refusal)
+	case errors.As(err, &conflict):
+		return dropAdvice(conflict)
+	default:
+		return ""
+	}
+}
+
+func ownerAdvice(refusal *worktree.OwnerError) string {
+	file := ui.Clean(cli.ShellWord(refusal.Path))
+	switch {
+	case refusal.IsNew:
+		return "to use it in this clone from now on, and in no other: aergo add --take-over " + file
+	case refusal.Problem == worktree.Unconfirmed:
+		return "if another clone uses the file, run aergo sync there; if none does, count the edits here: aergo add " + file
+	case refusal.Problem == worktree.UnknownBase:
+		return "push from the clone that used it, pull here and try again; " +
+			"or give the table the file's values: aergo add --take-over --as-is " + file
+	default:
+		return takeOverAdvice(refusal.Path)
+	}
+}
+
+func takeOverAdvice(path string) string {
+	file := ui.Clean(cli.ShellWord(path))
+	return "to use it in this clone from now on: aergo add --take-over " + file + "; to stop using it here: aergo add --untrack " + file
+}
+
+func dropAdvice(conflict *worktree.DroppedError) string {
+	file := ui.Clean(cli.ShellWord(conflict.Path))
+	if len(conflict.Columns) == 0 {
+		return "to create the table again from the file: aergo add " + file + "; to accept the drop, delete or move the file"
+	}
+	return "to undo the drop and keep the edits: aergo add " + file + "; to accept it, delete the column in the file"
+}
+
+// describeDrop returns a conflict and its advice as status shows them.
+func describeDrop(conflict *worktree.DroppedError) string {
+	return ui.Clean(conflict.Error()) + "\n    " + dropAdvice(conflict)
+}

@@ -1,0 +1,60 @@
+package worktree
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// When a column or a table is dropped while a file has edits in it, the edits stay in the file. Taking them
+// in would undo the drop for everybody, so sync leaves that decision to a person.
+
+// DroppedError reports that a file has edits in dropped columns or in a dropped table. It matches
+// ErrDisputed.
+type DroppedError struct {
+	Path, Table string
+	Columns     []string // none if the table was dropped
+}
+
+func (e *DroppedError) Error() string {
+	switch len(e.Columns) {
+	case 0:
+		return fmt.Sprintf("table %s was dropped, but the file has edits", e.Table)
+	case 1:
+		return fmt.Sprintf("column %s was dropped, but the file has edits in it", e.Columns[0])
+	default:
+		return fmt.Sprintf("columns %s were dropped, but the file has edits in them", strings.Join(e.Columns, ", "))
+	}
+}
+
+// Unwrap returns ErrDisputed.
+func (e *DroppedError) Unwrap() error { return ErrDisputed }
+
+// keepEdited notes that the file keeps a dropped column, if it does.
+func (e *edits) keepEdited(column string) {
+	if slices.Contains(e.Fresh, column) && !slices.Contains(e.kept, column) {
+		e.kept = append(e.kept, column)
+	}
+}
+
+// droppedColumns returns the conflict between a file's edits and dropped columns, or nil.
+func (e *edits) droppedColumns(name, tableName string) *DroppedError {
+	if len(e.kept) == 0 {
+		return nil
+	}
+	return &DroppedError{Path: name, Table: tableName, Columns: e.kept}
+}
+
+// droppedTable returns the conflict if the file of a dropped table has edits, or nil. Without the table's
+// columns the rows cannot be compared, so any change of the bytes counts.
+func (t *Tree) droppedTable(name string) *DroppedError {
+	w := t.record.Files[name]
+	if errors.Is(t.checkOwner(name), ErrOwned) {
+		return nil
+	}
+	if _, edited, _ := t.file(name, w); !edited { // a missing file has no edits
+		return nil
+	}
+	return &DroppedError{Path: name, Table: w.Table}
+}

@@ -1,0 +1,222 @@
+package worktree
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"syscall"
+)
+
+// Clones on different machines share nothing but the disk, so the owner of a file outside its own folder is
+// recorded beside that file, in a marker: .stock.csv.aergo for stock.csv. Every path to the file's folder
+// leads to the same marker.
+//
+// The marker and the owner's record hold the same random token, which is replaced whenever the base (the
+// record's copy of the file) changes. So a matching token proves that a record has the newest base. A clone
+// that was moved still matches. A clone that was restored from an older copy does not, although its path is
+// the same: it would take the sales that were counted since then for new edits.
+
+const (
+	markerSuffix   = ".aergo"
+	markerAbout    = "aergo notes here which clone keeps the file of this name up to date. See: aergo help add"
+	maxMarkerBytes = 1 << 20
+)
+
+// marker describes the owner of a working file, and holds what another clone needs to take the file over.
+type marker struct {
+	About   string  `json:"about"`
+	Host    string  `json:"host"`
+	Folder  string  `json:"folder"` // of the clone, on that host
+	Token   string  `json:"token"`
+	Table   string  `json:"table"`
+	Block   string  `json:"block,omitempty"` // in which the table has the rows of the base, if any
+	Reading Reading `json:"reading"`
+}
+
+// claim is a clone's side of a marker.
+type claim struct {
+	Token string `json:"token,omitempty"`
+	// Next is saved before the marker gets it, so that the record matches after a crash.
+	Next string `json:"next,omitempty"`
+	Base string `json:"base,omitempty"` // the copy for which the token was made
+	// Lost is set once another clone has owned the file. The base is outdated from then on, even if
+	// that clone disappears.
+	Lost bool `json:"lost,omitempty"`
+	// Untracked is set if the user leaves a file in the clone's own folder to its owner.
+	Untracked bool `json:"untracked,omitempty"`
+}
+
+// matches reports whether m, which may be nil, was written for this claim.
+func (c claim) matches(m *marker) bool {
+	return m != nil && m.Token != "" && (m.Token == c.Token || m.Token == c.Next)
+}
+
+// markerName returns the path of a file's marker.
+func markerName(name string) string {
+	folder, base := path.Split(name)
+	return folder + "." + base + markerSuffix
+}
+
+// readMarker returns a file's marker, or nil if it has none. A damaged marker is returned empty, and matches
+// no claim.
+func (t *Tree) readMarker(name string) (*marker, error) {
+	in, base, err := t.folder(name)
+	var info fs.FileInfo
+	if err == nil {
+		info, err = in.Lstat(markerName(base))
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR), errors.Is(err, syscall.ENAMETOOLONG):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case !info.Mode().IsRegular() || info.Size() > maxMarkerBytes:
+		return &marker{}, nil
+	}
+
+	data, err := in.ReadFile(markerName(base))
+	if err != nil {
+		return nil, err
+	}
+	m := &marker{}
+	if json.Unmarshal(data, m) != nil {
+		m = &marker{}
+	}
+	return m, nil
+}
+
+// describe returns the marker, without a token, of the clone in a folder for a file with the record w. w is
+// nil while a file is being added.
+func describe(folder string, w *written) marker {
+	m := marker{About: markerAbout, Folder: folder}
+	m.Host, _ = os.Hostname() // only shown to people
+	if w != nil {
+		m.Table = w.Table
+		m.Reading = w.Reading
+	}
+	if w.base() != "" {
+		m.Block = w.Shows.Block
+	}
+	return m
+}
+
+// base returns the name of the file's copy, or "" if there is none or it is being replaced.
+func (w *written) base() string {
+	if w == nil || w.Intent != nil {
+		return ""
+	}
+	return w.Copy
+}
+
+// writeMarker writes a file's marker with a new token. If exclusive is set, it fails with fs.ErrExist when
+// another clone was faster.
+func (t *Tree) writeMarker(name string, exclusive bool) error {
+	in, base, err := t.folder(name)
+	if err != nil {
+		return err
+	}
+	w := t.record.Files[name]
+	m := describe(t.root.Name(), w)
+	m.Token = rand.Text()
+	data, err := json.MarshalIndent(m, "", "\t")
+	if err != nil {
+		return err
+	}
+	data = append(data, '\n')
+
+	t.setClaim(name, claim{Token: t.record.Claims[name].Token, Next: m.Token})
+	if err := t.writeRecord(); err != nil {
+		return err
+	}
+	if exclusive {
+		err = createBeside(in, base, data)
+	} else {
+		err = replace(in, markerName(base), data)
+	}
+	if err != nil {
+		return err
+	}
+	t.setClaim(name, claim{Token: m.Token, Base: w.base()})
+	return t.writeRecord()
+}
+
+// createBeside creates a file's marker with the file's permissions, so that the same people can read both.
+func createBeside(in *os.Root, name string, data []byte) error {
+	info, err := in.Stat(name)
+	if err != nil {
+		return err
+	}
+	mode := info.Mode().Perm()&0o666 | 0o600
+	f, err := in.OpenFile(markerName(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	if err != nil {
+		return err
+	}
+	_ = f.Chmod(mode) // some file systems have no permissions
+
+	_, err = f.Write(data)
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return errors.Join(err, in.Remove(markerName(name)))
+	}
+	return nil
+}
+
+// removeMarker removes a file's marker, if it has one.
+func (t *Tree) removeMarker(name string) error {
+	in, base, err := t.folder(name)
+	if err == nil {
+		err = in.Remove(markerName(base))
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+func (t *Tree) setClaim(name string, c claim) {
+	if t.record.Claims == nil {
+		t.record.Claims = map[string]claim{}
+	}
+	t.record.Claims[name] = c
+}
+
+// refreshMarkers rewrites the markers of this clone that no longer describe its record.
+func (t *Tree) refreshMarkers() error {
+	for _, name := range paths(t.record.Claims) {
+		c, w := t.record.Claims[name], t.record.Files[name]
+		m, _ := t.readMarker(name) // a disk that is away does not hold up the other files
+		if w == nil || !c.matches(m) || t.isCopyOfOwner(name, m) {
+			continue
+		}
+		now := describe(t.root.Name(), w)
+		if c.Next == "" && c.Base == w.base() && m.Folder == now.Folder && (m.Block != "" || now.Block == "") {
+			continue
+		}
+		t.setClaim(name, claim{Token: m.Token})
+		if err := t.writeMarker(name, false); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// releaseUnused gives up the claims on files that the clone no longer tracks, and removes their markers.
+func (t *Tree) releaseUnused() error {
+	for name, c := range t.record.Claims {
+		if t.record.Files[name] != nil || c.Untracked {
+			continue
+		}
+		m, _ := t.readMarker(name)
+		// A clone that has the file in its own folder may not have seen the marker yet. Without the marker it
+		// would go on from an outdated base.
+		if c.matches(m) && !t.isCopyOfOwner(name, m) && t.enclosingOwner(name, true) == nil {
+			if err := t.removeMarker(name); err != nil {
+				return err
+			}
+		}
+		delete(t.record.Claims, name)
+	}
+	return nil
+}
