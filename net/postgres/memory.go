@@ -30,7 +30,7 @@ const (
 
 	// What a connection may take without being counted.
 	freeMessageBytes = 64 << 10
-	freeTokens       = 1 << 14
+	freeTokens       = 1 << 12
 	freeKeptBytes    = 1 << 20
 
 	tokenBytes        = 256 // in the tree of a statement, approximately

@@ -37,7 +37,8 @@ func TestLargeStatementsAreRefused(t *testing.T) {
 		c.check(sql, codeLimit, "ROLLBACK", "ROLLBACK")
 	}
 
-	result := c.PgConn().ExecParams(t.Context(), "SELECT id FROM accounts WHERE id = ANY($1)", [][]byte{[]byte(strings.Trim(array, "'"))}, nil, nil, nil)
+	values := [][]byte{[]byte(strings.Trim(array, "'"))}
+	result := c.PgConn().ExecParams(t.Context(), "SELECT id FROM accounts WHERE id = ANY($1)", values, nil, nil, nil)
 	if _, err := result.Close(); code(err) != codeLimit {
 		t.Errorf("a long array as a parameter: %v", err)
 	}

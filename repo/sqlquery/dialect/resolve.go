@@ -173,7 +173,7 @@ func (r *resolver) common(c *common, sc *scope) {
 			if c.result == nil {
 				c.result = named(columns)
 			}
-			sc.common = append(before, c) //nolint:gocritic // only c ever gets this position
+			sc.common = append(before, c) // no copy is needed: only c ever gets this position
 		})
 		known := c.result
 		c.result = named(c.query.columns)
