@@ -19,7 +19,7 @@ func newVersion(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Print the version of this program",
-		Long: `Print the version of this program: 0.3.0 for a release, and before that 0.3.0-dev, with
+		Long: `Print the version of this program: 0.4.0 for a release, and before that 0.4.0-dev, with
 the time and the hash of the commit that it was built from.`,
 		Args: cli.Wants(0, 0),
 		RunE: func(*cobra.Command, []string) error {

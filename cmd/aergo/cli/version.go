@@ -6,7 +6,7 @@ import (
 )
 
 // nextVersion is the version that is being made. It rises with the first commit after its tag.
-const nextVersion = "0.3.0"
+const nextVersion = "0.4.0"
 
 // Version returns the number of this program, which packages have as well.
 func Version() string {
