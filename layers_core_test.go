@@ -20,7 +20,7 @@ func coreRooms() []room {
 			// Frozen: what merges of edition 1 come to is fixed for ever.
 			path: "merge/edition1",
 			below: []string{
-				"branch", "branch/ancestry", "branch/dispute", "branch/runset", "contract/table", "contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/state", "repo/state/key", "repo/object",
+				"branch", "branch/ancestry", "branch/dispute", "branch/runset", "contract/table", "contract/table/reconcile", "contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/state", "repo/state/key", "repo/object",
 			},
 		},
 		{path: "branch/inbox", below: []string{"branch", "branch/frames", "repo/durable", "repo/object"}, outside: []string{billy}, tests: []string{"repo/key"}},
@@ -124,7 +124,8 @@ func coreRooms() []room {
 			tests:   []string{"consensus/directory"},
 		},
 		{path: "contract/table/long", below: []string{"contract/table", "contract/value", "repo/state/key", "repo/object"}},
-		{path: "contract/table", below: []string{"contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/repeats", "contract/table/rowcode", "contract", "contract/value", "repo/state/key", "repo/object"}},
+		{path: "contract/table", below: []string{"contract/table/reconcile", "contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/repeats", "contract/table/rowcode", "contract", "contract/value", "repo/state/key", "repo/object"}},
+		{path: "contract/table/reconcile", below: []string{"contract/table/operation", "contract/table/roweffect", "contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/state/key", "repo/object"}, tests: []string{"contract/table"}},
 		{path: "contract/table/operation", below: []string{"contract/table/rowcode", "contract/value", "repo/state/key", "repo/object"}},
 		{path: "contract/table/roweffect", below: []string{"contract/table/fieldeffect", "contract/table/rowcode", "contract", "contract/value", "repo/object"}},
 		{path: "contract/table/repeats"},

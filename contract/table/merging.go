@@ -3,9 +3,16 @@ package table
 import (
 	"strings"
 
+	"aergo/contract"
+	"aergo/contract/table/reconcile"
 	"aergo/contract/table/roweffect"
 	"aergo/repo/object"
 )
+
+// Reconcile returns a Reconciler that compares the two sides of one merge by the rules of edition 1.
+//
+// Deprecated: Merges of later editions follow other rules. Use Merge of package repo.
+func (rt *Runtime) Reconcile() contract.Reconciler { return reconcile.New(rt, rt) }
 
 // Operations calls take with a transaction's operations, which are valid until it returns.
 func (rt *Runtime) Operations(tx *object.Transaction, dict any, take func([]Op)) {

@@ -9,6 +9,7 @@ import (
 	"aergo/branch/ancestry"
 	"aergo/branch/dispute"
 	"aergo/branch/runset"
+	"aergo/contract"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -193,7 +194,7 @@ func joinCells(rows map[string]map[string]*apart) {
 }
 
 // setApart gives the cells that have a history of their own what they are compared with.
-func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []Compared) error {
+func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []contract.Compared) error {
 	type place struct {
 		row   int
 		field string
@@ -223,10 +224,10 @@ func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []Compar
 		for i, p := range group {
 			row, b, cells := &rows[p.row], base[at[i]], r.apart[string(keys[p.row])]
 			if row.Apart == nil {
-				row.Apart = map[string]Apart{}
+				row.Apart = map[string]contract.Apart{}
 			}
 			if p.field == "" { // the other fields are compared with the same
-				maps.DeleteFunc(row.Apart, func(field string, _ Apart) bool { return cells[field] == nil })
+				maps.DeleteFunc(row.Apart, func(field string, _ contract.Apart) bool { return cells[field] == nil })
 			}
 			if row.Apart[p.field], err = r.apartFrom(ctx, dispute.Cell{Key: string(keys[p.row]), Field: p.field}, p.cell, b); err != nil {
 				return err
@@ -242,9 +243,9 @@ func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []Compar
 }
 
 // apartFrom returns what a cell is compared with, given the row of its common state.
-func (r *reconciling) apartFrom(ctx context.Context, at dispute.Cell, c *apart, base Compared) (out Apart, err error) {
+func (r *reconciling) apartFrom(ctx context.Context, at dispute.Cell, c *apart, base contract.Compared) (out contract.Apart, err error) {
 	_, clashed := base.Apart[at.Field]
-	out = Apart{Base: base.Base, Clashed: clashed, Open: c.open, Left: len(c.without[0]) > 0}
+	out = contract.Apart{Base: base.Base, Clashed: clashed, Open: c.open, Left: len(c.without[0]) > 0}
 	if !c.open {
 		field, heads := at.Field, c.ours
 		if row := r.apart[at.Key][""]; row != nil && len(row.ours) > 0 {
@@ -328,7 +329,7 @@ func (r *reconciling) keepOut(ctx context.Context, c dispute.Cell, out *branch.R
 // come to its value without one, what the dispute has been about before. Where neither tells, as after picks
 // and reverts on both sides, the last transaction that the merge brings stands for it, if any on the same
 // row; false says that it brings none.
-func (r *reconciling) leftAt(c dispute.Cell, d Disputed) (branch.LeftOut, bool) {
+func (r *reconciling) leftAt(c dispute.Cell, d contract.Disputed) (branch.LeftOut, bool) {
 	left := branch.LeftOut{Head: r.source.ID}
 	name := func(number int) (branch.LeftOut, bool) {
 		left.Batch, left.Index = r.ids[number].Batch, r.ids[number].Index
@@ -385,7 +386,7 @@ type settling struct {
 }
 
 // between settles a dispute between the two sides.
-func (s *settling) between(d Disputed) {
+func (s *settling) between(d contract.Disputed) {
 	c := dispute.Cell{Key: string(d.Key), Field: d.Field}
 	left, named := s.leftAt(c, d)
 	if !named {

@@ -11,6 +11,7 @@ import (
 	"aergo/branch/ancestry"
 	"aergo/branch/dispute"
 	"aergo/branch/runset"
+	"aergo/contract"
 	"aergo/contract/table/roweffect"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -130,7 +131,7 @@ func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head 
 		return nil, err
 	}
 	joined, changed, clashes := roweffect.Join(base[0].Base, row, then[0])
-	sums, err := c.missingSums(ctx, left, key[0], Compared{Base: base[0].Base, Ours: row, Theirs: then[0]})
+	sums, err := c.missingSums(ctx, left, key[0], contract.Compared{Base: base[0].Base, Ours: row, Theirs: then[0]})
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +165,7 @@ func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head 
 
 // missingSums returns the fields in which a row has by itself what transactions that were left out have made
 // by adding.
-func (c *common) missingSums(ctx context.Context, left []branch.LeftOut, key []byte, row Compared) ([]string, error) {
+func (c *common) missingSums(ctx context.Context, left []branch.LeftOut, key []byte, row contract.Compared) ([]string, error) {
 	with := newReconciler(c.Runtime)
 	for _, l := range left {
 		batch, err := c.Batch(ctx, l.Batch)
@@ -173,7 +174,7 @@ func (c *common) missingSums(ctx context.Context, left []branch.LeftOut, key []b
 		}
 		span := branch.Span{Batch: batch, First: l.Index, Count: 1, Merged: true}
 		err = branch.EachMerged(ctx, c.Chain, c.Runtime, []branch.Span{span}, func(_ *branch.Span, _ uint64, tx *object.Transaction, dict any) {
-			with.Add(tx, dict, BasisOther, true)
+			with.Add(tx, dict, contract.BasisOther, true)
 		})
 		if err != nil {
 			return nil, err
@@ -251,7 +252,7 @@ func (c *common) disputesAt(ctx context.Context, b branch.Block) (list []branch.
 
 // bases says on what the source has done its transactions, by the blocks that their authors saw. What is not
 // in it is of BasisOther.
-func (c *common) bases(ctx context.Context) (map[object.Hash]Basis, error) {
+func (c *common) bases(ctx context.Context) (map[object.Hash]contract.Basis, error) {
 	base, err := c.single(ctx)
 	if err != nil || base == nil {
 		return nil, err
@@ -260,11 +261,11 @@ func (c *common) bases(ctx context.Context) (map[object.Hash]Basis, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := map[object.Hash]Basis{base.ID: BasisCommon}
+	out := map[object.Hash]contract.Basis{base.ID: contract.BasisCommon}
 	for _, b := range slices.SortedFunc(maps.Values(alone), func(a, b ancestry.Block) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }) {
 		_, after := out[b.Parent]
 		if _, took := out[b.Absorbed]; after || took {
-			out[b.ID] = BasisCommon
+			out[b.ID] = contract.BasisCommon
 		}
 	}
 	// Where the source has given another verdict than the common block, the two have met in some row.
@@ -277,7 +278,7 @@ func (c *common) bases(ctx context.Context) (map[object.Hash]Basis, error) {
 	})
 	for at := c.source.Node(); err == nil && !met; at, err = c.Chain.Node(ctx, at.Parent) {
 		if _, after := out[at.ID]; !after {
-			out[at.ID] = BasisOlder
+			out[at.ID] = contract.BasisOlder
 		}
 		if _, only := alone[at.ID]; !only || at.Parent.IsZero() {
 			break
@@ -288,7 +289,7 @@ func (c *common) bases(ctx context.Context) (map[object.Hash]Basis, error) {
 
 // rows returns the rows of the common state, with the cells on which several common blocks
 // disagree apart. The sides' values leave out the heads given.
-func (c *common) rows(ctx context.Context, keys [][]byte, without [2]map[object.Hash]bool) ([]Compared, error) {
+func (c *common) rows(ctx context.Context, keys [][]byte, without [2]map[object.Hash]bool) ([]contract.Compared, error) {
 	blocks, _, err := c.blocks(ctx, without)
 	if err != nil {
 		return nil, err
@@ -302,8 +303,8 @@ const deepestBase = 8
 
 // rowsOf returns the rows of blocks merged with each other: what one of them has changed since
 // what they have in common counts, and what several have changed differently is a clash.
-func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Block, depth int) ([]Compared, error) {
-	out := make([]Compared, len(keys))
+func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Block, depth int) ([]contract.Compared, error) {
+	out := make([]contract.Compared, len(keys))
 	if len(keys) == 0 {
 		return out, nil
 	}
@@ -332,7 +333,7 @@ func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Bl
 }
 
 // join merges the rows of one more common block into those of the others.
-func (c *common) join(ctx context.Context, keys [][]byte, out []Compared, rows [][]byte, pair [2]branch.Block, depth int) error {
+func (c *common) join(ctx context.Context, keys [][]byte, out []contract.Compared, rows [][]byte, pair [2]branch.Block, depth int) error {
 	first, next := pair[0], pair[1]
 	differ := map[string][]int{} // by what they have in common
 	before := map[string][]ancestry.Block{}

@@ -7,8 +7,8 @@
 // edition. The blocks in testdata/editions and testdata/releases hold the package to what it has done.
 //
 // Merger is the way in. It finds the common state (common.go), the cells that have a history of their own
-// (apart.go) and the rows that calls change (called.go), and gives the rows to a Reconciler, which knows no
-// blocks and decides the cells.
+// (apart.go) and the rows that calls change (called.go), and gives the rows to package
+// contract/table/reconcile, which knows no blocks and decides the cells.
 //
 // The package refuses to choose which transactions a merge takes (package merge), to run them (package
 // branch), and to know how schemas are written (package table).

@@ -10,6 +10,8 @@ import (
 	"aergo/branch/dispute"
 	"aergo/branch/runset"
 	"aergo/contract"
+	"aergo/contract/table"
+	"aergo/contract/table/reconcile"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 )
@@ -23,7 +25,7 @@ import (
 type reconciling struct {
 	*branch.Ledger
 	target, source branch.Block
-	with           *Reconciler
+	with           *reconcile.Reconciler
 	ids            []branch.TxID  // by number
 	spans          []*branch.Span // that they are in, by number
 	again          []branch.Span
@@ -82,9 +84,9 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 		basis, known := bases[s.Batch.Mark.Block]
 		switch {
 		case s.Again:
-			basis = BasisLeft
+			basis = contract.BasisLeft
 		case s.Partly || !known:
-			basis = BasisOther
+			basis = contract.BasisOther
 		}
 		r.with.Add(tx, dict, basis, s.Batch.ByMerge())
 	}
@@ -140,7 +142,7 @@ func (r *reconciling) decide(ctx context.Context, mode object.Mode, spans []bran
 	}
 	contested := r.with.Contest(theirs)
 	compared := chosen(keys, contested)
-	rows := make([]Compared, len(contested))
+	rows := make([]contract.Compared, len(contested))
 	for i, row := range contested {
 		at, _ := slices.BinarySearch(doubtful, row)
 		rows[i] = base[at]
@@ -249,7 +251,7 @@ func (r *reconciling) asking(ctx context.Context, resolving *branch.Resolving, r
 // settle finds what the merge makes of disputes. Those between the two sides stay open, unless the merge says
 // which side is right. The target's others are over where it now takes into account what they are about, and
 // those of the source go on there, as far as anything is left to decide.
-func (r *reconciling) settle(ctx context.Context, keys, ours [][]byte, says bool, disputes []Disputed, out *branch.Reconciled) error {
+func (r *reconciling) settle(ctx context.Context, keys, ours [][]byte, says bool, disputes []contract.Disputed, out *branch.Reconciled) error {
 	after, err := r.rowsAfter(keys, ours, out)
 	if err != nil {
 		return err
@@ -260,7 +262,7 @@ func (r *reconciling) settle(ctx context.Context, keys, ours [][]byte, says bool
 	}
 	for i := range r.open {
 		d := &r.open[i]
-		if s.cells[d.Cell()] || r.status(keys, d.Cell()) == CellDisputed {
+		if s.cells[d.Cell()] || r.status(keys, d.Cell()) == contract.CellDisputed {
 			continue
 		}
 		if err := s.ofTarget(ctx, d); err != nil {
@@ -327,7 +329,7 @@ func (r *reconciling) takeOver(ctx context.Context, keys [][]byte, out *branch.R
 	for row, cells := range r.apart {
 		for field := range cells {
 			c := dispute.Cell{Key: row, Field: field}
-			if r.status(keys, c) == CellDisputed {
+			if r.status(keys, c) == contract.CellDisputed {
 				continue
 			}
 			ours, err := dispute.Look(ctx, c, r.common.state(r.target))
@@ -346,7 +348,12 @@ func (r *reconciling) takeOver(ctx context.Context, keys [][]byte, out *branch.R
 	return nil
 }
 
-func (r *reconciling) status(keys [][]byte, c dispute.Cell) CellStatus {
+func (r *reconciling) status(keys [][]byte, c dispute.Cell) contract.CellStatus {
 	row, _ := slices.BinarySearchFunc(keys, []byte(c.Key), bytes.Compare)
 	return r.with.Status(row, c.Field)
+}
+
+// newReconciler returns a Reconciler for one merge, whose transactions a runtime reads.
+func newReconciler(runtime branch.Runtime) *reconcile.Reconciler {
+	return reconcile.New(runtime, table.RuntimeOf(1))
 }

@@ -57,8 +57,8 @@ const keySuffix = ".key"
 type Keyring struct {
 	fs billy.Filesystem
 
-	guest    string // see With
-	guestKey Private
+	guest    string   // see With
+	guestKey *Private // a pointer keeps Keyring comparable
 }
 
 // NewKeyring returns the keyring in the root of fs. The folder need not exist yet. On
@@ -68,7 +68,7 @@ func NewKeyring(fs billy.Filesystem) *Keyring { return &Keyring{fs: fs} }
 
 // With returns a keyring whose Load gives a key for a name, whatever the folder has. Nothing is written.
 func (k *Keyring) With(name string, priv Private) *Keyring {
-	return &Keyring{fs: k.fs, guest: name, guestKey: priv}
+	return &Keyring{fs: k.fs, guest: name, guestKey: &priv}
 }
 
 // Create makes a key for a new identity and returns it when its file is durable. random
@@ -110,7 +110,7 @@ func (k *Keyring) Load(ctx context.Context, name string) (Private, error) {
 		return Private{}, fmt.Errorf("key %s: %w", name, err)
 	}
 	if name == k.guest {
-		return k.guestKey, nil
+		return *k.guestKey, nil
 	}
 	path := name + keySuffix
 	inside, priv, err := ReadFile(k.fs, path)

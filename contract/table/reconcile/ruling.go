@@ -1,4 +1,4 @@
-package edition1
+package reconcile
 
 import (
 	"bytes"
@@ -14,23 +14,23 @@ import (
 )
 
 // disputes returns what is left in dispute.
-func (r *Reconciler) disputes() []Disputed {
-	var out []Disputed
+func (r *Reconciler) disputes() []contract.Disputed {
+	var out []contract.Disputed
 	for _, row := range r.compared {
 		beside := -1
 		if n := len(row.ops); n > 0 {
 			beside = int(row.ops[n-1].tx)
 		}
 		for _, c := range row.decided() {
-			if c.status == CellDisputed {
-				out = append(out, Disputed{Key: row.key, Field: c.field, Number: int(c.writer), Beside: beside})
+			if c.status == contract.CellDisputed {
+				out = append(out, contract.Disputed{Key: row.key, Field: c.field, Number: int(c.writer), Beside: beside})
 			}
 		}
 	}
 	for _, row := range r.compared {
 		for _, at := range row.ops {
 			if r.isLost(row, at.tx) {
-				out = append(out, Disputed{Key: row.key, Number: int(at.tx)})
+				out = append(out, contract.Disputed{Key: row.key, Number: int(at.tx)})
 			}
 		}
 	}
@@ -39,7 +39,7 @@ func (r *Reconciler) disputes() []Disputed {
 		if t := &r.txs[i]; t.bad != nil && t.ruled() {
 			for _, c := range r.cellsOf(t) {
 				if c.deltas && t.isMissing(c) {
-					out = append(out, Disputed{Key: c.row.key, Field: c.field, Number: i})
+					out = append(out, contract.Disputed{Key: c.row.key, Field: c.field, Number: i})
 				}
 			}
 		}
@@ -50,7 +50,7 @@ func (r *Reconciler) disputes() []Disputed {
 // isLost says whether a transaction has added to a row that is in dispute as a whole because of another one.
 // A side that has the row may get it from elsewhere, and wants that, too.
 func (r *Reconciler) isLost(row *mergedRow, number int32) bool {
-	if c := row.whole; c == nil || c.status != CellDisputed || c.writer == number || row.Theirs == nil {
+	if c := row.whole; c == nil || c.status != contract.CellDisputed || c.writer == number || row.Theirs == nil {
 		return false
 	}
 	for i, at := range row.ops {
@@ -78,10 +78,10 @@ func (t *mergedTx) isMissing(c *mergedCell) bool {
 // MissingSums returns the fields in which the target's row has the same number as the source's, which has
 // it by what the transactions add. It is asked of transactions told by Add alone, instead of all that
 // follows there.
-func (r *Reconciler) MissingSums(key []byte, row Compared) (fields []string) {
+func (r *Reconciler) MissingSums(key []byte, row contract.Compared) (fields []string) {
 	at := r.row(key)
 	at.Compared = row
-	r.compareFields(at, Apart{Base: row.Base})
+	r.compareFields(at, contract.Apart{Base: row.Base})
 	for _, c := range at.cells {
 		if ours := roweffect.Value(row.Ours, c.field); c.deltas && value.Same(ours, roweffect.Value(row.Theirs, c.field)) && fieldeffect.AddsTo(true, ours) {
 			fields = append(fields, c.field)
@@ -104,7 +104,7 @@ func (r *Reconciler) Carried(disputed bool) []contract.Effect {
 	var out []contract.Effect
 	for _, row := range r.compared {
 		for _, c := range row.decided() {
-			if c.writer < 0 && (c.status == CellTaken && !c.deltas || c.status == CellDisputed && disputed) {
+			if c.writer < 0 && (c.status == contract.CellTaken && !c.deltas || c.status == contract.CellDisputed && disputed) {
 				out = c.appendLeft(out)
 			}
 		}
@@ -131,13 +131,13 @@ func (r *Reconciler) ruling(number int32) *contract.Ruling {
 			out.Exclusion = t.exclusion(row.whole)
 		}
 		for _, c := range row.decided() {
-			if t.bad != nil && c.deltas && c.status == CellTaken {
+			if t.bad != nil && c.deltas && c.status == contract.CellTaken {
 				e := contract.Effect{Key: row.key, Kind: contract.EffectFields, Ensure: true}
 				if r.addDeltas(&e, c, number); len(e.Fields) > 0 {
 					out.Left = append(out.Left, e)
 				}
 			}
-			if c.writer != number || c.status != CellDisputed {
+			if c.writer != number || c.status != contract.CellDisputed {
 				continue
 			}
 			if out.Exclusion == nil {
@@ -158,7 +158,7 @@ func (c *mergedCell) appendLeft(dst []contract.Effect) []contract.Effect {
 	if c.field != "" {
 		theirs = roweffect.Value(theirs, c.field)
 	}
-	if c.status == CellTaken {
+	if c.status == contract.CellTaken {
 		theirs = c.value // which may be merged
 	}
 	switch {
@@ -177,7 +177,7 @@ func (c *mergedCell) appendLeft(dst []contract.Effect) []contract.Effect {
 // effect returns what a transaction does to a row, nil for nothing.
 func (r *Reconciler) effect(row *mergedRow, number int32, out *contract.Ruling) *contract.Effect {
 	if c := row.whole; c != nil {
-		if c.writer != number || c.status != CellTaken {
+		if c.writer != number || c.status != contract.CellTaken {
 			return nil
 		}
 		out.Wide = out.Wide || !r.txs[number].onWhole(row.key)
@@ -189,7 +189,7 @@ func (r *Reconciler) effect(row *mergedRow, number int32, out *contract.Ruling) 
 	e := &contract.Effect{Key: row.key, Kind: contract.EffectFields, Ensure: row.Ours == nil}
 	for _, c := range row.cells {
 		from := len(e.Fields)
-		if c.status == CellTaken && c.writer == number {
+		if c.status == contract.CellTaken && c.writer == number {
 			out.Resolved = out.Resolved || c.resolved
 			out.Wide = out.Wide || c.resolved && len(c.value) > len(roweffect.Value(row.Theirs, c.field))
 			roweffect.AddField(e, c.field, c.value)

@@ -1,4 +1,4 @@
-package edition1
+package reconcile
 
 import (
 	"bytes"
@@ -57,7 +57,7 @@ const doubtShare = 1 << 12
 
 // Question returns which of the rows that Doubt named have to be looked up on the source, given
 // their common state, and what they would be there by the transactions alone.
-func (r *Reconciler) Question(common []Compared) (rows []int, expected [][]byte) {
+func (r *Reconciler) Question(common []contract.Compared) (rows []int, expected [][]byte) {
 	var found []int
 	for i, row := range r.order {
 		if row.doubt < doubtful {
@@ -130,7 +130,7 @@ func (r *Reconciler) raise(found []int, to doubt) []int {
 
 // said is what the source's operations on a row are like.
 type said struct {
-	basis Basis           // the worst of their transactions
+	basis contract.Basis  // the worst of their transactions
 	flags operation.Flags // of any
 	adds  bool            // all of them only add, or take away
 	mends bool            // some may undo what others add: what was not there before was not changed
@@ -153,14 +153,14 @@ func (r *Reconciler) said(row *mergedRow) said {
 // the target's row tells: each adds to the row, or finds what its author saw.
 func (r *Reconciler) findsOurs(row *mergedRow) bool {
 	s := r.said(row)
-	return s.basis == BasisCommon && !s.mends && s.flags == 0 && !r.drops(row) && r.findAll(row)
+	return s.basis == contract.BasisCommon && !s.mends && s.flags == 0 && !r.drops(row) && r.findAll(row)
 }
 
 // isPlain says the same, given the common state as well.
 func (r *Reconciler) isPlain(row *mergedRow) bool {
 	s := r.said(row)
 	addsUp := s.adds && !s.mends && s.flags&operation.Exact == 0 && row.Ours != nil && row.Base != nil && r.changesSets(row)
-	return s.basis < BasisOther && !r.drops(row) && (addsUp || roweffect.Same(row.Ours, row.Base) && r.findAll(row))
+	return s.basis < contract.BasisOther && !r.drops(row) && (addsUp || roweffect.Same(row.Ours, row.Base) && r.findAll(row))
 }
 
 // changesSets says whether each element that the source's operations put in, or take out, was not there, or

@@ -1,4 +1,4 @@
-package edition1
+package reconcile
 
 import (
 	"bytes"
@@ -55,7 +55,7 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 	}
 	if !unseen && !isLeft && (set >= 0 || !c.row.Joined || c.decided) && !r.explains(c, stored, behind) {
 		// The source has more in it than it says here, and what it has added counts all the same.
-		if found && c.status == CellDisputed {
+		if found && c.status == contract.CellDisputed {
 			c.deltas, c.since = true, since
 		}
 		return
@@ -67,17 +67,17 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 	if set >= 0 && c.agreed && !value.Same(from, base) {
 		return // both have come to the same
 	}
-	if unseen && c.status == CellTaken && !value.Same(from, base) {
+	if unseen && c.status == contract.CellTaken && !value.Same(from, base) {
 		return // what was set comes with all that counts
 	}
 	c.deltas, c.since, c.early = true, since, early
 	switch {
 	case set < 0, value.Same(from, base), fieldeffect.SameSet(from, roweffect.Value(c.row.Ours, c.field)):
-		c.status, c.agreed, c.value = CellTaken, false, nil
+		c.status, c.agreed, c.value = contract.CellTaken, false, nil
 		c.writer = -1
 	default:
 		c.writer = c.row.ops[set].tx
-		if c.status == CellTaken {
+		if c.status == contract.CellTaken {
 			c.value = from
 		}
 	}

@@ -1,4 +1,22 @@
-package edition1
+package contract
+
+import "aergo/repo/object"
+
+// Reconciler compares the two sides of a merge of edition 1 cell by cell. Package contract/table/reconcile
+// implements it, and documents the methods and their order.
+type Reconciler interface {
+	Expect(transactions int)
+	Add(tx *object.Transaction, dict any, basis Basis, byCell bool)
+	Watch(key []byte)
+	Keys() [][]byte
+	Doubt(ours [][]byte, sole bool) []int
+	Question(common []Compared) (rows []int, expected [][]byte)
+	Contest(theirs [][]byte) []int
+	Decide(rows []Compared, ask func(number int, c *Conflict) (Resolution, bool, error)) ([]*Ruling, []Disputed, error)
+	Carried(disputed bool) []Effect
+	MissingSums(key []byte, row Compared) []string
+	Status(row int, field string) CellStatus
+}
 
 // Compared is a row as the sides of a merge have it; nil rows are none.
 type Compared struct {

@@ -1,9 +1,10 @@
-package edition1
+package reconcile
 
 import (
 	"errors"
 	"slices"
 
+	"aergo/contract"
 	"aergo/contract/table/operation"
 	"aergo/contract/table/roweffect"
 	"aergo/contract/value"
@@ -38,7 +39,7 @@ func (r *Reconciler) keepEdited(row *mergedRow) error {
 	}
 	for _, c := range row.cells {
 		field, dropped := r.tables.DroppedColumn(c.field, c.value)
-		if c.status != CellTaken || !dropped || r.isDropped(c.field, roweffect.Value(row.Ours, c.field)) {
+		if c.status != contract.CellTaken || !dropped || r.isDropped(c.field, roweffect.Value(row.Ours, c.field)) {
 			continue
 		}
 		err := row.Changes(key.TablePrefix(table), func(before, now []byte) error {
@@ -48,7 +49,7 @@ func (r *Reconciler) keepEdited(row *mergedRow) error {
 			return nil
 		})
 		if errors.Is(err, errEdited) {
-			c.status, c.reason, c.value = CellDisputed, object.ReasonFieldChanged, nil
+			c.status, c.reason, c.value = contract.CellDisputed, object.ReasonFieldChanged, nil
 		} else if err != nil {
 			return err
 		}

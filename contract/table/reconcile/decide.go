@@ -1,10 +1,9 @@
-package edition1
+package reconcile
 
 import (
 	"slices"
 
 	"aergo/contract"
-	"aergo/contract/table"
 	"aergo/contract/table/operation"
 	"aergo/contract/table/rowcode"
 	"aergo/contract/table/roweffect"
@@ -17,8 +16,8 @@ import (
 // transactions, nil for those without one, and what stays in dispute. ask, which may be nil, is
 // asked what becomes of a field that both sides have changed; it is told which transaction set
 // the source's value, and answers false if there is no rule. Its error stops the merge.
-func (r *Reconciler) Decide(rows []Compared, ask func(int, *contract.Conflict) (contract.Resolution, bool, error)) (
-	[]*contract.Ruling, []Disputed, error) {
+func (r *Reconciler) Decide(rows []contract.Compared, ask func(int, *contract.Conflict) (contract.Resolution, bool, error)) (
+	[]*contract.Ruling, []contract.Disputed, error) {
 	for i, row := range r.compared {
 		row.Compared = rows[i]
 	}
@@ -47,12 +46,12 @@ func (r *Reconciler) Decide(rows []Compared, ask func(int, *contract.Conflict) (
 func (r *Reconciler) compare(row *mergedRow) {
 	all, apart := row.Apart[""]
 	if !apart {
-		all = Apart{Base: row.Base}
+		all = contract.Apart{Base: row.Base}
 	}
 	ours, theirs := row.Ours, row.Theirs
-	changed := row.isChanged(theirs, func(at Apart) bool { return at.Decided })
-	moved := row.isChanged(ours, func(at Apart) bool { return at.Kept })
-	c := &mergedCell{row: row, status: CellKept, moved: moved, writer: -1}
+	changed := row.isChanged(theirs, func(at contract.Apart) bool { return at.Decided })
+	moved := row.isChanged(ours, func(at contract.Apart) bool { return at.Kept })
+	c := &mergedCell{row: row, status: contract.CellKept, moved: moved, writer: -1}
 	switch {
 	case ours != nil && theirs != nil && (!all.Open || roweffect.Same(ours, theirs)):
 		r.compareFields(row, all)
@@ -64,25 +63,25 @@ func (r *Reconciler) compare(row *mergedRow) {
 		return
 	case !changed:
 	case !moved && !all.Open && !r.isOld(row, "", all.Left, all.IsNews()):
-		c.status, c.value = CellTaken, row.withoutOpen()
+		c.status, c.value = contract.CellTaken, row.withoutOpen()
 		if theirs != nil && c.value == nil {
-			c.status, c.reason = CellDisputed, object.ReasonFieldChanged
+			c.status, c.reason = contract.CellDisputed, object.ReasonFieldChanged
 		}
 	case ours != nil:
-		c.status, c.reason = CellDisputed, object.ReasonRowChanged
+		c.status, c.reason = contract.CellDisputed, object.ReasonRowChanged
 	default:
-		c.status, c.reason = CellDisputed, object.ReasonRowGone
+		c.status, c.reason = contract.CellDisputed, object.ReasonRowGone
 	}
 	row.whole = c
 	r.findWriter(c)
-	if c.status == CellTaken && theirs != nil {
+	if c.status == contract.CellTaken && theirs != nil {
 		r.keepOpen(row)
 	}
 }
 
 // isChanged says whether a side has changed any cell of a row since the common state, or has decided a
 // dispute about it.
-func (row *mergedRow) isChanged(side []byte, decided func(Apart) bool) bool {
+func (row *mergedRow) isChanged(side []byte, decided func(contract.Apart) bool) bool {
 	if len(row.Apart) == 0 {
 		return !roweffect.Same(side, row.Base)
 	}
@@ -109,7 +108,7 @@ func (r *Reconciler) isOld(row *mergedRow, field string, left, isNew bool) bool 
 		tx := &r.txs[at.tx]
 		op := &tx.ops[at.op]
 		says := op.Writes(field) && (together || op.Code != operation.Incr) || op.MakesRow()
-		return says && (tx.basis != BasisLeft || tx.staysWhole() && r.hasNews(tx))
+		return says && (tx.basis != contract.BasisLeft || tx.staysWhole() && r.hasNews(tx))
 	})
 }
 
@@ -117,7 +116,7 @@ func (r *Reconciler) isOld(row *mergedRow, field string, left, isNew bool) bool 
 func (r *Reconciler) keepOpen(row *mergedRow) {
 	for _, name := range roweffect.Names(row.Theirs) {
 		if row.Apart[name].Open {
-			c := &mergedCell{row: row, field: name, status: CellDisputed, reason: object.ReasonFieldChanged, writer: -1}
+			c := &mergedCell{row: row, field: name, status: contract.CellDisputed, reason: object.ReasonFieldChanged, writer: -1}
 			row.cells = append(row.cells, c)
 			r.findWriter(c)
 		}
@@ -125,7 +124,7 @@ func (r *Reconciler) keepOpen(row *mergedRow) {
 }
 
 // compareFields decides the fields of a row that both sides have.
-func (r *Reconciler) compareFields(row *mergedRow, all Apart) {
+func (r *Reconciler) compareFields(row *mergedRow, all contract.Apart) {
 	for _, name := range roweffect.Names(all.Base, row.Base, row.Ours, row.Theirs) {
 		at, apart := row.Apart[name]
 		if !apart {
@@ -143,12 +142,12 @@ func (r *Reconciler) compareFields(row *mergedRow, all Apart) {
 		c.compare(r.tables, at, roweffect.Value(at.Base, name), roweffect.Value(row.Ours, name), roweffect.Value(row.Theirs, name))
 		r.findWriter(c)
 		switch {
-		case !open && (c.status != CellKept || c.moved):
+		case !open && (c.status != contract.CellKept || c.moved):
 			r.findDeltas(c)
 		case open && c.agreed: // unless the source has added to it
 			probe := *c
 			if r.findDeltas(&probe); probe.deltas {
-				c.status, c.reason, c.agreed = CellDisputed, object.ReasonFieldChanged, false
+				c.status, c.reason, c.agreed = contract.CellDisputed, object.ReasonFieldChanged, false
 			}
 		}
 		row.cells = append(row.cells, c)
@@ -175,29 +174,29 @@ func (row *mergedRow) withoutOpen() []byte {
 }
 
 // compare decides a field by its three values.
-func (c *mergedCell) compare(tables *table.Runtime, at Apart, base, ours, theirs []byte) {
+func (c *mergedCell) compare(tables Schemas, at contract.Apart, base, ours, theirs []byte) {
 	c.moved = at.Clashed || at.Kept || !unmoved(ours, base)
 	c.agreed = value.Equal(ours, theirs)
 	switch {
 	case c.agreed, !at.Clashed && !at.Decided && unmoved(theirs, base):
 		return
 	case !c.moved && !at.Open:
-		c.status, c.value = CellTaken, theirs
+		c.status, c.value = contract.CellTaken, theirs
 		return
 	}
 	if !at.Clashed && !at.Open && c.row.key[0] == byte(key.KindRow) {
 		if merged, ok := value.MergeLists(base, ours, theirs); ok {
-			c.status, c.value = CellTaken, merged
+			c.status, c.value = contract.CellTaken, merged
 			return
 		}
 	}
 	if !at.Clashed && !at.Open && c.row.key[0] == byte(key.KindSchema) {
 		if merged, ok := tables.MergeColumn(c.field, base, ours, theirs); ok {
-			c.status, c.value = CellTaken, merged
+			c.status, c.value = contract.CellTaken, merged
 			return
 		}
 	}
-	c.status, c.reason = CellDisputed, object.ReasonFieldChanged
+	c.status, c.reason = contract.CellDisputed, object.ReasonFieldChanged
 }
 
 // findWriter finds the transaction that made what the source has in a cell: the last one that
@@ -221,7 +220,7 @@ func (r *Reconciler) findWriter(c *mergedCell) {
 			rank, c.writer = now, at.tx
 		}
 	}
-	if rank == 1 && c.status == CellDisputed {
+	if rank == 1 && c.status == contract.CellDisputed {
 		c.writer = -1
 	}
 }
@@ -245,7 +244,7 @@ func (r *Reconciler) resolve(ask func(int, *contract.Conflict) (contract.Resolut
 			continue
 		}
 		for _, c := range row.cells {
-			if c.status != CellDisputed || c.writer < 0 || r.txs[c.writer].has(operation.Exact|operation.Force) {
+			if c.status != contract.CellDisputed || c.writer < 0 || r.txs[c.writer].has(operation.Exact|operation.Force) {
 				continue
 			}
 			answer, ruled, err := ask(int(c.writer), &contract.Conflict{
@@ -257,7 +256,7 @@ func (r *Reconciler) resolve(ask func(int, *contract.Conflict) (contract.Resolut
 			case ruled && answer.Exclude:
 				c.reason, c.words = object.ReasonResolver, answer.Words()
 			case ruled:
-				c.status, c.value, c.resolved, c.deltas = CellTaken, answer.Value, true, false
+				c.status, c.value, c.resolved, c.deltas = contract.CellTaken, answer.Value, true, false
 			}
 		}
 	}

@@ -1,9 +1,10 @@
-package edition1
+package reconcile
 
 import (
 	"bytes"
 	"slices"
 
+	"aergo/contract"
 	"aergo/contract/table/fieldeffect"
 	"aergo/contract/table/operation"
 	"aergo/contract/table/roweffect"
@@ -37,8 +38,8 @@ func (r *Reconciler) keepWhole() {
 			}
 			again = true
 			for _, c := range r.cellsOf(t) {
-				if (c.writer == int32(i) || t.empties(c)) && c.status == CellTaken && !r.findOther(c) {
-					c.status, c.reason, c.writer = CellDisputed, t.bad.reasonOr(object.ReasonFieldChanged), int32(i)
+				if (c.writer == int32(i) || t.empties(c)) && c.status == contract.CellTaken && !r.findOther(c) {
+					c.status, c.reason, c.writer = contract.CellDisputed, t.bad.reasonOr(object.ReasonFieldChanged), int32(i)
 				}
 			}
 			for _, op := range t.ops {
@@ -67,7 +68,7 @@ func (r *Reconciler) unmake(row *mergedRow, number int32) {
 	if row.whole != nil || row.Theirs == nil || row.Ours != nil && !(isAnew && slices.ContainsFunc(row.cells, isGone)) {
 		return
 	}
-	row.whole = &mergedCell{row: row, status: CellDisputed, reason: object.ReasonRowGone, writer: number}
+	row.whole = &mergedCell{row: row, status: contract.CellDisputed, reason: object.ReasonRowGone, writer: number}
 	row.cells = nil
 }
 
@@ -92,7 +93,7 @@ func (r *Reconciler) findOther(c *mergedCell) bool {
 		}
 	}
 	for _, at := range slices.Backward(c.row.ops) {
-		if tx := &r.txs[at.tx]; !isWritten && tx.bad == nil && tx.basis == BasisCommon {
+		if tx := &r.txs[at.tx]; !isWritten && tx.bad == nil && tx.basis == contract.BasisCommon {
 			c.writer = at.tx
 			return true
 		}
@@ -116,13 +117,13 @@ func (r *Reconciler) parted(number int32) *mergedCell {
 	arrives := false
 	for _, c := range r.cellsOf(t) {
 		switch {
-		case c.status == CellDisputed && c.deltas && c.writer != number && t.adds(c):
+		case c.status == contract.CellDisputed && c.deltas && c.writer != number && t.adds(c):
 			arrives = true // what it adds counts beside what is in dispute
-		case c.status == CellDisputed, exact && c.moved && !c.deltas:
+		case c.status == contract.CellDisputed, exact && c.moved && !c.deltas:
 			return c
-		case c.status == CellTaken && c.deltas && c.moved && t.isReplaced(c):
+		case c.status == contract.CellTaken && c.deltas && c.moved && t.isReplaced(c):
 			older = c
-		case c.status == CellTaken:
+		case c.status == contract.CellTaken:
 			arrives = arrives || c.deltas || c.writer == number || t.empties(c)
 		case !c.agreed && older == nil && !t.isUndone(c) && (!t.has(operation.Force) || t.changes(c)) && !t.onlySums(c):
 			older = c
@@ -131,7 +132,7 @@ func (r *Reconciler) parted(number int32) *mergedCell {
 	switch {
 	case !arrives:
 		return nil
-	case older == nil && t.basis == BasisLeft && !r.hasNews(t):
+	case older == nil && t.basis == contract.BasisLeft && !r.hasNews(t):
 		return r.firstTaken(t)
 	}
 	return older
@@ -182,7 +183,7 @@ func (r *Reconciler) isNews(row *mergedRow, fields []string) bool {
 		return row.Apart[field].IsNews() || slices.ContainsFunc(row.ops, func(at opPlace) bool {
 			tx := &r.txs[at.tx]
 			op := &tx.ops[at.op]
-			return tx.basis != BasisLeft && (!op.Code.IsDelta() && op.Writes(field) || op.MakesRow())
+			return tx.basis != contract.BasisLeft && (!op.Code.IsDelta() && op.Writes(field) || op.MakesRow())
 		})
 	})
 }
@@ -191,7 +192,7 @@ func (r *Reconciler) isNews(row *mergedRow, fields []string) bool {
 // There is one.
 func (r *Reconciler) firstTaken(t *mergedTx) *mergedCell {
 	cells := r.cellsOf(t)
-	return cells[slices.IndexFunc(cells, func(c *mergedCell) bool { return c.status == CellTaken || c.deltas && t.adds(c) })]
+	return cells[slices.IndexFunc(cells, func(c *mergedCell) bool { return c.status == contract.CellTaken || c.deltas && t.adds(c) })]
 }
 
 // changes says whether a transaction has set a cell to anything but what is common.

@@ -1,12 +1,15 @@
-package edition1
+// Package reconcile decides the cells of a merge of edition 1, by what the source's operations on rows mean.
+// It knows no blocks: package merge/edition1 gives it the rows.
+//
+// The package is frozen, like merge/edition1, because stored blocks are validated by it. It lies below
+// package table, whose Runtime.Reconcile returns a Reconciler.
+package reconcile
 
 import (
 	"bytes"
 	"slices"
 
-	"aergo/branch"
 	"aergo/contract"
-	"aergo/contract/table"
 	"aergo/contract/table/operation"
 	"aergo/contract/table/roweffect"
 	"aergo/repo/object"
@@ -17,8 +20,8 @@ import (
 // their order, which numbers them from 0; then it is asked Keys, Doubt, Question, Contest and Decide, in
 // this order, and after them Carried and Status. It is used by one goroutine.
 type Reconciler struct {
-	runtime branch.Runtime
-	tables  *table.Runtime // knows how schemas are written
+	decoder Decoder
+	tables  Schemas
 	txs     []mergedTx
 	rows    map[string]*mergedRow
 	order   []*mergedRow // by key
@@ -62,7 +65,7 @@ func (s *slab[T]) clone(items []T) []T {
 // mergedTx is a transaction of the source.
 type mergedTx struct {
 	ops    []operation.Op
-	basis  Basis
+	basis  contract.Basis
 	byCell bool
 	doubt  doubt // the greatest of its rows
 	// bad is the cell because of which a transaction that has to stay whole is left out.
@@ -77,7 +80,7 @@ type mergedRow struct {
 	key   []byte
 	place int // among all rows, by key
 	ops   []opPlace
-	Compared
+	contract.Compared
 	watched  bool // compared whatever the transactions do
 	doubt    doubt
 	clashes  bool        // there are several common states, which differ in the row
@@ -98,7 +101,7 @@ func (p opPlace) isBefore(other opPlace) bool {
 type mergedCell struct {
 	row    *mergedRow
 	field  string
-	status CellStatus
+	status contract.CellStatus
 	agreed bool   // kept, and both sides have the same
 	value  []byte // taken: encoded, absent for none; the row, if it is the row as a whole
 	deltas bool   // what the source's operations add, of those behind since and before early, adds up
@@ -114,9 +117,21 @@ type mergedCell struct {
 	words    string
 }
 
-// newReconciler returns a Reconciler for one merge, whose transactions a runtime reads.
-func newReconciler(runtime branch.Runtime) *Reconciler {
-	return &Reconciler{runtime: runtime, tables: table.RuntimeOf(1), rows: map[string]*mergedRow{}}
+// Decoder reads the operations of transactions.
+type Decoder interface {
+	// Operations calls take with a transaction's operations, which are valid until it returns.
+	Operations(tx *object.Transaction, dict any, take func([]operation.Op))
+}
+
+// Schemas reads and merges the cells of schema rows. Package table documents the methods.
+type Schemas interface {
+	DroppedColumn(field string, cell []byte) (string, bool)
+	MergeColumn(field string, base, ours, theirs []byte) ([]byte, bool)
+}
+
+// New returns a Reconciler for one merge.
+func New(decoder Decoder, tables Schemas) *Reconciler {
+	return &Reconciler{decoder: decoder, tables: tables, rows: map[string]*mergedRow{}}
 }
 
 // Expect tells of how many transactions Add will tell, more or less.
@@ -130,8 +145,8 @@ func (r *Reconciler) Expect(transactions int) {
 }
 
 // Add tells of a transaction. byCell says that it states cells, of which each may arrive without the others.
-func (r *Reconciler) Add(tx *object.Transaction, dict any, basis Basis, byCell bool) {
-	r.runtime.Operations(tx, dict, func(ops []operation.Op) {
+func (r *Reconciler) Add(tx *object.Transaction, dict any, basis contract.Basis, byCell bool) {
+	r.decoder.Operations(tx, dict, func(ops []operation.Op) {
 		number, ops := int32(len(r.txs)), r.ops.clone(ops)
 		r.txs = append(r.txs, mergedTx{ops: ops, basis: basis, byCell: byCell})
 		for i := range ops {
@@ -184,18 +199,18 @@ func addOp(e *contract.Effect, op *operation.Op, arg *operation.Arg) {
 }
 
 // Status returns what becomes of a cell of a row that was compared, by its number in Keys.
-func (r *Reconciler) Status(row int, field string) CellStatus {
+func (r *Reconciler) Status(row int, field string) contract.CellStatus {
 	at := r.order[row]
 	if field == "" && at.whole == nil {
-		return CellAgreed // both have the row
+		return contract.CellAgreed // both have the row
 	}
-	status := CellKept
+	status := contract.CellKept
 	for _, c := range at.decided() {
 		if c.field != field && c.field != "" {
 			continue
 		}
-		if c.status == CellKept && c.agreed {
-			status = max(status, CellAgreed)
+		if c.status == contract.CellKept && c.agreed {
+			status = max(status, contract.CellAgreed)
 		}
 		status = max(status, c.status)
 	}
