@@ -22,6 +22,7 @@ func testRooms() []room {
 			tests:   []string{"branch", "consensus/directory", "dtt", "repo/store", "testdata/multicodec"},
 		},
 		{path: "internal/test/stored", below: []string{"internal/test/repotest", "internal/test/faultfs", "internal/test/must", "repo", "branch", "branch/conflicts", "contract/program", "repo/state", "repo/object"}, outside: []string{billy}},
+		{path: "internal/test/goapi"},
 		{path: "internal/test/linktest", below: []string{"consensus/directorytree", "consensus/lightclient", "contract/link", "contract/table", "contract/value", "internal/test/chains", "internal/test/must", "internal/test/repotest", "repo", "repo/key", "repo/links", "repo/links/kinds"}},
 		{
 			path: "internal/test/stories",

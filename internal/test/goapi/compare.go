@@ -1,0 +1,81 @@
+package goapi
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Compare returns the changes from one description to another that can stop a program from compiling, sorted.
+// Additions are compatible, also those to interfaces.
+func Compare(old, current Description) []string {
+	c := comparison{old: old, current: current, successors: map[string]string{}, typeName: regexp.MustCompile(`<[^<> ]+>`)}
+	for _, section := range slices.Sorted(maps.Keys(old)) {
+		if !c.typeName.MatchString(section) {
+			c.queue = append(c.queue, [2]string{section, section})
+		}
+	}
+	for i := 0; i < len(c.queue); i++ { // the queue grows
+		c.compareSection(c.queue[i][0], c.queue[i][1])
+	}
+	slices.Sort(c.breaks)
+	return c.breaks
+}
+
+// comparison pairs the types of two descriptions while it compares them.
+//
+// Two facts agree if they are equal apart from the names of the module's types. The types at the same
+// position then form a pair, whose members are compared in turn. An old type must have the same successor
+// everywhere: if Open returned the type that Close took, a program passes the result of Open to Close.
+type comparison struct {
+	old, current Description
+	successors   map[string]string // the current name of each old type that has been paired
+	queue        [][2]string       // old and current sections to compare
+	breaks       []string
+	typeName     *regexp.Regexp // matches a type of the module in a fact
+}
+
+func (c *comparison) compareSection(oldSection, section string) {
+	facts, exists := c.current[section]
+	if !exists {
+		c.breaks = append(c.breaks, oldSection+": removed")
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.old[oldSection])) {
+		was := c.old[oldSection][name]
+		subject := strings.Trim(oldSection, "<>") + "." + name
+		now, exists := facts[name]
+		if !exists {
+			c.breaks = append(c.breaks, subject+": removed")
+		} else if change := c.compareFacts(was, now); change != "" {
+			c.breaks = append(c.breaks, subject+": "+change)
+		}
+	}
+}
+
+// compareFacts pairs the types of two facts. It returns how the current fact fails programs that rely on the
+// old one, or "" if it does not.
+func (c *comparison) compareFacts(was, now string) string {
+	for weaker, stronger := range map[string]string{pointerMethod: valueMethod, promotedField: directField} {
+		if rest, ok := strings.CutPrefix(now, stronger); ok && strings.HasPrefix(was, weaker) {
+			now = weaker + rest
+		}
+	}
+	if c.typeName.ReplaceAllString(was, "<>") != c.typeName.ReplaceAllString(now, "<>") {
+		return fmt.Sprintf("changed from %s to %s", was, now)
+	}
+
+	currentTypes := c.typeName.FindAllString(now, -1)
+	for i, oldType := range c.typeName.FindAllString(was, -1) {
+		successor, isPaired := c.successors[oldType]
+		if !isPaired {
+			c.successors[oldType] = currentTypes[i]
+			c.queue = append(c.queue, [2]string{oldType, currentTypes[i]})
+		} else if successor != currentTypes[i] {
+			return fmt.Sprintf("%s has become %s here, but %s elsewhere", oldType, currentTypes[i], successor)
+		}
+	}
+	return ""
+}

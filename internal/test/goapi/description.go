@@ -1,0 +1,61 @@
+package goapi
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Description is the API of some packages. It maps each section to its facts by name.
+//
+// A section is a package, such as "repo", or a type that the packages expose, such as "<repo/edit.Request>".
+// A fact is a declaration, a field or a method, such as "func(string)(*<repo.Repo>, error)". Angle brackets
+// mark the module's own types.
+type Description map[string]map[string]string
+
+// Names of the facts about a type as a whole. No field or method has such a name.
+const (
+	kindFact       = "(kind)"
+	comparableFact = "(comparable)"
+)
+
+// Prefixes of the facts about members.
+const (
+	directField   = "field "
+	promotedField = "promoted field "
+	valueMethod   = "method "
+	pointerMethod = "pointer method "
+)
+
+// String returns the text that Parse reads: each section on a line, followed by its facts, indented.
+func (d Description) String() string {
+	var text strings.Builder
+	for _, section := range slices.Sorted(maps.Keys(d)) {
+		fmt.Fprintln(&text, section)
+		for _, name := range slices.Sorted(maps.Keys(d[section])) {
+			fmt.Fprintf(&text, "\t%s %s\n", name, d[section][name])
+		}
+	}
+	return text.String()
+}
+
+// Parse reads the text of a description.
+func Parse(text string) (Description, error) {
+	d := Description{}
+	var facts map[string]string
+	for line := range strings.Lines(text) {
+		line, isFact := strings.CutPrefix(strings.TrimRight(line, "\r\n"), "\t")
+		name, fact, hasSpace := strings.Cut(line, " ")
+		switch {
+		case line == "" || isFact != hasSpace || isFact && facts == nil:
+			return nil, fmt.Errorf("%q is neither a section nor a fact", line)
+		case isFact:
+			facts[name] = fact
+		default:
+			facts = map[string]string{}
+			d[line] = facts
+		}
+	}
+	return d, nil
+}

@@ -1,0 +1,95 @@
+package goapi_test
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/goapi"
+	"aergo/internal/test/must"
+)
+
+const moduleRoot = "../../.."
+
+var (
+	record = flag.String("record", "", "store the API as that of release `VERSION`")
+	source = flag.String("source", moduleRoot, "`DIR` with the source of the release to record")
+)
+
+var promise = goapi.Promise{
+	Module: "aergo",
+	Packages: []string{
+		"contract/table", "contract/value", "dtt", "repo", "repo/diagram", "repo/durable", "repo/gather", "repo/key", "repo/local",
+		"repo/lock", "repo/object", "repo/oplog", "repo/ref", "repo/shape", "repo/sqlquery/param", "repo/state", "repo/state/key",
+		"repo/store", "repo/words",
+	},
+	// These serve only daemons and delegates, as docs/library.md says.
+	Except: []string{"repo.Over", "repo.Repo.Inside", "repo/local.UserOf"},
+}
+
+func readFile(t *testing.T, path ...string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(path...))
+	must.Do(t, err)
+	return string(text)
+}
+
+func TestAPIIsCompatibleWithEveryRelease(t *testing.T) {
+	current, err := goapi.Describe(t.Context(), *source, promise)
+	must.Do(t, err)
+	if *record != "" {
+		must.Do(t, os.WriteFile(filepath.Join("testdata", *record+".txt"), []byte(current.String()), 0o644))
+		return
+	}
+
+	releases := regexp.MustCompile(`(?m)^\| (\d+\.\d+) \| [0-9a-f]{7,} \|$`).FindAllStringSubmatch(readFile(t, moduleRoot, "docs/install.md"), -1)
+	if len(releases) < 3 {
+		t.Fatalf("docs/install.md lists the releases %q, want at least 0.1 to 0.3", releases)
+	}
+	accepted := readAccepted(t)
+	for _, release := range releases {
+		old, err := goapi.Parse(readFile(t, "testdata", release[1]+".txt"))
+		must.Do(t, err)
+		for _, change := range goapi.Compare(old, current) {
+			subject, _, _ := strings.Cut(change, ":")
+			line := release[1] + " " + subject
+			if !accepted[line] {
+				t.Errorf("since %s: %s", release[1], change)
+			}
+			delete(accepted, line)
+		}
+	}
+	for line := range accepted {
+		t.Errorf("testdata/accepted.txt lists %q, which is compatible", line)
+	}
+}
+
+// readAccepted returns the lines of the file that lists the accepted incompatibilities.
+func readAccepted(t *testing.T) map[string]bool {
+	t.Helper()
+	accepted := map[string]bool{}
+	for line := range strings.Lines(readFile(t, "testdata", "accepted.txt")) {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "#") {
+			accepted[line] = true
+		}
+	}
+	return accepted
+}
+
+func TestPromisedPackagesAreDocumented(t *testing.T) {
+	page := readFile(t, moduleRoot, "docs/library.md")
+	for _, name := range promise.Packages {
+		if !regexp.MustCompile("(?m)^\\|[^|]*`" + name + "`").MatchString(page) {
+			t.Errorf("the table of docs/library.md lacks %s", name)
+		}
+	}
+	for _, name := range promise.Except {
+		if short := strings.TrimPrefix(name, "repo/"); !strings.Contains(page, "`"+short+"`") {
+			t.Errorf("docs/library.md does not say that %s may change", short)
+		}
+	}
+}
