@@ -125,17 +125,17 @@ func repoRooms() []room {
 			tests:   []string{"repo"},
 		},
 		{
-			path: "repo/charter",
-			below: []string{
-				"repo/edit", "repo/query", "repo/plumbing", "repo/erasure", "branch", "consensus/epoch", "consensus/directory", "consensus", "contract/program", "contract/table", "contract/value", "repo/key", "repo/object",
-			},
-			tests: []string{"repo", "repo/govern", "repo/mempool"},
-		},
-		{
 			path: "repo/mempool",
 			below: []string{
-				"repo/state", "repo/stages", "repo/words", "contract/program", "repo/edit", "repo/query", "repo/contents", "repo/plumbing", "repo/exchange", "branch", "branch/inbox", "branch/changed", "branch/runset", "contract/table/format/oplines", "contract/table", "contract", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"repo/charter", "repo/state", "repo/stages", "repo/words", "contract/program", "repo/edit", "repo/query", "repo/contents", "repo/plumbing", "repo/exchange", "branch", "branch/inbox", "branch/changed", "branch/runset", "contract/table/format/oplines", "contract/table", "contract", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
+		},
+		{
+			path: "repo/charter",
+			below: []string{
+				"repo/edit", "repo/hint", "repo/state", "repo/state/key", "branch/changed", "repo/query", "repo/plumbing", "repo/erasure", "branch", "consensus/epoch", "consensus/directory", "consensus", "contract/program", "contract/table", "contract/value", "repo/key", "repo/object",
+			},
+			tests: []string{"repo", "repo/govern", "repo/mempool", "repo/replicated"},
 		},
 		{
 			path:  "repo/stages",

@@ -40,7 +40,7 @@ func (a *author) propose(p Amendment) ([]table.Spec, error) {
 		return nil, fmt.Errorf("proposal: %w", err)
 	}
 
-	specs := []table.Spec{numberedSpec(tableAmendments, p.By, p.Number,
+	specs := []table.Spec{numberedSpec(TableAmendments, p.By, p.Number,
 		value.Field{Name: fieldSettings, Enc: texts(settings)}, value.Field{Name: fieldVoters, Enc: texts(p.Voters)},
 		value.Field{Name: fieldAt, Enc: value.AppendUint(nil, p.At)}, value.Field{Name: fieldUntil, Enc: value.AppendUint(nil, p.Until)},
 	)}
@@ -95,7 +95,7 @@ func (a *author) amendment(number uint64) (*Amendment, error) {
 }
 
 func ballotSpec(b Ballot) table.Spec {
-	return numberedSpec(tableBallots, b.Name, b.Number, value.Field{Name: fieldYes, Enc: value.AppendBool(nil, b.Yes)})
+	return numberedSpec(TableBallots, b.Name, b.Number, value.Field{Name: fieldYes, Enc: value.AppendBool(nil, b.Yes)})
 }
 
 // numberedSpec returns the operation that replaces a row about an amendment. An empty name is no part of the

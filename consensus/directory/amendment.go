@@ -12,8 +12,8 @@ import (
 
 // The tables of amendments, and their fields.
 const (
-	tableAmendments = "amendments"
-	tableBallots    = "ballots"
+	TableAmendments = "amendments"
+	TableBallots    = "ballots"
 	tableEnactments = "enactments"
 
 	fieldSettings = "settings"
@@ -107,7 +107,7 @@ func (rows *amendmentRows) add(table string, comps []rowkey.Component, r row) er
 
 	f := r.fields()
 	switch table {
-	case tableBallots:
+	case TableBallots:
 		yes, ok := value.AsBool(f.take(fieldYes))
 		f.want(fieldYes, ok)
 		rows.ballots = append(rows.ballots, Ballot{Name: name, Number: number, Yes: yes})

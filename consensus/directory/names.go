@@ -96,7 +96,7 @@ func (v *View) checkNames() error {
 // candidacy, its vote, its names, its amendments and its ballots. The row is given by its key in the state.
 func (i *Identity) OwnRow(stateKey []byte) bool {
 	switch table, who := rowOf(stateKey); table {
-	case tableCandidates, tableVotes, tableNames, tableAmendments, tableBallots:
+	case tableCandidates, tableVotes, tableNames, TableAmendments, TableBallots:
 		return who == i.Name
 	}
 	return false

@@ -113,7 +113,7 @@ func (v *View) row(name string, comps []rowkey.Component, r row) error {
 		return v.protectionRow(comps, r)
 	case tableNames:
 		return v.nameRow(comps, r)
-	case tableAmendments, tableBallots, tableEnactments:
+	case TableAmendments, TableBallots, tableEnactments:
 		return v.amendmentRows.add(name, comps, r)
 	}
 	return fmt.Errorf("there is no such table in a Directory")

@@ -127,6 +127,8 @@ type Function struct {
 	// says that one of these emits an event.
 	Writes []string
 	Tells  bool
+	// Reads are the tables that those query.
+	Reads []string
 	// Calls are the functions of other contracts that those name. CallsAny says that they also call one which
 	// only running them tells.
 	Calls    []Outside

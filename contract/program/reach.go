@@ -61,7 +61,23 @@ func (rt *Runtime) Written(view contract.View) (tables []string, err error) {
 		return nil, err
 	}
 
-	err = view.Rows(key.TablePrefix(ContractTable), func(k, _ []byte) (bool, error) {
+	err = rt.eachContract(view, func(c *Contract) {
+		for _, f := range c.Functions {
+			tables = append(tables, f.Writes...)
+		}
+	})
+	return tables, err
+}
+
+// rowReader reads single rows and ranges of rows.
+type rowReader interface {
+	contract.Reader
+	Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error
+}
+
+// eachContract calls fn for every contract with functions that is not built in.
+func (rt *Runtime) eachContract(view rowReader, fn func(*Contract)) error {
+	return view.Rows(key.TablePrefix(ContractTable), func(k, _ []byte) (bool, error) {
 		_, _, tuple, err := key.Split(k)
 		if err != nil {
 			return false, err
@@ -73,11 +89,8 @@ func (rt *Runtime) Written(view contract.View) (tables []string, err error) {
 
 		c, err := rt.Find(view, name[0].String())
 		if c != nil {
-			for _, f := range c.Functions {
-				tables = append(tables, f.Writes...)
-			}
+			fn(c)
 		}
 		return true, err
 	})
-	return tables, err
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/contract/engine"
+	"aergo/contract/script/inspect"
 	"aergo/contract/script/syntax"
 )
 
@@ -51,6 +52,7 @@ func link(tree *syntax.Program) ([]*engine.Function, error) {
 // note takes a statement into account.
 func (l *linked) note(s syntax.Statement) {
 	l.Lines = append(l.Lines, s.Begins().Line)
+	l.Reads = append(l.Reads, inspect.QueriedTables(s)...)
 	switch s := s.(type) {
 	case *syntax.Insert:
 		l.Writes = append(l.Writes, s.Table)
@@ -151,14 +153,17 @@ func whole(own []linked, place int) *engine.Function {
 	}
 
 	f := own[place].Function
-	f.Writes, f.Calls = nil, nil
+	f.Reads, f.Writes, f.Calls = nil, nil, nil
 	h := sha256.New()
 	for _, i := range all {
 		g := &own[i]
 		f.Writes, f.Calls = append(f.Writes, g.Writes...), append(f.Calls, g.Calls...)
+		f.Reads = append(f.Reads, g.Reads...)
 		f.Tells, f.CallsAny = f.Tells || len(g.Emits) > 0, f.CallsAny || g.CallsAny
 		_, _ = h.Write(append([]byte(g.text), 0))
 	}
+	slices.Sort(f.Reads)
+	f.Reads = slices.Compact(f.Reads)
 	slices.Sort(f.Writes)
 	f.Writes, f.Lines, f.Digest = slices.Compact(f.Writes), slices.Compact(f.Lines), [sha256.Size]byte(h.Sum(nil))
 	return &f

@@ -10,7 +10,11 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/contract/program"
+	"aergo/contract/table"
 	"aergo/internal/test/must"
+	"aergo/repo"
+	rowkey "aergo/repo/state/key"
 )
 
 // tour returns engines in an order in which each follows each, itself included.
@@ -110,7 +114,13 @@ func TestLongGovernorWithoutAnswer(t *testing.T) {
 	const sits, produces = "CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS ", "CREATE FUNCTION may_produce(who TEXT, h INTEGER) RETURNS BOOLEAN AS "
 	inOwnTime(t, func(t *testing.T) {
 		w := newGoverned(t, directory.Instant, 3)
+		w.setGovernor("CREATE TABLE seats (name TEXT PRIMARY KEY) CLOSED; " + sits + "RETURN true; END;")
 		w.amend("governor=council")
+		must.Do(t, w.member("d0").commit(func(r *repo.Repo) error {
+			drop := table.Spec{Code: table.Del, Table: program.ContractTable, Key: []rowkey.Component{rowkey.Text("council")}}
+			_, err := r.Apply(t.Context(), "drop", [][]table.Spec{{drop}})
+			return err
+		}))
 
 		for i, test := range []struct{ source, want string }{
 			{"", "has no such contract"},

@@ -2,10 +2,12 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"aergo/repo"
+	"aergo/repo/charter"
 )
 
 // Govern changes the Directory as the identity of by, and returns when the change is final. This node need
@@ -30,6 +32,10 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 				if out, done, decided := decidedOf(ctx, by, signed); decided == nil && done {
 					return out, nil
 				}
+				return repo.DirectoryChanged{}, err
+			}
+			// Other failures of the check are races with another change, after which the loop signs again.
+			if err := n.opts.Repo.CheckDirectoryChange(ctx, s); errors.Is(err, charter.ErrOpenGovernor) {
 				return repo.DirectoryChanged{}, err
 			}
 			signed = append(signed, s)

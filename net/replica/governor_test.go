@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -187,6 +188,17 @@ func TestGovernorOrders(t *testing.T) {
 		}
 		if !slices.Equal(authors, []string{"d2", "d1"}) {
 			t.Errorf("the block has the batches of %v", authors)
+		}
+	})
+}
+
+func TestAnOpenGovernorIsNotProposed(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newGoverned(t, directory.Solo, 1)
+		settings := []directory.Setting{{Name: directory.SettingGovernor, Value: "council"}}
+		err := w.member("d0").govern(directory.Change{Propose: &directory.Amendment{Settings: settings, Until: math.MaxInt64}})
+		if !errors.Is(err, charter.ErrOpenGovernor) {
+			t.Errorf("got %v, want ErrOpenGovernor", err)
 		}
 	})
 }

@@ -194,6 +194,12 @@ func (e *RemoteError) Hint() string {
 	if e.Code == CodeDenied && strings.HasSuffix(e.Text, noSeat) {
 		return "push to the node of a delegate: aergo network status, typed at any node, says where they are"
 	}
+	if e.Code == CodeDenied && strings.HasSuffix(e.Text, charter.ErrOpenGovernor.Error()) {
+		return charter.HintOpenGovernor
+	}
+	if e.Code == CodeDenied && strings.HasSuffix(e.Text, charter.ErrGovernorInput.Error()) {
+		return charter.HintGovernorInput
+	}
 
 	for _, m := range meanings() {
 		if m.code == e.Code {

@@ -46,6 +46,7 @@ type Charter struct {
 
 	governor *governor             // nil for none
 	seated   []*directory.Identity // who are elected, or will be at the next election; only with a governor
+	inputs   []input               // of the governor, and of the proposed governors
 }
 
 // At returns the charter at a block of the Directory and a head of the default branch.
@@ -94,6 +95,9 @@ func read(ctx context.Context, r *plumbing.Repository, service, head object.Hash
 		if err := c.askGovernor(ctx, top.Height+1); err != nil {
 			return nil, err
 		}
+	}
+	if err := c.readInputs(ctx, r.NewLedger(r.Store, d), top); err != nil {
+		return nil, err
 	}
 	return c, c.findDue(ctx, top.Height)
 }

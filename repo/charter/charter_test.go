@@ -27,6 +27,9 @@ type network struct {
 	t *testing.T
 }
 
+// staysOpen begins the source of a council that found does not close.
+const staysOpen = "-- open\n"
+
 // found founds a network whose default branch has the contract council, unless its source is empty.
 func found(t *testing.T, engine, council string) network {
 	t.Helper()
@@ -36,6 +39,9 @@ func found(t *testing.T, engine, council string) network {
 	if council != "" {
 		_, err := r.SetContract(t.Context(), "council", []byte(council))
 		must.Do(t, err)
+		if !strings.HasPrefix(council, staysOpen) {
+			setClosed(t, r, "council", true)
+		}
 	}
 	repotest.Commit(t, r, "First")
 

@@ -25,6 +25,8 @@ const (
 	priority   = "priority"    // (name TEXT) RETURNS INTEGER
 )
 
+func questions() []string { return []string{maySit, mayProduce, priority, mayChange} }
+
 // QuestionSteps bounds the work of one answer. It is part of the rules, since a function that takes more
 // gives none.
 const QuestionSteps = 20_000
@@ -76,12 +78,11 @@ func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 		}
 	}
 
-	questions := []string{maySit, mayProduce, priority, mayChange}
 	switch {
 	case g.contract == nil:
 		return nil, noAnswer{"the default branch has no such contract"}
-	case !slices.ContainsFunc(questions, g.has):
-		return nil, noAnswer{"it has none of the functions " + strings.Join(questions, ", ")}
+	case !slices.ContainsFunc(questions(), g.has):
+		return nil, noAnswer{"it has none of the functions " + strings.Join(questions(), ", ")}
 	}
 	return g, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/repo/charter"
 	"aergo/repo/mempool"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -101,7 +102,35 @@ func CheckSigned(ctx context.Context, r *plumbing.Repository, s mempool.Submissi
 	if err := l.CheckDirectory(ctx, scratch, head, a.Batch, r.Now()); err != nil {
 		return permissionError(err, a.Batch.Author)
 	}
+	if err := checkGovernorVotes(ctx, r, l, a); err != nil {
+		return err
+	}
 	return CheckRules(ctx, r, a)
+}
+
+// checkGovernorVotes fails with charter.ErrOpenGovernor if a signed change proposes or approves a governor
+// that writers can change.
+func checkGovernorVotes(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, a *branch.Accepted) error {
+	votes := func(c *object.Chunk) bool {
+		return slices.Contains(c.Names, directory.TableAmendments) || slices.Contains(c.Names, directory.TableBallots)
+	}
+	if !slices.ContainsFunc(a.Chunks, votes) {
+		return nil
+	}
+
+	after, err := previewDirectory(ctx, r, l, a)
+	if err != nil {
+		return err
+	}
+	governed, err := r.CurrentBranch(ctx)
+	if err != nil {
+		return err
+	}
+	head, err := l.Block(ctx, governed.Head)
+	if err != nil {
+		return err
+	}
+	return charter.CheckVotes(ctx, l, head, after.Amendments())
 }
 
 // submissionOf returns a stored batch with its signature and chunks.

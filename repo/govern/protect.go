@@ -23,25 +23,30 @@ func CheckRules(ctx context.Context, r *plumbing.Repository, a *branch.Accepted)
 	if err != nil {
 		return err
 	}
-	head, err := l.Block(ctx, l.Directory.ID)
-	if err != nil {
-		return err
-	}
-	scratch, err := store.NewScratch(ctx, l.Objects)
-	if err != nil {
-		return err
-	}
-	if err := a.Put(scratch); err != nil {
-		return err
-	}
-	x := l.NewExecutor(scratch, branch.After(head, r.Now()))
-	if err := x.Propose(ctx, []branch.Span{{Batch: a.Batch, Count: a.Batch.Count}}); err != nil {
-		return err
-	}
-
-	after, err := directory.ReadView(ctx, x.State())
+	after, err := previewDirectory(ctx, r, l, a)
 	if err != nil {
 		return plumbing.Ignore(err, directory.ErrInvalid) // which the ledger refuses
 	}
 	return r.CheckNewRules(ctx, l.Judge(), l.Directory, after.Protections())
+}
+
+// previewDirectory returns the Directory as it would be after a signed change.
+func previewDirectory(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, a *branch.Accepted) (directory.View, error) {
+	head, err := l.Block(ctx, l.Directory.ID)
+	if err != nil {
+		return directory.View{}, err
+	}
+	scratch, err := store.NewScratch(ctx, l.Objects)
+	if err != nil {
+		return directory.View{}, err
+	}
+	if err := a.Put(scratch); err != nil {
+		return directory.View{}, err
+	}
+	x := l.NewExecutor(scratch, branch.After(head, r.Now()))
+	if err := x.Propose(ctx, []branch.Span{{Batch: a.Batch, Count: a.Batch.Count}}); err != nil {
+		return directory.View{}, err
+	}
+
+	return directory.ReadView(ctx, x.State())
 }

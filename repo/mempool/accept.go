@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/changed"
 	"aergo/branch/inbox"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -292,6 +293,15 @@ func accept(ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch,
 		return nil, err
 	}
 
+	guard, err := tip{q.ledger, b, re.Head()}.findCharter(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	var before *changed.Rows
+	if guard != nil {
+		before = re.Changes()
+	}
+
 	q.rehearsal = nil // unless the batch runs to its end
 	runs, excluded, err := re.Run(a.Batch, a.Chunks, undecided, at)
 	if err != nil {
@@ -299,6 +309,11 @@ func accept(ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch,
 	}
 	if err := re.CheckSteps(); err != nil {
 		return nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
+	}
+	if guard != nil {
+		if err := guard.CheckBatch(a.Batch.Author, before, re.Changes(), now); err != nil {
+			return nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
+		}
 	}
 
 	head := re.Head()

@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/inbox"
 	"aergo/contract"
+	"aergo/repo/charter"
 	"aergo/repo/edit"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -25,7 +26,7 @@ type SealedSubmissions struct {
 	Changed uint64 // batches in the block whose verdicts differ from those of their receipts
 	Refused uint64 // batches that no block can hold any more
 	// Postponed counts the last batches, which wait for another block because their calls take too many
-	// steps.
+	// steps, or because one of them changes the governor.
 	Postponed uint64
 }
 
@@ -68,28 +69,38 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 
 // Seal adds a block of accepted batches to a change of the repository. It returns the outcome of each batch,
 // which holds once the change is made. The block ends before the batch with which calls would take too many
-// steps; one that takes too many by itself is refused.
+// steps; one that takes too many by itself is refused. So is a writer's batch that changes the governor.
 func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []inbox.Settled, error) {
 	var refused []inbox.Settled
-	for taken := open; ; {
-		out, settled, err := sealAllOf(ctx, r, c, name, taken)
+	for count := len(open); ; { // the block takes open[:count]
+		out, settled, err := sealAllOf(ctx, r, c, name, open[:count])
 		var many *branch.StepsError
-		if !errors.As(err, &many) {
-			out.Refused, out.Postponed = out.Refused+uint64(len(refused)), uint64(len(open)-len(taken)-len(refused))
+		switch {
+		case errors.Is(err, charter.ErrGovernorInput) && count > 1:
+			count /= 2 // until the batch that changes the governor is alone, or waits for a later block
+		case errors.Is(err, charter.ErrGovernorInput):
+			refused = append(refused, inbox.Settled{Receipt: open[0].Receipt, Refusal: err.Error()})
+			open = open[1:]
+			count = len(open)
+		case errors.As(err, &many):
+			at := slices.IndexFunc(open, func(a *branch.Accepted) bool { return a.Batch.ID == many.Batch })
+			if many.Before > 0 && at > 0 {
+				count = at
+				continue
+			}
+			refused = append(refused, inbox.Settled{Receipt: open[at].Receipt, Refusal: branch.ErrSteps.Error()})
+			open = slices.Delete(slices.Clone(open), at, at+1)
+			count--
+		default:
+			out.Refused += uint64(len(refused))
+			out.Postponed = uint64(len(open) - count)
 			return out, append(refused, settled...), err
 		}
-
-		at := slices.IndexFunc(taken, func(a *branch.Accepted) bool { return a.Batch.ID == many.Batch })
-		if many.Before > 0 && at > 0 {
-			taken = taken[:at]
-			continue
-		}
-		refused = append(refused, inbox.Settled{Receipt: taken[at].Receipt, Refusal: branch.ErrSteps.Error()})
-		taken = slices.Delete(slices.Clone(taken), at, at+1)
 	}
 }
 
-// sealAllOf is Seal that fails with a *branch.StepsError if the batches do not fit one block.
+// sealAllOf is Seal that fails with a *branch.StepsError or charter.ErrGovernorInput if one block cannot hold
+// all the batches.
 func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []inbox.Settled, error) {
 	out := SealedSubmissions{Branch: name}
 	if err := r.RefreshConfig(); err != nil {
@@ -126,6 +137,13 @@ func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 		return out, settled, nil
 	}
 	block, err := l.Seal(ctx, w, branch.Draft{Branch: b.ID, Orders: orders, Run: x}, sealer)
+	if err != nil {
+		return out, nil, err
+	}
+	guard, err := at.findCharter(ctx, r)
+	if err == nil && guard != nil {
+		err = guard.CheckBlocks(ctx, edit.Through(l, w), head, block, now)
+	}
 	if err != nil {
 		return out, nil, err
 	}

@@ -83,6 +83,33 @@ func (s *Sandbox) mayContinue(ctx context.Context, c *charter.Charter, l *branch
 	return err == nil, plumbing.Ignore(err, charter.ErrDenied)
 }
 
+// checkGovernorInputs refuses a step from one tree to the next in which a writer changes the governor.
+func (s *Sandbox) checkGovernorInputs(ctx context.Context, before, after *directorytree.Tree) error {
+	old, _ := before.Branch(s.at.Default)
+	moved, exists := after.Branch(s.at.Default)
+	if !exists || moved.Head == old.Head {
+		return nil
+	}
+
+	c, err := charterOf(ctx, s.home, before)
+	if err != nil {
+		return err
+	}
+	l, err := s.repo.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	from, err := l.Block(ctx, old.Head)
+	if err != nil {
+		return err
+	}
+	to, err := l.Block(ctx, moved.Head)
+	if err != nil {
+		return err
+	}
+	return c.CheckBlocks(ctx, l, from, to, s.repo.Now())
+}
+
 // prioritise sorts batches by the priorities that the governor gives their authors. Those of equal ones keep
 // their order.
 func prioritise(ctx context.Context, c *charter.Charter, batches []*branch.Accepted) error {

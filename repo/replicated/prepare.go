@@ -25,9 +25,9 @@ import (
 // Execute runs a verb of the repository in the sandbox, with the keys, the identity and the checked out
 // branch of a caller. The next PrepareProposal proposes what the verb has changed.
 //
-// refusal is the verb's own error, or wraps repo.ErrDelegated if other delegates would refuse its change, and
-// with it the whole proposal. Then the sandbox is as it was before. ctx is the node's, not the caller's: if a
-// caller cancels, only the verb stops, and its change is still taken back.
+// refusal is the verb's own error or charter.ErrGovernorInput, or wraps repo.ErrDelegated if other delegates
+// would refuse its change, and with it the whole proposal. Then the sandbox is as it was before. ctx is the
+// node's, not the caller's: if a caller cancels, only the verb stops, and its change is still taken back.
 func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *repo.Repo) error) (refusal, err error) {
 	if err := s.checkout(ctx, caller.Inside()); err != nil {
 		return nil, err
@@ -40,6 +40,9 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *r
 	after, err := s.current(ctx)
 	if err != nil {
 		return refusal, err
+	}
+	if refusal == nil {
+		refusal = s.checkGovernorInputs(ctx, before, after)
 	}
 	if refusal == nil {
 		if refusal = s.checkProposal(ctx, before, after); refusal == nil {

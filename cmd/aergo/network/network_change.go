@@ -40,8 +40,9 @@ when more than two thirds of the delegates have approved, and the default branch
 --at. A delegate who proposes approves. Administrators may propose, too.
 
 A governor is a contract on the default branch that says who makes blocks, whose submissions come
-first, and which settings may change; aergo contract new NAME --template council writes one. To do
-without one again, give --governor "".`,
+first, and which settings may change; aergo contract new NAME --template council writes one. It has
+to be closed, with the contracts that it calls and the tables that it reads. To do without one
+again, give --governor "".`,
 		Example: "  aergo network change --engine instant\n  aergo network change --slot 500ms --seats 9 --at 1200\n  aergo network change --governor council",
 		Args:    cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {

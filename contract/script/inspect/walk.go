@@ -6,6 +6,28 @@ import (
 	"aergo/contract/script/syntax"
 )
 
+// QueriedTables returns the tables of all queries of a statement, however deep, but not those of the
+// statements inside it. A table can appear more than once.
+func QueriedTables(s syntax.Statement) []string {
+	var names []string
+	add := func(q *syntax.Query) {
+		for ; q != nil; q = q.Union {
+			for _, source := range q.From {
+				names = append(names, source.Table)
+			}
+		}
+	}
+
+	switch s := s.(type) {
+	case *syntax.ForRows:
+		add(s.Query)
+	case *syntax.Insert:
+		add(s.Query)
+	}
+	eachExpression(s, func(x syntax.Expr, _ []syntax.Source) { add(syntax.QueryOf(x)) })
+	return names
+}
+
 // visitor is called for an expression, with the tables around it, the innermost last.
 type visitor func(x syntax.Expr, tables []syntax.Source)
 
