@@ -90,7 +90,7 @@ func commandRooms() []room {
 		{
 			path: "cmd/aergo/network",
 			below: []string{
-				"cmd/aergo/operator", "cmd/aergo/staff", "net/schedule", "repo/health", "net/daemon/setting", "repo/folder",
+				"cmd/aergo/operator", "cmd/aergo/staff", "net/hostbackup", "net/schedule", "repo/health", "net/daemon/setting", "repo/folder",
 				"cmd/aergo/cli", "cmd/aergo/ui", "net/localnet", "net/localweb", "net/daemon", "repo/local", "net/peer", "repo/shape", "repo", "consensus/lightclient", "consensus/directory", "contract/table/format", "repo/ref", "repo/key", "repo/state/key", "repo/object",
 			},
 			outside: []string{toml, cobra},

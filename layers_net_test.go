@@ -40,7 +40,7 @@ func netRooms() []room {
 		{path: "net/sheets", below: []string{"branch", "consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "repo/sheet", "repo", "repo/plumbing", "repo/ref", "repo/object"}},
 		{path: "net/audit", below: []string{"branch/approval", "consensus/directory", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/people", "net/people/reception", "net/problem", "net/quota", "repo", "repo/govern", "repo/key", "repo/object", "repo/oplog", "repo/proposal", "repo/ref", "repo/store", "repo/words"}},
 		{path: "net/search", below: []string{"contract/value", "net/daemon/service", "net/daemon/setting", "net/gateway", "net/problem", "repo", "repo/fulltext", "repo/grep"}},
-		{path: "net/hostbackup", below: []string{"net/daemon/service", "net/daemon/setting", "net/people", "net/problem", "net/transfer", "repo", "repo/archive", "repo/backup", "repo/durable", "repo/folder", "repo/lock", "repo/store/bucket"}, outside: []string{metrics}, tests: []string{"repo/object"}},
+		{path: "net/hostbackup", below: []string{"net/daemon/service", "net/daemon/setting", "net/peer", "net/people", "net/problem", "net/transfer", "repo", "repo/archive", "repo/backup", "repo/durable", "repo/folder", "repo/govern", "repo/key", "repo/lock", "repo/store/bucket"}, outside: []string{metrics, billy}, tests: []string{"consensus/directory", "repo/object"}},
 		{path: "net/review", below: []string{"net/daemon/service", "net/daemon/setting", "net/gateway", "net/gateway/cells", "repo/shape", "repo", "repo/proposal", "branch", "branch/approval", "consensus/directory", "contract/table/format", "repo/ref"}},
 		{
 			path: "net/news/herald",
@@ -182,7 +182,7 @@ func netRooms() []room {
 				"net/gossip", "net/peer", "repo/replicated", "repo", "consensus/lightclient", "consensus/directorytree", "consensus", "repo/key", "repo/ref", "repo/durable", "repo/object",
 			},
 			outside: []string{billy},
-			tests:   []string{"contract/templates", "branch", "contract/value", "consensus/directory", "consensus/dpos", "consensus/hashchain", "repo/filetable", "repo/contents", "repo/store", "repo/lock"},
+			tests:   []string{"contract/program", "contract/table", "repo/state/key", "contract/templates", "branch", "contract/value", "consensus/directory", "consensus/dpos", "consensus/hashchain", "repo/filetable", "repo/contents", "repo/store", "repo/lock"},
 		},
 		{path: "net/gateway/cors"},
 		{

@@ -9,7 +9,8 @@
 //	settings/   the file of settings, and the files that it names
 //	host.json   which backup of each repository belongs to it
 //
-// and is completed last, so one that is interrupted leaves the earlier ones as they were.
+// and is completed last, so one that is interrupted leaves the earlier ones as they were. An archive that
+// lacks a key of the host is not kept.
 //
 // Each repository is copied as it is at one moment, but not all at the same one. Nothing is encrypted. Of a
 // repository in an object store it copies the address alone. A restore overwrites nothing, and writes only to
@@ -46,6 +47,9 @@ type index struct {
 	Identity     string            `json:"identity"` // the daemon's own
 	Repositories []Repository      `json:"repositories"`
 	Settings     map[string]string `json:"settings"` // the paths that the files in settings/ had, by their names there
+
+	Incomplete  bool `json:"incomplete,omitempty"`   // a repository could not be copied
+	KeysChecked bool `json:"keys_checked,omitempty"` // false in the backups of version 0.3
 }
 
 // Repository says where a backup has a repository.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -29,10 +28,9 @@ func newHost(t *testing.T) (*hosttest.Host, hostbackup.Host) {
 	h.Init("team/stock")
 	h.Do(people.Request{Verb: people.Add, Person: "ben"})
 
-	for _, name := range []string{"keys/ada.key", "cache/large"} {
-		must.Do(t, os.MkdirAll(filepath.Join(home, path.Dir(name)), 0o700))
-		must.Do(t, os.WriteFile(filepath.Join(home, name), []byte(name), 0o600))
-	}
+	addKey(t, home, hosttest.Owner, repotest.Key(hosttest.Owner))
+	must.Do(t, os.Mkdir(filepath.Join(home, "cache"), 0o700))
+	must.Do(t, os.WriteFile(filepath.Join(home, "cache", "large"), []byte("derived"), 0o600))
 	return h, hostbackup.Host{Root: h.Root(), Home: home, Identity: hosttest.Owner, Repositories: h}
 }
 
@@ -153,5 +151,38 @@ func TestARestoreOverwritesNothing(t *testing.T) {
 		if left, _ := os.ReadDir(empty); len(left) > 0 {
 			t.Errorf("it has left %v", left)
 		}
+	}
+}
+
+func TestOnlyRestorableBackupsCountAsKept(t *testing.T) {
+	t.Parallel()
+	for name, makeBad := range map[string]func(*testing.T, *hosttest.Host, hostbackup.Host, string){
+		"incomplete": func(t *testing.T, h *hosttest.Host, host hostbackup.Host, backups string) {
+			host.Repositories = withDamage{h}
+			if made, err := hostbackup.Make(t.Context(), host, backups, 2, time.Now()); err == nil || made.Path == "" {
+				t.Fatalf("the backup is %+v: %v", made, err)
+			}
+		},
+		"cut off": func(t *testing.T, _ *hosttest.Host, host hostbackup.Host, backups string) {
+			must.Do(t, os.Truncate(backUp(t, host, backups, 2).Path, 100))
+		},
+		"repository cut off": func(t *testing.T, _ *hosttest.Host, host hostbackup.Host, backups string) {
+			backUp(t, host, backups, 2)
+			must.Do(t, os.Truncate(filepath.Join(backups, "repositories", "shop", ".backups", "00000002.tar"), 100))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h, host := newHost(t)
+			backups := t.TempDir()
+			good := backUp(t, host, backups, 2)
+			makeBad(t, h, host, backups)
+
+			backUp(t, host, backups, 2)
+			restore(t, good.Path)
+			if last := backUp(t, host, backups, 2); last.Removed != 2 {
+				t.Errorf("%d backups are removed after two more good ones, want 2", last.Removed)
+			}
+		})
 	}
 }

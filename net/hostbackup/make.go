@@ -2,6 +2,7 @@ package hostbackup
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"aergo/net/daemon/service"
+	"aergo/net/peer"
 	"aergo/net/people"
 	"aergo/repo"
 	"aergo/repo/archive"
@@ -29,6 +31,7 @@ type Host struct {
 	Identity     string   // the daemon's own
 	Settings     []string // the file of settings, and those that it names
 	Repositories service.Repositories
+	Note         func(string) // gets warnings; may be nil
 }
 
 // Made describes a backup.
@@ -40,8 +43,8 @@ type Made struct {
 	Removed      int    `json:"removed"`      // older backups
 }
 
-// Make adds a backup to a folder, which it creates if needed, and removes the oldest ones beyond keep; 0
-// keeps all.
+// Make adds a backup to a folder, which it creates if needed, and removes the backups before the newest keep
+// restorable ones; 0 keeps all. It makes no backup from which the host could not be restored with its keys.
 //
 // If a repository cannot be copied, the others still are. The backup then refers to that repository's last
 // copy, if there is one, nothing is removed, and the error names the repository.
@@ -59,8 +62,19 @@ func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Ma
 	if err != nil {
 		return Made{}, err
 	}
-	c := copying{Host: h, into: into, index: index{Identity: h.Identity, Settings: map[string]string{}}}
-	if c.to, err = archive.Create(durable.Disk(into), name, Kind, now); err != nil {
+	c := copying{Host: h, into: into}
+	if c.daemon, err = readRecord(h.Root); err != nil {
+		return Made{}, err
+	}
+	c.index = index{Identity: cmp.Or(c.daemon.Identity, h.Identity), Settings: map[string]string{}, KeysChecked: true}
+	earlier, err := readNewestKeys(ctx, into)
+	if err != nil {
+		return Made{}, err
+	}
+
+	// Until it is checked the archive has a name that is not part of the series, so that no restore takes it.
+	disk := durable.Disk(into)
+	if c.to, err = archive.Create(disk, uncheckedFile, Kind, now); err != nil {
 		return Made{}, err
 	}
 	if err := c.run(ctx); err != nil {
@@ -69,15 +83,53 @@ func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Ma
 	if err := c.to.Close(); err != nil {
 		return Made{}, err
 	}
+	if err := durable.Install(disk, uncheckedFile, name, c.check(ctx, earlier)); err != nil {
+		return Made{}, err
+	}
 
 	c.out.Path = filepath.Join(into, name)
 	if c.failed != nil {
 		return c.out, c.failed
 	}
-	if c.out.Removed, err = prune(into, keep); err != nil {
+	if c.out.Removed, err = c.prune(ctx, keep); err != nil {
 		return c.out, err
 	}
 	return c.out, durable.Replace(durable.Disk(filepath.Join(h.Root, daemonFolder)), doneFile, []byte(now.UTC().Format(doneLayout)), 0o600)
+}
+
+// uncheckedFile, in the folder of backups, is the host's archive until it is checked.
+const uncheckedFile = "unchecked"
+
+// check reads the new archive back, and checks its keys.
+func (c *copying) check(ctx context.Context, earlier keySet) error {
+	held, _, err := open(c.into, uncheckedFile)
+	if err != nil {
+		return err
+	}
+	if c.keys, err = readKeys(ctx, held); err != nil {
+		return err
+	}
+	return c.checkKeys(c.keys, earlier)
+}
+
+// readNewestKeys returns the keys of the newest backup in a folder that can be read, and none if there is no
+// such backup.
+func readNewestKeys(ctx context.Context, folder string) (keySet, error) {
+	numbers, err := archive.Numbers(durable.Disk(folder))
+	if err != nil {
+		return keySet{}, err
+	}
+	for _, n := range slices.Backward(numbers) {
+		var keys keySet
+		held, _, err := open(folder, archive.Numbered(n))
+		if err == nil {
+			keys, err = readKeys(ctx, held)
+		}
+		if !archive.IsBroken(err) {
+			return keys, err
+		}
+	}
+	return keySet{peerErr: peer.ErrNoIdentity}, nil
 }
 
 // nextName returns the name of the next archive in a folder, which has no backups of another kind.
@@ -92,7 +144,7 @@ func nextName(into string) (string, error) {
 	if err == nil && newest.Manifest.Kind != Kind {
 		err = fmt.Errorf("%s has the backups of one repository: %w", into, archive.ErrTaken)
 	}
-	return archive.Numbered(last + 1), err
+	return archive.Numbered(last + 1), ignoreBroken(err)
 }
 
 // copying is a backup that is being made.
@@ -103,6 +155,16 @@ type copying struct {
 	index  index
 	out    Made
 	failed error // of repositories
+
+	daemon   daemonRecord
+	required []requiredKey
+	keys     keySet // of the new archive
+}
+
+func (c *copying) note(format string, args ...any) {
+	if c.Note != nil {
+		c.Note(fmt.Sprintf(format, args...))
+	}
 }
 
 // run copies in an order in which a restored daemon catches up by itself. What services have noted of the
@@ -119,17 +181,27 @@ func (c *copying) run(ctx context.Context) error {
 		return err
 	}
 
-	err = book.Still(ctx, func() error { return c.tree(path.Join(daemonPart, filepath.Base(book.Folder())), book.Folder(), nil) })
+	err = book.Still(ctx, func() error {
+		if err := c.checkPeopleKeys(ctx, book); err != nil {
+			return err
+		}
+		return c.tree(path.Join(daemonPart, filepath.Base(book.Folder())), book.Folder(), nil)
+	})
 	if err != nil {
 		return err
 	}
-	if err := c.tree(homePart, c.Home, func(at string) bool { return at != filepath.Join(c.Home, keysFolder) }); err != nil {
+	if err := c.tree(homePart, c.Home, func(string) bool { return true }); err != nil {
+		return err
+	}
+	// The keys are walked by themselves, because their folder can be a symbolic link.
+	if err := c.tree(path.Join(homePart, keysFolder), filepath.Join(c.Home, keysFolder), nil); err != nil {
 		return err
 	}
 	if err := c.settings(); err != nil {
 		return err
 	}
 
+	c.index.Incomplete = c.failed != nil
 	text, err := json.Marshal(c.index)
 	if err != nil {
 		return err
@@ -171,8 +243,16 @@ func (c *copying) file(name, at string) error {
 	return c.add(name, data)
 }
 
+// settings copies the files of settings that the caller names, and those that the daemon was started with.
 func (c *copying) settings() error {
-	for i, at := range c.Settings {
+	all := slices.Clone(c.Settings)
+	for _, at := range c.daemon.Settings {
+		if _, err := os.Stat(at); !errors.Is(err, fs.ErrNotExist) && !slices.Contains(all, at) {
+			all = append(all, at)
+		}
+	}
+
+	for i, at := range all {
 		if filepath.Dir(at) == c.Home {
 			continue
 		}
@@ -220,8 +300,22 @@ func (c *copying) repositories(ctx context.Context) error {
 
 func (c *copying) repository(ctx context.Context, name string) (held Repository, err error) {
 	held.Name = name
-	if held.Store, err = folder.StoreOf(filepath.Join(c.Root, filepath.FromSlash(name), repositoryFolder)); err != nil || held.Store != nil {
+	if held.Store, err = folder.StoreOf(filepath.Join(c.Root, filepath.FromSlash(name), repositoryFolder)); err != nil {
 		return held, err
+	}
+	requireKey := func(r *repo.Repo) error {
+		required, err := findSigningKey(ctx, name, r)
+		if err == nil {
+			c.required = append(c.required, required)
+		}
+		return err
+	}
+	if held.Store != nil {
+		// Only the address is copied, so the backup does not depend on the store being there.
+		if err := c.Repositories.Peek(ctx, name, requireKey); err != nil {
+			c.note("the key of %s is not checked: %v", name, err)
+		}
+		return held, nil
 	}
 
 	series := seriesOf(c.into, name)
@@ -229,6 +323,9 @@ func (c *copying) repository(ctx context.Context, name string) (held Repository,
 		return held, err
 	}
 	err = c.Repositories.Peek(ctx, name, func(r *repo.Repo) error {
+		if err := requireKey(r); err != nil {
+			return err
+		}
 		made, err := backup.ToFolder(ctx, r.Inside(), durable.Disk(series), 0)
 		held.Archive = made.Archive
 		c.out.Bytes += made.Bytes

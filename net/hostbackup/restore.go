@@ -68,6 +68,9 @@ func Restore(ctx context.Context, from, root, home string) (Restored, error) {
 	}
 	for _, r := range all.Repositories {
 		if err := restoreRepository(ctx, backups, stage, r); err != nil {
+			if archive.IsBroken(err) {
+				err = problem.WithHint("restore an earlier backup: aergo daemon restore "+filepath.Join(backups, "NUMBER.tar"), err)
+			}
 			return Restored{}, fmt.Errorf("%s: %w", r.Name, err)
 		}
 	}

@@ -237,3 +237,7 @@ func (f *Folder) Copy(to io.Writer, e Entry) error {
 	}
 	return nil
 }
+
+// IsBroken reports whether an error means that an archive is damaged or incomplete, as opposed to a failure
+// to read it.
+func IsBroken(err error) bool { return errors.Is(err, ErrDamaged) || errors.Is(err, ErrIncomplete) }

@@ -49,24 +49,26 @@ func ToFile(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, na
 	return c.out, err
 }
 
-// ToFolder copies a repository into a folder beside earlier backups, and copies only the packs that those
-// lack. It removes the oldest backups if there are more than keep; 0 keeps all.
+// ToFolder copies a repository into a folder beside earlier backups. It copies only the packs that those
+// lack, or that are damaged there. It removes the backups before the newest keep intact ones; 0 keeps all.
 func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, keep int) (Made, error) {
 	numbers, err := archive.Numbers(fs)
 	if err != nil {
 		return Made{}, err
 	}
-	c := copying{repo: r, fs: fs, shares: true, earlier: map[string]archive.Entry{}, out: Made{Archive: archive.Numbered(1)}}
-	if len(numbers) > 0 {
-		last := numbers[len(numbers)-1]
-		c.out.Archive = archive.Numbered(last + 1)
-		before, err := archive.Open(fs, archive.Numbered(last))
+	c := copying{repo: r, fs: fs, shares: true, earlier: map[string]sharedPack{}, out: Made{Archive: archive.Numbered(1)}}
+	for _, n := range numbers {
+		c.out.Archive = archive.Numbered(n + 1)
+		before, err := archive.Open(fs, archive.Numbered(n))
+		if archive.IsBroken(err) {
+			continue
+		}
 		if err != nil {
 			return Made{}, err
 		}
 		for _, e := range before.Manifest.Files {
-			if info, err := fs.Stat(e.Beside); e.Beside != "" && err == nil && info.Size() == e.Bytes {
-				c.earlier[e.Beside] = e
+			if e.Beside != "" {
+				c.earlier[e.Beside] = sharedPack{before, e}
 			}
 		}
 	}
@@ -74,21 +76,28 @@ func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, 
 		return c.out, err
 	}
 	if keep > 0 {
-		c.out.Removed, err = Prune(fs, keep)
+		c.out.Removed, err = prune(fs, keep, &c.verifier)
 	}
 	return c.out, err
 }
 
+// sharedPack is a pack that lies beside an earlier backup.
+type sharedPack struct {
+	backup *archive.Folder
+	entry  archive.Entry
+}
+
 // copying is a backup that is being made.
 type copying struct {
-	repo    *plumbing.Repository
-	fs      billy.Filesystem
-	to      *archive.Writer
-	shares  bool                     // packs lie beside the archive
-	earlier map[string]archive.Entry // packs that lie there already
-	fresh   []string                 // packs that have been copied
-	last    string                   // the pack that may still grow
-	out     Made
+	repo     *plumbing.Repository
+	fs       billy.Filesystem
+	to       *archive.Writer
+	shares   bool                  // packs lie beside the archive
+	earlier  map[string]sharedPack // by the names beside the archive
+	verifier archive.Verifier
+	fresh    []string // packs that have been copied
+	last     string   // the pack that may still grow
+	out      Made
 }
 
 // opened is a pack that is to be copied: what it holds stays, even if its name is removed meanwhile.
@@ -294,7 +303,8 @@ func (c *copying) add(name string, from io.Reader, sizeBytes int64) error {
 // packHeaderBytes is how much of a pack says which one it is.
 const packHeaderBytes = 24
 
-// pack copies a pack, unless an earlier backup has it.
+// pack copies a pack, unless an earlier backup has an intact copy. Replacing a damaged copy repairs the
+// earlier backups, too.
 func (c *copying) pack(p opened) error {
 	if !c.shares {
 		c.fresh = append(c.fresh, p.name)
@@ -306,8 +316,9 @@ func (c *copying) pack(p opened) error {
 	}
 	// A pack only grows, so its number, its salt and its length say what is in it.
 	beside := fmt.Sprintf("%s-%s-%d", strings.TrimSuffix(p.name, path.Ext(p.name)), hex.EncodeToString(head[12:20]), p.bytes)
-	e, ok := c.earlier[beside]
-	if !ok {
+	earlier, isShared := c.earlier[beside]
+	e := earlier.entry
+	if !isShared || c.verifier.VerifyFile(earlier.backup, e) != nil {
 		var err error
 		if e, err = archive.PutBeside(c.fs, beside, p.file, p.bytes); err != nil {
 			return err
@@ -322,26 +333,44 @@ func (c *copying) pack(p opened) error {
 	return nil
 }
 
-// check reads the packs that were copied, and computes the hash of every object.
+// check reads the backup again, and computes the hash of every object in the packs that were copied.
 func (c *copying) check(ctx context.Context) error {
 	all, err := archive.Open(c.fs, c.out.Archive)
 	if err != nil {
 		return err
 	}
-	fresh := all.Only(func(name string) bool { return name == c.last || slices.Contains(c.fresh, name) })
-	packs, err := fresh.Chroot(plumbing.PacksFolder)
-	if err != nil || len(c.fresh) == 0 {
+	if err := c.verifier.Verify(all); err != nil {
 		return err
 	}
+
+	for _, folder := range [...]string{plumbing.PacksFolder, plumbing.ContentsFolder} {
+		if !slices.ContainsFunc(c.fresh, func(name string) bool { return path.Dir(name) == folder }) {
+			continue
+		}
+		packs, err := all.Only(func(name string) bool { return name == c.last || slices.Contains(c.fresh, name) }).Chroot(folder)
+		if err != nil {
+			return err
+		}
+		tornBytes, err := checkObjects(ctx, packs)
+		if err != nil {
+			return err
+		}
+		// A volume of contents can end with a write in progress, which the repository does not refer to yet.
+		if tornBytes > 0 && folder == plumbing.PacksFolder {
+			return &store.CorruptError{File: path.Base(c.last), Reason: fmt.Sprintf("%d bytes at the end are not a complete commit", tornBytes)}
+		}
+	}
+	return nil
+}
+
+// checkObjects computes the hash of every object in a folder of packs.
+func checkObjects(ctx context.Context, packs billy.Filesystem) (tornBytes int64, err error) {
 	disk, err := store.Open(packs, store.Options{ReadOnly: true})
 	if err != nil {
-		return err
+		return 0, err
 	}
 	stats, err := disk.Fsck(ctx, func(e *store.CorruptError) error { return e })
-	if err == nil && stats.TornBytes > 0 {
-		err = &store.CorruptError{File: path.Base(c.last), Reason: fmt.Sprintf("%d bytes at the end are not a complete commit", stats.TornBytes)}
-	}
-	return errors.Join(err, disk.Close())
+	return stats.TornBytes, errors.Join(err, disk.Close())
 }
 
 // files returns the names of the files that belong in a backup.
@@ -382,43 +411,4 @@ func leftOut(name string) bool {
 		}
 	}
 	return strings.HasPrefix(path.Base(name), ".")
-}
-
-// Prune removes all but the newest backups of a folder, and the packs that no other needs.
-func Prune(fs billy.Filesystem, keep int) (removed int, err error) {
-	numbers, err := archive.Numbers(fs)
-	if err != nil {
-		return 0, err
-	}
-	needed := map[string]bool{}
-	for i, n := range numbers {
-		if i < len(numbers)-keep {
-			if err := fs.Remove(archive.Numbered(n)); err != nil {
-				return removed, err
-			}
-			removed++
-			continue
-		}
-		a, err := archive.Open(fs, archive.Numbered(n))
-		if err != nil {
-			return removed, err
-		}
-		for _, e := range a.Manifest.Files {
-			needed[e.Beside] = true
-		}
-	}
-	for _, folder := range [...]string{plumbing.PacksFolder, plumbing.ContentsFolder} {
-		infos, err := durable.List(fs, folder)
-		if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
-			return removed, err
-		}
-		for _, info := range infos {
-			if name := path.Join(folder, info.Name()); !needed[name] {
-				if err := fs.Remove(name); err != nil {
-					return removed, err
-				}
-			}
-		}
-	}
-	return removed, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -265,4 +266,59 @@ func TestNamesMayLookLikeLeftovers(t *testing.T) {
 	w.Paths["a.bundle"], err = archive.Open(to, "a.bundle")
 	must.Do(t, err)
 	repotest.WantField(t, w.Clone("a.bundle", "c", "bob"), "committed", "n", "1")
+}
+
+// damagePack changes a byte of the first pack that a backup of a folder refers to.
+func damagePack(t *testing.T, fs billy.Filesystem, number uint64) {
+	t.Helper()
+	a, err := archive.Open(fs, archive.Numbered(number))
+	must.Do(t, err)
+	at := slices.IndexFunc(a.Manifest.Files, func(e archive.Entry) bool { return e.Beside != "" })
+	name := a.Manifest.Files[at].Beside
+	data := repotest.ReadFile(t, fs, name)
+	data[len(data)/2] ^= 1
+	repotest.WriteFile(t, fs, name, data)
+}
+
+func TestBackupRepairsTheSharedPacks(t *testing.T) {
+	w := repotest.NewWorld(t)
+	r := w.Init("a", "ada")
+	repotest.Put(t, r, "first", "n", 1)
+	to := faultfs.New()
+	_, err := backup.ToFolder(t.Context(), r.Inside(), to, 0)
+	must.Do(t, err)
+	damagePack(t, to, 1)
+
+	_, err = backup.ToFolder(t.Context(), r.Inside(), to, 0)
+	must.Do(t, err)
+	for _, n := range []uint64{1, 2} {
+		from, err := archive.Open(to, archive.Numbered(n))
+		must.Do(t, err)
+		must.Do(t, restored(t, w.Options("ada"), from).Close())
+	}
+	must.Do(t, r.Close())
+}
+
+func TestDamagedBackupsDoNotCountAsKept(t *testing.T) {
+	r := repotest.New(t)
+	to := faultfs.New()
+	backUp := func(n int) {
+		repotest.Put(t, r, "row", "n", n)
+		_, err := backup.ToFolder(t.Context(), r.Inside(), to, 2)
+		must.Do(t, err)
+	}
+	backUp(1)
+	backUp(2)
+	damagePack(t, to, 2)
+	backUp(3)
+	repotest.WriteFile(t, to, archive.Numbered(3), []byte("cut off"))
+	backUp(4)
+	if numbers, _ := archive.Numbers(to); len(numbers) != 4 {
+		t.Fatalf("backups %v are left, want all, since only two are intact", numbers)
+	}
+
+	backUp(5)
+	if numbers, _ := archive.Numbers(to); !slices.Equal(numbers, []uint64{4, 5}) {
+		t.Errorf("backups %v are left, want 4 and 5", numbers)
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -17,6 +18,7 @@ import (
 	"aergo/cmd/aergo/operator"
 	"aergo/net/daemon"
 	"aergo/net/daemon/setting"
+	"aergo/net/hostbackup"
 	"aergo/repo"
 	"aergo/repo/folder"
 	"aergo/repo/local"
@@ -89,7 +91,7 @@ folder unless it is given.`,
 				return a.showPeer(settings.Root)
 			}
 			a.CollectSteadily()
-			return a.serve(c.Context(), settings)
+			return a.serve(c.Context(), settings, config)
 		},
 	}
 	for _, s := range daemon.List() {
@@ -173,16 +175,36 @@ func (a Commands) daemonPlace(config, root string) (operator.Place, error) {
 		return operator.Place{}, err
 	}
 
-	out := operator.Place{Root: settings.Root}
+	out := operator.Place{Root: settings.Root, Settings: namedFiles(settings)}
 	if file, stated, _ := a.settingsFile(config); stated { // else it is among the files of the home
-		out.Settings = append(out.Settings, file)
-	}
-	for _, named := range settings.Paths() {
-		if *named != settings.ReadyFile {
-			out.Settings = append(out.Settings, *named)
-		}
+		out.Settings = slices.Insert(out.Settings, 0, file)
 	}
 	return out, nil
+}
+
+// namedFiles returns the files that a daemon reads because its settings name them.
+func namedFiles(settings daemon.Settings) []string {
+	var files []string
+	for _, named := range settings.Paths() {
+		if *named != settings.ReadyFile {
+			files = append(files, *named)
+		}
+	}
+	return files
+}
+
+// recordForBackups notes in the root which keys and settings the daemon runs with.
+func (a Commands) recordForBackups(ctx context.Context, settings daemon.Settings, config string) error {
+	user, err := a.SilentUser()
+	if err != nil {
+		return err
+	}
+	file, _, err := a.settingsFile(config)
+	if err != nil {
+		return err
+	}
+	files := append([]string{file}, namedFiles(settings)...)
+	return hostbackup.RecordDaemon(ctx, hostbackup.Host{Root: settings.Root, Home: user.Home, Identity: user.Identity, Settings: files})
 }
 
 // showPeer prints the name of the key that the daemon of a root has.
@@ -205,7 +227,7 @@ func (a Commands) showSettings(all []setting.Setting) error {
 }
 
 // serve runs a daemon until ctx ends, which is no failure.
-func (a Commands) serve(ctx context.Context, settings daemon.Settings) error {
+func (a Commands) serve(ctx context.Context, settings daemon.Settings, config string) error {
 	for _, typed := range settings.Stores {
 		if err := a.joinStore(ctx, typed, settings.Root); err != nil {
 			return err
@@ -217,6 +239,9 @@ func (a Commands) serve(ctx context.Context, settings daemon.Settings) error {
 	})
 	if err != nil {
 		return err
+	}
+	if err := a.recordForBackups(ctx, settings, config); err != nil {
+		a.UI.Note("backups cannot check that they have the daemon's keys and settings: %v", err)
 	}
 	err = a.announce(d, settings)
 	if err == nil {

@@ -21,8 +21,9 @@ func (a *commands) backup() *cobra.Command {
 		Short: "Copy the whole host, while it runs",
 		Long: `Copy all repositories, the people with their keys and tokens, what schedules and hooks have
 noted, the daemon's key, the keys in AERGO_HOME, and the settings with the files that they name.
-Each backup in DIR copies only what the earlier ones there do not have. What is copied is
-checked.
+Each backup in DIR copies only what the earlier ones there do not have, and is checked as
+a whole. It fails if AERGO_HOME lacks a key that the host needs: run it with the daemon's
+AERGO_HOME. --keep counts only the backups that can be restored.
 
 Anyone with DIR can sign as the host and as all its people: keep it as secret as the host itself.`,
 		Example: "  aergo daemon backup /var/backups/aergo --keep 30",
@@ -52,6 +53,7 @@ func (a *commands) copyHost(ctx context.Context, typed string, keep int) error {
 	}
 
 	what := hostbackup.Host{Root: h.Root, Home: h.user.Home, Identity: h.user.Identity, Settings: h.Settings, Repositories: h}
+	what.Note = func(text string) { a.UI.Note("%s", ui.Clean(text)) }
 	made, err := hostbackup.Make(ctx, what, filepath.Clean(into), keep, a.Now())
 	count := cli.Count(made.Repositories, "repository", "repositories")
 	if err != nil {

@@ -1,0 +1,81 @@
+package hostbackup
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"aergo/repo/durable"
+	"aergo/repo/key"
+)
+
+// recordFile, among the daemon's files, has its daemonRecord.
+const recordFile = "started-with.json"
+
+// daemonRecord says with which keys and settings the daemon of a root was last started. A backup is another
+// process, often with another environment, and has no other way to know.
+type daemonRecord struct {
+	Home     string                `json:"home"`
+	Identity string                `json:"identity"`
+	Keys     map[string]key.Public `json:"keys"` // in the home, by name
+	Settings []string              `json:"settings"`
+}
+
+// RecordDaemon notes in a root that its daemon runs with the home, identity and settings of h. Later backups
+// check that they have the same keys, and copy the same settings.
+func RecordDaemon(ctx context.Context, h Host) error {
+	record := daemonRecord{Home: h.Home, Identity: h.Identity, Keys: map[string]key.Public{}, Settings: h.Settings}
+	ring := key.NewKeyring(durable.Disk(filepath.Join(h.Home, keysFolder)))
+	names, err := ring.List(ctx)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		private, err := ring.Load(ctx, name)
+		if err == nil { // the daemon cannot use the other keys either
+			record.Keys[name] = private.Public()
+		}
+	}
+
+	text, err := json.Marshal(record)
+	if err != nil {
+		return err
+	}
+	folder := filepath.Join(h.Root, daemonFolder)
+	old, err := os.ReadFile(filepath.Join(folder, recordFile))
+	if err == nil && bytes.Equal(old, text) {
+		return nil
+	}
+	return durable.Replace(durable.Disk(folder), recordFile, text, 0o600)
+}
+
+// readRecord returns the record of a root, which is empty if no daemon has written one.
+func readRecord(root string) (record daemonRecord, err error) {
+	at := filepath.Join(root, daemonFolder, recordFile)
+	text, err := os.ReadFile(at)
+	if errors.Is(err, fs.ErrNotExist) {
+		return record, nil
+	}
+	if err != nil {
+		return record, err
+	}
+	if err := json.Unmarshal(text, &record); err != nil {
+		return record, fmt.Errorf("%s: %w; the daemon writes it again when it starts", at, err)
+	}
+	return record, nil
+}
+
+// hasHome reports whether a folder is the daemon's home.
+func (r daemonRecord) hasHome(folder string) bool {
+	recorded, err := os.Stat(r.Home)
+	if err != nil {
+		return false
+	}
+	other, err := os.Stat(folder)
+	return err == nil && os.SameFile(recorded, other)
+}
