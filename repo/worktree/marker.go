@@ -21,7 +21,7 @@ import (
 
 const (
 	markerSuffix   = ".aergo"
-	markerAbout    = "aergo notes here which clone keeps the file of this name up to date. See: aergo help add"
+	markerAbout    = "This file says which clone keeps the file of the same name up to date. See: aergo help add"
 	maxMarkerBytes = 1 << 20
 )
 
