@@ -41,7 +41,7 @@ var (
 
 // Hints for ErrOpenGovernor and ErrGovernorInput.
 const (
-	HintOpenGovernor  = "an administrator closes a contract with aergo contract close NAME, and a table with CLOSED in its contract; commit that first"
+	HintOpenGovernor  = "run aergo contract close NAME for a contract, or declare a table CLOSED in its contract; then commit"
 	HintGovernorInput = "leave that change out, or have an administrator make it; aergo network status lists the governor's open tables"
 )
 

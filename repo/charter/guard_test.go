@@ -157,10 +157,15 @@ func TestWritersCannotChangeAGovernor(t *testing.T) {
 		"change the columns":       {source: openRows, steps: []step{runs("mallory", "ALTER TABLE barred ADD COLUMN note TEXT")}},
 		"create a table":           {source: readsBarred, steps: []step{runs("mallory", barredTable)}},
 		"write through a call":     {source: openRows, steps: []step{sets("mallory", "tool", bars), calls("mallory", "tool", "bar")}},
-		"replace after an opening": {source: allowsAll, steps: []step{closes("ada", false), sets("mallory", "council", allowsBob), closes("mallory", true)}},
+		"replace after an opening": {
+			source: allowsAll,
+			steps:  []step{closes("ada", false), sets("mallory", "council", allowsBob), closes("mallory", true)},
+		},
 
-		"other rows":                  {openRows, []step{runs("mallory", "CREATE TABLE notes (id TEXT PRIMARY KEY)")}, true},
-		"administrator":               {staysOpen + allowsAll, []step{sets("mallory", "tool", allowsBob), sets("ada", "council", allowsBob)}, true},
+		"other rows": {openRows, []step{runs("mallory", "CREATE TABLE notes (id TEXT PRIMARY KEY)")}, true},
+		"administrator": {
+			staysOpen + allowsAll, []step{sets("mallory", "tool", allowsBob), sets("ada", "council", allowsBob)}, true,
+		},
 		"call of the closed governor": {barredTable + " CLOSED;" + readsBarred + bars, []step{calls("mallory", "council", "bar")}, true},
 	} {
 		t.Run(name, func(t *testing.T) {

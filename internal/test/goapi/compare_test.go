@@ -39,7 +39,8 @@ func describe(t *testing.T, packages map[string]string) goapi.Description {
 		must.Do(t, os.WriteFile(filepath.Join(dir, name, "a.go"), []byte(text), 0o644))
 	}
 
-	described, err := goapi.Describe(t.Context(), dir, goapi.Promise{Module: "m", Packages: []string{"api"}, Except: []string{"api.DB.Inside"}})
+	promise := goapi.Promise{Module: "m", Packages: []string{"api"}, Except: []string{"api.DB.Inside"}}
+	described, err := goapi.Describe(t.Context(), dir, promise)
 	must.Do(t, err)
 	parsed, err := goapi.Parse(described.String())
 	must.Do(t, err)

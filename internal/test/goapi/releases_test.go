@@ -45,7 +45,8 @@ func TestAPIIsCompatibleWithEveryRelease(t *testing.T) {
 		return
 	}
 
-	releases := regexp.MustCompile(`(?m)^\| (\d+\.\d+) \| [0-9a-f]{7,} \|$`).FindAllStringSubmatch(readFile(t, moduleRoot, "docs/install.md"), -1)
+	releaseRow := regexp.MustCompile(`(?m)^\| (\d+\.\d+) \| [0-9a-f]{7,} \|$`)
+	releases := releaseRow.FindAllStringSubmatch(readFile(t, moduleRoot, "docs/install.md"), -1)
 	if len(releases) < 3 {
 		t.Fatalf("docs/install.md lists the releases %q, want at least 0.1 to 0.3", releases)
 	}
