@@ -5,8 +5,8 @@ func coreRooms() []room {
 	return []room{
 		{
 			path:  "merge",
-			below: []string{"merge/edition1", "merge/edition2", "branch", "branch/runset", "branch/ancestry", "contract", "repo/store", "repo/object"},
-			tests: []string{"contract/table", "contract/sql", "contract/value", "dtt", "consensus/directory", "repo/state", "repo/state/key", "repo/key", billy},
+			below: []string{"merge/edition1", "merge/edition2", "branch", "branch/runset", "branch/ancestry", "branch/conflicts", "branch/law", "contract", "contract/rule", "contract/table", "contract/value", "repo/hint", "repo/state", "repo/state/key", "repo/store", "repo/object"},
+			tests: []string{"contract/sql", "dtt", "consensus/directory", "repo/key", billy},
 		},
 		{
 			path: "merge/edition2",

@@ -170,7 +170,7 @@ func netRooms() []room {
 			path: "net/transfer",
 			// It knows no network: streams are given to it.
 			below: []string{
-				"repo/exchange", "repo/charter", "repo/plumbing", "repo/proposal", "repo/mempool", "repo", "repo/contents", "repo/remote", "repo/redact", "repo/edit", "branch", "contract", "consensus/lightclient", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/store/compress", "repo/durable", "repo/object",
+				"merge", "repo/exchange", "repo/charter", "repo/plumbing", "repo/proposal", "repo/mempool", "repo", "repo/contents", "repo/remote", "repo/redact", "repo/edit", "branch", "contract", "consensus/lightclient", "repo/state", "repo/state/key", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/store/compress", "repo/durable", "repo/object",
 			},
 			outside: []string{billy, zstd},
 			tests:   []string{"net/peer", "repo/filetable", "contract/value", "consensus/directorytree", "consensus/directory"},

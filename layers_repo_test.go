@@ -87,7 +87,7 @@ func repoRooms() []room {
 		{
 			path: "repo/maintain",
 			below: []string{
-				"repo/index", "repo/remote", "repo/mempool", "repo/redact", "repo/finality", "repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "branch", "branch/journal", "branch/frames", "repo/erasure", "repo/lock", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/words",
+				"repo/edit", "contract/table", "repo/index", "repo/remote", "repo/mempool", "repo/redact", "repo/finality", "repo/archive", "repo/walk", "repo/contents", "repo/plumbing", "branch", "branch/journal", "branch/frames", "repo/erasure", "repo/lock", "repo/oplog", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/words",
 			},
 			outside: []string{billy},
 			tests:   []string{"repo", "repo/backup", "internal/test/repotest", "internal/test/must"},
@@ -203,7 +203,7 @@ func repoRooms() []room {
 		{
 			path: "repo/edit",
 			below: []string{
-				"repo/hint", "branch/approval", "branch/ancestry", "contract/engine", "contract/link", "contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
+				"repo/hint", "contract/table/roweffect", "branch/approval", "branch/ancestry", "contract/engine", "contract/link", "contract/program", "contract/rule", "contract/relation", "contract/script", "repo/explain", "repo/query", "repo/walk", "repo/contents", "repo/plumbing", "repo/exchange", "merge", "branch", "branch/journal", "branch/runset", "branch/conflicts", "branch/dispute", "consensus/directory", "contract/table/keyless", "contract/table/format/oplines", "contract/table/format", "contract/table/format/notation", "contract/table/spelling", "contract/table/long", "contract/sql", "contract/table", "contract/value", "contract", "repo/state", "repo/state/key", "repo/ref", "repo/key", "repo/store", "repo/object",
 			},
 			tests: []string{"repo"},
 		},

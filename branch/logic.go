@@ -47,6 +47,18 @@ func (l *Ledger) MergeLogic(ctx context.Context, at Block, branch object.Hash) (
 	return &m, nil
 }
 
+// KeepsMergeLogic reports whether a branch that moves from one block to another keeps its merge logic, if it
+// has any. The logic lies in the state, and merges do not carry it: another branch that has merged this one
+// does not have it.
+func (l *Ledger) KeepsMergeLogic(ctx context.Context, branch object.Hash, from, to Block) (bool, error) {
+	_, had, err := l.State(from).Get(ctx, founding.Key(branch))
+	if err != nil || !had {
+		return true, err
+	}
+	_, has, err := l.State(to).Get(ctx, founding.Key(branch))
+	return has, err
+}
+
 // compile readies a merge logic.
 func (l *Ledger) compile(m *MergeLogic) (Logic, error) {
 	if l.Logics == nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"aergo/branch/dispute"
+	"aergo/branch/law"
 	"aergo/consensus/directory"
 	"aergo/contract"
 	"aergo/repo/object"
@@ -29,6 +30,8 @@ type Sides struct {
 	Resolving *Resolving           // by the target's merge logic; nil for none
 	Nodes     state.NodeReader     // reads states
 	Directory *directory.Directory // that the block cites
+	// OnListJoin lets the maker of a block observe the lists that edition 2 joins. Validators leave it nil.
+	OnListJoin func(law.ListJoin)
 }
 
 // Reconcile compares the sides of a merge by the rules of an edition. Edition 0 compares none: see

@@ -11,6 +11,9 @@
 // is frozen. A target is fast-forwarded to a source that descends from it only if a merge would show nothing
 // else.
 //
+// Editions are closed, so a result that their rules get wrong is refused before it is sealed: see
+// SchemaConflict.
+//
 // Blocks of edition 0 merge by what the author of each transaction saw. There the transactions
 // that touch one row more than once are settled against each other first (contract.Settlement),
 // so that a change which its own branch took back neither conflicts with nor undoes what the

@@ -88,7 +88,7 @@ func (l *line) commitAs(author branch.Signer, change func(*object.Batch), transa
 		p := branch.NewPending(l.head)
 		overlay := branch.NewOverlay(l.t.Context(), l.Runtime, l.State(l.head))
 		for _, specs := range transactions {
-			payload, err := table.NewAuthor(p.Open).AppendPayload(nil, overlay, specs)
+			payload, err := table.NewAuthor(p.Open).Follow(l.Edition).AppendPayload(nil, overlay, specs)
 			if err != nil {
 				continue
 			}

@@ -8,10 +8,23 @@ import (
 	"aergo/repo/object"
 )
 
-// MayForward says whether the target can move to the source's head, so that no block is made.
-func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger) (bool, error) {
-	if !p.FastForward || l.Edition < branch.LawEdition {
-		return p.FastForward, nil
+// MayForward reports whether the target, the head of a branch, can move to the source's head, so that no
+// block is made. It cannot if the branch would lose its merge logic, or gain a damaged schema.
+func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger, branchID object.Hash) (bool, error) {
+	if !p.FastForward {
+		return false, nil
+	}
+	keeps, err := l.KeepsMergeLogic(ctx, branchID, p.Target, p.Source)
+	if err != nil || !keeps {
+		return false, err
+	}
+	defects, err := defectConflicts(ctx, l.State(p.Target), l.State(p.Source))
+	if err != nil || len(defects) > 0 {
+		return false, err
+	}
+
+	if l.Edition < branch.LawEdition {
+		return true, nil
 	}
 	return edition2.MayForward(ctx, l, p.Target, p.Source)
 }
@@ -50,7 +63,12 @@ func (m *making) reconcile(ctx context.Context, sides branch.Sides) (*branch.Rec
 	}
 	sides.Next, sides.Nodes, sides.Directory = x.Next(), x.Nodes(reader.Objects), reader.Directory
 
+	var joins joinWatcher
+	sides.OnListJoin = joins.observe
 	found, err := reader.Reconcile(ctx, reader.Edition, sides)
+	if len(joins.conflicts) > 0 { // a wrong join is also the likely cause of err
+		return nil, refuseConflicts(joins.conflicts)
+	}
 	if err == nil {
 		m.draft.Extensions = append(m.draft.Extensions, found.Extensions()...)
 	}

@@ -29,6 +29,8 @@ type Request struct {
 	Now     uint64             // milliseconds since the Unix epoch
 
 	Extensions []object.Extension // of the order
+	// Settled are the fields of schemas that the caller sets after the merge, so that they are no conflicts.
+	Settled map[SchemaField]bool
 }
 
 // Result is the account of an order: what became of every transaction that it was about.
@@ -74,7 +76,7 @@ func begin(l *branch.Ledger, w store.Writer, target branch.Block, absorbed *bran
 }
 
 // Merge replays what the plan found on the target's state and seals the block, through w. The block passes
-// branch.Ledger.Validate.
+// branch.Ledger.Validate. Merge fails with a *SchemaConflictError rather than damage a schema.
 func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req Request) (*Result, error) {
 	if p.UpToDate {
 		return nil, fmt.Errorf("merge: %w: the target has all of the source", ErrNothing)
@@ -86,8 +88,12 @@ func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req R
 	if l.Edition < branch.LawEdition {
 		merge = m.mergeEarlier
 	}
-	if err := merge(ctx, p); err != nil {
-		return nil, err
+	err := merge(ctx, p)
+	if err == nil {
+		err = m.checkResult(ctx, p)
+	}
+	if err != nil {
+		return nil, blameSource(ctx, l, p, err)
 	}
 
 	m.result.Already = p.Already

@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
+	"aergo/repo/hint"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
@@ -44,6 +45,9 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selected, r
 	}
 	if err := m.runFound(ctx, found); err != nil {
 		return nil, err
+	}
+	if err := m.checkResult(ctx, nil); err != nil {
+		return nil, hint.With(err, "change the table with aergo schema first, so that the transaction fits it")
 	}
 
 	m.result.Already = left.Already

@@ -304,6 +304,12 @@ func (c *cellMerge) join(base common, ours, theirs *side, o, t []byte) ([]byte, 
 	if !base.cell.IsOpen() || !base.isSingle {
 		both, _ := plus(from, inOrder(ours.acts, theirs.acts))
 		if v, ok := joinLists(both, o, t); ok && !slices.ContainsFunc(theirs.acts, isExact) {
+			if c.OnListJoin != nil {
+				c.OnListJoin(ListJoin{
+					Row: c.key, Field: c.field, Base: both, Ours: o, Theirs: t, Joined: v,
+					OurRow: c.at(c.Ours).Fields, TheirRow: c.at(c.Theirs).Fields,
+				})
+			}
 			return v, true
 		}
 	}

@@ -44,6 +44,13 @@ type Clash struct {
 	Writer *Act
 }
 
+// ListJoin is a field in which both sides have changed a list, with the list that has the changes of both.
+type ListJoin struct {
+	Row, Field                 string
+	Base, Ours, Theirs, Joined []byte // encoded lists
+	OurRow, TheirRow           []byte // encoded rows
+}
+
 // Merge is one merge of a source, theirs, into a target, ours. It is used by one goroutine.
 type Merge struct {
 	History
@@ -52,6 +59,8 @@ type Merge struct {
 	Done map[string][]*Act
 	// Join, which may be nil, is asked before a field is left open. It says false to leave it so.
 	Join func(Clash) (joined []byte, ok bool)
+	// OnListJoin, which may be nil, observes each join of two lists. It has no effect on the result.
+	OnListJoin func(ListJoin)
 	// Left are the transactions of either side that the merge goes without. Hold adds to them.
 	Left map[Tx]bool
 	// Insisted are transactions that somebody does in spite of what is in their way. They never wait, and

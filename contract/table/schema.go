@@ -107,7 +107,7 @@ func (s *Schema) IsOpen() bool {
 	return s == nil || !slices.ContainsFunc(s.Columns, func(c Column) bool { return !c.Open })
 }
 
-// ParseSchema reads a schema row. It fails if the row has a cell that no define can have made.
+// ParseSchema reads a schema row. It fails with a *SchemaError if a field does not decode.
 func ParseSchema(row []byte) (*Schema, error) {
 	s := &Schema{}
 	for name, v := range Fields(row) {
@@ -126,7 +126,7 @@ func ParseSchema(row []byte) (*Schema, error) {
 		column, ok := parseCell(field, v)
 		switch {
 		case !ok:
-			return nil, fmt.Errorf("schema field %q: %w", field, object.ErrMalformed)
+			return nil, &SchemaError{field}
 		case column.Dropped:
 			s.Dropped = append(s.Dropped, column)
 		case column.Name != "":

@@ -190,6 +190,7 @@ func (p *planner) begin() {
 	p.resolver = &resolver{planner: p, answers: map[[2]string]answer{}, resolved: map[string][]string{}}
 	p.merge = &law.Merge{
 		History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Join: p.resolver.join, Left: map[law.Tx]bool{}, Insisted: map[law.Tx]bool{},
+		OnListJoin: p.OnListJoin,
 	}
 	if rows := slices.Sorted(maps.Keys(p.contested)); len(rows) > 0 {
 		for _, b := range append(p.Bases(p.ours.ID, p.theirs.ID), p.ours.ID, p.theirs.ID) {

@@ -40,6 +40,7 @@ import (
 	"aergo/repo/mempool"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
+	"aergo/repo/plumbing"
 	"aergo/repo/redact"
 	"aergo/repo/ref"
 	"aergo/repo/remote"
@@ -183,6 +184,8 @@ func answerKinds() []Kind {
 		{ID: "replica.no-seat", Sentinel: replica.ErrNoSeat, Exit: ExitNo, Code: "no-seat", Hint: "work in a clone and push to a delegate: aergo network status shows who they are and where"},
 		{ID: "directory.name-taken", Sentinel: directory.ErrNameTaken, Exit: ExitNo, Code: "exists", Hint: "take the name back first: aergo directory name NAME --remove"},
 		{ID: "edit.key-changed", Sentinel: edit.ErrKeyChanged, Exit: ExitNo, Code: "conflict", Hint: "merge with --ours or --theirs; or give the table its old key on that side, with aergo schema TABLE --key COLUMN and aergo commit, merge, and change the key afterwards"},
+		{ID: "merge.schema-conflict", Sentinel: merge.ErrSchemaConflict, Exit: ExitNo, Code: "conflict", Hint: "merge with --ours"},
+		{ID: "plumbing.logic-lost", Sentinel: plumbing.ErrLogicLost, Exit: ExitNo, Code: "conflict", Hint: "see aergo branch"},
 		{ID: "remote.waits", Sentinel: remote.ErrWaits, Exit: ExitNo, Code: "waits", Hint: "aergo status in that folder says what its owner types to merge it"},
 		{ID: "sharing.unfit", Sentinel: sharing.ErrUnfit, Exit: ExitNo, Code: "unfit", Hint: "aergo help share says what it takes"},
 		{ID: "repo.conflict", Sentinel: repo.ErrConflict, Exit: ExitNo, Code: "conflict", Hint: "merge without --strict to leave them out, or with --ours or --theirs"},

@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract"
+	merges "aergo/merge"
 	"aergo/repo"
 	"aergo/repo/charter"
 	"aergo/repo/contents"
@@ -120,6 +121,7 @@ func meanings() []meaning {
 		{CodeDenied, repo.ErrNotPermitted, "an administrator gives the permission: aergo directory grant NAME write"},
 		{CodeConflict, repo.ErrConflict, "push without --strict to leave out the conflicting transactions"},
 		{CodeUnmergeable, edit.ErrKeyChanged, "merge it here first: aergo pull; then push again"},
+		{CodeUnmergeable, merges.ErrSchemaConflict, "merge it here first: aergo pull; then push again"},
 		{CodeUnmergeable, contract.ErrResolver, "merge it here first: aergo pull; then push again"},
 		{CodeForeign, branch.ErrForeign, "only clones of one repository share transactions"},
 		{CodeSignature, key.ErrBadSignature, "aergo verify says which block is not sound"},

@@ -100,6 +100,8 @@ type merging struct {
 	target ref.Branch
 	plan   *merge.Plan
 	out    *exchange.Merged
+	// settled are the fields of schemas that a commit after the merge sets: see settleSchemas.
+	settled map[merge.SchemaField]bool
 }
 
 // choosesSide says whether the merge decides conflicts by --ours or --theirs. In edition 0 that leaves
@@ -236,6 +238,10 @@ func (m *merging) makeBlocks(ctx context.Context) error {
 		out.UpToDate = true
 		return nil
 	}
+	var refused *merge.SchemaConflictError
+	if errors.As(err, &refused) {
+		return m.settleSchemas(ctx, refused)
+	}
 	if err != nil {
 		return err
 	}
@@ -266,7 +272,7 @@ func (m *merging) mayForward(ctx context.Context, sameBranch bool) (bool, error)
 		return false, nil
 	}
 	if !r.IsFiltered() { // which makes no blocks, and so has no values of its own
-		if may, err := m.plan.MayForward(ctx, l); err != nil || !may {
+		if may, err := m.plan.MayForward(ctx, l, m.target.ID); err != nil || !may {
 			return false, err
 		}
 		if bypasses, err := bypassesClosing(ctx, l, head, source); err != nil || bypasses {
@@ -320,6 +326,7 @@ func (m *merging) replay(ctx context.Context) (*merge.Result, error) {
 
 	order := merge.Request{Branch: m.target.ID, Mode: m.Mode, Message: m.Message, Signer: signer, Now: m.repo.Now()}
 	order.Extensions = approval.Extensions(m.Approvals)
+	order.Settled = m.settled
 	if order.Mode == object.ModeExclude {
 		if order.Logic, err = m.ledger.MergeLogic(ctx, m.plan.Target, m.target.ID); err != nil {
 			return nil, err

@@ -112,7 +112,7 @@ func schemaIn(ctx context.Context, t state.Tree, name string) (*table.Schema, er
 	if err != nil || !ok {
 		return nil, err
 	}
-	return table.ParseSchema(row)
+	return table.ParseRepairedSchema(row)
 }
 
 // keyFields returns the fields of the key's columns, which keep their names when the columns get others.

@@ -28,6 +28,7 @@ type Problem struct {
 	Offset int64  // in bytes; -1 if it is about no place in the file
 	What   string
 	Object object.Hash // zero if no object is known to be bad
+	Table  string      `json:",omitempty"` // whose schema is damaged; empty for other faults
 }
 
 // FsckReport counts the stored data, and lists its faults.
@@ -45,7 +46,7 @@ type FsckReport struct {
 }
 
 // Fsck reads every stored byte, and reports damage to packs, refs,
-// pools and the operation log, and missing objects. It
+// pools and the operation log, missing objects, and schemas that a merge has damaged. It
 // changes nothing. Verify checks whether blocks are valid.
 //
 // Others may write and collect garbage meanwhile. If they did, and something seems wrong, Fsck checks again
@@ -123,7 +124,11 @@ func check(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 	if err := f.operations(ctx); err != nil {
 		return f.out, err
 	}
-	return f.out, f.reachable(ctx, roots)
+	if err := f.reachable(ctx, roots); err != nil {
+		return f.out, err
+	}
+	err = f.checkTables(ctx)
+	return f.out, err
 }
 
 // fsck is a running Fsck with its report.

@@ -32,6 +32,7 @@ type MendReport struct {
 // operation log, then missing objects, from the remotes or from the repositories at the paths in from.
 // Backups among those also restore lost pending work and stashes. Everything received is checked. A file that
 // could not be read in full is kept, with the ending .damaged. A crash loses nothing: the next Mend goes on.
+// Last, each branch with a damaged schema gets a commit that repairs it.
 func Mend(ctx context.Context, r *plumbing.Repository, from ...string) (MendReport, error) {
 	m := mending{repo: r, from: from, cut: map[string]bool{}}
 	if r.Config().Values == plumbing.InVolumes { // what is damaged there may have to come from elsewhere
@@ -44,6 +45,9 @@ func Mend(ctx context.Context, r *plumbing.Repository, from ...string) (MendRepo
 	}
 	err := m.files(ctx)
 	if err != nil {
+		return m.out, err
+	}
+	if err := m.repairTables(ctx); err != nil {
 		return m.out, err
 	}
 	m.out.Left, err = Fsck(ctx, r)

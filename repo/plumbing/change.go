@@ -182,6 +182,9 @@ func (c *Change) apply(ctx context.Context, verb string) error {
 	if err := c.keepProtections(ctx, verb); err != nil {
 		return err
 	}
+	if err := c.keepMergeLogic(ctx, verb); err != nil {
+		return err
+	}
 	if err := c.keepQuota(verb); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
 	"aergo/contract/table"
+	"aergo/merge"
 	"aergo/repo/edit"
 	"aergo/repo/exchange"
 	"aergo/repo/mempool"
@@ -233,7 +234,7 @@ func (a *acceptance) merge(ctx context.Context, p *standing) error {
 	if err == nil {
 		err = a.judge(ctx, p, merged.Block)
 	}
-	if errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrKeyChanged) {
+	if errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrKeyChanged) || errors.Is(err, merge.ErrSchemaConflict) {
 		return refusedf(p.Number, "it has conflicts with %s: %s merges %s into it, decides them and proposes again", p.Into, p.Author, p.Into)
 	}
 

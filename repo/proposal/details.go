@@ -108,6 +108,11 @@ func (at *place) try(ctx context.Context, p *standing, out *Details) error {
 		req.Mode = object.ModeResolve
 	}
 	made, err := merge.Merge(ctx, l, scratch, p.plan, req)
+	var refused *merge.SchemaConflictError
+	if errors.As(err, &refused) {
+		out.Conflicts = uint64(len(refused.Conflicts))
+		return nil
+	}
 	if err != nil {
 		return err
 	}

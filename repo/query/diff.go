@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"aergo/branch"
+	"aergo/contract/table"
 	"aergo/repo/plumbing"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -29,6 +30,9 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 		}
 	}
 	schemas := NewSchemas(ctx, branch.NewOverlay(ctx, b.Ledger.Runtime, b.Tree)) // rows of both are shown by the later columns
+
+	// A damaged block stays in the history after its repair, and must not stop a log.
+	schemas.parse = table.ParseRepairedSchema
 	spans := r.Lacking().Rows()
 	if spans == nil {
 		spans = []state.Span{{}}

@@ -288,7 +288,7 @@ func isStated(ctx context.Context, tree state.Tree, name string) (bool, error) {
 	if err != nil || !ok {
 		return false, err
 	}
-	schema, err := table.ParseSchema(row)
+	schema, err := table.ParseRepairedSchema(row)
 	return err == nil && len(schema.Columns)+len(schema.Key) > 0, err
 }
 

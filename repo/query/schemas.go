@@ -15,11 +15,12 @@ type Schemas struct {
 	ctx   context.Context
 	view  *branch.Overlay
 	known map[string]*table.Schema
+	parse func(row []byte) (*table.Schema, error)
 }
 
 // NewSchemas returns the schemas in a view of a state. ctx bounds all reading.
 func NewSchemas(ctx context.Context, view *branch.Overlay) *Schemas {
-	return &Schemas{ctx: ctx, view: view, known: map[string]*table.Schema{}}
+	return &Schemas{ctx: ctx, view: view, known: map[string]*table.Schema{}, parse: table.ParseSchema}
 }
 
 // SchemasAt returns the schemas at a revision. The empty revision includes pending transactions.
@@ -54,7 +55,7 @@ func (s *Schemas) Of(name string) (*table.Schema, error) {
 	}
 	var sc *table.Schema
 	if ok {
-		if sc, err = table.ParseSchema(row); err != nil {
+		if sc, err = s.parse(row); err != nil {
 			return nil, err
 		}
 	}

@@ -36,6 +36,10 @@ func lackingPushError(r *plumbing.Repository, err error) error {
 // invalid.
 const ofLaterVersion = "is unknown to this version"
 
+// cannotMerge begins the text of a merge.SchemaConflictError. The protocol has one code for all merges that a
+// remote cannot make.
+const cannotMerge = "cannot merge: "
+
 // What to do if the other side of a push cannot read its blocks, and if it is of an earlier edition.
 const (
 	hintTooNew      = "the block is sound, and the other side runs an earlier version of aergo: a newer one has to be installed there first"
@@ -119,6 +123,9 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	}
 	if errors.Is(err, branch.ErrUpgrade) || branch.FaultOf(err) == branch.FaultLater && r.Config().Edition > directory.AutomaticEdition {
 		err = hint.With(err, hintNotUpgraded)
+	}
+	if errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), cannotMerge) {
+		err = hint.With(err, "merge it here first: aergo pull; then push again, once you have resolved what aergo excluded lists")
 	}
 	if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 && r.Config().Edition >= branch.LawEdition {
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)
@@ -206,17 +213,21 @@ func follow(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc 
 	if err != nil {
 		return false, err
 	}
+	ours, err := rc.Ledger.Block(ctx, b.Head)
+	if err != nil {
+		return false, err
+	}
+	keeps, err := rc.Ledger.KeepsMergeLogic(ctx, b.ID, ours, head)
+	if err != nil || !keeps {
+		return false, err
+	}
 	// From edition 2 on a branch goes on showing its own values, whatever the remote has made of them.
 	if answer.Merged.UpToDate || len(answer.Merged.Overruled) > 0 || rc.Ledger.Edition >= branch.LawEdition {
-		ours, err := rc.Ledger.Block(ctx, b.Head)
-		if err != nil {
-			return false, err
-		}
 		plan, err := merge.NewPlan(ctx, rc.Ledger.Chain, rc.Ledger.Edition, ours, head)
 		if err != nil {
 			return false, err
 		}
-		if may, err := plan.MayForward(ctx, rc.Ledger); err != nil || !may {
+		if may, err := plan.MayForward(ctx, rc.Ledger, b.ID); err != nil || !may {
 			return false, err
 		}
 	}

@@ -119,7 +119,10 @@ With --repair it corrects what can be worked out, such as a bit that has changed
 sets lost branches and tags to what the operation log says, and takes missing objects from the
 remotes, or from where --from says. All of them are checked. A backup also gives back pending
 work and stashes that are lost, unless newer work has taken their place. Partly unreadable files
-are kept, with the extension .damaged.`,
+are kept, with the extension .damaged.
+
+It also checks the schemas on every branch. If a merge by an earlier version has damaged one,
+--repair adds a commit that makes the table readable again.`,
 		Example: "  aergo fsck\n  aergo fsck --repair\n  aergo fsck --repair --from /media/usb/ledger.backup",
 		Args:    cli.Wants(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {

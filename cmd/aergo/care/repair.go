@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/repo"
@@ -49,7 +50,11 @@ func (a Commands) repair(ctx context.Context, from []string) error {
 		if err != nil || len(m.Left.Problems) == 0 {
 			return err
 		}
-		return cli.Hinted("name a backup, a bundle or another clone that has the rest: aergo fsck --repair --from PATH", &damagedError{len(m.Left.Problems)})
+		advice := "name a backup, a bundle or another clone that has the rest: aergo fsck --repair --from PATH"
+		if !slices.ContainsFunc(m.Left.Problems, func(p repo.Problem) bool { return p.Table == "" }) {
+			advice = "run aergo fsck --repair in a clone, then aergo push or aergo propose"
+		}
+		return cli.Hinted(advice, &damagedError{len(m.Left.Problems)})
 	})
 }
 

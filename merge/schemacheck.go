@@ -1,0 +1,201 @@
+package merge
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/law"
+	"aergo/contract/rule"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+)
+
+// The checks in this file and in hidden.go run when a block is made, never when one is validated: blocks of
+// earlier releases that fail them are valid. They read only the schemas that the merge changes.
+
+// eachChangedSchema calls fn for each table whose schema row is new or different in the second state.
+func eachChangedSchema(ctx context.Context, from, to state.Tree, fn func(name string, before, after []byte) error) error {
+	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
+	return state.DiffWithin(ctx, from, to, schemas, func(k, before, after []byte) error {
+		_, name, _, err := key.Split(k)
+		if err != nil || after == nil {
+			return err
+		}
+		return fn(name, bytes.Clone(before), bytes.Clone(after))
+	})
+}
+
+// newDefects returns the defects of a schema row in fields that had none before.
+func newDefects(before, after []byte) []table.SchemaDefect {
+	known := table.FindSchemaDefects(before)
+	return slices.DeleteFunc(table.FindSchemaDefects(after), func(d table.SchemaDefect) bool {
+		return slices.ContainsFunc(known, func(k table.SchemaDefect) bool { return k.Field == d.Field })
+	})
+}
+
+// defectConflicts returns a conflict for each defect that a state has and the target has not.
+func defectConflicts(ctx context.Context, target, result state.Tree) ([]SchemaConflict, error) {
+	var conflicts []SchemaConflict
+	err := eachChangedSchema(ctx, target, result, func(name string, before, after []byte) error {
+		for _, d := range newDefects(before, after) {
+			conflicts = append(conflicts, defectConflict(name, after, d))
+		}
+		return nil
+	})
+	return conflicts, err
+}
+
+// defectConflict returns the conflict for a defect in the schema row that a merge leaves.
+func defectConflict(name string, row []byte, d table.SchemaDefect) SchemaConflict {
+	c := SchemaConflict{SchemaField: SchemaField{name, d.Field}, Problem: "afterwards " + d.Problem}
+	cell, _ := table.Lookup(row, d.Field)
+	column, _ := table.ParseColumn(d.Field, cell)
+	repaired := []value.Field{{Name: d.Field, Enc: d.Repaired}}
+	switch {
+	case d.IsUnreadable:
+		c.Advice = "give it the same definition on both sides with aergo schema " + quoteArgument(name) + ", commit, and merge again"
+	case column.Dropped: // rows cannot be found without their key, so the column stays whichever side is chosen
+		c.Ours, c.Theirs = repaired, repaired
+		c.Advice = "give the table another key first; or, to keep the column, " + chooseSide
+	default: // a column that no longer holds numbers stops counting, as it does on one branch
+		c.Merged = repaired
+	}
+	return c
+}
+
+// checkResult refuses a block that would add a defect to a schema, or hide an edit. p is nil unless the
+// block merges. Conflicts in Request.Settled pass.
+func (m *making) checkResult(ctx context.Context, p *Plan) error {
+	target, result := state.New(m.writer, m.target.Header.State), m.draft.Run.State()
+	conflicts, err := defectConflicts(ctx, target, result)
+	if err != nil {
+		return err
+	}
+	if p != nil && m.ledger.Edition >= branch.LawEdition {
+		hidden, err := hiddenEditConflicts(ctx, m.ledger, p, result)
+		if err != nil {
+			return err
+		}
+		conflicts = append(conflicts, hidden...)
+	}
+	return refuseConflicts(slices.DeleteFunc(conflicts, func(c SchemaConflict) bool { return m.Settled[c.SchemaField] }))
+}
+
+// blameSource replaces the failure of a merge by a better one if the cause is a table that is unreadable on
+// the source already.
+func blameSource(ctx context.Context, l *branch.Ledger, p *Plan, cause error) error {
+	var unreadable *table.SchemaError
+	var refused *SchemaConflictError
+	if !errors.As(cause, &unreadable) && !errors.As(cause, &refused) {
+		return cause
+	}
+
+	var conflicts []SchemaConflict
+	err := eachChangedSchema(ctx, l.State(p.Target), l.State(p.Source), func(name string, before, after []byte) error {
+		for _, d := range newDefects(before, after) {
+			field := SchemaField{name, d.Field}
+			isCause := unreadable != nil && unreadable.Field == d.Field ||
+				refused != nil && slices.ContainsFunc(refused.Conflicts, func(c SchemaConflict) bool { return c.SchemaField == field })
+			if !d.IsUnreadable || !isCause {
+				continue
+			}
+			conflicts = append(conflicts, SchemaConflict{
+				SchemaField: field,
+				Problem:     "the source is damaged: " + d.Problem,
+				Advice: "run aergo fsck --repair where the source is; or repair a copy here: " +
+					"aergo branch repaired " + p.Source.ID.Short() + " && aergo fsck --repair && aergo merge repaired",
+			})
+		}
+		return nil
+	})
+	if err != nil || len(conflicts) == 0 {
+		return cmp.Or(err, cause)
+	}
+	return refuseConflicts(conflicts)
+}
+
+// joinWatcher collects the fields of schemas that the merge rules join element by element, with a wrong
+// result. Checking the final state alone would not do: a merge fails halfway if a transaction meets an
+// unreadable schema, and a key that neither side chose decodes like any other.
+type joinWatcher struct{ conflicts []SchemaConflict }
+
+// observe is branch.Sides.OnListJoin. The rules may merge a row several times.
+func (w *joinWatcher) observe(j law.ListJoin) {
+	if key.Kind(j.Row[0]) != key.KindSchema {
+		return
+	}
+	_, name, _, err := key.Split([]byte(j.Row))
+	field := SchemaField{name, j.Field}
+	if err != nil || isSoundJoin(j) || slices.ContainsFunc(w.conflicts, func(c SchemaConflict) bool { return c.SchemaField == field }) {
+		return
+	}
+
+	c := SchemaConflict{SchemaField: field, Problem: "both sides changed " + table.DescribeSchemaField(j.Field), Advice: chooseSide}
+	if j.Field == table.KeyField { // the rows have to move with it
+		c.Advice = "give both sides the same key with aergo schema " + quoteArgument(name) + " --key COLUMNS, commit, and merge again"
+		w.conflicts = append(w.conflicts, c)
+		return
+	}
+	c.Before = bytes.Clone(j.Theirs)
+	c.Ours = []value.Field{{Name: j.Field, Enc: bytes.Clone(j.Ours)}}
+	c.Theirs = []value.Field{{Name: j.Field, Enc: c.Before}}
+	if table.IsColumnField(j.Field) {
+		describeColumnJoin(&c, j)
+	}
+	w.conflicts = append(w.conflicts, c)
+}
+
+// isSoundJoin reports whether joining two values of a schema field as lists has given a usable result. The
+// elements of a column are independent, and so are the ledgers that rows were handed over to. Any other
+// mixture is a key, index or rule that nobody has written.
+func isSoundJoin(j law.ListJoin) bool {
+	if table.IsColumnField(j.Field) {
+		return table.IsValidSchemaField(j.Field, j.Joined)
+	}
+	return j.Field == table.RuleField(string(rule.HandedOver)) || value.Same(j.Joined, j.Ours) || value.Same(j.Joined, j.Theirs)
+}
+
+// describeColumnJoin completes the conflict of a column to which both sides have added a record.
+func describeColumnJoin(c *SchemaConflict, j law.ListJoin) {
+	ours, isOurs := table.ParseColumn(j.Field, j.Ours)
+	theirs, isTheirs := table.ParseColumn(j.Field, j.Theirs)
+	if !isOurs || !isTheirs {
+		c.Before, c.Ours, c.Theirs = nil, nil, nil
+		c.Problem = table.DescribeSchemaField(j.Field) + " cannot be read"
+		c.Advice = "run aergo fsck --repair, and merge again"
+		return
+	}
+
+	// Without the target's record the lists join soundly, and incoming values still meet the target's type.
+	plain := table.Column{Name: ours.Field(), Type: ours.Type, Position: ours.Position}
+	cell := plain.Cell().Enc
+	joined, isJoined := value.MergeLists(j.Base, cell, j.Theirs)
+	if isJoined && table.IsValidSchemaField(j.Field, joined) {
+		c.Before, c.Expected = cell, joined
+	}
+
+	merged, isCompatible := table.MergeColumn(j.Field, j.Base, j.Ours, j.Theirs)
+	switch {
+	case ours.Dropped && !theirs.Dropped:
+		c.Problem = fmt.Sprintf("column %q was dropped here and changed on the source", ours.Name)
+		c.Theirs = append(c.Theirs, dependentFields(bytes.Clone(j.TheirRow), ours.Field())...)
+	case theirs.Dropped && !ours.Dropped:
+		c.Problem = fmt.Sprintf("column %q was changed here and dropped on the source", ours.Name)
+		c.Ours = append(c.Ours, dependentFields(bytes.Clone(j.OurRow), ours.Field())...)
+	case isCompatible:
+		c.Merged = []value.Field{{Name: j.Field, Enc: merged}}
+	case ours.Dropped: // on both sides, so its name does not matter
+		c.Merged = c.Ours
+	case ours.Name != theirs.Name:
+		c.Problem = fmt.Sprintf("column %q is named %q here and %q on the source", ours.Field(), ours.Name, theirs.Name)
+		c.Advice = fmt.Sprintf("give it the same name on the target (aergo schema %s --rename %s), commit, and merge again; or %s",
+			quoteArgument(c.Table), quoteArgument(ours.Name+"="+theirs.Name), chooseSide)
+	}
+}

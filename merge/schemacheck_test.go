@@ -1,0 +1,74 @@
+package merge
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"aergo/branch"
+	"aergo/contract/table"
+	"aergo/contract/value"
+	"aergo/internal/test/must"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// defineColumn returns a transaction that sets the column n of table t, after a change.
+func defineColumn(change func(*table.Column)) []table.Spec {
+	c := table.Column{Name: "n", Type: value.TypeInteger}
+	change(&c)
+	return []table.Spec{{Code: table.Define, Table: "t", Fields: []value.Field{c.Cell()}}}
+}
+
+// newSides returns two branches of edition 2 that share a table t with a column n and a row r.
+func newSides(t *testing.T) (ours, theirs *line) {
+	t.Helper()
+	b := newBook(t)
+	b.Edition = branch.LawEdition
+	ours = b.line(1, b.root)
+	ours.commit(defineColumn(func(*table.Column) {}), put("r", num("n", 1)))
+	return ours, b.line(2, ours.head)
+}
+
+// wantRefusal checks that merging a block fails for a conflict of schemas.
+func (l *line) wantRefusal(source branch.Block, problem string) {
+	l.t.Helper()
+	plan, err := NewPlan(l.t.Context(), l.Chain, l.Edition, l.head, source)
+	must.Do(l.t, err)
+	l.write(func(w store.Writer) { _, err = Merge(l.t.Context(), l.Ledger, w, plan, l.request(object.ModeExclude)) })
+	if !errors.Is(err, ErrSchemaConflict) || !strings.Contains(err.Error(), problem) {
+		l.t.Errorf("merge: %v; want a conflict of schemas with %q", err, problem)
+	}
+}
+
+func TestMergeRefusesTwoNamesOfAColumn(t *testing.T) {
+	ours, theirs := newSides(t)
+	ours.commit(defineColumn(func(c *table.Column) { c.Rename("a") }))
+	theirs.commit(defineColumn(func(c *table.Column) { c.Rename("b") }), put("s", num("n", 2)))
+	ours.wantRefusal(theirs.head, `is named "a" here and "b" on the source`)
+}
+
+func TestMergeRefusesACounterOfTexts(t *testing.T) {
+	ours, theirs := newSides(t)
+	ours.commit(defineColumn(func(c *table.Column) { c.Type = value.TypeText }))
+	theirs.commit(defineColumn(func(c *table.Column) { c.Counter = true }))
+	ours.wantRefusal(theirs.head, "is a counter, but has the type text")
+}
+
+func TestMergeRefusesToHideAnEdit(t *testing.T) {
+	ours, theirs := newSides(t)
+	ours.commit(put("r", num("n", 2)))
+	theirs.commit(defineColumn(func(c *table.Column) { c.Dropped = true }))
+	theirs.merge(ours.head, object.ModeExclude) // the edit waits
+	ours.wantRefusal(theirs.head, "would hide the edit")
+}
+
+func TestMergeDropsAColumnWhoseEditsWereSeen(t *testing.T) {
+	ours, theirs := newSides(t)
+	theirs.commit(put("r", num("n", 2)), defineColumn(func(c *table.Column) { c.Dropped = true }))
+	ours.commit(put("s"))
+	_, res := ours.merge(theirs.head, object.ModeExclude)
+	if res.Applied != 2 {
+		t.Errorf("%d transactions applied, want 2", res.Applied)
+	}
+}

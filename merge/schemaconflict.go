@@ -1,0 +1,77 @@
+package merge
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/contract/value"
+)
+
+// ErrSchemaConflict is wrapped when a merge is refused because it would damage a table's schema, or hide
+// edits in a dropped column.
+var ErrSchemaConflict = errors.New("schemas conflict")
+
+// SchemaField names a field of a table's schema row: a column, the key, an index or a rule.
+type SchemaField struct{ Table, Field string }
+
+// SchemaConflict is a field of a schema that the rules of a closed edition would merge wrongly. Those rules
+// cannot change, so the merge is refused. The conflict also tells how to get the right result with ordinary
+// commits around the merge: Before on the target, then the merge, then Merged, Ours or Theirs.
+type SchemaConflict struct {
+	SchemaField
+	Problem string // a clause for the error message
+	Advice  string // for its hint
+
+	// Before is a value that the field must have on the target for the merge to run; nil if it runs as it is.
+	Before []byte
+	// Expected is the field's value after that merge if the source's change arrives; nil if it is not known.
+	// The change may wait instead, for instance because its author may not change the table. A later commit
+	// must not bring it in then.
+	Expected []byte
+	// Merged are the fields to set after the merge if the two sides' changes are compatible, else nil.
+	Merged []value.Field
+	// Ours and Theirs are the fields to set if the user chooses that side; nil if a choice does not help.
+	Ours, Theirs []value.Field
+}
+
+// SchemaConflictError lists the conflicts for which a merge is refused. It wraps ErrSchemaConflict.
+type SchemaConflictError struct{ Conflicts []SchemaConflict }
+
+// maxNamedConflicts is how many conflicts an error message names.
+const maxNamedConflicts = 5
+
+func (e *SchemaConflictError) Error() string {
+	var problems []string
+	for _, c := range e.Conflicts[:min(len(e.Conflicts), maxNamedConflicts)] {
+		problems = append(problems, fmt.Sprintf("table %s: %s", c.Table, c.Problem))
+	}
+	if len(e.Conflicts) > maxNamedConflicts {
+		problems = append(problems, fmt.Sprintf("and %d more", len(e.Conflicts)-maxNamedConflicts))
+	}
+	return "cannot merge: " + strings.Join(problems, "; ")
+}
+
+func (e *SchemaConflictError) Unwrap() error { return ErrSchemaConflict }
+
+// Hint returns the advice for the first conflict.
+func (e *SchemaConflictError) Hint() string { return e.Conflicts[0].Advice }
+
+// refuseConflicts returns the error for conflicts, nil if there are none.
+func refuseConflicts(conflicts []SchemaConflict) error {
+	if len(conflicts) == 0 {
+		return nil
+	}
+	return &SchemaConflictError{conflicts}
+}
+
+// chooseSide is advice that works for every conflict with Ours and Theirs.
+const chooseSide = "merge or pull with --ours or --theirs, which decides all conflicts of the merge for that side"
+
+// quoteArgument quotes an argument of a suggested command, if a shell needs that.
+func quoteArgument(s string) string {
+	if !strings.ContainsAny(s, " \t\"'`$&|;<>()*?[]{}\\!#~") {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}
