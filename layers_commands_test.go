@@ -107,7 +107,7 @@ func commandRooms() []room {
 			// with it but through the door.
 			path: "cmd/aergo/cli",
 			below: []string{
-				"cmd/aergo/habit", "repo/folder",
+				"cmd/aergo/habit", "repo/folder", "repo/oplog",
 				"cmd/aergo/ui", "repo/local", "net/rpc", "net/problem", "repo/shape", "repo", "contract/table", "contract/table/format", "contract/value", "repo/ref", "repo/key", "repo/state/key", "repo/object", "repo/words", "repo/dates",
 			},
 			outside: []string{billy, cobra, pflag},

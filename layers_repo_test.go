@@ -20,7 +20,7 @@ func repoRooms() []room {
 		},
 		{path: "repo/links/kinds", below: []string{"repo/links/bitcoinnode", "contract/link/bitcoin", "contract/link/witness", "contract/link", "contract/link/via", "repo", "repo/links"}},
 		{path: "repo/links/bitcoinnode", below: []string{"repo/links", "contract/link/bitcoin", "contract/link/bitcoin/block", "contract/link/witness", "contract/link", "contract/engine"}},
-		{path: "repo/links", below: []string{"consensus/lightclient", "contract/engine", "contract/link", "contract/link/via", "contract/relation", "contract/table", "contract/table/format", "contract/table/spelling", "contract/value", "repo", "repo/object", "repo/query", "repo/ref", "repo/state", "repo/state/key"}, tests: []string{"consensus/directorytree", "contract/rule", "repo/key"}},
+		{path: "repo/links", below: []string{"contract/link/message", "consensus/lightclient", "contract/engine", "contract/link", "contract/link/via", "contract/relation", "contract/table", "contract/table/format", "contract/table/spelling", "contract/value", "repo", "repo/object", "repo/query", "repo/ref", "repo/state", "repo/state/key"}, tests: []string{"consensus/directorytree", "contract/rule", "repo/key"}},
 		{
 			path:  "repo/fromgit",
 			below: []string{"repo/worktree", "repo", "contract/table/findkey", "contract/table/keyless", "contract/table", "contract/table/formats", "contract/table/format", "contract/value", "repo/ref", "repo/state/key", "repo/object"},
@@ -75,7 +75,7 @@ func repoRooms() []room {
 		},
 		{
 			path:  "repo/rework",
-			below: []string{"repo/contracts", "repo/edit", "repo/query", "repo/plumbing", "branch", "contract", "contract/program", "contract/table", "repo/oplog", "repo/ref", "repo/state/key", "repo/store", "repo/object"},
+			below: []string{"repo/contracts", "repo/edit", "repo/query", "repo/plumbing", "merge", "branch/journal", "branch", "contract", "contract/program", "contract/table", "repo/oplog", "repo/ref", "repo/state/key", "repo/store", "repo/object"},
 			tests: []string{"repo"},
 		},
 		{
@@ -258,7 +258,7 @@ func repoRooms() []room {
 		{
 			path: "repo/plumbing",
 			below: []string{
-				"branch/approval", "repo/exchange", "merge", "branch", "branch/journal", "branch/inbox", "branch/frames", "repo/erasure", "consensus/lightclient", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract", "dtt", "repo/state", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/dates", "repo/hint",
+				"branch/ancestry", "contract/link/handover", "contract/link/message", "branch/approval", "repo/exchange", "merge", "branch", "branch/journal", "branch/inbox", "branch/frames", "repo/erasure", "consensus/lightclient", "consensus/directory", "contract/program", "contract/sql", "contract/table", "contract", "dtt", "repo/state", "repo/state/key", "repo/oplog", "repo/lock", "repo/ref", "repo/key", "repo/store", "repo/durable", "repo/object", "repo/dates", "repo/hint",
 			},
 			outside: []string{billy},
 			tests:   []string{"repo"},

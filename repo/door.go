@@ -71,6 +71,7 @@ type Working interface {
 // Reworking takes back and rewrites work that nobody else has. Package rework documents the methods.
 type Reworking interface {
 	UndoMany(ctx context.Context, req UndoRequest) ([]oplog.Entry, error)
+	CommandOperations(ctx context.Context) ([]oplog.Entry, error)
 	Restore(ctx context.Context, req RestoreRequest) (Restored, error)
 	RevertUnchanged(ctx context.Context, name, message string) (Reverted, error)
 	Reset(ctx context.Context, req ResetRequest) (ResetDone, error)

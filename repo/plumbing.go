@@ -73,7 +73,7 @@ var (
 	ErrAmbiguous = plumbing.ErrAmbiguous
 	// ErrDetached says that a tag is checked out, which takes no changes.
 	ErrDetached = plumbing.ErrDetached
-	// ErrCannotUndo says that an operation cannot be undone, because a ref that it moved has moved again.
+	// ErrCannotUndo means that an earlier state is gone, or that others have worked since.
 	ErrCannotUndo = plumbing.ErrCannotUndo
 )
 
@@ -102,7 +102,12 @@ func (r *Repo) Operations(ctx context.Context) iter.Seq2[oplog.Entry, error] {
 	return r.in.Operations(ctx)
 }
 
-// Undo takes back the last operation: it restores refs, HEAD and pools.
+// Undo takes back the last command: it restores refs, HEAD and pools. It fails with ErrPublished if others
+// rely on a block that the command made.
 func (r *Repo) Undo(ctx context.Context) (oplog.Entry, error) {
-	return r.in.Undo(ctx)
+	undone, err := r.in.Undo(ctx, UndoRequest{Count: 1})
+	if err != nil {
+		return oplog.Entry{}, err
+	}
+	return undone[0], nil
 }

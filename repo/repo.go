@@ -96,6 +96,11 @@ type Options struct {
 	// Who and Args describe the command in the operation log.
 	Who  string
 	Args []string
+	// Command, if it is not empty, names the command that has opened the repository. All changes until Close
+	// then count as one operation, which Undo takes back as a whole.
+	Command string
+	// Daemon marks the changes as the work of a daemon, which Undo refuses to take back.
+	Daemon bool
 	// Packs says how objects are stored; its zero value is good for most.
 	Packs store.Options
 	// Limits bound what others can make the repository hold or do; its zero value is good for all but tests.
@@ -109,7 +114,7 @@ func (o Options) inside() plumbing.Options {
 	in := plumbing.Options{
 		Keys: o.Keys, Identity: o.Identity, Clock: o.Clock, Random: o.Random, Workers: o.Workers, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
-		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, Room: o.Room, Objects: contents.OpenObjects,
+		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, Room: o.Room, Objects: contents.OpenObjects, Command: o.Command, Daemon: o.Daemon,
 	}
 	if o.OpenPath != nil {
 		in.OpenPath = func(ctx context.Context, path string) (*plumbing.Repository, error) {

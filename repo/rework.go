@@ -26,7 +26,7 @@ type (
 )
 
 var (
-	// ErrPublished says that a remote has a block that would be taken back.
+	// ErrPublished means that a change would drop a block that others rely on.
 	ErrPublished = rework.ErrPublished
 	// ErrShared says that a block or transaction holds more than what would be taken back.
 	ErrShared = rework.ErrShared

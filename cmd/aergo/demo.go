@@ -124,7 +124,7 @@ All this is yours now:
   cd %s
   aergo show HEAD            what the last merge decided
   aergo diff HEAD~1 HEAD     and what it changed
-  aergo undo                 take the last command back
+  aergo revert HEAD          reverse the last change
   aergo --help               everything else
 `
 

@@ -174,7 +174,7 @@ func cmdUnchanged(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 // portrait is what a repository says of itself, and a digest of everything in it that
-// changes: all files but packs, which only grow, and the lock.
+// changes: all files but packs, which only grow, the lock, and the record of published heads.
 func portrait(ts *testscript.TestScript, folder string) string {
 	var b strings.Builder
 	unnoticed := func(name string) string { // by the story's clock
@@ -193,7 +193,7 @@ func portrait(ts *testscript.TestScript, folder string) string {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && d.Name() == "packs":
+		case d.IsDir() && (d.Name() == "packs" || d.Name() == "published"):
 			return filepath.SkipDir
 		case d.IsDir() || d.Name() == rpc.LockFile || d.Name() == rpc.SocketFile:
 			return nil

@@ -68,9 +68,13 @@ func TestRepositoryInStore(t *testing.T) {
 		if out := d.must("-C", "one", "get", "prices", "eggs", "cents"); out != "250\n" {
 			t.Errorf("after the push: %q", out)
 		}
+		if code := d.run(t.Context(), "-C", "two", "reset", "--hard", "HEAD~1"); code != int(problem.ExitNo) {
+			t.Errorf("the other machine drops the push: exit code %d", code)
+		}
+		d.must("-C", "one", "put", "prices", "tea", "cents=300")
 		d.must("-C", "two", "undo")
-		if code := d.run(t.Context(), "-C", "one", "get", "prices", "eggs", "cents"); code != int(problem.ExitNotFound) {
-			t.Errorf("after the other machine has taken the push back: exit code %d", code)
+		if code := d.run(t.Context(), "-C", "one", "get", "prices", "tea", "cents"); code != int(problem.ExitNotFound) {
+			t.Errorf("after the other machine has taken the edit back: exit code %d", code)
 		}
 		for _, each := range []string{"fsck", "verify", "gc"} {
 			d.must("-C", "two", each)

@@ -207,6 +207,8 @@ func (d *Daemon) repositoryOptions(folder string) (repo.Options, error) {
 	opts, err := d.opts.Repository(folder)
 	opts.Note = func(line string) { d.log.Info(line, "folder", folder) }
 	opts.Changed = func() { d.hosting.changed(folder) }
+	opts.Command = ""
+	opts.Daemon = true
 	opts.Room = d.quotas.Room(d.hosting.nameAt(folder))
 	return opts, err
 }

@@ -195,7 +195,7 @@ func answerKinds() []Kind {
 		{ID: "repo.erased-since", Sentinel: redact.ErrErased, Exit: ExitNo, Code: "erased", Hint: "aergo pull erases it here, too; then push again"},
 		{ID: "repo.erasure", Sentinel: redact.ErrFinal, Exit: ExitNo, Code: "erased", Hint: "aergo tag shows what was erased; nothing can bring it back"},
 		{ID: "repo.erase-pending", Sentinel: redact.ErrWaiting, Exit: ExitNo, Code: "pending", Hint: "commit it or drop it first: aergo commit, aergo restore, aergo stash drop"},
-		{ID: "repo.published", Sentinel: repo.ErrPublished, Exit: ExitNo, Code: "published", Hint: "aergo revert takes it back for everybody; --force takes it back here alone, and a later pull brings it again"},
+		{ID: "repo.published", Sentinel: repo.ErrPublished, Exit: ExitNo, Code: "published", Hint: "aergo revert BLOCK reverses the change in a new commit"},
 		{ID: "repo.shared", Sentinel: repo.ErrShared, Exit: ExitNo, Code: "shared", Hint: "aergo undo takes back whole commands, aergo reset --hard REV whole blocks, aergo revert one change"},
 		{ID: "repo.unmerged", Sentinel: repo.ErrUnmerged, Exit: ExitNo, Code: "unmerged", Hint: "merge it first, or delete it anyway: aergo branch -D NAME"},
 		{ID: "repo.ahead", Sentinel: repo.ErrAhead, Exit: ExitNo, Code: "refused", Hint: "date -u shows the clock of a machine: set the wrong one; then wait for that time, or its signer makes it again (aergo reset takes a block back)"},

@@ -41,6 +41,10 @@ type Caller struct {
 	// processes that wait for the lock are shown them.
 	Verb string   `json:"verb"`
 	Args []string `json:"args"`
+	// Whole makes all changes of the caller one operation, and Daemon marks them as the work of a daemon: see
+	// repo.Options.
+	Whole  bool `json:"whole,omitempty"`
+	Daemon bool `json:"daemon,omitempty"`
 	// Process is the caller's process ID, shown to those waiting for the lock; 0 means this process.
 	Process int `json:"process"`
 	// Wait is how long to wait for other commands; a negative value means no limit.
@@ -86,7 +90,13 @@ type Notes struct {
 // Random, Dial and OpenPath are left for the code that opens it to set.
 func (c Caller) Options(path string, tell Notes) repo.Options {
 	process := cmp.Or(c.Process, os.Getpid())
+	command := ""
+	if c.Whole {
+		command = cmp.Or(c.Verb, c.command())
+	}
 	return repo.Options{
+		Command:     command,
+		Daemon:      c.Daemon,
 		Keys:        key.NewKeyring(Folder(filepath.Join(c.Home, KeysFolder))),
 		Identity:    c.Identity,
 		Lock:        patient{lock.NewFileFor(filepath.Join(path, LockFile), c.command(), process), time.Duration(c.Wait)},

@@ -13,6 +13,11 @@ func (c *Client) UndoMany(ctx context.Context, req repo.UndoRequest) ([]oplog.En
 	return ask[[]oplog.Entry](ctx, c, "UndoMany", req)
 }
 
+// CommandOperations implements repo.Door.
+func (c *Client) CommandOperations(ctx context.Context) ([]oplog.Entry, error) {
+	return ask[[]oplog.Entry](ctx, c, "CommandOperations")
+}
+
 // Restore implements repo.Door.
 func (c *Client) Restore(ctx context.Context, req repo.RestoreRequest) (repo.Restored, error) {
 	return ask[repo.Restored](ctx, c, "Restore", req)

@@ -165,8 +165,8 @@ func (c *copying) snapshot(ctx context.Context) (packs []opened, err error) {
 	for _, s := range all {
 		name := s.name
 		f, err := s.fs.Open(s.file)
-		if errors.Is(err, os.ErrNotExist) && path.Dir(name) == plumbing.DraftsFolder {
-			continue // people type without a lock of the repository, and this draft has just ended
+		if errors.Is(err, os.ErrNotExist) && (path.Dir(name) == plumbing.DraftsFolder || path.Dir(name) == plumbing.PublishedFolder) {
+			continue // these folders change without the repository's lock
 		}
 		if err != nil {
 			return packs, err

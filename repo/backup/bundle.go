@@ -90,11 +90,11 @@ func (b *bundling) run(ctx context.Context, names []ref.Name) error {
 		return err
 	}
 	var head ref.Head
-	if err := r.Steady(ctx, func() (err error) {
+	if err := r.Publish(ctx, func() (_ []ref.Branch, err error) {
 		if head, err = r.Refs.Head(ctx); err == nil {
 			b.out.Branches, err = b.branches(ctx, names)
 		}
-		return err
+		return b.out.Branches, err
 	}); err != nil {
 		return err
 	}

@@ -24,6 +24,14 @@ type CommitRequest struct {
 	AllowEmpty bool
 }
 
+// TimeMillis returns the time that the author states, or now if the request has none.
+func (req CommitRequest) TimeMillis(now uint64) uint64 {
+	if req.Date.IsZero() {
+		return now
+	}
+	return uint64(max(req.Date.UnixMilli(), 0))
+}
+
 // Committed describes the block and the batch of a commit.
 type Committed struct {
 	Branch       ref.Name
@@ -117,12 +125,8 @@ func commit(ctx context.Context, c *plumbing.Change, on Current, req CommitReque
 	author.Identity.Name = cmp.Or(req.Author, author.Identity.Name)
 
 	now := c.Repo.Now()
-	authored := now
-	if !req.Date.IsZero() {
-		authored = uint64(max(req.Date.UnixMilli(), 0))
-	}
 	return c.Ledger.Commit(ctx, c.Writer, on.Pending, branch.Commitment{
-		Branch: on.Branch.ID, Head: on.Head, Author: author, Sealer: sealer, Message: req.Message, Authored: authored, Now: now,
+		Branch: on.Branch.ID, Head: on.Head, Author: author, Sealer: sealer, Message: req.Message, Authored: req.TimeMillis(now), Now: now,
 	})
 }
 

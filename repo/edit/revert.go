@@ -63,6 +63,9 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 		if err != nil {
 			return err
 		}
+		if message == "" && strings.Contains(name, "..") {
+			message = "Revert " + name
+		}
 		if message == "" {
 			if message, err = revertMessage(ctx, l, items[0].Batch); err != nil {
 				return err

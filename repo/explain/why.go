@@ -51,11 +51,15 @@ func promised(ctx context.Context, r *plumbing.Repository, name ref.Name, tx exc
 }
 
 // Select returns the transactions that a name stands for: one (BATCH.INDEX), all of a batch, or all that a
-// block has applied. The name of a branch or tag means its block, even if it looks like one of the others, as
-// 2026.1 does.
+// block or a range FROM..TO has applied. The name of a branch or tag means its block, even if it
+// looks like one of the others, as 2026.1 does.
 func Select(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) ([]object.Selection, error) {
 	if isRef(ctx, r, ref.Name(name)) {
 		return selectBlock(ctx, r, l, name)
+	}
+
+	if from, to, ok := strings.Cut(name, ".."); ok {
+		return selectRange(ctx, r, l, from, to)
 	}
 
 	prefix, index, _ := strings.Cut(name, ".")
@@ -104,6 +108,48 @@ func selectBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	if err != nil {
 		return nil, err
 	}
+	out, err := selectApplied(ctx, l, b)
+	if err == nil && len(out) == 0 {
+		err = fmt.Errorf("block %s: %w: it applied no transactions", b.ID.Short(), plumbing.ErrNothing)
+	}
+	return out, err
+}
+
+// selectRange returns, oldest first, the transactions that were applied by the first-parent chain of to since
+// from. An empty revision is the checked-out head.
+func selectRange(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from, to string) ([]object.Selection, error) {
+	base, err := r.Resolve(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	b, err := r.Resolve(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+
+	var blocks [][]object.Selection
+	for b.ID != base.ID {
+		if b.Height <= base.Height {
+			return nil, fmt.Errorf("%s..%s: %w: the second block does not descend from the first", from, to, plumbing.ErrNoRevision)
+		}
+		applied, err := selectApplied(ctx, l, b)
+		if err != nil {
+			return nil, err
+		}
+		blocks = append(blocks, applied)
+		if b, err = l.Block(ctx, b.Parent); err != nil {
+			return nil, err
+		}
+	}
+	slices.Reverse(blocks)
+	out := slices.Concat(blocks...)
+	if len(out) == 0 {
+		return nil, fmt.Errorf("%s..%s: %w: these blocks applied no transactions", from, to, plumbing.ErrNothing)
+	}
+	return out, nil
+}
+
+func selectApplied(ctx context.Context, l *branch.Ledger, b branch.Block) ([]object.Selection, error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {
 		return nil, err
@@ -115,9 +161,6 @@ func selectBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 				out = append(out, object.Selection{Batch: body.Entries[i].Batch, First: run.First, Count: run.Count})
 			}
 		}
-	}
-	if len(out) == 0 {
-		return nil, fmt.Errorf("block %s: %w: it applied no transactions", b.ID.Short(), plumbing.ErrNothing)
 	}
 	return out, nil
 }

@@ -130,7 +130,17 @@ func (c Call) Encode() (*table.Call, error) {
 // Pending, it makes them pending. The error wraps repo.ErrRefused if one is refused; unless the block has
 // decided that, nothing is submitted.
 func (c *Client) Submit(ctx context.Context, message string, calls ...Call) error {
-	req := repo.SubmitRequest{Branch: c.Branch, Message: message, Wait: repo.UntilFinal, Patience: time.Minute}
+	return c.submitAfter(ctx, message, nil, calls)
+}
+
+// submitAfter is Submit with edits of tables that come before the calls, in the same batch.
+func (c *Client) submitAfter(ctx context.Context, message string, edits [][]table.Spec, calls []Call) error {
+	if c.Pending && len(edits) > 0 {
+		if _, err := c.Door.Apply(ctx, "link", edits); err != nil {
+			return err
+		}
+	}
+	req := repo.SubmitRequest{Branch: c.Branch, Message: message, Transactions: edits, Wait: repo.UntilFinal, Patience: time.Minute}
 	for _, call := range calls {
 		encoded, err := call.Encode()
 		if err == nil && c.Pending {

@@ -82,7 +82,8 @@ func (c *Client) Add(ctx context.Context, l *link.Link) (*link.Link, error) {
 	return c.start(ctx, "Link "+l.Name, AddCall(l), l)
 }
 
-// start submits a call that leaves a link as given, and follows that if it can.
+// start submits a call that leaves a link as given, and follows that if it can. The link may have
+// carried messages before, so the same block records the deliveries that came from dropped blocks.
 func (c *Client) start(ctx context.Context, message string, call Call, l *link.Link) (*link.Link, error) {
 	calls := []Call{call}
 	if l.Kind == link.Aergo || l.Kind == via.Name {
@@ -95,7 +96,11 @@ func (c *Client) start(ctx context.Context, message string, call Call, l *link.L
 		}
 	}
 
-	if err := c.Submit(ctx, message, calls...); err != nil {
+	edits, err := c.recordDropped(ctx, l)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.submitAfter(ctx, message, edits, calls); err != nil {
 		return nil, err
 	}
 	return c.Link(ctx, l.Name)

@@ -44,6 +44,10 @@ type User struct {
 	Program, Verb string
 	// Args are recorded in the operation log; without them, the door's verb is.
 	Args []string
+	// Whole makes all changes until Close one operation, which Undo takes back as a whole.
+	Whole bool
+	// Daemon marks the changes as the work of a daemon, which Undo refuses to take back.
+	Daemon bool
 	// Process is the ID of the process that holds the locks; 0 is this process.
 	Process int
 	// Wait is how long to wait for others who change the repository; nil is until they are done.
@@ -173,6 +177,7 @@ func (u User) options(path string) repo.Options {
 func UserOf(c rpc.Caller, tell rpc.Notes) User {
 	u := User{
 		Home: c.Home, Identity: c.Identity, Folder: c.Folder, Program: c.Program, Verb: c.Verb, Args: c.Args, Process: c.Process,
+		Whole: c.Whole, Daemon: c.Daemon,
 		Waiting: tell.Waiting, Progress: tell.Progress, Note: tell.Note, Detail: tell.Detail,
 	}
 	if c.Wait >= 0 {
@@ -184,6 +189,7 @@ func UserOf(c rpc.Caller, tell rpc.Notes) User {
 func (u User) caller() rpc.Caller {
 	c := rpc.Caller{
 		Home: u.Home, Identity: u.Identity, Folder: u.Folder, Program: u.Program, Verb: u.Verb, Args: u.Args, Process: u.Process, Wait: -1,
+		Whole: u.Whole, Daemon: u.Daemon,
 	}
 	if u.Wait != nil {
 		c.Wait = rpc.Timeout(max(0, *u.Wait))

@@ -13,7 +13,8 @@
 //
 // Each line is eight hex digits, a space, a JSON object and a line feed. The digits are
 // the CRC-32C of the object's bytes. The object is an Entry as encoding/json writes it,
-// HTML characters not escaped. Entries are numbered from 1 without gaps. There is exactly
+// HTML characters not escaped, with First, Command and Daemon stored at the end of "args"
+// (see command.go). Entries are numbered from 1 without gaps. There is exactly
 // one encoding of an entry. That is version 1. An entry of a later version has the member
 // "version" before all others, with its number: it is no damage, and ends reading.
 //
@@ -57,6 +58,13 @@ type Entry struct {
 	Args  []string  `json:"args,omitempty"`
 	Refs  []Change  `json:"refs,omitempty"`  // refs that it changed, HEAD among them
 	Pools []Change  `json:"pools,omitempty"` // pool pointers that it changed
+
+	// A command such as sync writes several entries. In all but the first, First is the number of the first
+	// entry, and Command is the name of the command.
+	First   uint64 `json:"first,omitempty"`
+	Command string `json:"command,omitempty"`
+	// Daemon marks the work of a daemon, as opposed to a command that a person ran.
+	Daemon bool `json:"daemon,omitempty"`
 }
 
 // Change is the value of something before and after an operation, as JSON that the log
@@ -100,8 +108,9 @@ func (e Entry) clean() Entry {
 	}
 	e.Who, e.Verb, e.Args = valid(e.Who), valid(e.Verb), slices.Clone(e.Args)
 	for i := range e.Args {
-		e.Args[i] = valid(e.Args[i])
+		e.Args[i] = strings.ReplaceAll(valid(e.Args[i]), tagPrefix, "\ufffd")
 	}
+	e.Command = valid(e.Command)
 	e.Refs, e.Pools = changes(e.Refs), changes(e.Pools)
 	return e
 }
@@ -111,7 +120,7 @@ func encode(e Entry) ([]byte, error) {
 	var object bytes.Buffer
 	enc := json.NewEncoder(&object)
 	enc.SetEscapeHTML(false)
-	if err := enc.Encode(e); err != nil {
+	if err := enc.Encode(e.packTags()); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadEntry, err)
 	}
 	text := bytes.TrimSuffix(object.Bytes(), []byte("\n"))
@@ -138,6 +147,7 @@ func decode(line []byte) (Entry, error) {
 	if err := json.Unmarshal(text, &e); err != nil {
 		return Entry{}, err
 	}
+	e = e.unpackTags()
 	if again, err := encode(e); err != nil || !bytes.Equal(again, line) {
 		return Entry{}, errors.New("not the canonical form")
 	}

@@ -34,6 +34,14 @@ type Change struct {
 
 	Delegated bool // the delegates have agreed on the change
 	Proposing bool // package proposal makes it, so that it may move ProposalsBranch
+
+	// Discards promises that the transactions of dropped blocks are neither made pending nor signed again.
+	Discards bool
+	// Force allows the change to drop published blocks.
+	Force bool
+
+	undone    []rewind // of an undo, in place of the moves in Branches
+	committed bool     // the objects of Writer are in the store
 }
 
 // RefEdit moves a ref from one record to another. The zero record stands for none: it creates or deletes
@@ -58,16 +66,16 @@ func (r *Repository) Update(ctx context.Context, verb string, fn func(c *Change)
 		return err
 	}
 	defer unlock()
-	return r.publish(ctx, changeLock, verb, fn)
+	return r.commitChange(ctx, changeLock, verb, fn)
 }
 
 // UpdateLocked is Update for a caller who holds the lock.
 func (r *Repository) UpdateLocked(ctx context.Context, verb string, fn func(c *Change) error) error {
-	return r.publish(ctx, "", verb, fn)
+	return r.commitChange(ctx, "", verb, fn)
 }
 
-// publish makes a change atomically, and then calls Changed of the options that opened the repository.
-func (r *Repository) publish(ctx context.Context, releases, verb string, fn func(c *Change) error) error {
+// commitChange makes a change atomically, and then calls Changed of the options that opened the repository.
+func (r *Repository) commitChange(ctx context.Context, releases, verb string, fn func(c *Change) error) error {
 	c := &Change{Repo: r}
 	err := r.whole(ctx, releases, func() error { return c.run(ctx, verb, fn) })
 	if changed := r.opener.Opts.Changed; changed != nil && err == nil && !c.empty() && r.Lower == nil {
@@ -191,10 +199,15 @@ func (c *Change) apply(ctx context.Context, verb string) error {
 	if err := c.keepEdition(ctx); err != nil {
 		return err
 	}
+	drops, err := c.checkPublished(ctx, verb)
+	if err != nil {
+		return err
+	}
 	if c.Writer != nil {
 		if err := c.Writer.Commit(ctx); err != nil {
 			return err
 		}
+		c.committed = true
 	}
 	if c.empty() {
 		return nil
@@ -209,7 +222,14 @@ func (c *Change) apply(ctx context.Context, verb string) error {
 	if err := r.writeIntent(entry); err != nil {
 		return err
 	}
-	if err = c.perform(ctx, entry); err == nil {
+	if drops {
+		// A reader may have published the blocks since the first check. From now on readers wait.
+		_, err = c.checkPublished(ctx, verb)
+	}
+	if err == nil {
+		err = c.perform(ctx, entry)
+	}
+	if err == nil {
 		_, err = r.Log.Append(ctx, *entry)
 	}
 	if err != nil {
@@ -221,6 +241,9 @@ func (c *Change) apply(ctx context.Context, verb string) error {
 		return err
 	}
 	r.clearIntent()
+	if r.Opts.Command != "" {
+		r.firstOperation.CompareAndSwap(0, entry.N)
+	}
 	if c.Config != nil {
 		r.SetConfig(*c.Config)
 	}
@@ -253,7 +276,11 @@ func (c *Change) entry(ctx context.Context, verb string) (*oplog.Entry, error) {
 	if err := Ignore(err, oplog.ErrNotFound); err != nil {
 		return nil, err
 	}
-	entry := &oplog.Entry{N: last.N + 1, Time: r.Opts.Clock().UTC(), Who: r.Opts.Who, Verb: verb, Args: r.Opts.Args}
+	entry := &oplog.Entry{N: last.N + 1, Time: r.Opts.Clock().UTC(), Who: r.Opts.Who, Verb: verb, Args: r.Opts.Args, Daemon: r.Opts.Daemon}
+	if first := r.firstOperation.Load(); first != 0 && first < entry.N {
+		entry.First = first
+		entry.Command = r.Opts.Command
+	}
 	for _, e := range c.Branches {
 		record(&entry.Refs, "branches/"+string(cmp.Or(e.Old.Name, e.New.Name)), e.Old, e.New)
 	}

@@ -28,6 +28,8 @@ const (
 	// InboxesFolder has a folder for each branch with the batches that were accepted and are in no
 	// block yet. It is made when the first batch is accepted.
 	InboxesFolder = "inboxes"
+	// PublishedFolder has an empty file for each branch head that has left the repository: see Publish.
+	PublishedFolder = "published"
 	// NetworkFolder holds the files of a network's node.
 	NetworkFolder = "network"
 	// OperationsFile is the operation log.

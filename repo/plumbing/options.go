@@ -63,6 +63,11 @@ type Options struct {
 	// Who and Args describe the command in the operation log.
 	Who  string
 	Args []string
+	// Command, if it is not empty, names the command that has opened the repository. All changes until Close
+	// then count as one operation, which Undo takes back as a whole.
+	Command string
+	// Daemon marks the changes as the work of a daemon, which Undo refuses to take back.
+	Daemon bool
 	// Packs configures the object store; its zero value is good for most.
 	Packs store.Options
 	// Objects opens the store of objects on the folder of packs. nil is store.Open, which does not find long

@@ -30,6 +30,9 @@ type Repository struct {
 	borrowed bool // by As or Overlay: closing it leaves the shared parts open
 	settings atomic.Pointer[Config]
 	loaded   atomic.Pointer[branch.Ledger] // with the Directory that the settings name; nil until it is needed
+
+	firstOperation atomic.Uint64 // the first log entry of Options.Command; 0 until it has written one
+
 	*shared
 }
 

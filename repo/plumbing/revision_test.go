@@ -84,7 +84,7 @@ func TestAChangeHappensAsAWholeAndIsUndoneAsOne(t *testing.T) {
 	must.Do(t, change(nil))
 	want("after the change", second, false)
 
-	_, err = r.Undo(ctx)
+	_, err = r.Undo(ctx, plumbing.UndoRequest{Count: 1})
 	must.Do(t, err)
 	want("after an undo", third, true)
 }

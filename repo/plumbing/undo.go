@@ -1,7 +1,6 @@
 package plumbing
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,8 +15,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrCannotUndo says that an operation can no longer be undone, because a ref that it moved has
-// moved again.
+// ErrCannotUndo means that the earlier state cannot be restored, or only by taking back the work of others.
 var ErrCannotUndo = errors.New("cannot be undone")
 
 // undoVerb names an undo in the operation log.
@@ -28,36 +26,40 @@ func (r *Repository) Operations(ctx context.Context) iter.Seq2[oplog.Entry, erro
 	return r.Log.List(ctx)
 }
 
-// Undo takes back the last operation: it restores refs, HEAD and pools. Undo is recorded as an operation
-// of its own, so a second Undo redoes the first operation. Objects stay in the store until the next garbage
-// collection.
-func (r *Repository) Undo(ctx context.Context) (oplog.Entry, error) {
-	undone, err := r.UndoSeveral(ctx, func(oplog.Entry) bool { return false })
-	if err != nil {
-		return oplog.Entry{}, err
+// CommandOperations returns the log entries that Options.Command has written so far, newest first.
+func (r *Repository) CommandOperations(ctx context.Context) ([]oplog.Entry, error) {
+	first := r.firstOperation.Load()
+	if first == 0 {
+		return nil, nil
 	}
-	return undone[0], nil
+	var entries []oplog.Entry
+	for e, err := range r.Log.List(ctx) {
+		if err != nil || e.N < first {
+			return entries, err
+		}
+		if e.Start() == first {
+			entries = append(entries, e)
+		}
+	}
+	return entries, nil
 }
 
-// UndoSeveral takes back the last operation and those before it for which further is true, all of them as one
-// operation. It returns them, newest first.
-func (r *Repository) UndoSeveral(ctx context.Context, further func(oplog.Entry) bool) ([]oplog.Entry, error) {
+// Undo takes back the last commands: it restores refs, HEAD and pools. It returns one entry per command,
+// newest first. Undo is recorded as an operation of its own, so a second Undo redoes the commands. Objects
+// stay in the store until the next garbage collection.
+//
+// It refuses to take back a push, a published block or the work of a daemon.
+func (r *Repository) Undo(ctx context.Context, req UndoRequest) ([]oplog.Entry, error) {
 	var undone []oplog.Entry
-	err := r.Update(ctx, undoVerb, func(c *Change) error {
-		for e, err := range r.Log.List(ctx) {
-			if err != nil {
-				return err
-			}
-			if len(undone) > 0 && !further(e) {
-				break
-			}
-			undone = append(undone, e)
+	err := r.Update(ctx, undoVerb, func(c *Change) (err error) {
+		if undone, err = r.selectUndone(ctx, req); err != nil {
+			return err
 		}
-		if len(undone) == 0 {
-			return fmt.Errorf("undo: %w: no operation has been recorded", ErrNothing)
+		if c.undone, err = undoneRewinds(undone); err != nil {
+			return err
 		}
-		refs, pools := sumOf(undone)
-		for _, ch := range refs {
+		sum := oplog.Combine(undone)
+		for _, ch := range sum.Refs {
 			if err := r.undoRef(c, ch, len(undone) == 1); err != nil {
 				return fmt.Errorf("%s: %s: %w", operationsNamed(undone), ch.Name, err)
 			}
@@ -65,39 +67,33 @@ func (r *Repository) UndoSeveral(ctx context.Context, further func(oplog.Entry) 
 		if err := c.keepsErasures(); err != nil {
 			return fmt.Errorf("%s: %w", operationsNamed(undone), err)
 		}
-		for _, ch := range pools {
+		for _, ch := range sum.Pools {
 			if err := r.undoPool(c, ch); err != nil {
 				return fmt.Errorf("%s: pool of %s: %w", operationsNamed(undone), ch.Name, err)
 			}
 		}
-		return nil
+		if r.Config().Network {
+			return nil // mayApply refuses with the better explanation
+		}
+		return c.checkNoPush(ctx, undone)
 	})
 	if errors.Is(err, ErrDelegated) {
 		err = hint.With(err, "a change that delegates have agreed on cannot be undone: aergo revert reverses it in a new block")
 	}
-	return undone, err
-}
+	if err != nil {
+		return nil, err
+	}
 
-// sumOf returns what operations, newest first, have changed together.
-func sumOf(all []oplog.Entry) (refs, pools []oplog.Change) {
-	sum := func(into *[]oplog.Change, changes []oplog.Change) {
-		for _, ch := range changes {
-			at := slices.IndexFunc(*into, func(known oplog.Change) bool { return known.Name == ch.Name })
-			if at < 0 {
-				*into = append(*into, ch)
-				continue
-			}
-			(*into)[at].Before = ch.Before
+	var commands []oplog.Entry
+	for len(undone) > 0 {
+		n := 1
+		for n < len(undone) && undone[n].Start() == undone[0].Start() {
+			n++
 		}
+		commands = append(commands, oplog.Combine(undone[:n]))
+		undone = undone[n:]
 	}
-	for _, e := range all {
-		sum(&refs, e.Refs)
-		sum(&pools, e.Pools)
-	}
-	if len(all) > 1 {
-		refs = slices.DeleteFunc(refs, func(ch oplog.Change) bool { return bytes.Equal(ch.Before, ch.After) })
-	}
-	return refs, pools
+	return commands, nil
 }
 
 func operationsNamed(undone []oplog.Entry) string {

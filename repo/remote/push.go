@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"slices"
 	"strings"
 
 	"aergo/branch"
@@ -107,10 +109,19 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	if err != nil {
 		return out, err
 	}
+	b, withdraw, err := r.BeginPush(ctx)
+	if err != nil {
+		return out, err
+	}
 	// Our lock is not held meanwhile: two repositories may push to each other.
 	answer, err := other.Merge(ctx, offered{r}, exchange.RemoteMerge{
 		Branch: req.Branch, Head: b.Head, Tags: tags, Mode: req.Mode, Strict: req.Strict, Message: req.Message,
 	})
+	if err == nil {
+		r.EndPush(ctx, b)
+	} else if isRefusal(err) {
+		withdraw()
+	}
 	out = Pushed{
 		Merged: answer.Merged, Remote: name, Branch: req.Branch, Created: answer.Created,
 		Tags: answer.Tags, Conflicts: answer.Refused, Transfer: answer.Transfer, Left: answer.Left,
@@ -143,6 +154,17 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 		explain.ReportPush(ctx, r, b.Head, out.LocalMoved, &out.Merged)
 	}
 	return out, nil
+}
+
+// isRefusal reports whether an error proves that the remote has not merged a push. After other errors, such
+// as a lost connection, it may have.
+func isRefusal(err error) bool {
+	refusals := []error{
+		edit.ErrConflict, branch.ErrInvalid, branch.ErrUpgrade, branch.ErrStale, branch.ErrAhead, ref.ErrExists, ref.ErrBadName,
+		plumbing.ErrNotPermitted, plumbing.ErrProtected, plumbing.ErrDelegated, plumbing.ErrQuota, plumbing.ErrTooLarge,
+		fs.ErrPermission,
+	}
+	return plumbing.IsLacking(err) || slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) })
 }
 
 // describeRefusal adds to the answer of a strict push the cells that would be open, which the protocol does

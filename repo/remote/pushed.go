@@ -56,6 +56,13 @@ func Receive(ctx context.Context, r *plumbing.Repository, from exchange.Source, 
 		return recordPushed(ctx, c, rc, req, &out)
 	})
 	out.Refused = append(out.Refused, left...)
+	if err == nil && out.Left == "" {
+		// The pusher takes the new head from the answer. The push has succeeded even if this fails.
+		_ = r.Publish(ctx, func() ([]ref.Branch, error) {
+			b, err := r.Refs.Branch(ctx, req.Branch)
+			return []ref.Branch{b}, err
+		})
+	}
 	return out, err
 }
 

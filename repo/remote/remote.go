@@ -191,7 +191,7 @@ func Home(ctx context.Context, r *plumbing.Repository) (exchange.Home, error) {
 	return exchange.Home{Directory: l.Directory.ID, Lineage: l.Directory.Lineage}, nil
 }
 
-// Offer returns the branches and tags of this repository for another one.
+// Offer returns the branches and tags of this repository for another one, which publishes the branches.
 func Offer(ctx context.Context, r *plumbing.Repository) (out exchange.RemoteRefs, err error) {
 	if err := walk.EnsureExecuted(ctx, r); err != nil {
 		return exchange.RemoteRefs{}, err
@@ -199,15 +199,15 @@ func Offer(ctx context.Context, r *plumbing.Repository) (out exchange.RemoteRefs
 	if out.Home, err = Home(ctx, r); err != nil {
 		return exchange.RemoteRefs{}, err
 	}
-	err = r.Steady(ctx, func() (err error) {
+	err = r.Publish(ctx, func() (_ []ref.Branch, err error) {
 		if out.Head, err = r.Refs.Head(ctx); err != nil {
-			return err
+			return nil, err
 		}
 		if out.Branches, err = r.Refs.Branches(ctx); err != nil {
-			return err
+			return nil, err
 		}
 		out.Tags, err = r.Refs.Tags(ctx)
-		return err
+		return out.Branches, err
 	})
 	return out, err
 }

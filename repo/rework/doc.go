@@ -1,9 +1,8 @@
 // Package rework takes back and rewrites unpublished work: pending transactions, and the newest blocks of a
 // branch.
 //
-// It refuses to take back what a remote has, unless it is forced to: merged again, it would count twice. What
-// it drops stays in the store until garbage collection, and each of its verbs is one operation, which an undo
-// takes back.
+// Package plumbing refuses to drop published blocks, unless the request forces it. Dropped blocks stay in the
+// store until garbage collection, and each method is one operation, which an undo takes back.
 package rework
 
 import "aergo/repo/plumbing"

@@ -1,11 +1,9 @@
 package rework
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"aergo/branch"
 	"aergo/repo/edit"
@@ -15,8 +13,8 @@ import (
 )
 
 var (
-	// ErrPublished says that a remote has a block that would be taken back.
-	ErrPublished = errors.New("a remote has it already")
+	// ErrPublished means that a change would drop a block that others rely on.
+	ErrPublished = plumbing.ErrPublished
 	// ErrShared says that a block or transaction also holds work that is not meant to be taken back.
 	ErrShared = errors.New("it holds other work as well")
 	// ErrNotBehind says that a block is not on a branch's own chain.
@@ -27,7 +25,7 @@ var (
 type ResetRequest struct {
 	To    string // revision on the branch's own chain
 	Hard  bool   // also drop the transactions that were committed since, and those that are pending
-	Force bool   // even if a remote has blocks that go
+	Force bool   // drop published blocks, too
 }
 
 // ResetDone describes the outcome of a Reset.
@@ -57,11 +55,17 @@ func (v Verbs) Reset(ctx context.Context, req ResetRequest) (ResetDone, error) {
 		if err != nil {
 			return fmt.Errorf("reset to %s: %w", req.To, err)
 		}
-		if !req.Force {
-			if err := checkUnpublished(ctx, r, blocks); err != nil {
-				return err
-			}
+		c.Force = req.Force
+		c.Discards = req.Hard
+		if to.ID != on.Head.ID {
+			moved := on.Branch
+			moved.Head = to.ID
+			c.SetBranch(on.Branch, moved)
 		}
+		if err := c.CheckPublished(ctx); err != nil {
+			return err
+		}
+
 		p := on.Pending
 		if req.Hard {
 			p = nil
@@ -75,18 +79,14 @@ func (v Verbs) Reset(ctx context.Context, req ResetRequest) (ResetDone, error) {
 		if len(blocks) == 0 && !req.Hard {
 			return nil
 		}
-		if to.ID != on.Head.ID {
-			moved := on.Branch
-			moved.Head = to.ID
-			c.SetBranch(on.Branch, moved)
-		}
 		return keep(ctx, c, on, p, to)
 	})
 	return out, err
 }
 
 // Rewind adds to a change the move of a branch back to an earlier block of its chain, whether or not it is
-// checked out. It refuses to drop blocks that a remote has, and to move a branch with pending transactions.
+// checked out. The dropped transactions are discarded. It refuses to move a branch with pending
+// transactions.
 func Rewind(ctx context.Context, c *plumbing.Change, name ref.Name, id object.Hash) error {
 	b, err := c.Repo.Refs.Branch(ctx, name)
 	if err != nil || b.Head == id {
@@ -109,17 +109,14 @@ func Rewind(ctx context.Context, c *plumbing.Change, name ref.Name, id object.Ha
 	if err != nil {
 		return err
 	}
-	blocks, err := blocksSince(ctx, l, to, head)
-	if err == nil {
-		err = checkUnpublished(ctx, c.Repo, blocks)
-	}
-	if err != nil {
+	if _, err := blocksSince(ctx, l, to, head); err != nil {
 		return fmt.Errorf("reset to %s: %w", id.Short(), err)
 	}
 
 	moved := b
 	moved.Head = id
 	c.SetBranch(b, moved)
+	c.Discards = true
 	return nil
 }
 
@@ -139,106 +136,20 @@ func blocksSince(ctx context.Context, l *branch.Ledger, to, head branch.Block) (
 	return blocks, nil
 }
 
-// checkUnpublished fails with ErrPublished if a remote has one of these blocks, as far as is known here.
-func checkUnpublished(ctx context.Context, r *plumbing.Repository, blocks []branch.Block) error {
-	if len(blocks) == 0 {
-		return nil
-	}
-	oldest := blocks[len(blocks)-1]
-	remotes, err := r.Refs.Remotes(ctx)
-	if err != nil {
-		return err
-	}
-	for _, remote := range remotes {
-		branches, err := r.Refs.RemoteBranches(ctx, remote)
-		if err != nil {
-			return err
-		}
-		for _, b := range branches {
-			has, err := r.IsAncestor(ctx, oldest.ID, b.Head)
-			if err != nil {
-				return err
-			}
-			if has {
-				return fmt.Errorf("block %s: %w: %s/%s", oldest.ID.Short(), ErrPublished, b.Remote, b.Name)
-			}
-		}
-	}
-	return nil
-}
-
 // takenBack returns as pending what blocks, given newest first, have committed, followed by what is pending
 // already.
 func takenBack(ctx context.Context, c *plumbing.Change, blocks []branch.Block, pending *branch.Pending) (*branch.Pending, error) {
 	for _, b := range blocks {
-		batch, err := committedBatch(ctx, c.Ledger, b)
+		old, err := readCommit(ctx, c.Ledger, b)
 		if err != nil {
 			return nil, err
 		}
-		if pending, err = joined(c.Writer, ofBatch(batch), pending); err != nil {
+		if old.picked {
+			return nil, fmt.Errorf("block %s: %w: its transactions were first committed in another block", b.ID.Short(), ErrShared)
+		}
+		if pending, err = joined(c.Writer, ofBatch(old.batches[0]), pending); err != nil {
 			return nil, err
 		}
 	}
 	return pending, nil
-}
-
-// committedBatch returns the batch that a commit has signed and sealed in a block of its own. Other blocks
-// are ErrShared.
-func committedBatch(ctx context.Context, l *branch.Ledger, b branch.Block) (branch.Batch, error) {
-	body, err := l.Body(ctx, b)
-	if err != nil {
-		return branch.Batch{}, err
-	}
-	if !b.Absorbed.IsZero() || len(body.Entries) != 1 || len(body.Orders) > 0 {
-		return branch.Batch{}, fmt.Errorf("block %s: %w: it is not a commit", b.ID.Short(), ErrShared)
-	}
-	batch, err := l.Batch(ctx, body.Entries[0].Batch)
-	if err != nil {
-		return branch.Batch{}, err
-	}
-	if batch.Author.Key != b.Producer.Key || body.Transactions() != batch.Count {
-		return branch.Batch{}, fmt.Errorf("block %s: %w: %s has signed its transactions", b.ID.Short(), ErrShared, batch.Author.Name)
-	}
-	return batch, nil
-}
-
-// Amend replaces the newest block of the checked out branch, a commit, by one that also has what is pending.
-// The message, the author's name and the stated time stay unless the request has others.
-func (v Verbs) Amend(ctx context.Context, req edit.CommitRequest, force bool) (edit.Committed, error) {
-	var out edit.Committed
-	r := v.in
-	err := r.Update(ctx, "commit", func(c *plumbing.Change) error {
-		on, err := edit.ReadCurrent(ctx, c)
-		if err != nil {
-			return err
-		}
-		old, err := committedBatch(ctx, c.Ledger, on.Head)
-		if err != nil {
-			return err
-		}
-		if !force {
-			if err := checkUnpublished(ctx, r, []branch.Block{on.Head}); err != nil {
-				return err
-			}
-		}
-
-		if on.Pending, err = joined(c.Writer, ofBatch(old), on.Pending); err != nil {
-			return err
-		}
-		if on.Head, err = c.Ledger.Block(ctx, on.Head.Parent); err != nil {
-			return err
-		}
-		on.Pending.Base = on.Head.ID
-
-		req.Message = cmp.Or(req.Message, old.Message)
-		if req.Author == "" && req.As == "" {
-			req.Author = old.Author.Name
-		}
-		if req.Date.IsZero() {
-			req.Date = time.UnixMilli(int64(old.TimeMillis))
-		}
-		out, err = edit.Seal(ctx, c, on, req)
-		return err
-	})
-	return out, err
 }

@@ -122,6 +122,7 @@ func (a *command) newAgent(file string) (*agent.Agent, error) {
 	if err != nil {
 		return nil, err
 	}
+	a.Daemon = true
 	user, err := a.SilentUser() // jobs run in parallel, and only their reports are printed
 	if err != nil {
 		return nil, err

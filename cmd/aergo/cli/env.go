@@ -30,6 +30,10 @@ type App struct {
 	Args []string // as typed
 	Verb string   // the command, such as "op log"
 
+	// A command normally counts as one operation, for undo. Interactive is set by commands that run until the
+	// user ends them, and record each change by itself. Daemon is set by those that work unattended.
+	Interactive, Daemon bool
+
 	Folder string        // -C
 	Wait   time.Duration // --wait
 
@@ -57,7 +61,9 @@ func (a *App) WithRepository(ctx context.Context, fn func(r repo.Door) error) er
 		return err
 	}
 	err = fn(r)
-	if err == nil && a.After != nil {
+	if err != nil {
+		err = WithCompleted(ctx, r, err)
+	} else if a.After != nil {
 		a.After(ctx, r)
 	}
 	return cmp.Or(err, r.Close())
@@ -83,7 +89,10 @@ func (a *App) WithFolder(ctx context.Context, fn func(r *repo.Repo) error) error
 	if err != nil {
 		return err
 	}
-	return errors.Join(fn(r), r.Close())
+	if err = fn(r); err != nil {
+		err = WithCompleted(ctx, r, err)
+	}
+	return errors.Join(err, r.Close())
 }
 
 // RepositoryFiles returns the files of the repository whose folder is at a path.
@@ -165,6 +174,7 @@ func (a *App) User() (u local.User, done func(), err error) {
 	bars := a.UI.Bars()
 	u = a.Env.User(local.User{
 		Home: home, Identity: identity, Folder: folder, Program: "aergo " + Version(), Verb: a.Verb, Args: a.Args,
+		Whole: !a.Interactive && !a.Daemon, Daemon: a.Daemon,
 		Waiting:  func(holder string) { a.UI.Note("waiting for %s", holder) },
 		Progress: func(p repo.Progress) { bars.Show(p.Phase, p.Done, p.Total) },
 		Note:     func(line string) { a.UI.Note("%s", line) },
@@ -176,7 +186,8 @@ func (a *App) User() (u local.User, done func(), err error) {
 	return u, bars.Done, nil
 }
 
-// SilentUser is User without notes and progress, for work that does not own the terminal.
+// SilentUser is User without notes and progress, for work that does not own the terminal. Each of its
+// changes is an operation of its own.
 func (a *App) SilentUser() (local.User, error) {
 	u, done, err := a.User()
 	if err != nil {
@@ -184,6 +195,7 @@ func (a *App) SilentUser() (local.User, error) {
 	}
 	done()
 	u.Waiting, u.Progress, u.Note, u.Detail = nil, nil, nil, nil
+	u.Whole = false
 	return u, nil
 }
 

@@ -48,7 +48,8 @@ func Classify(ctx context.Context, err error) verdict {
 	if k.Exit == problem.ExitInterrupted {
 		message = strings.ReplaceAll(message, context.Canceled.Error(), "interrupted") // as people call it
 	}
-	return verdict{Exit: k.Exit, Problem: ui.Problem{
+	p := ui.Problem{
 		Code: k.Code, Fault: problem.Fault(err), Message: message, Hint: k.Hint, RetryAfterMillis: problem.RetryAfter(err).Milliseconds(),
-	}}
+	}
+	return verdict{Exit: k.Exit, Problem: addCompleted(p, err)}
 }

@@ -24,7 +24,8 @@ func (a Commands) Commit() *cobra.Command {
 a block with it. Without -m your editor asks for the message.
 
 --amend replaces the last commit by one that also has what is pending, with its message unless
-you give another. What a remote has already is not amended.
+you give another. It refuses a published commit: one that was pushed, cloned or followed by a
+linked ledger, or that carries a message.
 
 After commit -a an undo takes back the commit, and what came from files stays pending.`,
 		Example: `  aergo commit -m "Import the accounts of March"
@@ -59,7 +60,7 @@ After commit -a an undo takes back the commit, and what came from files stays pe
 	f.StringVarP(&req.Message, "message", "m", "", "`MESSAGE` that says what and why")
 	f.BoolVarP(&all, "all", "a", false, "take in what you have edited in working files first (see aergo add)")
 	f.BoolVar(&amend, "amend", false, "replace the last commit by one that also has what is pending")
-	f.BoolVar(&force, "force", false, "amend even what a remote has")
+	f.BoolVar(&force, "force", false, "with --amend, replace a published commit")
 	f.BoolVar(&req.AllowEmpty, "allow-empty", false, "seal a block even if nothing is pending; it has no message then")
 	f.StringVar(&req.As, "as", "", "author the batch as `NAME`, an identity whose key you have")
 	f.StringVar(&date, "date", "", "`TIME` that the author states, as for aergo log --since (default: now)")

@@ -95,8 +95,9 @@ func (a Commands) Reset() *cobra.Command {
 since is pending again, to be committed in another way; with --hard it is dropped, and so is
 what was pending. aergo undo brings it back.
 
-Commits that a remote has are not taken back, since they would count twice when they came back:
-use aergo revert, or --force if you know better.`,
+A published commit is not taken back, since it would count twice when it came back: use aergo
+revert, or --force. A commit is published once it was pushed, cloned or followed by a linked
+ledger, or if it carries a message. Only --hard takes back a commit that another branch has.`,
 		Example:           "  aergo reset HEAD~1\n  aergo reset --hard v1",
 		Args:              cli.Wants(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
@@ -106,7 +107,7 @@ use aergo revert, or --force if you know better.`,
 		}),
 	}
 	c.Flags().BoolVar(&req.Hard, "hard", false, "drop what was committed since, and what is pending")
-	c.Flags().BoolVar(&req.Force, "force", false, "also take back what a remote has")
+	c.Flags().BoolVar(&req.Force, "force", false, "take back published commits, too")
 	return c
 }
 

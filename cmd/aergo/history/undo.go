@@ -57,11 +57,14 @@ func (a Commands) Undo() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "undo [N]",
 		Short: "Take back what the last command changed, or the last N",
-		Long: `Take back what the last command changed: branches, tags, what is checked out and what is
-pending become what they were. Undoing twice does it again.
+		Long: `Take back everything that the last command changed: branches, tags, the checkout and the
+pending changes. Undoing twice redoes the command.
 
-With N the last N commands are taken back at once; with --to, all those after a line of
-aergo op log. Undoing once more brings all of them back.`,
+With N, the last N commands are taken back at once; with --to, all commands after a line of
+aergo op log. Undoing once more brings all of them back.
+
+A push, a block that others may have, and the work of a daemon cannot be undone. The error
+names the aergo revert that reverses the change instead.`,
 		Example: "  aergo undo\n  aergo undo 3\n  aergo undo --to 12",
 		Args:    cli.Wants(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -150,7 +153,7 @@ func (a Commands) operations(ctx context.Context, limit uint64) error {
 		return a.Paged(ctx, func() error {
 			t := a.UI.Table(ui.Column{Title: "N", Right: true}, ui.Column{Title: "TIME"}, ui.Column{Title: "WHO"}, ui.Column{Title: "COMMAND"})
 			n := uint64(0)
-			for e, err := range r.Operations(ctx) {
+			for e, err := range oplog.ByCommand(r.Operations(ctx)) {
 				if err := cmp.Or(err, a.UI.Failed()); err != nil {
 					return err
 				}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
 	"aergo/contract/link"
 	"aergo/contract/link/witness"
 	"aergo/repo/links"
@@ -71,6 +72,13 @@ func (a Commands) followOne(ctx context.Context, c *links.Client, name string) e
 	return a.printLink(ctx, c, l, "Followed %s from height %s, now%s", name, cli.Number(was.Height), at(l))
 }
 
+// ResumedJSON is a resumed link, with the messages that the other ledger has dropped.
+type ResumedJSON struct {
+	LinkJSON
+	DroppedDeliveries []MessageJSON `json:"dropped_deliveries,omitempty"`
+	DroppedAnswers    []MessageJSON `json:"dropped_answers,omitempty"`
+}
+
 func (a Commands) resume() *cobra.Command {
 	var height uint64
 	var flags trustFlags
@@ -78,7 +86,10 @@ func (a Commands) resume() *cobra.Command {
 		Use:   "resume NAME --height HEIGHT",
 		Short: "Resume a link that is frozen, or whose ledger has another owner",
 		Long: `Go on with a link from a height, up to which the other ledger is what it was. Quotes from above
-it are marked as dropped, and calls refuse them until they are renewed. It takes an administrator.`,
+it are marked as dropped, and calls refuse them until they are renewed. It takes an administrator.
+
+Messages that were delivered from dropped blocks are listed. If the other ledger sends one of
+them again, relays do not deliver it.`,
 		Example: "  aergo link resume acme --height 41",
 		Args:    cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -116,15 +127,41 @@ func (a Commands) resumeLink(ctx context.Context, c *links.Client, l *link.Link,
 	if err != nil {
 		return err
 	}
-	shown, err := linkShape(ctx, c, l, links.Status{})
+	shown, err := linkShape(ctx, c, l, links.Status{Standing: links.Unasked})
 	if err != nil {
 		return err
+	}
+	dropped, err := c.FindDropped(ctx, l)
+	if err != nil {
+		return err
+	}
+	out := ResumedJSON{LinkJSON: shown}
+	for _, row := range dropped.Deliveries {
+		out.DroppedDeliveries = append(out.DroppedDeliveries, messageShape(l.Name, row, true))
+	}
+	for _, row := range dropped.Answers {
+		out.DroppedAnswers = append(out.DroppedAnswers, messageShape(l.Name, row, false))
 	}
 
 	if shown.Dropped > 0 {
 		a.UI.Note("%s marked as dropped: aergo quote %s fetches what holds now", cli.Count(shown.Dropped, "quote is", "quotes are"), l.Name)
 	}
-	return a.printLink(ctx, c, l, "Resumed %s%s", l.Name, at(l))
+	if a.UI.JSON {
+		return a.UI.PrintJSON(out)
+	}
+	a.UI.Printf("Resumed %s%s\n", l.Name, at(l))
+	a.printDropped(out.DroppedDeliveries, "Delivered from blocks that %s has dropped, and never delivered again:\n", l.Name)
+	a.printDropped(out.DroppedAnswers, "Answered in blocks that %s has dropped, so their effect there is lost:\n", l.Name)
+	return nil
+}
+
+func (a Commands) printDropped(messages []MessageJSON, heading, name string) {
+	if len(messages) > 0 {
+		a.UI.Printf(heading, name)
+	}
+	for i := range messages {
+		a.UI.Printf("  %s\n", ui.Clean(messages[i].title()))
+	}
 }
 
 func (a Commands) set() *cobra.Command {

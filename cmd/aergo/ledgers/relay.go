@@ -23,6 +23,7 @@ type RelayedJSON struct {
 	Message *MessageJSON `json:"message,omitempty"`
 	Carried bool         `json:"carried"`
 	Waits   string       `json:"waits,omitempty"`
+	Repeats string       `json:"repeats,omitempty"`
 	Stuck   string       `json:"stuck,omitempty"`
 }
 
@@ -49,6 +50,7 @@ has to trust it. With folders it works for all those ledgers, until nothing more
 			case always || byHand:
 				return a.withLink(ctx, r.Link, func(client *links.Client, l *link.Link) error { return a.setAlways(ctx, client, l, always) })
 			case follow:
+				a.Daemon = true
 				return a.WithClient(ctx, func(client *links.Client) error { return a.keepRelaying(ctx, client, r.Link) })
 			}
 			return a.withClients(ctx, folders, nil, func(clients []*links.Client) error {
@@ -120,7 +122,7 @@ func (a Commands) relayOnce(ctx context.Context, r *relay.Relay, folders []strin
 }
 
 func (a Commands) printRelayed(ledger string, r relay.Report, isDry bool) error {
-	out := RelayedJSON{Ledger: ledger, Link: r.Link, Carried: r.IsCarried, Waits: r.Waits}
+	out := RelayedJSON{Ledger: ledger, Link: r.Link, Carried: r.IsCarried, Waits: r.Waits, Repeats: r.Repeats}
 	what := "link " + r.Link
 	if r.Message != nil {
 		m := messageShape(r.Link, r.Message, r.IsIncoming)
@@ -137,6 +139,8 @@ func (a Commands) printRelayed(ledger string, r relay.Report, isDry bool) error 
 	switch {
 	case out.Stuck != "":
 		how = "stuck: " + out.Stuck
+	case out.Repeats != "":
+		how = fmt.Sprintf("held: already delivered as %.8s, from a block that was dropped", out.Repeats)
 	case out.Waits != "":
 		how = "waits for " + out.Waits
 	case isDry && r.IsIncoming:

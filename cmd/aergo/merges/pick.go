@@ -66,11 +66,13 @@ func (a Commands) Revert() *cobra.Command {
 	var message string
 	var keep bool
 	c := &cobra.Command{
-		Use:   "revert TX|BATCH|BLOCK",
+		Use:   "revert TX|BATCH|BLOCK|FROM..TO",
 		Short: "Take back what transactions did, in a new block",
 		Long: `Take back what transactions did on this branch, by new transactions with the opposite effects:
 what was added is subtracted, what was set becomes what it was. If any of it has been changed
-since, nothing happens; with --keep-changed that stays, and the rest is taken back.`,
+since, nothing happens; with --keep-changed that stays, and the rest is taken back.
+
+FROM..TO names the blocks after FROM, up to and including TO.`,
 		Example: "  aergo revert master~2\n  aergo revert 3f2a9c1e.17 -m \"Paid twice\"\n  aergo revert 3f2a9c1e --keep-changed",
 		Args:    cli.Wants(1, 1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.Door, args []string) error {

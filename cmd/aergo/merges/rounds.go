@@ -175,6 +175,9 @@ func (s *syncer) round(ctx context.Context) error {
 		if err != nil {
 			s.troubles = append(s.troubles, err)
 		}
+		for i, trouble := range s.troubles {
+			s.troubles[i] = cli.WithCompleted(ctx, r, trouble)
+		}
 
 		if st, err = r.Status(ctx); err == nil {
 			s.done.Open = st.Open

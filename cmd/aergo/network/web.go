@@ -92,6 +92,7 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 	// Working files follow a change, and not each time that a page asks the door.
 	writeFiles := a.After
 	a.After = nil
+	a.Interactive = true
 
 	server, err := localweb.Listen(localweb.Options{
 		Name: name, Owner: object.Identity{Key: signer.Public(), Name: opts.Identity},

@@ -58,6 +58,7 @@ prints the address that they connect to, with a password, and runs until Ctrl-C.
 				return script(c.Context(), a, req, format)
 			}
 			if len(args) == 0 && a.UI.InIsTerminal && a.UI.IsTerminal && !a.UI.JSON && format == "" && req.At == "" && !req.DryRun && params == nil {
+				a.Interactive = true
 				return a.WithRepository(c.Context(), func(r repo.Door) error { return shell(c.Context(), a, r) })
 			}
 			text, err := a.ReadInput("-", repo.MaxQueryBytes)

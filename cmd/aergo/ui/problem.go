@@ -9,6 +9,9 @@ type Problem struct {
 	Message string `json:"message"`         // reason, lower case, without a full stop
 	Hint    string `json:"hint"`            // what to do next; may be empty
 
+	// Done lists the changes that the command made before it failed. They stay in effect.
+	Done []string `json:"done,omitempty"`
+
 	RetryAfterMillis int64 `json:"retry_after_millis,omitempty"` // that a busy network asks to wait
 }
 
@@ -22,6 +25,9 @@ func (s *Streams) Error(p Problem) {
 			Error Problem `json:"error"`
 		}{p})
 		return
+	}
+	if len(p.Done) > 0 {
+		p.Message = strings.TrimRight(p.Message, "\n") + "\nalready done: " + strings.Join(p.Done, "; ")
 	}
 	st := s.errStyles()
 	s.errLine(st.red("error:") + " " + paragraph(p.Message))

@@ -27,7 +27,7 @@ func Chore(tell func(Report)) links.Chore {
 			if r.Message == nil {
 				return r.Trouble
 			}
-			said := fmt.Sprint(r.Message.Text("id"), r.IsCarried, r.Waits, r.Trouble)
+			said := fmt.Sprint(r.Message.Text("id"), r.IsCarried, r.Waits, r.Repeats, r.Trouble)
 			if now[said] = true; !before[l.Name][said] {
 				tell(r)
 			}

@@ -94,19 +94,47 @@ func (p *plan) addLink(ctx context.Context, name string, onlyLooks bool) (err er
 	if !ok {
 		return fmt.Errorf("link %s: %w: its kind carries no messages", name, errors.ErrUnsupported)
 	}
-	for _, row := range p.outbox[name] {
-		if err := p.addOutcome(ctx, l, from, row); err != nil {
+	if err := p.addOutgoing(ctx, l, from); err != nil {
+		return err
+	}
+	return p.addArrivals(ctx, l, from)
+}
+
+// addOutgoing plans to bring the outcomes of the messages that the ledger has sent by a link.
+func (p *plan) addOutgoing(ctx context.Context, l *link.Link, from Reader) error {
+	repeats, err := findRepeats(ctx, localRows(p.c), remoteRows(from), p.outbox[l.Name])
+	if err != nil {
+		return err
+	}
+	for _, row := range p.outbox[l.Name] {
+		if orphan, ok := repeats[row.Text("id")]; ok {
+			p.steps = append(p.steps, &step{Report: Report{Link: l.Name, Message: row, Repeats: orphan}})
+		} else if err := p.addOutcome(ctx, l, from, row); err != nil {
 			return err
 		}
 	}
+	return nil
+}
 
+// addArrivals plans to bring the messages that the ledger of a link has for this ledger.
+func (p *plan) addArrivals(ctx context.Context, l *link.Link, from Reader) error {
 	incoming, err := read(ctx, from, message.Outbox)
+	if err != nil {
+		return err
+	}
+	incoming = slices.DeleteFunc(incoming, func(row message.Row) bool { return row.Text("target") != p.lineage })
+	repeats, err := findRepeats(ctx, remoteRows(from), localRows(p.c), incoming)
+	if err != nil {
+		return err
+	}
 	for _, row := range incoming {
-		if err == nil && row.Text("target") == p.lineage {
-			err = p.addMessage(ctx, l, from, row)
+		if orphan, ok := repeats[row.Text("id")]; ok {
+			p.steps = append(p.steps, &step{Report: Report{Link: l.Name, Message: row, IsIncoming: true, Repeats: orphan}})
+		} else if err := p.addMessage(ctx, l, from, row); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // read returns the rows of another ledger whose keys begin with some values.
@@ -130,7 +158,15 @@ func (p *plan) addOutcome(ctx context.Context, l *link.Link, from Reader, row me
 		return err
 	}
 
-	switch e := message.EnvelopeOf(row); {
+	e := message.EnvelopeOf(row)
+	if len(found) == 0 && (e.IsOver(from.Block()) || p.c.NowMillis() > uint64(e.LastTime)) {
+		if unsafe, err := p.followsDropped(ctx, from); err != nil || unsafe {
+			s.Trouble = ErrFollowsDropped
+			return err
+		}
+	}
+
+	switch {
 	case len(found) > 0 && found[0].Text("state") == message.Received:
 		s.Waits = "the hub to decide"
 		return nil

@@ -37,6 +37,7 @@ type Report struct {
 	IsIncoming bool
 	IsCarried  bool   // the round has brought it, or its outcome
 	Waits      string // for what, if it is not carried
+	Repeats    string // the id of a delivery from a dropped block, if the message is held as its repeat
 	Trouble    error  // why it is stuck; nil if it is not
 }
 

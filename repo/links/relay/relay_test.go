@@ -402,7 +402,7 @@ func TestWhatIsNotFinalStaysHome(t *testing.T) {
 
 	do(t, shop, "post.ask acme 1 100")
 	carry(t, acme)
-	_, err := shop.Reset(t.Context(), repo.ResetRequest{To: "HEAD~1", Hard: true})
+	_, err := shop.Reset(t.Context(), repo.ResetRequest{To: "HEAD~1", Hard: true, Force: true})
 	must.Do(t, err)
 	do(t, shop, "post.ask acme 2 100")
 	rest(shop, 1)

@@ -275,7 +275,10 @@ func (c *simChain) Resolve(context.Context, string) (branch.Block, error) {
 }
 
 func (c *simChain) Schema(_ context.Context, name, _ string) (*table.Schema, error) {
-	return c.head.table(name).Schema, nil
+	if t := c.head.table(name); t != nil {
+		return t.Schema, nil
+	}
+	return nil, nil
 }
 
 func (c *simChain) Rows(_ context.Context, name, _ string, fn func(repo.Row) error) error {

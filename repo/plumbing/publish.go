@@ -1,0 +1,182 @@
+package plumbing
+
+import (
+	"context"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"aergo/repo/durable"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Remote-tracking branches show only the blocks that this repository has exchanged with a named remote.
+// Others get blocks without leaving such a trace: they clone, fetch, follow a link, or receive a bundle.
+// So before a branch head leaves the repository, it is recorded as a publication: an empty file in
+// PublishedFolder, named after the branch and the head.
+//
+// Readers take no lock, so recording races with a command that rewinds the branch. The reader writes its
+// file and then checks that no operation has begun (Steady). The writer announces its operation (the intent)
+// and then lists the files. At least one of the two sees the other: either the rewind is refused, or the
+// reader starts again and hands out the new head.
+
+// publication records that a branch was handed out at a head.
+type publication struct {
+	branch  string // see publicationKey
+	head    object.Hash
+	pushing bool // a push is under way, or its outcome is unknown
+}
+
+const pushingSuffix = ".pushing"
+
+// publicationKey identifies a branch in file names. It follows the branch's ID rather than its name, which a
+// later branch may reuse.
+func publicationKey(b ref.Branch) string { return b.ID.String()[:16] }
+
+func (p publication) file() string {
+	name := path.Join(PublishedFolder, p.branch+"-"+p.head.String())
+	if p.pushing {
+		name += pushingSuffix
+	}
+	return name
+}
+
+// publications returns the recorded publications. It ignores files with other names.
+func (r *Repository) publications() ([]publication, error) {
+	names, err := durable.Names(r.FS, PublishedFolder)
+	var all []publication
+	for _, name := range names {
+		name, pushing := strings.CutSuffix(name, pushingSuffix)
+		key, digits, _ := strings.Cut(name, "-")
+		if head, err := object.ParseHash(digits); err == nil {
+			all = append(all, publication{branch: key, head: head, pushing: pushing})
+		}
+	}
+	return all, Ignore(err, os.ErrNotExist)
+}
+
+// Publish calls read as Steady does, and records that others may have the branches that read returns. From
+// then on their blocks can be dropped only by force.
+func (r *Repository) Publish(ctx context.Context, read func() ([]ref.Branch, error)) error {
+	return r.editPublications(ctx, func(known []publication) (edit publicationEdit, err error) {
+		// known is older than the heads, so a head only ever replaces the record of an earlier head.
+		branches, err := read()
+		current := make(map[string]publication, len(branches))
+		for _, b := range branches {
+			current[publicationKey(b)] = publication{branch: publicationKey(b), head: b.Head}
+		}
+
+		recorded := map[string]bool{}
+		for _, p := range known {
+			now, ok := current[p.branch]
+			switch {
+			case p == now:
+				recorded[p.branch] = true
+			case ok:
+				edit.remove = append(edit.remove, p)
+			}
+		}
+		for _, b := range branches {
+			if !recorded[publicationKey(b)] {
+				edit.add = append(edit.add, current[publicationKey(b)])
+			}
+		}
+		return edit, err
+	})
+}
+
+// BeginPush returns the checked-out branch, and records that it is about to be pushed. The caller calls
+// withdraw if the remote has certainly refused the push. After a crash or a lost answer the record stays,
+// because the remote may have merged the branch.
+func (r *Repository) BeginPush(ctx context.Context) (b ref.Branch, withdraw func(), err error) {
+	var added []publication
+	err = r.editPublications(ctx, func(known []publication) (edit publicationEdit, err error) {
+		if b, err = r.CurrentBranch(ctx); err != nil {
+			return edit, err
+		}
+		if !slices.ContainsFunc(known, func(p publication) bool { return p.branch == publicationKey(b) && p.head == b.Head }) {
+			edit.add = []publication{{branch: publicationKey(b), head: b.Head, pushing: true}}
+		}
+		added = append(added, edit.add...)
+		return edit, nil
+	})
+	withdraw = func() {
+		_ = r.editPublications(ctx, func([]publication) (publicationEdit, error) { return publicationEdit{remove: added}, nil })
+	}
+	return b, withdraw, err
+}
+
+// EndPush forgets the earlier pushes of a branch, which the successful push of its head has superseded.
+func (r *Repository) EndPush(ctx context.Context, pushed ref.Branch) {
+	_ = r.editPublications(ctx, func(known []publication) (edit publicationEdit, _ error) {
+		for _, p := range known {
+			if !p.pushing || p.branch != publicationKey(pushed) || p.head == pushed.Head {
+				continue
+			}
+			if superseded, _ := r.IsAncestor(ctx, p.head, pushed.Head); superseded {
+				edit.remove = append(edit.remove, p)
+			}
+		}
+		return edit, nil
+	})
+}
+
+type publicationEdit struct{ add, remove []publication }
+
+// editPublications calls plan as Steady does, and stores the edit that it returns. It fails only if plan
+// does: storing is best effort, so that a repository on a full or read-only disk can still be cloned.
+func (r *Repository) editPublications(ctx context.Context, plan func(known []publication) (publicationEdit, error)) error {
+	_, isObjectStore := r.FS.(together)
+	needsLock := false
+	run := func(store bool) error {
+		known, _ := r.publications()
+		edit, err := plan(known)
+		if err != nil || len(edit.add)+len(edit.remove) == 0 || r.Config().Network || r.Lower != nil {
+			return err // delegates never drop a block
+		}
+		needsLock = !store
+		if store {
+			r.storePublications(edit, len(known) == 0)
+		}
+		return nil
+	}
+	if err := r.Steady(ctx, func() error { return run(!isObjectStore) }); err != nil || !needsLock {
+		return err
+	}
+
+	// An object store shows no intents, and a write outside the lock would commit the unfinished change of
+	// another goroutine.
+	patient, cancel := context.WithTimeout(ctx, r.Opts.Limits.Patience)
+	defer cancel()
+	unlock, err := r.Opts.Lock.Acquire(patient, nil)
+	if err != nil {
+		return ctx.Err()
+	}
+	defer unlock()
+	_ = r.Together(ctx, func() error {
+		err = run(true)
+		return err
+	})
+	return err
+}
+
+// storePublications removes records only after the records that replace them are durable.
+func (r *Repository) storePublications(edit publicationEdit, isNewFolder bool) {
+	for _, p := range edit.add {
+		f, err := r.FS.OpenFile(p.file(), os.O_WRONLY|os.O_CREATE, 0o666)
+		if err != nil || f.Close() != nil {
+			return
+		}
+	}
+	if len(edit.add) > 0 && durable.Folder(r.FS, PublishedFolder) != nil {
+		return
+	}
+	if isNewFolder {
+		_ = durable.Folder(r.FS, ".")
+	}
+	for _, p := range edit.remove {
+		_ = r.FS.Remove(p.file())
+	}
+}
