@@ -274,7 +274,7 @@ func TestRevertKeepsWhatOthersHave(t *testing.T) {
 		c.SetRemote(ref.RemoteBranch{}, ref.RemoteBranch{Remote: "origin", Name: b.Name, ID: b.ID, Head: b.Head})
 		return nil
 	}))
-	if got := fmt.Sprint(w.ask(dev, "evm_revert", id)); !strings.Contains(got, "a remote has it already: origin/dev") {
+	if got := fmt.Sprint(w.ask(dev, "evm_revert", id)); !strings.Contains(got, "it is published: origin/dev has it") {
 		t.Errorf("evm_revert answers %s", got)
 	}
 	w.want(repotest.Branch(t, w.repo, "dev").Head, b.Head)

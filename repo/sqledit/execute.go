@@ -33,14 +33,14 @@ type Effect struct {
 	Unchanged uint64   // of these, that are as they were
 	Lost      []string `json:",omitempty"` // values that have gone with a column, in words
 
-	rewritten uint64 // of the unchanged rows, those that an upsert in a Transaction has updated
+	Rewritten uint64 `json:",omitempty"` // of the unchanged rows, those that an upsert in a Transaction has updated
 }
 
 // Affected returns the row count that other databases report: an INSERT does not count rows that it has
 // skipped.
 func (e Effect) Affected() uint64 {
 	if e.Statement == dialect.Insert.String() {
-		return e.Rows - e.Unchanged + e.rewritten
+		return e.Rows - e.Unchanged + e.Rewritten
 	}
 	return e.Rows
 }

@@ -101,7 +101,7 @@ func (u *upsert) take(values, found [][]byte) error {
 		return err
 	}
 	if len(specs) == 0 && u.x.draft != nil {
-		u.effect.rewritten++
+		u.effect.Rewritten++
 	}
 	return u.x.writeRow(u.st, u.t, key, specs...)
 }
