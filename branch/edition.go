@@ -2,11 +2,11 @@ package branch
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
 	"aergo/consensus/directory"
+	"aergo/net/problem"
 	"aergo/repo/object"
 	"aergo/repo/state"
 )
@@ -22,7 +22,7 @@ import (
 const Edition = 2
 
 // ErrUpgrade says that a block is of a later edition than the repository that receives it.
-var ErrUpgrade = errors.New("it has to be upgraded first")
+var ErrUpgrade = problem.New("branch.upgrade", "it has to be upgraded first")
 
 // LawEdition is the first edition whose merges follow package law.
 const LawEdition = 2

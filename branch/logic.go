@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch/founding"
 	"aergo/contract"
+	"aergo/net/problem"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -24,7 +25,7 @@ type (
 const MaxLogicBytes, MaxLogicNameBytes = founding.MaxSourceBytes, founding.MaxNameBytes
 
 // ErrNoLogic is wrapped when a branch without merge logic is merged by one.
-var ErrNoLogic = errors.New("branch has no merge logic")
+var ErrNoLogic = problem.New("branch.no-logic", "branch has no merge logic")
 
 // Logic is a merge logic ready to run for one merge.
 type Logic interface {

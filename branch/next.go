@@ -1,11 +1,11 @@
 package branch
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
 	"aergo/contract"
+	"aergo/net/problem"
 	"aergo/repo/object"
 	"aergo/repo/state"
 )
@@ -83,7 +83,7 @@ const MaxAhead = 10 * time.Second
 
 // ErrAhead says that the time of a block, or of a call, lies more than MaxAhead ahead of the clock. It does
 // not make either invalid: they are taken when their time has come.
-var ErrAhead = errors.New("a time lies in the future")
+var ErrAhead = problem.New("repo.ahead", "a time lies in the future")
 
 // IsAhead says whether a time lies more than MaxAhead after now. Both are milliseconds since the Unix epoch.
 func IsAhead(millis, now uint64) bool {

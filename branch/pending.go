@@ -2,13 +2,13 @@ package branch
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"aergo/branch/discovery"
 	"aergo/branch/dispute"
 	"aergo/dtt"
+	"aergo/net/problem"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -19,7 +19,7 @@ import (
 const MaterialiseTransactions = 256
 
 // ErrStale says that pending transactions no longer apply to their branch's head.
-var ErrStale = errors.New("pending transactions no longer apply")
+var ErrStale = problem.New("branch.stale", "pending transactions no longer apply")
 
 // Pending is what has been prepared on a branch and not been committed: the transactions
 // of the batch that the next commit signs.
@@ -44,7 +44,7 @@ type Callers struct {
 }
 
 // ErrCaller says that pending calls of contracts name another key than the one that is to sign them.
-var ErrCaller = errors.New("pending calls of contracts are by another identity")
+var ErrCaller = problem.New("branch.caller", "pending calls of contracts are by another identity")
 
 // Done is the result of executing the first Count pending transactions on Base.
 type Done struct {

@@ -3,6 +3,7 @@ package branch
 import (
 	"aergo/contract"
 	"aergo/contract/table/operation"
+	"aergo/contract/value"
 	"aergo/repo/object"
 )
 
@@ -19,6 +20,8 @@ type Runtime interface {
 	// Written returns the tables whose rows calls may change that run on a state, in any order and perhaps
 	// repeatedly.
 	Written(state contract.View) ([]string, error)
+	// RuleColumns returns the IDs of the columns that a rule in a table's schema depends on.
+	RuleColumns(rule value.Field) []string
 	// Run decides the transaction on the view. m is what a merge knows beforehand; it is nil
 	// outside merges. An error is a failure to execute, never a verdict.
 	Run(tx *object.Transaction, dict any, view contract.View, m *contract.Merging, out *contract.Outcome) error

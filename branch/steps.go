@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"aergo/consensus/directory"
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
@@ -13,7 +14,7 @@ import (
 // them alike, so no clock decides whether a block is too slow.
 
 // ErrSteps says that calls take more steps than one block may have.
-var ErrSteps = errors.New("too many steps for one block")
+var ErrSteps = problem.New("branch.steps", "too many steps for one block")
 
 // StepsError is ErrSteps with the figures.
 type StepsError struct {

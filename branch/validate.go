@@ -12,6 +12,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/contract"
 	"aergo/dtt"
+	"aergo/net/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -434,4 +435,4 @@ func (l *Ledger) addSeal(ctx context.Context, to *seals, domain key.Domain, who 
 }
 
 // ErrForeign is wrapped when something belongs to another lineage.
-var ErrForeign = errors.New("foreign lineage")
+var ErrForeign = problem.New("branch.foreign", "foreign lineage")

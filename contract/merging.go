@@ -1,15 +1,15 @@
 package contract
 
 import (
-	"errors"
 	"strings"
 
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
 // ErrResolver is wrapped when a branch's resolver gives no answer: it gives up, runs out of
 // steps, or answers what the field cannot hold. The merge stops then; there is no verdict.
-var ErrResolver = errors.New("merge logic")
+var ErrResolver = problem.New("contract.resolver", "merge logic")
 
 // Merging is what a merge knows of a transaction before it runs on the target. The nil
 // Merging stands for a transaction that does not come from a merge.

@@ -10,7 +10,6 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
-	"aergo/contract/rule"
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/object"
@@ -93,7 +92,7 @@ func (d *columnDrop) findConflict(ctx context.Context, before []byte) (*SchemaCo
 		SchemaField: d.field,
 		Problem:     fmt.Sprintf("dropping column %q would hide the edit of it in row %s", d.column.Name, describeRow(row)),
 		Advice:      "merge or pull with --ours to keep the column, or with --theirs to drop it; that also decides other conflicts",
-		Ours:        append([]value.Field{kept.Cell()}, dependentFields(before, kept.Field())...),
+		Ours:        append([]value.Field{kept.Cell()}, dependentFields(d.ledger.Runtime, before, kept.Field())...),
 		Theirs:      []value.Field{d.column.Cell()},
 	}, nil
 }
@@ -191,7 +190,7 @@ func waitsOnSource(ctx context.Context, l *branch.Ledger, p *Plan) (bool, error)
 
 // dependentFields returns the rules and indexes that a schema row has on a column. A drop removes those, too,
 // so they have to come back with the column.
-func dependentFields(row []byte, columnID string) []value.Field {
+func dependentFields(runtime branch.Runtime, row []byte, columnID string) []value.Field {
 	schema, err := table.ParseSchema(row)
 	if err != nil {
 		return nil
@@ -204,8 +203,7 @@ func dependentFields(row []byte, columnID string) []value.Field {
 		}
 	}
 	for _, f := range schema.Rules {
-		r, err := rule.Parse(f)
-		if err == nil && slices.Contains(r.Columns, columnID) {
+		if slices.Contains(runtime.RuleColumns(f), columnID) {
 			fields = append(fields, value.Field{Name: table.RuleField(f.Name), Enc: f.Enc})
 		}
 	}

@@ -63,7 +63,7 @@ func (m *making) reconcile(ctx context.Context, sides branch.Sides) (*branch.Rec
 	}
 	sides.Next, sides.Nodes, sides.Directory = x.Next(), x.Nodes(reader.Objects), reader.Directory
 
-	var joins joinWatcher
+	joins := joinWatcher{runtime: m.ledger.Runtime}
 	sides.OnListJoin = joins.observe
 	found, err := reader.Reconcile(ctx, reader.Edition, sides)
 	if len(joins.conflicts) > 0 { // a wrong join is also the likely cause of err

@@ -7,13 +7,14 @@ import (
 
 	"aergo/branch"
 	"aergo/contract"
+	"aergo/net/problem"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
 
 var (
 	// ErrNothing is wrapped when an order would decide nothing.
-	ErrNothing = errors.New("nothing to do")
+	ErrNothing = problem.New("merge.nothing", "nothing to do")
 	// ErrExcluded is wrapped when a pick names what is excluded on the target: only a replay
 	// decides that again.
 	ErrExcluded = errors.New("excluded here")

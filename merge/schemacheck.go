@@ -10,7 +10,6 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/law"
-	"aergo/contract/rule"
 	"aergo/contract/table"
 	"aergo/contract/value"
 	"aergo/repo/state"
@@ -124,7 +123,10 @@ func blameSource(ctx context.Context, l *branch.Ledger, p *Plan, cause error) er
 // joinWatcher collects the fields of schemas that the merge rules join element by element, with a wrong
 // result. Checking the final state alone would not do: a merge fails halfway if a transaction meets an
 // unreadable schema, and a key that neither side chose decodes like any other.
-type joinWatcher struct{ conflicts []SchemaConflict }
+type joinWatcher struct {
+	runtime   branch.Runtime
+	conflicts []SchemaConflict
+}
 
 // observe is branch.Sides.OnListJoin. The rules may merge a row several times.
 func (w *joinWatcher) observe(j law.ListJoin) {
@@ -147,7 +149,7 @@ func (w *joinWatcher) observe(j law.ListJoin) {
 	c.Ours = []value.Field{{Name: j.Field, Enc: bytes.Clone(j.Ours)}}
 	c.Theirs = []value.Field{{Name: j.Field, Enc: c.Before}}
 	if table.IsColumnField(j.Field) {
-		describeColumnJoin(&c, j)
+		describeColumnJoin(w.runtime, &c, j)
 	}
 	w.conflicts = append(w.conflicts, c)
 }
@@ -159,11 +161,11 @@ func isSoundJoin(j law.ListJoin) bool {
 	if table.IsColumnField(j.Field) {
 		return table.IsValidSchemaField(j.Field, j.Joined)
 	}
-	return j.Field == table.RuleField(string(rule.HandedOver)) || value.Same(j.Joined, j.Ours) || value.Same(j.Joined, j.Theirs)
+	return j.Field == table.RuleField(table.HandedOverRule) || value.Same(j.Joined, j.Ours) || value.Same(j.Joined, j.Theirs)
 }
 
 // describeColumnJoin completes the conflict of a column to which both sides have added a record.
-func describeColumnJoin(c *SchemaConflict, j law.ListJoin) {
+func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j law.ListJoin) {
 	ours, isOurs := table.ParseColumn(j.Field, j.Ours)
 	theirs, isTheirs := table.ParseColumn(j.Field, j.Theirs)
 	if !isOurs || !isTheirs {
@@ -185,10 +187,10 @@ func describeColumnJoin(c *SchemaConflict, j law.ListJoin) {
 	switch {
 	case ours.Dropped && !theirs.Dropped:
 		c.Problem = fmt.Sprintf("column %q was dropped here and changed on the source", ours.Name)
-		c.Theirs = append(c.Theirs, dependentFields(bytes.Clone(j.TheirRow), ours.Field())...)
+		c.Theirs = append(c.Theirs, dependentFields(runtime, bytes.Clone(j.TheirRow), ours.Field())...)
 	case theirs.Dropped && !ours.Dropped:
 		c.Problem = fmt.Sprintf("column %q was changed here and dropped on the source", ours.Name)
-		c.Ours = append(c.Ours, dependentFields(bytes.Clone(j.OurRow), ours.Field())...)
+		c.Ours = append(c.Ours, dependentFields(runtime, bytes.Clone(j.OurRow), ours.Field())...)
 	case isCompatible:
 		c.Merged = []value.Field{{Name: j.Field, Enc: merged}}
 	case ours.Dropped: // on both sides, so its name does not matter

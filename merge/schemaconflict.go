@@ -1,16 +1,16 @@
 package merge
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
 	"aergo/contract/value"
+	"aergo/net/problem"
 )
 
 // ErrSchemaConflict is wrapped when a merge is refused because it would damage a table's schema, or hide
 // edits in a dropped column.
-var ErrSchemaConflict = errors.New("schemas conflict")
+var ErrSchemaConflict = problem.New("merge.schema-conflict", "schemas conflict")
 
 // SchemaField names a field of a table's schema row: a column, the key, an index or a rule.
 type SchemaField struct{ Table, Field string }

@@ -1,10 +1,14 @@
 package chain
 
-import "errors"
+import (
+	"errors"
+
+	"aergo/net/problem"
+)
 
 // ErrInvalid is wrapped by every refusal of a block or batch: its bytes are sound but it
 // breaks a rule.
-var ErrInvalid = errors.New("invalid block")
+var ErrInvalid = problem.New("branch.invalid", "invalid block")
 
 // Fault is a word for the rule that a block, or something that came with one, breaks. It is an
 // error that wraps ErrInvalid. Words are part of what programs rely on: they go over the wire

@@ -9,12 +9,13 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/net/problem"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
 
 // ErrDamaged is wrapped when a journal holds what no writer wrote.
-var ErrDamaged = errors.New("damaged pool")
+var ErrDamaged = problem.New("branch.damaged", "damaged pool")
 
 // Log is the numbered files of frames in a folder. The highest number is the current file; the others are
 // what it was before, for going back to. A torn tail is a write that never succeeded, and is cut off by the

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
-	"aergo/net/problem"
+	"aergo/repo/mempool"
 )
 
 var (
@@ -225,7 +225,7 @@ func submit(ctx context.Context, s submitter, rows []networkRow) error {
 		if !errors.Is(err, errBusy) {
 			return err
 		}
-		if err := waitUntil(ctx, time.Now().Add(max(busyWait, problem.RetryAfter(err)))); err != nil {
+		if err := waitUntil(ctx, time.Now().Add(max(busyWait, mempool.RetryAfter(err)))); err != nil {
 			return err
 		}
 	}

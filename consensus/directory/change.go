@@ -1,27 +1,27 @@
 package directory
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	rowkey "aergo/repo/state/key"
 )
 
 var (
 	// ErrUnknown says that the Directory has no identity with a name.
-	ErrUnknown = errors.New("identity not found")
+	ErrUnknown = problem.New("directory.unknown", "identity not found")
 	// ErrKeyTaken says that a key belongs or belonged to another identity.
-	ErrKeyTaken = errors.New("key is known already")
+	ErrKeyTaken = problem.New("directory.key-taken", "key is known already")
 	// ErrBadChange says that a change is invalid.
-	ErrBadChange = errors.New("invalid change")
+	ErrBadChange = problem.New("directory.bad-change", "invalid change")
 	// ErrNoNetwork says that the owner runs the repository alone, so that there are no stakes,
 	// elections and names.
-	ErrNoNetwork = errors.New("no network runs this repository")
+	ErrNoNetwork = problem.New("directory.no-network", "no network runs this repository")
 	// ErrNameTaken says that a name is another person's, or that an identity uses it for another repository.
-	ErrNameTaken = errors.New("name is taken")
+	ErrNameTaken = problem.New("directory.name-taken", "name is taken")
 )
 
 // Change is one change of a Directory. Exactly one field is set, Kept aside.

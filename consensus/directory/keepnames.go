@@ -1,8 +1,9 @@
 package directory
 
 import (
-	"errors"
 	"fmt"
+
+	"aergo/net/problem"
 )
 
 // Contracts know people by their names, so a name carries all that it owns. From KeepsNames on a name
@@ -14,7 +15,7 @@ import (
 const KeepsNames = 2
 
 // ErrEdition says that a change needs a later edition than the repository has.
-var ErrEdition = errors.New("the repository has to be upgraded first")
+var ErrEdition = problem.New("directory.edition", "the repository has to be upgraded first")
 
 // hinted is an error with the command to try.
 type hinted struct {

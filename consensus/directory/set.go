@@ -3,10 +3,10 @@ package directory
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 
+	"aergo/net/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -14,7 +14,7 @@ import (
 )
 
 // ErrInvalid is wrapped by errors about Directories that break a rule.
-var ErrInvalid = errors.New("invalid directory")
+var ErrInvalid = problem.New("directory.invalid", "invalid directory")
 
 // maxForks bounds the number of upstream Directories.
 const maxForks = 64

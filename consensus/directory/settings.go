@@ -1,7 +1,6 @@
 package directory
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -9,12 +8,13 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	rowkey "aergo/repo/state/key"
 )
 
 // ErrUnknownSetting says that this program does not know a setting of a network, or the engine that one
 // names.
-var ErrUnknownSetting = errors.New("this version of aergo does not know it")
+var ErrUnknownSetting = problem.New("directory.unknown-setting", "this version of aergo does not know it")
 
 // The names of the settings that an amendment can change.
 const (

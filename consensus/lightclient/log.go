@@ -2,20 +2,20 @@ package lightclient
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
 var (
 	// ErrRolledBack says that a log is shorter than it was.
-	ErrRolledBack = errors.New("history was rolled back")
+	ErrRolledBack = problem.New("witness.rolled-back", "history was rolled back")
 	// ErrSplit says that two logs contradict each other, so that different readers were shown different
 	// histories.
-	ErrSplit = errors.New("history is split")
+	ErrSplit = problem.New("witness.split", "history is split")
 )
 
 // LogHead is the size of a log of blocks and the root of the Merkle tree over their ids (RFC 6962).

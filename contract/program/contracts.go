@@ -17,7 +17,7 @@ import (
 
 // Contracts are rows of a table, by their names.
 const (
-	ContractTable = "aergo.contracts"
+	ContractTable = table.ContractTable
 	SourceField   = "source"
 	KindField     = "kind"
 	// KindProgram is the kind of a contract with functions.

@@ -132,7 +132,7 @@ func (d *declarer) DeclareRuled(ruling *contract.Ruling, add func(contract.Acces
 // rules declares what the rules of tables look at when operations run.
 func (d *declarer) rules(ops []table.Op, resolver contract.Resolver, add func(contract.Access)) error {
 	for i := range ops {
-		if rule.Changes(&ops[i]) { // which looks at all rows
+		if table.ChangesRules(&ops[i]) { // which looks at all rows
 			add(contract.Access{Part: contract.PartAll})
 			continue
 		}

@@ -2,16 +2,16 @@ package program
 
 import (
 	"encoding/hex"
-	"errors"
 	"fmt"
 
 	"aergo/contract"
 	"aergo/contract/table"
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
 // ErrOtherVersion says that a call means another version of the function than is there.
-var ErrOtherVersion = errors.New("the function is another version than the caller was written for")
+var ErrOtherVersion = problem.New("program.other-version", "the function is another version than the caller was written for")
 
 // Draft returns the transaction of a call, as somebody makes it who sees the view: it names the function that
 // is there. The error wraps a *script.Refusal if there is none.

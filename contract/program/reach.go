@@ -6,6 +6,8 @@ import (
 
 	"aergo/contract"
 	"aergo/contract/engine"
+	"aergo/contract/rule"
+	"aergo/contract/value"
 	"aergo/repo/state/key"
 )
 
@@ -93,4 +95,13 @@ func (rt *Runtime) eachContract(view rowReader, fn func(*Contract)) error {
 		}
 		return true, err
 	})
+}
+
+// RuleColumns implements branch.Runtime.
+func (*Runtime) RuleColumns(f value.Field) []string {
+	r, err := rule.Parse(f)
+	if err != nil {
+		return nil
+	}
+	return r.Columns
 }

@@ -113,16 +113,3 @@ func (s *Set) DeclareEnd(row []byte, add func(contract.Access)) {
 		add(contract.Access{Key: refersKey(row), Part: contract.PartRow, Mode: contract.Read})
 	}
 }
-
-// Changes says whether an operation changes the rules of its table.
-func Changes(op *table.Op) bool {
-	if op.Code != table.Define {
-		return false
-	}
-	for i := range op.Fields {
-		if _, ok := table.RuleID(op.Fields[i].Name); ok {
-			return true
-		}
-	}
-	return false
-}

@@ -18,7 +18,7 @@ import (
 
 // HandedOver is the kind and the ID of the rule that keeps rows out which other ledgers have now. A table
 // gets it from a function alone, and never loses it.
-const HandedOver engine.RuleKind = "handed over"
+const HandedOver engine.RuleKind = table.HandedOverRule
 
 // HasGone is part of the words about a change of a row that another ledger has.
 const HasGone = "handed over to"

@@ -45,7 +45,7 @@ import (
 // Kinds of rule besides those that AERGOSQL has.
 const (
 	Referenced engine.RuleKind = "referenced"
-	Closed     engine.RuleKind = "closed"
+	Closed     engine.RuleKind = table.ClosedRule
 )
 
 // Rule is a rule of a table.

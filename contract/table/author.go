@@ -11,31 +11,12 @@ import (
 	"aergo/contract/table/operation"
 	"aergo/contract/table/rowcode"
 	"aergo/contract/value"
-	"aergo/repo/object"
+	"aergo/net/problem"
 	"aergo/repo/state/key"
 )
 
 // ErrRowExists is wrapped when an insert is authored for a row that exists.
-var ErrRowExists = errors.New("row exists already")
-
-// RefusedError says that a transaction would be excluded from the very state its author
-// sees, for a reason that lies in the transaction or in the table's schema.
-type RefusedError struct {
-	Reason object.Reason
-	Op     int // which operation
-	Code   Code
-	Table  string
-	Field  string // empty if the key or the row as a whole
-	// Holds is what the field was to hold, TypeAny if that says nothing.
-	Holds value.Type
-}
-
-func (e *RefusedError) Error() string {
-	if e.Field == "" {
-		return fmt.Sprintf("%v on table %q: %v", e.Code, e.Table, e.Reason)
-	}
-	return fmt.Sprintf("%v on table %q, field %q: %v", e.Code, e.Table, e.Field, e.Reason)
-}
+var ErrRowExists = problem.New("table.row-exists", "row exists already")
 
 // Spec is an operation as its author asks for it, without preconditions.
 type Spec struct {

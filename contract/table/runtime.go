@@ -278,3 +278,8 @@ func (rt *Runtime) Force(tx *object.Transaction, dict any, settled *contract.Set
 	to.Add(&object.Transaction{Payload: b.AppendPayload(nil)})
 	return nil
 }
+
+// RuleColumns implements branch.Runtime. This runtime has no rules.
+func (*Runtime) RuleColumns(value.Field) []string {
+	return nil
+}

@@ -3,9 +3,9 @@ package value
 import (
 	"bytes"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
@@ -20,10 +20,10 @@ const (
 
 // Errors that callers branch on. They are wrapped.
 var (
-	ErrType   = errors.New("value has the wrong type")
-	ErrRange  = errors.New("number out of range")
-	ErrLimit  = errors.New("value above the limit")
-	ErrSyntax = errors.New("bad literal")
+	ErrType   = problem.New("value.type", "value has the wrong type")
+	ErrRange  = problem.New("value.range", "number out of range")
+	ErrLimit  = problem.New("value.limit", "value above the limit")
+	ErrSyntax = problem.New("value.syntax", "bad literal")
 )
 
 // Kind is what an encoded value is.

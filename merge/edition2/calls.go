@@ -5,7 +5,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/law"
-	"aergo/contract/program"
+	"aergo/contract/table"
 	"aergo/repo/state/key"
 )
 
@@ -59,7 +59,7 @@ func (p *planner) findCallable() *callable {
 // bringsPassingContract says whether the merge changes a contract more than once. Then calls may run by a
 // version of it that no side has any more.
 func (p *planner) bringsPassingContract() bool {
-	contracts, isChanged := string(key.TablePrefix(program.ContractTable)), map[*touched]bool{}
+	contracts, isChanged := string(key.TablePrefix(table.ContractTable)), map[*touched]bool{}
 	for i := range p.txs {
 		for _, row := range p.txs[i].rows {
 			if !strings.HasPrefix(row.key, contracts) {

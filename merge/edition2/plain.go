@@ -13,8 +13,6 @@ import (
 	"aergo/branch/law"
 	"aergo/branch/runset"
 	"aergo/contract"
-	"aergo/contract/program"
-	"aergo/contract/rule"
 	"aergo/contract/table"
 	"aergo/contract/table/fieldeffect"
 	"aergo/contract/table/operation"
@@ -226,7 +224,7 @@ func (row *touched) takes(op *operation.Op) bool {
 
 // changesRules says whether an operation drops a column, or states rules of a table.
 func changesRules(op *operation.Op) bool {
-	return op.Code == operation.Define && (rule.Changes(op) || slices.ContainsFunc(op.Fields, func(f operation.Arg) bool {
+	return op.Code == operation.Define && (table.ChangesRules(op) || slices.ContainsFunc(op.Fields, func(f operation.Arg) bool {
 		_, isDropped := table.DroppedColumn(f.Name, f.Value)
 		return isDropped
 	}))
@@ -270,7 +268,7 @@ func (p *planner) findUnaccounted() {
 			if p.hasCalls && p.mayBeCalled(string(k)) {
 				return p.err
 			}
-			_, isClosed := rowcode.Lookup(p.schemaRow(p.ours, name), table.RuleField(string(rule.Closed)))
+			_, isClosed := rowcode.Lookup(p.schemaRow(p.ours, name), table.RuleField(table.ClosedRule))
 			if ours := p.shown(p.ours, string(k)); !bytes.Equal(ours, theirs) && (!isClosed || kind == key.KindSchema) {
 				p.contested[string(k)] = true
 			}
@@ -341,7 +339,7 @@ func (p *planner) mayBeRefused() bool {
 			continue
 		}
 		kind, name, _, err := key.Split([]byte(row.key))
-		if p.fail(err) || name == program.ContractTable || kind == key.KindSchema && p.contested[row.key] {
+		if p.fail(err) || name == table.ContractTable || kind == key.KindSchema && p.contested[row.key] {
 			return true
 		}
 		last = string(key.TablePrefix(name))

@@ -49,7 +49,7 @@ func TestHealth(t *testing.T) {
 	_, bySocket := door.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{})
 	_, byPeer := clone.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{Remote: "origin"})
 	for _, err := range []error{bySocket, byPeer} {
-		if err == nil || problem.Of(t.Context(), err).Code != "busy" || problem.RetryAfter(err) != 2*time.Second {
+		if err == nil || problem.Of(t.Context(), err).Code != "busy" || mempool.RetryAfter(err) != 2*time.Second {
 			t.Errorf("submitted: %v", err)
 		}
 	}

@@ -14,10 +14,10 @@ import (
 	"aergo/net/gateway"
 	"aergo/net/gateway/cors"
 	"aergo/net/peer"
-	"aergo/net/problem"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/key"
+	"aergo/repo/mempool"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -115,7 +115,7 @@ func (d *Daemon) reportRequest(r gateway.Report) {
 	d.refusedRequest(r)
 
 	level := slog.LevelDebug
-	if r.Status >= http.StatusInternalServerError && problem.RetryAfter(r.Err) == 0 { // the monitor logs a busy network once
+	if r.Status >= http.StatusInternalServerError && mempool.RetryAfter(r.Err) == 0 { // the monitor logs a busy network once
 		level = slog.LevelError
 	}
 	d.log.Log(context.Background(), level, "request", "client", r.Client, "identity", r.Who.Name, "method", r.Method, "route", r.Route,

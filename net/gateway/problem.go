@@ -10,9 +10,11 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/branch"
 	"aergo/net/gateway/turns"
 	"aergo/net/problem"
 	"aergo/repo"
+	"aergo/repo/mempool"
 )
 
 // requestError is a request that makes no sense here, or that cannot be answered now.
@@ -107,11 +109,11 @@ func errNoRepository(name string) *requestError {
 type problemJSON struct {
 	Error struct {
 		Code    string `json:"code"`
-		Fault   string `json:"fault,omitempty"` // problem.Fault
+		Fault   string `json:"fault,omitempty"` // branch.FaultOf
 		Message string `json:"message"`
 		Hint    string `json:"hint"`
 
-		RetryAfterMillis int64 `json:"retry_after_millis,omitempty"` // problem.RetryAfter
+		RetryAfterMillis int64 `json:"retry_after_millis,omitempty"` // mempool.RetryAfter
 	} `json:"error"`
 }
 
@@ -134,7 +136,7 @@ func (v *visit) failed(err error) answer {
 	if p.Status == http.StatusServiceUnavailable && (own != nil || errors.Is(err, turns.ErrBusy)) {
 		a.header = [][2]string{{"Retry-After", "2"}}
 	}
-	wait := problem.RetryAfter(err)
+	wait := mempool.RetryAfter(err)
 	if wait > 0 {
 		a.header = [][2]string{{"Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds())))}}
 	}
@@ -145,7 +147,7 @@ func (v *visit) failed(err error) answer {
 		}
 	}
 	var shape problemJSON
-	shape.Error.Code, shape.Error.Fault, shape.Error.Message, shape.Error.Hint = p.Code, problem.Fault(err), p.Message, p.Hint
+	shape.Error.Code, shape.Error.Fault, shape.Error.Message, shape.Error.Hint = p.Code, string(branch.FaultOf(err)), p.Message, p.Hint
 	shape.Error.RetryAfterMillis = wait.Milliseconds()
 	a.body = encode(shape)
 	return a

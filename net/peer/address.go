@@ -10,6 +10,7 @@ import (
 
 	"github.com/multiformats/go-multiaddr"
 
+	"aergo/net/problem"
 	"aergo/repo/ref"
 )
 
@@ -17,7 +18,7 @@ import (
 const Scheme = "aergo://"
 
 // ErrBadAddress says that a text is not an address.
-var ErrBadAddress = errors.New("bad address")
+var ErrBadAddress = problem.New("peer.bad-address", "bad address")
 
 // Address is where a repository is to be found, in one of three forms:
 //

@@ -14,15 +14,17 @@ import (
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/libp2p/go-libp2p/core/sec"
 	"github.com/multiformats/go-multiaddr"
+
+	"aergo/net/problem"
 )
 
 var (
 	// ErrUnreachable says that a peer could not be reached in time.
-	ErrUnreachable = errors.New("cannot reach the peer")
+	ErrUnreachable = problem.New("peer.unreachable", "cannot reach the peer")
 	// ErrUnknownPeer says that it is not known where a peer is.
-	ErrUnknownPeer = errors.New("the address of this peer is not known")
+	ErrUnknownPeer = problem.New("peer.unknown", "the address of this peer is not known")
 	// ErrRefused says that a peer was reached and opened no stream.
-	ErrRefused = errors.New("the peer refuses this kind of stream")
+	ErrRefused = problem.New("peer.refused", "the peer refuses this kind of stream")
 )
 
 // Open opens a stream of a protocol to the peer at an address, and returns that peer's ID. The error wraps

@@ -19,6 +19,8 @@ import (
 	"github.com/libp2p/go-libp2p/gologshim"
 	"github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
+
+	"aergo/net/problem"
 )
 
 // Stream is a two-way stream of bytes to a peer. Close ends it in order, Reset at once.
@@ -55,7 +57,7 @@ type Options struct {
 
 // ErrNotLoopback says that a host was to listen where others can reach it, and was not told
 // that it may.
-var ErrNotLoopback = errors.New("other machines can reach this address")
+var ErrNotLoopback = problem.New("peer.not-loopback", "other machines can reach this address")
 
 // Host is this machine among its peers. It is safe for concurrent use.
 type Host struct {

@@ -16,6 +16,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 	libp2p "github.com/libp2p/go-libp2p/core/peer"
 
+	"aergo/net/problem"
 	"aergo/repo/durable"
 )
 
@@ -24,13 +25,13 @@ type ID string
 
 var (
 	// ErrBadID says that something is not the ID of a peer.
-	ErrBadID = errors.New("not the id of a peer")
+	ErrBadID = problem.New("peer.bad-id", "not the id of a peer")
 	// ErrNoIdentity says that there is no identity file.
-	ErrNoIdentity = errors.New("no identity of a peer")
+	ErrNoIdentity = problem.New("peer.no-identity", "no identity of a peer")
 	// ErrIdentityExists says that an identity file is in the way of a new one.
-	ErrIdentityExists = errors.New("identity of a peer exists already")
+	ErrIdentityExists = problem.New("peer.identity-exists", "identity of a peer exists already")
 	// ErrBadIdentity says that a file is not an identity file, or is open to others.
-	ErrBadIdentity = errors.New("bad identity file")
+	ErrBadIdentity = problem.New("peer.bad-identity", "bad identity file")
 )
 
 // ParseID reads the ID of a peer with an Ed25519 key. There is one way to write an ID.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/net/problem"
 	"aergo/repo/durable"
 )
 
@@ -26,9 +27,9 @@ type Known struct {
 
 var (
 	// ErrBadKnown says that the file of known peers has an invalid line.
-	ErrBadKnown = errors.New("bad file of known peers")
+	ErrBadKnown = problem.New("peer.bad-known", "bad file of known peers")
 	// ErrChangedKey is matched by every ChangedKeyError.
-	ErrChangedKey = errors.New("a different key than the known one")
+	ErrChangedKey = problem.New("peer.changed-key", "a different key than the known one")
 )
 
 // ChangedKeyError says that a host answers with another key than it did.

@@ -4,13 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"time"
-
-	"aergo/branch"
-	"aergo/contract/table"
-	"aergo/net/transfer"
-	"aergo/repo/mempool"
+	"slices"
 )
 
 // Exit is the exit code of a process, part of the interface (docs/json.md).
@@ -50,13 +44,13 @@ type Kind struct {
 
 var (
 	// ErrUsage is wrapped by requests that make no sense.
-	ErrUsage = errors.New("usage")
+	ErrUsage = New("usage", "usage")
 	// ErrLost is wrapped when the process that serves a repository goes away before it has
 	// answered. What was asked may have happened.
-	ErrLost = errors.New("the daemon went away before it answered")
+	ErrLost = New("rpc.lost", "the daemon went away before it answered")
 	// ErrStopping is wrapped when that process is about to stop. What was asked has not
 	// happened.
-	ErrStopping = errors.New("the daemon is stopping")
+	ErrStopping = New("rpc.stopping", "the daemon is stopping")
 )
 
 // Of returns the kind of an error, with the hint that the error has of its own, if any: the
@@ -75,37 +69,44 @@ func recognise(ctx context.Context, err error) Kind {
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 		return interruptedKind()
 	}
-	if refused := new(table.RefusedError); errors.As(err, &refused) {
-		return refusedKind(*refused)
+	if refused, ok := errors.AsType[refusal](err); ok {
+		k := refusedKind()
+		k.Hint = refused.RefusalHint()
+		return k
 	}
-	for _, group := range groups() {
-		for _, k := range group {
-			if errors.Is(err, k.Sentinel) {
-				return k
-			}
+	for _, k := range Kinds() {
+		if k.Sentinel != nil && errors.Is(err, k.Sentinel) {
+			return k
 		}
 	}
-	if remote := new(transfer.RemoteError); errors.As(err, &remote) {
+	if _, ok := errors.AsType[remoteFailure](err); ok {
 		return remoteKind()
 	}
 	return unforeseenKind()
 }
 
-// Fault returns the word for the rule that a block, or what came with one, breaks
-// (docs/faults.md), empty if an error is about no such thing.
-func Fault(err error) string { return string(branch.FaultOf(err)) }
+// refusal is an error about a transaction that its table refuses.
+type refusal interface {
+	error
+	RefusalHint() string
+}
 
-// RetryAfter returns how long a busy network asks to wait, 0 if an error is about no such thing.
-func RetryAfter(err error) time.Duration { return mempool.RetryAfter(err) }
+// remoteFailure is an error that the other side of a connection has reported.
+type remoteFailure interface {
+	error
+	IsRemote()
+}
 
-// Kinds returns every kind, in the order in which errors are compared with their sentinels;
-// those without a sentinel come last.
+// Kinds returns every kind, in the order in which errors are compared with their sentinels. A kind has no
+// sentinel if the program does not link the package that declares it, or if it is recognized otherwise.
 func Kinds() []Kind {
-	var all []Kind
-	for _, group := range groups() {
-		all = append(all, group...)
+	all := slices.Concat(groups()...)
+	for i := range all {
+		if all[i].Sentinel == nil {
+			all[i].Sentinel = sentinels[all[i].ID]
+		}
 	}
-	return append(all, refusedKind(table.RefusedError{}), remoteKind(), interruptedKind(), unforeseenKind())
+	return append(all, refusedKind(), remoteKind(), interruptedKind(), unforeseenKind())
 }
 
 // HTTP returns the status of an answer that reports an error of this kind.
@@ -115,25 +116,25 @@ func (k Kind) HTTP() int {
 	}
 	switch k.Exit {
 	case ExitDone:
-		return http.StatusOK
+		return statusOK
 	case ExitNo:
-		return http.StatusConflict
+		return statusConflict
 	case ExitUsage:
-		return http.StatusBadRequest
+		return statusBadRequest
 	case ExitNotFound:
-		return http.StatusNotFound
+		return statusNotFound
 	case ExitNotPermitted:
-		return http.StatusForbidden
+		return statusForbidden
 	case ExitNetwork:
-		return http.StatusBadGateway
+		return statusBadGateway
 	case ExitBusy:
-		return http.StatusServiceUnavailable
+		return statusServiceUnavailable
 	case ExitStorage:
-		return http.StatusInsufficientStorage
+		return statusInsufficientStorage
 	case ExitRejected:
-		return http.StatusUnprocessableEntity
+		return statusUnprocessableEntity
 	}
-	return http.StatusInternalServerError
+	return statusInternalServerError
 }
 
 // usageError is a request that makes no sense.
@@ -179,3 +180,19 @@ func HintOf(err error) string {
 	}
 	return ""
 }
+
+// HTTP statuses. Every layer imports this package, so it does not import net/http.
+const (
+	statusOK                    = 200
+	statusBadRequest            = 400
+	statusForbidden             = 403
+	statusNotFound              = 404
+	statusConflict              = 409
+	statusRequestEntityTooLarge = 413
+	statusUnprocessableEntity   = 422
+	statusInternalServerError   = 500
+	statusBadGateway            = 502
+	statusServiceUnavailable    = 503
+	statusInsufficientStorage   = 507
+	statusClosed                = 499 // the client has gone away
+)

@@ -16,6 +16,7 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
 	"aergo/net/peer"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/charter"
 	"aergo/repo/key"
@@ -148,9 +149,9 @@ type position struct {
 
 var (
 	// ErrStopped says that the node has stopped or is stopping.
-	ErrStopped = errors.New("the node has stopped")
+	ErrStopped = problem.New("replica.stopped", "the node has stopped")
 	// ErrNoSeat says that the node makes no blocks because it is not a delegate.
-	ErrNoSeat = errors.New("this node has no seat among the delegates")
+	ErrNoSeat = problem.New("replica.no-seat", "this node has no seat among the delegates")
 	// ErrUndecided says that a caller stopped waiting before the delegates decided. The change may still
 	// become final.
 	ErrUndecided = errors.New("the delegates have not agreed on it yet")

@@ -57,8 +57,8 @@ func TestErrorsOfEveryKindTravel(t *testing.T) {
 	cancel()
 	for _, err := range errs {
 		got := travel(t, err)
-		if got.Error() != err.Error() || problem.Fault(got) != problem.Fault(err) {
-			t.Errorf("%q (%s) arrives as %q (%s)", err, problem.Fault(err), got, problem.Fault(got))
+		if got.Error() != err.Error() || branch.FaultOf(got) != branch.FaultOf(err) {
+			t.Errorf("%q (%s) arrives as %q (%s)", err, string(branch.FaultOf(err)), got, string(branch.FaultOf(got)))
 		}
 		for _, ctx := range []context.Context{t.Context(), gone} {
 			g, w := problem.Of(ctx, got), problem.Of(ctx, err)

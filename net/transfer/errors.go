@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/contract"
 	merges "aergo/merge"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/charter"
 	"aergo/repo/contents"
@@ -68,21 +69,21 @@ const (
 
 var (
 	// ErrDenied says that a peer may not do what it asked. It is what a Host's Allow wraps.
-	ErrDenied = errors.New("denied")
+	ErrDenied = problem.New("transfer.denied", "denied")
 	// ErrNoCreator says that a peer may not make repositories.
-	ErrNoCreator = errors.New("may not make repositories here")
+	ErrNoCreator = problem.New("transfer.no-creator", "may not make repositories here")
 	// ErrTaken says that the name of a new repository, or a prefix of it, is in use.
-	ErrTaken = errors.New("is taken on the host")
+	ErrTaken = problem.New("transfer.taken", "is taken on the host")
 	// ErrBusy says that a server has reached its limit of conversations.
-	ErrBusy = errors.New("the other side is busy")
+	ErrBusy = problem.New("transfer.busy", "the other side is busy")
 	// ErrTooLarge says that a transfer exceeds a limit.
-	ErrTooLarge = errors.New("transfer too large")
+	ErrTooLarge = problem.New("transfer.too-large", "transfer too large")
 	// ErrVersion says that two sides speak no version of the protocol in common.
-	ErrVersion = errors.New("no version of the protocol in common")
+	ErrVersion = problem.New("transfer.version", "no version of the protocol in common")
 )
 
 // HintQuota says what helps when a quota is used up.
-const HintQuota = "ask the host's operator for a higher quota, or to run aergo gc, which frees the space of deleted branches"
+const HintQuota = problem.HintQuota
 
 // meaning is what a code stands for on both sides.
 type meaning struct {
@@ -151,6 +152,9 @@ type RemoteError struct {
 	Fault branch.Fault // the rule that was broken; empty if the other side did not say
 	Text  string
 }
+
+// IsRemote marks the error for package problem.
+func (*RemoteError) IsRemote() {}
 
 // Error returns what the other side said.
 func (e *RemoteError) Error() string {

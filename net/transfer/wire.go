@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"aergo/net/problem"
 )
 
 // Protocol is the name of this package's streams, where streams are opened by name. Its number is the version
@@ -25,10 +27,10 @@ type Stream interface {
 
 // ErrCut is wrapped when a stream ends, or is silent for too long, in the middle of a conversation. The
 // objects received so far are kept, so that another attempt resumes from there.
-var ErrCut = errors.New("connection lost")
+var ErrCut = problem.New("transfer.cut", "connection lost")
 
 // ErrProtocol is wrapped when the other side breaks a rule of the protocol.
-var ErrProtocol = errors.New("the other side breaks the protocol")
+var ErrProtocol = problem.New("transfer.protocol", "the other side breaks the protocol")
 
 const (
 	// MaxFrameBytes is the size of the largest frame, without its head.

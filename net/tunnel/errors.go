@@ -12,23 +12,25 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"aergo/net/problem"
 )
 
 var (
 	// ErrAddress says that a text is not the address of a repository.
-	ErrAddress = errors.New("this is not the address of a repository")
+	ErrAddress = problem.New("tunnel.address", "this is not the address of a repository")
 	// ErrUnreachable says that a host, or the proxy on the way to it, does not answer.
-	ErrUnreachable = errors.New("there is no connection")
+	ErrUnreachable = problem.New("tunnel.unreachable", "there is no connection")
 	// ErrCertificate says that the certificate of a host or a proxy does not hold.
-	ErrCertificate = errors.New("the certificate is not accepted")
+	ErrCertificate = problem.New("tunnel.certificate", "the certificate is not accepted")
 	// ErrIntercepted says that something else than a Server has answered: as a rule, a proxy.
-	ErrIntercepted = errors.New("the request has not reached a daemon")
+	ErrIntercepted = problem.New("tunnel.intercepted", "the request has not reached a daemon")
 	// ErrToken says that a token is not known, or cannot be used.
-	ErrToken = errors.New("the token is not accepted")
+	ErrToken = problem.New("tunnel.token", "the token is not accepted")
 	// ErrBusy says that a server has as many streams as it holds, or stops.
-	ErrBusy = errors.New("the host is busy")
+	ErrBusy = problem.New("tunnel.busy", "the host is busy")
 	// ErrRefused says that a server does not speak a protocol, or takes no stream for another reason.
-	ErrRefused = errors.New("the host refuses the stream")
+	ErrRefused = problem.New("tunnel.refused", "the host refuses the stream")
 
 	errGone = hinted("run it again; if several daemons share the address, the proxy has to keep each client with one of them",
 		fmt.Errorf("%w: the daemon has ended the stream, or was restarted", ErrUnreachable))

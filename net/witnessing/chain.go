@@ -2,18 +2,18 @@ package witnessing
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"aergo/contract/link/bitcoin"
 	"aergo/contract/link/bitcoin/block"
 	"aergo/contract/link/witness"
+	"aergo/net/problem"
 	"aergo/repo/links"
 	"aergo/repo/links/bitcoinnode"
 )
 
 // ErrOnlyHeaders says that a witness of Bitcoin is asked for rows or messages.
-var ErrOnlyHeaders = errors.New("the witnesses of Bitcoin sign only headers")
+var ErrOnlyHeaders = problem.New("witness.headers", "the witnesses of Bitcoin sign only headers")
 
 // chain is a node of Bitcoin as a subject. A statement says that some headers are of its best chain.
 type chain struct {

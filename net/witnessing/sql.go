@@ -3,7 +3,6 @@ package witnessing
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,15 +12,16 @@ import (
 	"aergo/contract/engine"
 	"aergo/contract/link"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/links"
 )
 
 var (
 	// ErrDatabase says that a database cannot be reached, or refuses a statement.
-	ErrDatabase = errors.New("the database")
+	ErrDatabase = problem.New("witness.database", "the database")
 	// ErrValue says that a key or a value of a database cannot be held by a quote.
-	ErrValue = errors.New("it cannot be quoted")
+	ErrValue = problem.New("witness.value", "it cannot be quoted")
 )
 
 // maxReadBytes bounds the answer to a query, and so a table that is witnessed as a whole.

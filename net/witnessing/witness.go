@@ -20,6 +20,7 @@ import (
 	"aergo/contract/link/witness"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/links"
@@ -27,7 +28,7 @@ import (
 )
 
 // ErrNoWitness says that the votes of an identity do not count for a link.
-var ErrNoWitness = errors.New("no witness")
+var ErrNoWitness = problem.New("witness.none", "no witness")
 
 // Request says what a witness is to look at, besides what others have proposed.
 type Request struct {

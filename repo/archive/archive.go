@@ -26,17 +26,18 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/net/problem"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
 
 var (
 	// ErrIncomplete says that a file is not an archive, or only the beginning of one.
-	ErrIncomplete = errors.New("not a whole archive")
+	ErrIncomplete = problem.New("archive.incomplete", "not a whole archive")
 	// ErrDamaged says that a file of an archive is not what the manifest says.
-	ErrDamaged = errors.New("damaged archive")
+	ErrDamaged = problem.New("archive.damaged", "damaged archive")
 	// ErrTaken says that writing an archive would overwrite something else.
-	ErrTaken = errors.New("something else is there")
+	ErrTaken = problem.New("archive.taken", "something else is there")
 )
 
 const (

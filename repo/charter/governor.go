@@ -12,6 +12,7 @@ import (
 	"aergo/contract/program"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/edit"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
@@ -32,7 +33,7 @@ func questions() []string { return []string{maySit, mayProduce, priority, mayCha
 const QuestionSteps = 20_000
 
 // ErrDenied says that the governor does not let a delegate make a block.
-var ErrDenied = errors.New("the governing contract gives the block to another delegate")
+var ErrDenied = problem.New("charter.denied", "the governing contract gives the block to another delegate")
 
 type deniedError struct {
 	governor, who string

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 
+	"aergo/net/problem"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -32,7 +33,7 @@ func (s Set) Add(ref object.FileRef) error {
 }
 
 // ErrCollected says that a garbage collection has removed what was being stored, since nothing names it yet.
-var ErrCollected = errors.New("garbage collection has removed parts of the files meanwhile")
+var ErrCollected = problem.New("contents.collected", "garbage collection has removed parts of the files meanwhile")
 
 // collectedFile changes when a collection removes something. A Writer checks it before each of its steps.
 const collectedFile = plumbing.ContentsFolder + "/collected"

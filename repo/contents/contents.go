@@ -16,13 +16,14 @@ import (
 	"slices"
 
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/store"
 )
 
 // ErrNotHere says that a repository has the name of a file, but not its content.
-var ErrNotHere = errors.New("file content not here")
+var ErrNotHere = problem.New("contents.not-here", "file content not here")
 
 const (
 	cacheBytes = 16 << 20

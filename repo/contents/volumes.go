@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/net/problem"
 	"aergo/repo/durable"
 	"aergo/repo/folder"
 	"aergo/repo/object"
@@ -26,7 +27,7 @@ import (
 const OwnPlace = "own"
 
 // ErrVolume says that a volume is absent, or cannot be used as requested.
-var ErrVolume = errors.New("volume not usable")
+var ErrVolume = problem.New("contents.volume", "volume not usable")
 
 // Volumes are the places that keep a repository's contents. Each has all of them, except what was stored
 // while it was away.

@@ -2,7 +2,6 @@ package contracts
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"aergo/contract/program"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/edit"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -32,7 +32,7 @@ type CallRequest struct {
 }
 
 // ErrArguments says that a function takes other arguments.
-var ErrArguments = errors.New("wrong arguments")
+var ErrArguments = problem.New("repo.arguments", "wrong arguments")
 
 // Call calls a function of a contract, and makes the call pending, unless it is a dry run or the function
 // only answers. The error wraps edit.ErrRefused if the contract or a rule refuses it.

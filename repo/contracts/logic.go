@@ -14,6 +14,7 @@ import (
 	"aergo/contract/sql"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/edit"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -39,7 +40,7 @@ const (
 const MaxBytes = branch.MaxLogicBytes
 
 // ErrNoContract says that no contract or built-in merge logic has a name.
-var ErrNoContract = errors.New("contract not found")
+var ErrNoContract = problem.New("repo.no-contract", "contract not found")
 
 // Contract is a resolver, whose rules in SQL decide the conflicts of merges, or a program, whose functions
 // people call.

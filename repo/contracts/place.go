@@ -1,17 +1,17 @@
 package contracts
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"strconv"
 	"strings"
 
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
 // ErrPlace says that a place is not one of an event of the branch.
-var ErrPlace = errors.New("no such place among the events")
+var ErrPlace = problem.New("repo.place", "no such place among the events")
 
 // place is a point among the events of a chain: BLOCK.N is behind the N-th event of a block, and BLOCK behind
 // all of them.

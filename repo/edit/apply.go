@@ -14,6 +14,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/table/format/oplines"
+	"aergo/net/problem"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
@@ -24,7 +25,7 @@ import (
 )
 
 // ErrRefused says that a transaction cannot be applied to the present rows.
-var ErrRefused = errors.New("transaction refused")
+var ErrRefused = problem.New("repo.refused", "transaction refused")
 
 // Prepared counts the transactions that Apply or Import has made pending. Commit signs them.
 type Prepared struct {

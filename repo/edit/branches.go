@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/net/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -14,9 +15,9 @@ import (
 
 var (
 	// ErrUnmerged says that a branch has blocks, transactions or submissions that would be lost with it.
-	ErrUnmerged = errors.New("branch is not merged")
+	ErrUnmerged = problem.New("repo.unmerged", "branch is not merged")
 	// ErrCurrent says that a branch or tag cannot be deleted because it is checked out.
-	ErrCurrent = errors.New("branch is checked out")
+	ErrCurrent = problem.New("repo.current", "branch is checked out")
 )
 
 // Branches returns all branches by name, and the name of the one that is checked out.

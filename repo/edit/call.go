@@ -12,6 +12,7 @@ import (
 	"aergo/contract/program"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/contents"
 	"aergo/repo/hint"
 	"aergo/repo/object"
@@ -21,7 +22,7 @@ import (
 )
 
 // ErrNoFunction says that there is no such function to call.
-var ErrNoFunction = errors.New("no such function")
+var ErrNoFunction = problem.New("repo.no-function", "no such function")
 
 // Called is the outcome of a call.
 type Called struct {

@@ -1,7 +1,6 @@
 package edit
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,15 +9,16 @@ import (
 	"aergo/contract/table/format/notation"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/hint"
 	rowkey "aergo/repo/state/key"
 )
 
 // ErrComma says that a number for a numeric column has a comma, whose meaning is not guessed.
-var ErrComma = errors.New("has a comma")
+var ErrComma = problem.New("repo.comma", "has a comma")
 
 // ErrLayout says that a date for a date column is not in ISO 8601.
-var ErrLayout = errors.New("is not in ISO 8601")
+var ErrLayout = problem.New("repo.date-layout", "is not in ISO 8601")
 
 // Grown is a column that has got another type, since a value did not fit the one that was found in the data.
 type Grown struct {

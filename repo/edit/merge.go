@@ -12,6 +12,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/approval"
 	"aergo/merge"
+	"aergo/net/problem"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
 	"aergo/repo/object"
@@ -21,7 +22,7 @@ import (
 )
 
 // ErrConflict says that transactions conflict, in a verb that fails rather than excluding them.
-var ErrConflict = errors.New("transactions conflict")
+var ErrConflict = problem.New("repo.conflict", "transactions conflict")
 
 // MergeRequest has the settings of a merge.
 type MergeRequest struct {

@@ -12,6 +12,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/merge"
+	"aergo/net/problem"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 	"aergo/repo/state"
@@ -26,7 +27,7 @@ import (
 
 // ErrKeyChanged says that two sides have changed the rows of a table, one of them its key as well, and that
 // they cannot be merged.
-var ErrKeyChanged = errors.New("its key has changed")
+var ErrKeyChanged = problem.New("edit.key-changed", "its key has changed")
 
 // keyChange is a table of which the two sides of a merge have changed rows, and one the key. Columns are
 // named by their fields.

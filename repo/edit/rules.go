@@ -17,6 +17,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 )
@@ -33,7 +34,7 @@ type Rule struct {
 }
 
 // ErrRule says that a table cannot have a rule.
-var ErrRule = errors.New("not a rule")
+var ErrRule = problem.New("repo.rule", "not a rule")
 
 // RuleOf converts a rule that is defined in AERGOSQL.
 func RuleOf(d engine.Rule) (Rule, error) {
@@ -140,13 +141,13 @@ func (ch *schemaChanger) refersTo(want Rule) error {
 
 var (
 	// ErrBreaksRule says that a transaction would break a rule of a table. It is an ErrRefused.
-	ErrBreaksRule = errors.New("a rule of the table does not hold")
+	ErrBreaksRule = problem.New("repo.breaks-rule", "a rule of the table does not hold")
 	// ErrContractRefuses says that a contract refuses a call. It is an ErrRefused.
-	ErrContractRefuses = errors.New("the contract refuses")
+	ErrContractRefuses = problem.New("repo.contract-refuses", "the contract refuses")
 	// ErrClosed says that only a contract's functions may change the rows. It is an ErrBreaksRule.
-	ErrClosed = errors.New("a contract has closed the table")
+	ErrClosed = problem.New("edit.closed", "a contract has closed the table")
 	// ErrSteps says that a call takes too many steps. It is an ErrContractRefuses.
-	ErrSteps = errors.New("the call takes too many steps")
+	ErrSteps = problem.New("repo.steps", "the call takes too many steps")
 )
 
 // refused is the error about a transaction that would be excluded.

@@ -11,6 +11,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/keyless"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/hint"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
@@ -19,7 +20,7 @@ import (
 )
 
 // ErrColumns says that columns or values do not fit a table.
-var ErrColumns = errors.New("columns do not fit the table")
+var ErrColumns = problem.New("repo.columns", "columns do not fit the table")
 
 // SchemaChange asks for changes of a table's columns. They are made in the order of its fields.
 type SchemaChange struct {

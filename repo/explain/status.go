@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/net/problem"
 	"aergo/repo/contents"
 	"aergo/repo/plumbing"
 	"aergo/repo/query"
@@ -13,7 +14,7 @@ import (
 )
 
 // ErrNewest says that the newest block of a branch is missing.
-var ErrNewest = errors.New("the newest of")
+var ErrNewest = problem.New("repo.newest", "the newest of")
 
 // Status returns the state of the checked out branch or tag: its head, pending transactions and open
 // disputes. It reads refs, pools and a few objects, so that its cost hardly depends on the size of the

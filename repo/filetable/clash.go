@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"strings"
 
+	"aergo/net/problem"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 )
 
 // ErrClash says that a path would name both a file and a folder, which no disk can hold.
-var ErrClash = errors.New("a file and a folder cannot have one path")
+var ErrClash = problem.New("filetable.clash", "a file and a folder cannot have one path")
 
 // Clashes finds paths that would name both a file and a folder. Merges can bring them, since each side may
 // have chosen its own.

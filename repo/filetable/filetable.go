@@ -10,7 +10,6 @@ package filetable
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -21,6 +20,7 @@ import (
 
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/contents"
 	"aergo/repo/edit"
 	"aergo/repo/object"
@@ -31,9 +31,9 @@ import (
 
 var (
 	// ErrPath says that a path cannot name a file.
-	ErrPath = errors.New("bad path of a file")
+	ErrPath = problem.New("filetable.path", "bad path of a file")
 	// ErrNoFile says that a table has no file of a path.
-	ErrNoFile = errors.New("file not found")
+	ErrNoFile = problem.New("filetable.no-file", "file not found")
 )
 
 // DefaultTable is the table of files unless another one is named.

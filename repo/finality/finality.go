@@ -14,6 +14,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/consensus/lightclient"
+	"aergo/net/problem"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -29,7 +30,7 @@ const (
 
 // ErrNoFinality says that no network runs the repository, or that its delegates have not certified the
 // block.
-var ErrNoFinality = errors.New("not certified by delegates")
+var ErrNoFinality = problem.New("repo.no-finality", "not certified by delegates")
 
 // Set stores the proof that a block of the Tree of Life is final, in place of the earlier proof, and the ids
 // of the final blocks up to that one, which is the last of newBlocks. newBlocks may begin with ids that are

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,10 +12,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"aergo/net/problem"
 )
 
 // ErrGit says that the program git has failed.
-var ErrGit = errors.New("git failed")
+var ErrGit = problem.New("fromgit.failed", "git failed")
 
 // source is a git repository that is read.
 type source struct {

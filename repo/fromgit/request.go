@@ -1,16 +1,17 @@
 package fromgit
 
 import (
-	"errors"
 	"fmt"
 	"slices"
+
+	"aergo/net/problem"
 )
 
 var (
 	// ErrNotEmpty says that a ledger has work of its own already.
-	ErrNotEmpty = errors.New("the ledger is not empty")
+	ErrNotEmpty = problem.New("fromgit.not-empty", "the ledger is not empty")
 	// ErrNoData says that a git repository has no file that can be a table.
-	ErrNoData = errors.New("no data files were found")
+	ErrNoData = problem.New("fromgit.no-data", "no data files were found")
 )
 
 // Request says what of a git repository becomes a ledger.

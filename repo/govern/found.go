@@ -3,20 +3,20 @@ package govern
 import (
 	"context"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"strings"
 
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/consensus/hashchain"
+	"aergo/net/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
 )
 
 // ErrBadTicket says that a ticket cannot be read.
-var ErrBadTicket = errors.New("not a delegate's ticket")
+var ErrBadTicket = problem.New("repo.bad-ticket", "not a delegate's ticket")
 
 // Ticket is the application of a future delegate to the founder of a network. Nothing in it is secret.
 type Ticket struct {

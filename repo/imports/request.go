@@ -1,7 +1,6 @@
 package imports
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,16 +8,17 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/edit"
 )
 
 var (
 	// ErrUnchanged says that an import would change nothing.
-	ErrUnchanged = errors.New("nothing changed")
+	ErrUnchanged = problem.New("repo.unchanged", "nothing changed")
 	// ErrMostRows says that a file has lost most of its rows.
-	ErrMostRows = errors.New("file has lost most of its rows")
+	ErrMostRows = problem.New("files.most-rows", "file has lost most of its rows")
 	// ErrKey says that no column is known to be a table's key.
-	ErrKey = errors.New("no column is known to be the key")
+	ErrKey = problem.New("files.key", "no column is known to be the key")
 )
 
 // Request has the settings of an import.

@@ -13,22 +13,23 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/net/problem"
 	"aergo/repo/durable"
 )
 
 var (
 	// ErrNoKey is wrapped when a key file does not exist.
-	ErrNoKey = errors.New("no such key")
+	ErrNoKey = problem.New("key.missing", "no such key")
 	// ErrExists is wrapped when a key file is in the way of a new one.
-	ErrExists = errors.New("key exists already")
+	ErrExists = problem.New("key.exists", "key exists already")
 	// ErrPermissions is wrapped when a key file is readable or writable by the group or
 	// by others.
-	ErrPermissions = errors.New("key file is open to others")
+	ErrPermissions = problem.New("key.permissions", "key file is open to others")
 	// ErrBadKeyFile is wrapped when a file is not a key file, or a damaged one. The
 	// message names file and line, and never shows its content.
-	ErrBadKeyFile = errors.New("bad key file")
+	ErrBadKeyFile = problem.New("key.bad-key-file", "bad key file")
 	// ErrLater is wrapped when a later version of the program has written a key file.
-	ErrLater = errors.New("key file was made by a later version of aergo")
+	ErrLater = problem.New("key.later", "key file was made by a later version of aergo")
 )
 
 // A key file is text, four lines, each ended by a line feed:

@@ -9,6 +9,7 @@ import (
 	"io"
 	"strings"
 
+	"aergo/net/problem"
 	"aergo/repo/object"
 
 	"github.com/oasisprotocol/curve25519-voi/curve"
@@ -25,9 +26,9 @@ const (
 var (
 	// ErrBadPublic is wrapped when something is not a usable public key: wrong length
 	// or digits, not a point of the curve, or a point of small order.
-	ErrBadPublic = errors.New("not a public key")
+	ErrBadPublic = problem.New("key.bad-public", "not a public key")
 	// ErrBadSignature is wrapped when a signature does not verify.
-	ErrBadSignature = errors.New("bad signature")
+	ErrBadSignature = problem.New("key.bad-signature", "bad signature")
 	// ErrPrivate is wrapped when something tries to marshal a private key.
 	ErrPrivate = errors.New("private keys are not marshalled")
 	// ErrNoHandshake says that a message to be signed is not part of a handshake.

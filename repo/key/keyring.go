@@ -11,12 +11,13 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/net/problem"
 	"aergo/repo/durable"
 )
 
 // ErrBadName is wrapped when a text is not a valid identity name; the message says which rule it
 // breaks.
-var ErrBadName = errors.New("bad identity name")
+var ErrBadName = problem.New("key.bad-name", "bad identity name")
 
 const nameMaxBytes = 64
 

@@ -16,12 +16,13 @@ import (
 	"aergo/contract/engine"
 	"aergo/contract/link"
 	"aergo/contract/table"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
 
 // ErrNoLink says that no link has this name.
-var ErrNoLink = errors.New("no such link")
+var ErrNoLink = problem.New("links.no-link", "no such link")
 
 // Client works with the links of one repository. It is not safe for concurrent use. Package kinds makes one
 // that knows all kinds.

@@ -9,13 +9,14 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/contract/engine"
 	"aergo/contract/link"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
 // ErrUntrusted says that another repository is not the one that a link trusts.
-var ErrUntrusted = errors.New("not whom the link trusts")
+var ErrUntrusted = problem.New("links.untrusted", "not whom the link trusts")
 
 // Ledger is the Source of a link of the kind link.Aergo or via.Name.
 type Ledger struct {

@@ -9,10 +9,11 @@ import (
 
 	"aergo/contract/engine"
 	"aergo/contract/link"
+	"aergo/net/problem"
 )
 
 // ErrDropped says that a link would keep a block that its ledger does not have any more.
-var ErrDropped = errors.New("the other ledger has dropped that block")
+var ErrDropped = problem.New("links.dropped", "the other ledger has dropped that block")
 
 // Resume resumes a link from a height, and marks the quotes above it as dropped. wanted is as for Meet; its
 // zero value keeps the link's trust. It returns the link as it is stored.

@@ -2,18 +2,18 @@ package links
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"aergo/contract/engine"
 	"aergo/contract/link"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/query"
 )
 
 // ErrSelect says that a query does not tell which rows are to be quoted.
-var ErrSelect = errors.New("the query names no rows")
+var ErrSelect = problem.New("links.select", "the query names no rows")
 
 // Selected returns the choice of the rows of a table whose keys a query answers. The query is about the
 // tables of the other ledger, and runs here, in a repository that supplies only the SQL engine.

@@ -11,20 +11,21 @@ import (
 	"aergo/contract/link"
 	"aergo/contract/relation"
 	"aergo/contract/table"
+	"aergo/net/problem"
 	"aergo/repo"
 )
 
 var (
 	// ErrFrozen says that a link takes no proofs until it is resumed.
-	ErrFrozen = errors.New("link is frozen")
+	ErrFrozen = problem.New("links.frozen", "link is frozen")
 	// ErrContradicted is wrapped by every *Contradiction.
-	ErrContradicted = errors.New("contradicts what was followed")
+	ErrContradicted = problem.New("links.contradicted", "contradicts what was followed")
 	// ErrNoAddress says that nobody has said where the ledger of a link is.
-	ErrNoAddress = errors.New("the link has no address")
+	ErrNoAddress = problem.New("links.no-address", "the link has no address")
 	// ErrTooEarly says that the other ledger has no block yet that the link may follow.
-	ErrTooEarly = errors.New("no block can be followed yet")
+	ErrTooEarly = problem.New("links.too-early", "no block can be followed yet")
 	// ErrTooLarge says that a proof does not fit into a call.
-	ErrTooLarge = errors.New("the proof is too large")
+	ErrTooLarge = problem.New("links.too-large", "the proof is too large")
 )
 
 // Opener opens the other ledger of a link of one kind, at the newest block that the link's policy lets it

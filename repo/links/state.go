@@ -15,6 +15,7 @@ import (
 	"aergo/contract/table/format"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -22,7 +23,7 @@ import (
 )
 
 // ErrNoKey says that a table states no key, so that its rows cannot be quoted.
-var ErrNoKey = errors.New("it states no key")
+var ErrNoKey = problem.New("links.no-key", "it states no key")
 
 // State is the state of another repository after a block. It fetches what is read of it.
 type State struct{ tree state.Tree }

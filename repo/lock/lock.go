@@ -12,14 +12,15 @@ package lock
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
+
+	"aergo/net/problem"
 )
 
 // ErrBusy is wrapped when a wait ends with its context; the context's error is wrapped
 // too.
-var ErrBusy = errors.New("locked by another command")
+var ErrBusy = problem.New("lock.busy", "locked by another command")
 
 // Lock is a mutual exclusion between commands. It is safe for concurrent use:
 // goroutines of one process that share it exclude each other as processes do.

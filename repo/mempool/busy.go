@@ -7,10 +7,12 @@ import (
 	"math/rand/v2"
 	"strings"
 	"time"
+
+	"aergo/net/problem"
 )
 
 // ErrBusy says that a network takes no more submissions for now, since enough of them wait to become final.
-var ErrBusy = errors.New("the network is busy")
+var ErrBusy = problem.New("repo.busy", "the network is busy")
 
 // BusyError is ErrBusy with the time to wait. Nothing of the submission was kept.
 type BusyError struct {

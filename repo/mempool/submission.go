@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/net/problem"
 	"aergo/repo/contents"
 	"aergo/repo/exchange"
 	"aergo/repo/key"
@@ -19,11 +20,11 @@ import (
 
 var (
 	// ErrNoSubmission says that a batch was never submitted here.
-	ErrNoSubmission = errors.New("submission not found")
+	ErrNoSubmission = problem.New("repo.no-submission", "submission not found")
 	// ErrFull says that too many bytes of accepted batches wait for a block.
-	ErrFull = errors.New("the pool is full")
+	ErrFull = problem.New("repo.full", "the pool is full")
 	// ErrNotSubmittable says that a remote accepts no submissions.
-	ErrNotSubmittable = errors.New("takes no submissions")
+	ErrNotSubmittable = problem.New("repo.not-submittable", "takes no submissions")
 )
 
 // MaxSubmissionBytes bounds a batch with its chunks. Larger ones have to be committed and pushed.

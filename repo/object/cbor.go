@@ -2,9 +2,10 @@ package object
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"unicode/utf8"
+
+	"aergo/net/problem"
 )
 
 // The encoding is the subset of deterministic CBOR (RFC 8949, section 4.2.1) that has
@@ -20,11 +21,11 @@ const (
 )
 
 // ErrMalformed is wrapped by every decoding error of this package.
-var ErrMalformed = errors.New("malformed record")
+var ErrMalformed = problem.New("object.malformed", "malformed record")
 
 // ErrLater is wrapped when something cannot be read because a later version of the program made
 // it. It is not damaged.
-var ErrLater = errors.New("made by a later version of aergo")
+var ErrLater = problem.New("object.later", "made by a later version of aergo")
 
 // laterError is the error of a reader that meets a version which it does not know: ErrLater and, for callers
 // that check only that, ErrMalformed.

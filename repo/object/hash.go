@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"strings"
+
+	"aergo/net/problem"
 )
 
 // HashSize is the length of a Hash in bytes.
@@ -17,7 +18,7 @@ const HashSize = sha256.Size
 type Hash [HashSize]byte
 
 // ErrBadHash is wrapped by ParseHash when its input is not 64 lower-case hex digits.
-var ErrBadHash = errors.New("not a hash")
+var ErrBadHash = problem.New("object.bad-hash", "not a hash")
 
 // Sum returns the name of data.
 func Sum(data []byte) Hash { return sha256.Sum256(data) }

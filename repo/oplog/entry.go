@@ -35,18 +35,19 @@ import (
 	"strings"
 	"time"
 
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
 var (
 	// ErrNotFound is wrapped when there is no entry of that number, or none at all.
-	ErrNotFound = errors.New("no such operation")
+	ErrNotFound = problem.New("oplog.not-found", "no such operation")
 	// ErrDamaged is wrapped when the file holds what Append never wrote. The message
 	// names the file and the offset in bytes.
-	ErrDamaged = errors.New("operation log is damaged")
+	ErrDamaged = problem.New("oplog.damaged", "operation log is damaged")
 	// ErrBadEntry is wrapped when an entry cannot be stored: too large, or with a value
 	// that is not JSON.
-	ErrBadEntry = errors.New("bad operation")
+	ErrBadEntry = problem.New("oplog.bad-entry", "bad operation")
 )
 
 // Entry is one operation.

@@ -2,12 +2,12 @@ package plumbing
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path"
 	"strings"
 
+	"aergo/net/problem"
 	"aergo/repo/durable"
 	"aergo/repo/erasure"
 	"aergo/repo/object"
@@ -15,7 +15,7 @@ import (
 )
 
 // ErrErasure says that the tag of an erasure cannot be deleted: the history does not verify without it.
-var ErrErasure = errors.New("an erasure is final")
+var ErrErasure = problem.New("repo.erasure", "an erasure is final")
 
 // Erasures returns the erasures of this repository, nil for none. An overlay has those of the repository
 // below.

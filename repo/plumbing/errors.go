@@ -3,31 +3,32 @@ package plumbing
 import (
 	"errors"
 
+	"aergo/net/problem"
 	"aergo/repo/hint"
 )
 
 var (
 	// ErrNoRepository says that a folder holds no repository.
-	ErrNoRepository = errors.New("no repository here")
+	ErrNoRepository = problem.New("repo.no-repository", "no repository here")
 	// ErrExists says that a folder in which a repository was to be made holds one already.
-	ErrExists = errors.New("repository exists already")
+	ErrExists = problem.New("repo.exists", "repository exists already")
 	// ErrFormat says that the repository's folder is of a version or shape that this program does not read.
-	ErrFormat = errors.New("repository format not understood")
+	ErrFormat = problem.New("repo.format", "repository format not understood")
 	// ErrReplaced says that a repository's folder holds another repository than the one that was opened.
-	ErrReplaced = errors.New("repository has been replaced")
+	ErrReplaced = problem.New("repo.replaced", "repository has been replaced")
 	// ErrNoObject says that the repository holds no object of this hash.
-	ErrNoObject = errors.New("object not here")
+	ErrNoObject = problem.New("repo.no-object", "object not here")
 	// ErrNotPermitted says that the identity may not do what was asked.
-	ErrNotPermitted = errors.New("not permitted")
+	ErrNotPermitted = problem.New("repo.not-permitted", "not permitted")
 	// ErrDelegated says that only the delegates of the repository can make a change, and that this process
 	// cannot reach them.
-	ErrDelegated = errors.New("the repository is run by delegates")
+	ErrDelegated = problem.New("repo.delegated", "the repository is run by delegates")
 	// ErrNothing says that there is nothing to commit, merge or undo.
-	ErrNothing = errors.New("nothing to do")
+	ErrNothing = problem.New("repo.nothing", "nothing to do")
 	// ErrClosed says that a repository was used after Close.
-	ErrClosed = errors.New("repository is closed")
+	ErrClosed = problem.New("repo.closed", "repository is closed")
 	// ErrTooLarge says that a value is above a limit of the format.
-	ErrTooLarge = errors.New("too large")
+	ErrTooLarge = problem.New("repo.too-large", "too large")
 )
 
 // Ungranted adds a hint on how to grant a permission to an error that wraps ErrNotPermitted.

@@ -2,15 +2,15 @@ package plumbing
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"aergo/branch"
+	"aergo/net/problem"
 	"aergo/repo/hint"
 )
 
 // ErrLogicLost says that moving a branch would take its merge logic away.
-var ErrLogicLost = errors.New("would lose its merge logic")
+var ErrLogicLost = problem.New("plumbing.logic-lost", "would lose its merge logic")
 
 // keepMergeLogic refuses to move a branch to a block whose state lacks the branch's merge logic, such as one
 // from before the branch was made. Merges avoid such moves themselves, by making a block.

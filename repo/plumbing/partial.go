@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/net/problem"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -16,19 +17,19 @@ import (
 
 var (
 	// ErrBeyond says that a block lies beyond the boundary of a shallow clone.
-	ErrBeyond = errors.New("beyond the depth of this clone")
+	ErrBeyond = problem.New("repo.beyond", "beyond the depth of this clone")
 	// ErrOtherTable says that a filtered clone has no rows of this table.
-	ErrOtherTable = errors.New("not among the tables of this clone")
+	ErrOtherTable = problem.New("repo.other-table", "not among the tables of this clone")
 	// ErrLeftOut says that a filtered clone lacks an object from which blocks were made, such as a
 	// transaction.
-	ErrLeftOut = errors.New("left out by the filter of this clone")
+	ErrLeftOut = problem.New("repo.left-out", "left out by the filter of this clone")
 	// ErrFiltered says that a filtered clone executes no transactions and makes no blocks, since that
 	// takes all tables.
-	ErrFiltered = errors.New("a filtered clone cannot make changes")
+	ErrFiltered = problem.New("repo.filtered", "a filtered clone cannot make changes")
 	// ErrDepth says that a depth is 0.
-	ErrDepth = errors.New("a depth is 1 or more")
+	ErrDepth = problem.New("repo.depth", "a depth is 1 or more")
 	// ErrRemotePartial says that the remote is a partial clone and lacks objects that are needed.
-	ErrRemotePartial = errors.New("the other side is a partial clone")
+	ErrRemotePartial = problem.New("repo.remote-partial", "the other side is a partial clone")
 )
 
 // Partial says which part of a history a clone has. The headers of all blocks are always

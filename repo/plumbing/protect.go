@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
+	"aergo/net/problem"
 	"aergo/repo/ref"
 )
 
@@ -16,7 +17,7 @@ import (
 const ProposalsBranch ref.Name = "aergo.proposals"
 
 // ErrProtected says that a branch accepts only approved proposals.
-var ErrProtected = errors.New("is protected")
+var ErrProtected = problem.New("repo.protected", "is protected")
 
 // Protected returns the error for a change that a protected branch does not accept.
 func Protected(rule *directory.Protection) error {

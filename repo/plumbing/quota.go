@@ -1,14 +1,14 @@
 package plumbing
 
 import (
-	"errors"
 	"slices"
 
+	"aergo/net/problem"
 	"aergo/repo/ref"
 )
 
 // ErrQuota says that a host's limit is reached: for a repository, for a person, or in total.
-var ErrQuota = errors.New("the quota is used up")
+var ErrQuota = problem.New("repo.quota", "the quota is used up")
 
 // Room returns an error that wraps ErrQuota if the repository may not grow by so many bytes; with 0 the
 // folder is measured again. An overlay has no quota, since the delegates decide what becomes of it.

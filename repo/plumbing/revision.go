@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/net/problem"
 	"aergo/repo/dates"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -18,11 +19,11 @@ import (
 
 var (
 	// ErrNoRevision says that a revision names no block.
-	ErrNoRevision = errors.New("revision not found")
+	ErrNoRevision = problem.New("repo.no-revision", "revision not found")
 	// ErrAmbiguous says that several objects have a hash with this prefix.
-	ErrAmbiguous = errors.New("prefix is ambiguous")
+	ErrAmbiguous = problem.New("repo.ambiguous", "prefix is ambiguous")
 	// ErrDetached says that a tag is checked out, which takes no changes.
-	ErrDetached = errors.New("a tag is checked out, which is read-only")
+	ErrDetached = problem.New("repo.detached", "a tag is checked out, which is read-only")
 )
 
 // minPrefix is the length of the shortest hash prefix.

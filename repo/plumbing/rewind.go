@@ -12,6 +12,7 @@ import (
 	"aergo/contract/link/handover"
 	"aergo/contract/link/message"
 	"aergo/merge"
+	"aergo/net/problem"
 	"aergo/repo/hint"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -35,7 +36,7 @@ import (
 // signed a second time: the change discards them, or the new head holds the same batches.
 
 // ErrPublished means that a change would drop a block that others rely on.
-var ErrPublished = errors.New("it is published")
+var ErrPublished = problem.New("repo.published", "it is published")
 
 // rewind is a move of a branch that may drop blocks.
 type rewind struct {

@@ -10,13 +10,14 @@ import (
 	"strings"
 
 	"aergo/branch/frames"
+	"aergo/net/problem"
 	"aergo/repo/hint"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
 )
 
 // ErrCannotUndo means that the earlier state cannot be restored, or only by taking back the work of others.
-var ErrCannotUndo = errors.New("cannot be undone")
+var ErrCannotUndo = problem.New("repo.cannot-undo", "cannot be undone")
 
 // undoVerb names an undo in the operation log.
 const undoVerb = "undo"

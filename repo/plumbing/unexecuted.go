@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 
+	"aergo/net/problem"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -13,7 +14,7 @@ import (
 
 // ErrUnexecuted says that blocks which a clone took without executing them are not valid, so that nothing
 // that builds on them counts.
-var ErrUnexecuted = errors.New("the remote that this clone was made from has given it an invalid history")
+var ErrUnexecuted = problem.New("repo.unexecuted", "the remote that this clone was made from has given it an invalid history")
 
 // UnexecutedFile exists while a clone has blocks that have not been executed here.
 const UnexecutedFile = "unexecuted.json"

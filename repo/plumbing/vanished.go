@@ -10,13 +10,14 @@ import (
 	"strings"
 
 	"aergo/branch/frames"
+	"aergo/net/problem"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
 )
 
 // ErrVanished says that a file is not there any more, though no operation has removed it.
-var ErrVanished = errors.New("is missing")
+var ErrVanished = problem.New("repo.vanished", "is missing")
 
 // Vanished is a file that is not there any more, though no operation has removed it.
 type Vanished struct {

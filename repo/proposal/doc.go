@@ -12,9 +12,9 @@ package proposal
 
 import (
 	"context"
-	"errors"
 
 	"aergo/consensus/directory"
+	"aergo/net/problem"
 	"aergo/repo/plumbing"
 )
 
@@ -23,12 +23,12 @@ const Branch = plumbing.ProposalsBranch
 
 var (
 	// ErrNotFound says that no proposal has a number.
-	ErrNotFound = errors.New("proposal not found")
+	ErrNotFound = problem.New("proposal.not-found", "proposal not found")
 	// ErrRefused says that a proposal does not allow something as it stands: it is closed, has moved on,
 	// lacks approvals or has conflicts.
-	ErrRefused = errors.New("not now")
+	ErrRefused = problem.New("proposal.refused", "not now")
 	// ErrBadAct means that an act lacks a field, or has one that its kind does not allow.
-	ErrBadAct = errors.New("invalid act")
+	ErrBadAct = problem.New("proposal.bad-act", "invalid act")
 )
 
 // Door has the verbs of this package. Verbs documents them.

@@ -12,6 +12,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/hint"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -22,9 +23,9 @@ import (
 
 var (
 	// ErrNoTable says that a table does not exist.
-	ErrNoTable = errors.New("table not found")
+	ErrNoTable = problem.New("repo.no-table", "table not found")
 	// ErrNoRow says that a row does not exist.
-	ErrNoRow = errors.New("row not found")
+	ErrNoRow = problem.New("repo.no-row", "row not found")
 )
 
 // Row is a row of a table.

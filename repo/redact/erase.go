@@ -17,6 +17,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/draft"
 	"aergo/repo/durable"
 	"aergo/repo/erasure"
@@ -32,13 +33,13 @@ import (
 
 var (
 	// ErrReason says that a reason is missing, or is no line of text.
-	ErrReason = errors.New("a reason is one line of 1 to 200 bytes")
+	ErrReason = problem.New("repo.erase-reason", "a reason is one line of 1 to 200 bytes")
 	// ErrFinal says that the tag of an erasure cannot be deleted.
 	ErrFinal = plumbing.ErrErasure
 	// ErrErased says that blocks were made on a state of which a value has been erased here since.
-	ErrErased = errors.New("made with a value that has been erased here since")
+	ErrErased = problem.New("repo.erased-since", "made with a value that has been erased here since")
 	// ErrWaiting says that transactions wait for a block, and could hold what is to be erased.
-	ErrWaiting = errors.New("transactions are pending")
+	ErrWaiting = problem.New("repo.erase-pending", "transactions are pending")
 )
 
 // Request says what is to be erased.

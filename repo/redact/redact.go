@@ -16,6 +16,7 @@ import (
 	"aergo/branch/conflicts"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/erasure"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -26,7 +27,7 @@ import (
 )
 
 // ErrNotYours says that a block is of a repository which the signer of an erasure may not administer.
-var ErrNotYours = errors.New("only an administrator of the repository that made a block can erase from it")
+var ErrNotYours = problem.New("repo.not-yours", "only an administrator of the repository that made a block can erase from it")
 
 // Wanted says which values of a row are to be erased.
 type Wanted struct {

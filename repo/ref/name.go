@@ -1,15 +1,16 @@
 package ref
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"aergo/net/problem"
 )
 
 // ErrBadName is wrapped by a *NameError.
-var ErrBadName = errors.New("bad name")
+var ErrBadName = problem.New("ref.bad-name", "bad name")
 
 // NameError says which rule a name breaks.
 type NameError struct {

@@ -13,20 +13,21 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/net/problem"
 	"aergo/repo/hint"
 	"aergo/repo/object"
 )
 
 var (
 	// ErrNotFound is wrapped when a ref does not exist.
-	ErrNotFound = errors.New("not found")
+	ErrNotFound = problem.New("ref.not-found", "not found")
 	// ErrExists is wrapped when a ref that is to be made exists.
-	ErrExists = errors.New("exists already")
+	ErrExists = problem.New("ref.exists", "exists already")
 	// ErrConflict is wrapped when a ref is not what the caller expected it to be.
-	ErrConflict = errors.New("changed in the meantime")
+	ErrConflict = problem.New("ref.conflict", "changed in the meantime")
 	// ErrDamaged is wrapped when a file is not what the Store would have written. The
 	// message names the file.
-	ErrDamaged = errors.New("damaged")
+	ErrDamaged = problem.New("ref.damaged", "damaged")
 )
 
 // Store holds the refs of one repository. It is safe for concurrent use, and caches

@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/contents"
 	"aergo/repo/exchange"
 	"aergo/repo/filetable"
@@ -24,7 +25,7 @@ import (
 // that a visible row always has its files. Only a clone is created first, and fetches them afterwards.
 
 // ErrNetworkFiles says that too many delegates run versions that do not support files.
-var ErrNetworkFiles = errors.New("the network takes no files yet")
+var ErrNetworkFiles = problem.New("remote.network-files", "the network takes no files yet")
 
 // FilesRequest asks for the contents of files.
 type FilesRequest struct {

@@ -12,6 +12,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/consensus/lightclient"
+	"aergo/net/problem"
 	"aergo/repo/exchange"
 	"aergo/repo/finality"
 	"aergo/repo/object"
@@ -22,11 +23,11 @@ import (
 var (
 	// ErrNoName says that a network knows no repository by a name. UnknownNameError says which it
 	// knows.
-	ErrNoName = errors.New("the network knows no repository by this name")
+	ErrNoName = problem.New("repo.no-name", "the network knows no repository by this name")
 	// ErrNoAnswer says that no address of a named repository answers.
-	ErrNoAnswer = errors.New("none of its addresses answers")
+	ErrNoAnswer = problem.New("repo.no-answer", "none of its addresses answers")
 	// ErrOtherLineage says that another repository answers at the address of a named one.
-	ErrOtherLineage = errors.New("another repository answers at this address")
+	ErrOtherLineage = problem.New("repo.other-lineage", "another repository answers at this address")
 )
 
 // UnknownNameError is ErrNoName with the names that the network knows.

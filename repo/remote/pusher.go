@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"aergo/consensus/directory"
+	"aergo/net/problem"
 	"aergo/repo/exchange"
 	"aergo/repo/govern"
 	"aergo/repo/hint"
@@ -16,7 +17,7 @@ import (
 
 // ErrWaits says that a push has reached a folder and not its branch: it waits there for somebody who may seal
 // a merge. Push reports that by Pushed.Left, and leaves it to its caller to fail.
-var ErrWaits = errors.New("the push is not on the branch")
+var ErrWaits = problem.New("remote.waits", "the push is not on the branch")
 
 // admitPusher checks a push into a shared folder against the Directory, as a daemon does, even if it needs no
 // merge and so no seal. It removes the tags that the caller may not write from the request.

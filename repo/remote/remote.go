@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"aergo/net/problem"
 	"aergo/repo/exchange"
 	"aergo/repo/plumbing"
 	"aergo/repo/ref"
@@ -19,9 +20,9 @@ import (
 
 var (
 	// ErrNoRemote says that no remote has this name, and that no repository is at this path.
-	ErrNoRemote = errors.New("remote not found")
+	ErrNoRemote = problem.New("repo.no-remote", "remote not found")
 	// ErrRemoteExists says that a remote has this name already.
-	ErrRemoteExists = errors.New("remote exists already")
+	ErrRemoteExists = problem.New("repo.remote-exists", "remote exists already")
 )
 
 // Info describes a remote of the configuration.

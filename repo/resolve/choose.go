@@ -2,7 +2,6 @@ package resolve
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/format"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/edit"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
@@ -21,7 +21,7 @@ import (
 )
 
 // ErrSeveral says that a choice fits more than one value.
-var ErrSeveral = errors.New("several values could be meant")
+var ErrSeveral = problem.New("resolve.several", "several values could be meant")
 
 // choice is the value that an open cell is to have.
 type choice struct {

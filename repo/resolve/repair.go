@@ -2,7 +2,6 @@ package resolve
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/contract/table"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/edit"
 	"aergo/repo/exchange"
 	"aergo/repo/explain"
@@ -20,7 +20,7 @@ import (
 )
 
 // ErrNoSuchChange says that a repair sets a field that the transaction does not set.
-var ErrNoSuchChange = errors.New("the transaction does not change this field")
+var ErrNoSuchChange = problem.New("repo.no-such-change", "the transaction does not change this field")
 
 // RepairRequest asks for an excluded transaction with other values.
 type RepairRequest struct {

@@ -2,10 +2,10 @@ package rework
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"aergo/branch"
+	"aergo/net/problem"
 	"aergo/repo/edit"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -16,9 +16,9 @@ var (
 	// ErrPublished means that a change would drop a block that others rely on.
 	ErrPublished = plumbing.ErrPublished
 	// ErrShared says that a block or transaction also holds work that is not meant to be taken back.
-	ErrShared = errors.New("it holds other work as well")
+	ErrShared = problem.New("repo.shared", "it holds other work as well")
 	// ErrNotBehind says that a block is not on a branch's own chain.
-	ErrNotBehind = errors.New("the branch does not descend from that block")
+	ErrNotBehind = problem.New("repo.not-behind", "the branch does not descend from that block")
 )
 
 // ResetRequest moves the checked out branch back.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/net/problem"
 	"aergo/repo/edit"
 	"aergo/repo/object"
 	"aergo/repo/plumbing"
@@ -16,7 +17,7 @@ import (
 )
 
 // ErrNoStash says that nothing is stashed, or nothing under a number.
-var ErrNoStash = errors.New("nothing is stashed")
+var ErrNoStash = problem.New("repo.no-stash", "nothing is stashed")
 
 // Stash is a set of transactions that were pending, and are kept aside.
 type Stash struct {

@@ -16,6 +16,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/net/problem"
 	"aergo/repo/hint"
 	"aergo/repo/lock"
 	"aergo/repo/object"
@@ -25,7 +26,7 @@ import (
 )
 
 // ErrUnfit says that a repository cannot be shared in the way that was asked for.
-var ErrUnfit = errors.New("the repository cannot be shared this way")
+var ErrUnfit = problem.New("sharing.unfit", "the repository cannot be shared this way")
 
 // Place is where a repository is to be shared.
 type Place struct {

@@ -2,7 +2,6 @@ package split
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,13 +11,14 @@ import (
 	"aergo/contract/link"
 	"aergo/contract/link/handover"
 	"aergo/contract/program"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/links"
 	"aergo/repo/object"
 )
 
 // ErrSplit is wrapped by the errors about a table that cannot be split like that.
-var ErrSplit = errors.New("cannot split")
+var ErrSplit = problem.New("split.refused", "cannot split")
 
 // Request asks for a split.
 type Request struct {

@@ -2,12 +2,12 @@ package state
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"math"
 	"sort"
 	"sync/atomic"
 
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
@@ -26,7 +26,7 @@ const (
 )
 
 // ErrCorrupt is wrapped by every error that means that nodes are not those of a tree.
-var ErrCorrupt = errors.New("state tree is corrupt")
+var ErrCorrupt = problem.New("state.corrupt", "state tree is corrupt")
 
 // node is a decoded node: the node's bytes, and where its items are in them. It is
 // immutable and keeps the bytes. A leaf may have those of the one that it was made from, and its changes: see

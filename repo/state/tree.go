@@ -6,12 +6,13 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
 // ErrNoNode is wrapped when a node is not where it is looked for in memory: an Overlay
 // without a next reader, or a proof.
-var ErrNoNode = errors.New("state node is not there")
+var ErrNoNode = problem.New("state.no-node", "state node is not there")
 
 func errNoNode(h object.Hash) error { return fmt.Errorf("%w: %s", ErrNoNode, h.Short()) }
 

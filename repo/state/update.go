@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
@@ -13,7 +14,7 @@ var (
 	// ErrUnsorted is wrapped when keys do not ascend.
 	ErrUnsorted = errors.New("keys do not ascend")
 	// ErrTooLarge is wrapped when a key or a value is above its limit, or a key is empty.
-	ErrTooLarge = errors.New("above the limit")
+	ErrTooLarge = problem.New("state.too-large", "above the limit")
 )
 
 // Edit sets the value of a key, or deletes the key.

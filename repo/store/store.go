@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/net/problem"
 	"aergo/repo/object"
 	"aergo/repo/store/layout"
 )
@@ -20,17 +21,17 @@ const (
 // Errors that callers branch on. They are wrapped: use errors.Is.
 var (
 	// ErrNotFound says that the store does not hold the object.
-	ErrNotFound = errors.New("object not found")
+	ErrNotFound = problem.New("store.not-found", "object not found")
 	// ErrCorrupt is matched by every CorruptError.
-	ErrCorrupt = errors.New("damaged store")
+	ErrCorrupt = problem.New("store.corrupt", "damaged store")
 	// ErrReadOnly says that a store opened for reading was asked to write.
-	ErrReadOnly = errors.New("store is read-only")
+	ErrReadOnly = problem.New("store.read-only", "store is read-only")
 	// ErrBusy says that the store already has an open writer.
-	ErrBusy = errors.New("store has an open writer")
+	ErrBusy = problem.New("store.busy", "store has an open writer")
 	// ErrClosed says that the store was used after Close, or a writer after it ended.
 	ErrClosed = errors.New("already closed")
 	// ErrRefused says that an object breaks a rule of Put: its kind, size or hash is wrong.
-	ErrRefused = errors.New("object refused")
+	ErrRefused = problem.New("store.refused", "object refused")
 )
 
 // CorruptError reports damage: where it is and what was found there. It matches

@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 
+	"aergo/net/problem"
 	"aergo/repo/worktree/lockfile"
 )
 
@@ -17,9 +18,9 @@ import (
 
 var (
 	// ErrOpen says that a file was not written because a spreadsheet has it open, and would save over it.
-	ErrOpen = errors.New("file is open in a spreadsheet")
+	ErrOpen = problem.New("files.open", "file is open in a spreadsheet")
 	// ErrCut says that a file seems to be saved only in part.
-	ErrCut = errors.New("file ends in the middle of a line")
+	ErrCut = problem.New("files.cut", "file ends in the middle of a line")
 )
 
 // openError names who has a file open. It matches ErrOpen.

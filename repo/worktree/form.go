@@ -4,11 +4,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 
 	"aergo/contract/table"
 	"aergo/contract/table/form"
+	"aergo/net/problem"
 	"aergo/repo/imports"
 )
 
@@ -16,7 +16,7 @@ import (
 // is changed, so edits of cells never conflict there. This file takes forms in; anew.go writes them.
 
 // ErrForm says that a file's form has changed both locally and in the shared version.
-var ErrForm = errors.New("its form has changed both here and in the shared version")
+var ErrForm = problem.New("files.form", "its form has changed both here and in the shared version")
 
 // Side says whose form a file is to have.
 type Side string

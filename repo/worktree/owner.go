@@ -12,6 +12,7 @@ import (
 
 	"aergo/contract/table/format"
 	"aergo/contract/table/keyless"
+	"aergo/net/problem"
 	"aergo/repo/imports"
 	"aergo/repo/imports/change"
 )
@@ -27,7 +28,7 @@ import (
 // several folders, and carries a tag itself (hardlink.go).
 
 // ErrOwned reports that a clone may not use a file, because another clone does or may have done so.
-var ErrOwned = errors.New("a working file belongs to one clone")
+var ErrOwned = problem.New("files.owned", "a working file belongs to one clone")
 
 // OwnerError explains why a clone may not use a file. It matches ErrOwned.
 type OwnerError struct {

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/table/format"
 	"aergo/contract/table/formats"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/imports"
 	"aergo/repo/imports/change"
@@ -220,4 +221,4 @@ func (t *Tree) Untrack(ctx context.Context, names []string) error {
 }
 
 // ErrSharedTie reports that a file cannot be untracked in one clone, because all clones have it.
-var ErrSharedTie = errors.New("it is a working file of every clone")
+var ErrSharedTie = problem.New("files.shared-tie", "it is a working file of every clone")

@@ -14,6 +14,7 @@ import (
 	"aergo/contract/table"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/imports"
 	"aergo/repo/imports/change"
@@ -23,9 +24,9 @@ import (
 
 var (
 	// ErrPath says that a file cannot be tied to a table because of where it is.
-	ErrPath = errors.New("file cannot be a working file")
+	ErrPath = problem.New("files.path", "file cannot be a working file")
 	// ErrUntied says that no table is tied to a file.
-	ErrUntied = errors.New("file is not a working file")
+	ErrUntied = problem.New("files.untied", "file is not a working file")
 )
 
 // Errors about files that come from package imports.

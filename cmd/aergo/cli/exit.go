@@ -5,9 +5,11 @@ import (
 	"errors"
 	"strings"
 
+	"aergo/branch"
 	"aergo/cmd/aergo/ui"
 	"aergo/net/problem"
 	"aergo/repo/key"
+	"aergo/repo/mempool"
 )
 
 // verdict is what an error means to the user.
@@ -49,7 +51,7 @@ func Classify(ctx context.Context, err error) verdict {
 		message = strings.ReplaceAll(message, context.Canceled.Error(), "interrupted") // as people call it
 	}
 	p := ui.Problem{
-		Code: k.Code, Fault: problem.Fault(err), Message: message, Hint: k.Hint, RetryAfterMillis: problem.RetryAfter(err).Milliseconds(),
+		Code: k.Code, Fault: string(branch.FaultOf(err)), Message: message, Hint: k.Hint, RetryAfterMillis: mempool.RetryAfter(err).Milliseconds(),
 	}
 	return verdict{Exit: k.Exit, Problem: addCompleted(p, err)}
 }

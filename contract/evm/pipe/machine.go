@@ -3,13 +3,15 @@ package pipe
 import (
 	"errors"
 	"time"
+
+	"aergo/net/problem"
 )
 
 // Failures to execute. None is ever a verdict.
 var (
-	ErrMissing = errors.New("a call needs Ethereum's machine, and the program " + Program + " is not installed")
-	ErrVersion = errors.New("a call needs Ethereum's machine, and the program " + Program + " is of another version than aergo")
-	ErrEnded   = errors.New("the program " + Program + ", Ethereum's machine, has failed")
+	ErrMissing = problem.New("evm.no-program", "a call needs Ethereum's machine, and the program "+Program+" is not installed")
+	ErrVersion = problem.New("evm.other-version", "a call needs Ethereum's machine, and the program "+Program+" is of another version than aergo")
+	ErrEnded   = problem.New("evm.ended", "the program "+Program+", Ethereum's machine, has failed")
 )
 
 // Machine is a process that runs jobs. One goroutine uses it at a time.

@@ -2,48 +2,48 @@ package format
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"unicode/utf8"
 
 	"aergo/contract/value"
+	"aergo/net/problem"
 )
 
 // Sentinels that the Err of an *Error may wrap, besides those of value and key.
 var (
 	// ErrSyntax is wrapped when the input is not in the form it should have.
-	ErrSyntax = errors.New("bad input")
+	ErrSyntax = problem.New("format.syntax", "bad input")
 	// ErrLimit is wrapped when a line, row, cell or nesting is above its limit.
-	ErrLimit = errors.New("above the limit")
+	ErrLimit = problem.New("format.limit", "above the limit")
 	// ErrType is wrapped when a cell or member does not fit its column's type.
-	ErrType = errors.New("does not fit the column")
+	ErrType = problem.New("format.type", "does not fit the column")
 	// ErrDuplicate is wrapped when a key stands twice.
-	ErrDuplicate = errors.New("key stands twice")
+	ErrDuplicate = problem.New("format.duplicate", "key stands twice")
 )
 
 // Sentinels for errors that an option of the import can settle. All but ErrRefused wrap ErrSyntax.
 var (
 	// ErrEncoding is wrapped when the input is not in the encoding that it is read in.
-	ErrEncoding = fmt.Errorf("%w: encoding", ErrSyntax)
+	ErrEncoding = problem.Register("format.encoding", fmt.Errorf("%w: encoding", ErrSyntax))
 	// ErrHeader is wrapped when no line has the names of the key's columns.
-	ErrHeader = fmt.Errorf("%w: header", ErrSyntax)
+	ErrHeader = problem.Register("format.header", fmt.Errorf("%w: header", ErrSyntax))
 	// ErrLayout is wrapped when a line is not like the rows of the table.
-	ErrLayout = fmt.Errorf("%w: not like a row", ErrSyntax)
+	ErrLayout = problem.Register("format.layout", fmt.Errorf("%w: not like a row", ErrSyntax))
 	// ErrFormat is wrapped when a file is not of the format that it is read in.
-	ErrFormat = fmt.Errorf("%w: format", ErrSyntax)
+	ErrFormat = problem.Register("format.format", fmt.Errorf("%w: format", ErrSyntax))
 	// ErrForeign is wrapped when a file is of a kind that is not read at all.
-	ErrForeign = fmt.Errorf("%w: foreign", ErrSyntax)
+	ErrForeign = problem.Register("format.foreign", fmt.Errorf("%w: foreign", ErrSyntax))
 	// ErrRefused is wrapped when a format cannot hold what is to be written.
-	ErrRefused = errors.New("not possible in this format")
+	ErrRefused = problem.New("format.refused", "not possible in this format")
 	// ErrSheet is wrapped when a file has several tables, or not the one that is named.
-	ErrSheet = fmt.Errorf("%w: sheet", ErrSyntax)
+	ErrSheet = problem.Register("format.sheet", fmt.Errorf("%w: sheet", ErrSyntax))
 	// ErrDecimal is wrapped when a number can be read in two ways.
-	ErrDecimal = fmt.Errorf("%w: decimal mark", ErrSyntax)
+	ErrDecimal = problem.Register("format.decimal", fmt.Errorf("%w: decimal mark", ErrSyntax))
 	// ErrMarks is wrapped when some numbers of a column have a decimal point and others a decimal comma.
-	ErrMarks = fmt.Errorf("%w: two decimal marks", ErrSyntax)
+	ErrMarks = problem.Register("format.marks", fmt.Errorf("%w: two decimal marks", ErrSyntax))
 	// ErrDateOrder is wrapped when nothing shows whether the day or the month comes first in a column of
 	// dates.
-	ErrDateOrder = fmt.Errorf("%w: order of day and month", ErrSyntax)
+	ErrDateOrder = problem.Register("format.dates", fmt.Errorf("%w: order of day and month", ErrSyntax))
 )
 
 // Error is something wrong at a place of the input.

@@ -1,11 +1,11 @@
 package operation
 
 import (
-	"errors"
 	"fmt"
 
 	"aergo/contract/table/rowcode"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 )
@@ -17,7 +17,7 @@ type Namer interface {
 }
 
 // ErrTooManyOps is wrapped when a transaction is above MaxOps or object.MaxPayloadBytes.
-var ErrTooManyOps = errors.New("transaction is too large")
+var ErrTooManyOps = problem.New("table.too-many-ops", "transaction is too large")
 
 // Builder encodes operations into payloads. It reuses its memory.
 type Builder struct {

@@ -8,11 +8,11 @@ package rowcode
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"iter"
 
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
@@ -23,7 +23,7 @@ const MaxBytes = value.MaxBytes
 const ShortBytes = 63 << 10
 
 // ErrTooLarge is wrapped when a row is above a limit.
-var ErrTooLarge = errors.New("row is too large")
+var ErrTooLarge = problem.New("table.row-too-large", "row is too large")
 
 // Check says whether row is an encoded row within the limits.
 func Check(row []byte) error {

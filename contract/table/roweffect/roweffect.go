@@ -5,7 +5,6 @@ package roweffect
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -13,12 +12,13 @@ import (
 	"aergo/contract/table/fieldeffect"
 	"aergo/contract/table/rowcode"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
 // ErrNoRow is wrapped when an effect changes the fields of a row that is not there. An
 // effect that a Runner made on the same state never does.
-var ErrNoRow = errors.New("row is not there")
+var ErrNoRow = problem.New("table.no-row", "row is not there")
 
 // Apply appends to dst the row that an effect makes of row, or of none if exists is false, and says whether
 // there is a row then; if not, nothing is appended. It is a pure function: the result shares no memory with

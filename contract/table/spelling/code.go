@@ -1,16 +1,16 @@
 package spelling
 
 import (
-	"errors"
 	"iter"
 	"slices"
 	"strings"
 
+	"aergo/net/problem"
 	"aergo/repo/state/key"
 )
 
 // ErrZeros says that keys have lost zeros in front, as spreadsheets do with numbers.
-var ErrZeros = errors.New("keys have lost zeros in front, as in a spreadsheet")
+var ErrZeros = problem.New("files.zeros", "keys have lost zeros in front, as in a spreadsheet")
 
 // IsCode says whether a text has digits alone, as 00150.
 func IsCode(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"aergo/branch"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -80,8 +81,8 @@ func TestForgeriesInACopiedClone(t *testing.T) {
 			if !errors.Is(served, repo.ErrUnexecuted) || problem.Of(t.Context(), served).Exit != problem.ExitIntegrity {
 				t.Errorf("it is offered to others: %v", served)
 			}
-			if _, err := r.Verify(t.Context(), repo.VerifyRequest{}); problem.Fault(err) != string(x.fault) {
-				t.Errorf("verify: fault %q, want %q: %v", problem.Fault(err), x.fault, err)
+			if _, err := r.Verify(t.Context(), repo.VerifyRequest{}); branch.FaultOf(err) != x.fault {
+				t.Errorf("verify: fault %q, want %q: %v", string(branch.FaultOf(err)), x.fault, err)
 			}
 			if st, err := r.Status(t.Context()); err != nil || st.Unexecuted == nil {
 				t.Errorf("status says nothing of it: %v", err)

@@ -105,7 +105,7 @@ func (v *victims) run(t *testing.T, forgeries []tampered) {
 			for way, attempt := range map[string]func(object.Hash, []ref.Tag) error{"fetch": v.fetch, "push": v.push} {
 				bobs, up := standingOf(t, v.bobs), standingOf(t, v.up)
 				err := attempt(head, tags)
-				if got := problem.Fault(err); err == nil || got != string(x.fault) {
+				if got := string(branch.FaultOf(err)); err == nil || got != string(x.fault) {
 					t.Errorf("%s: fault %q, want %q: %v", way, got, string(x.fault), err)
 				}
 				var remote *transfer.RemoteError

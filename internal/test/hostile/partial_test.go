@@ -5,7 +5,6 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/test/must"
-	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -59,7 +58,7 @@ func TestForgedPartsOfHistory(t *testing.T) {
 				if err == nil {
 					must.Do(t, r.Close())
 				}
-				if got := problem.Fault(err); err == nil || got != string(x.fault) {
+				if got := string(branch.FaultOf(err)); err == nil || got != string(x.fault) {
 					t.Errorf("fault %q, want %q: %v", got, string(x.fault), err)
 				}
 				if left, err := fs.ReadDir(""); err == nil && len(left) > 0 {

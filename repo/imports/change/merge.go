@@ -1,7 +1,6 @@
 package change
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"aergo/contract/table/format"
 	"aergo/contract/table/spelling"
 	"aergo/contract/value"
+	"aergo/net/problem"
 	"aergo/repo/state/key"
 )
 
@@ -179,7 +179,7 @@ func (all Cells) Some() (some Cells, more int) {
 }
 
 // ErrDisputed says that cells have changed in the file and in the table.
-var ErrDisputed = errors.New("cells have changed in the file and in the table")
+var ErrDisputed = problem.New("files.disputed", "cells have changed in the file and in the table")
 
 // Refusal returns the error that the cells of a file are in dispute. It wraps ErrDisputed.
 func (all Cells) Refusal(file string) error {

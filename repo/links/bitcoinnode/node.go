@@ -20,11 +20,12 @@ import (
 
 	"aergo/contract/link/bitcoin"
 	"aergo/contract/link/bitcoin/block"
+	"aergo/net/problem"
 	"aergo/repo/links"
 )
 
 // ErrNode says that a node cannot be asked, or has no answer.
-var ErrNode = errors.New("the node of Bitcoin")
+var ErrNode = problem.New("witness.node", "the node of Bitcoin")
 
 const (
 	maxAnswerBytes = 16 << 20 // a block has 4 MB, in twice as many digits

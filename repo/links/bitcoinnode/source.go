@@ -3,7 +3,6 @@ package bitcoinnode
 import (
 	"context"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -12,11 +11,12 @@ import (
 	"aergo/contract/link/bitcoin"
 	"aergo/contract/link/bitcoin/block"
 	"aergo/contract/link/witness"
+	"aergo/net/problem"
 	"aergo/repo/links"
 )
 
 // ErrNoTransaction says that something else is to be quoted than transactions by their ids.
-var ErrNoTransaction = errors.New("of Bitcoin only outputs are quoted, by the id of their transaction")
+var ErrNoTransaction = problem.New("witness.transaction", "of Bitcoin only outputs are quoted, by the id of their transaction")
 
 // Meet fills in the kind, the lineage and the trust of a link, on the word of a node. The link starts at the
 // last block that is deep enough and begins a period of one target.

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/link/bitcoin"
 	"aergo/contract/link/via"
 	"aergo/contract/link/witness"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/links"
 	"aergo/repo/links/bitcoinnode"
@@ -26,7 +27,7 @@ func Client(door repo.Door, opts repo.Options) *links.Client {
 }
 
 // ErrWitnessed says that a link has no proofs to fetch. It is also an errors.ErrUnsupported.
-var ErrWitnessed = errors.New("its rows come by witnesses")
+var ErrWitnessed = problem.New("witness.needed", "its rows come by witnesses")
 
 func witnessed(_ context.Context, _ *links.Client, l *link.Link) (links.Source, error) {
 	return nil, fmt.Errorf("link %s is to a database: %w%.0w", l.Name, ErrWitnessed, errors.ErrUnsupported) // which prints nothing

@@ -15,12 +15,13 @@ import (
 	"aergo/contract/engine"
 	"aergo/contract/link"
 	"aergo/contract/link/message"
+	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/links"
 )
 
 // ErrStuck is for callers that want to fail if a relay has reported trouble.
-var ErrStuck = errors.New("messages or links that are stuck")
+var ErrStuck = problem.New("relay.stuck", "messages or links that are stuck")
 
 // Reader is a links.Source whose rows can be read. Links of other kinds carry no messages.
 type Reader interface {

@@ -1,10 +1,11 @@
 package dialect
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"aergo/net/problem"
 )
 
 // Error is a problem with a statement, and its position.
@@ -16,7 +17,7 @@ type Error struct {
 }
 
 // ErrStatement is wrapped by errors about a statement that is invalid or cannot be answered.
-var ErrStatement = errors.New("not a query")
+var ErrStatement = problem.New("query.statement", "not a query")
 
 func (e *Error) Error() string {
 	return fmt.Sprintf("line %d, column %d: %s", e.Line, e.Column, e.Detail)

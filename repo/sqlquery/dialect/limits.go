@@ -1,13 +1,12 @@
 package dialect
 
 import (
-	"errors"
-
+	"aergo/net/problem"
 	"aergo/repo/sqlquery/lexeme"
 )
 
 // ErrLimit is wrapped by errors about statements that would take too much memory.
-var ErrLimit = errors.New("the query takes too much")
+var ErrLimit = problem.New("query.limit", "the query takes too much")
 
 // MaxScriptBytes bounds a script.
 const MaxScriptBytes = 16 << 20

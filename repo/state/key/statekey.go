@@ -2,9 +2,10 @@ package key
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"unicode/utf8"
+
+	"aergo/net/problem"
 )
 
 // Kind is the first byte of a state key and says what the value under it is.
@@ -47,9 +48,9 @@ const (
 
 var (
 	// ErrTooLong is wrapped when a key or a name is above its limit.
-	ErrTooLong = errors.New("too long")
+	ErrTooLong = problem.New("rowkey.too-long", "too long")
 	// ErrBadName is wrapped when a table name is not allowed.
-	ErrBadName = errors.New("name is not allowed")
+	ErrBadName = problem.New("rowkey.bad-name", "name is not allowed")
 )
 
 // CheckTable says whether name may name a table: 1 to MaxTableBytes bytes of UTF-8 with

@@ -10,6 +10,8 @@ import (
 	"math/big"
 	"strconv"
 	"unicode/utf8"
+
+	"aergo/net/problem"
 )
 
 // Type is the type of a component. Its order is the order of the types in a tuple.
@@ -46,7 +48,7 @@ const (
 )
 
 // ErrMalformed is wrapped by the errors of Decode and Split.
-var ErrMalformed = errors.New("malformed key")
+var ErrMalformed = problem.New("rowkey.malformed", "malformed key")
 
 // Component is one element of a tuple. Components are comparable with ==, and equal
 // exactly when their encodings are. The zero Component is not valid.

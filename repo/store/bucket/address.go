@@ -1,18 +1,19 @@
 package bucket
 
 import (
-	"errors"
 	"fmt"
 	"net/url"
 	"path"
 	"strings"
+
+	"aergo/net/problem"
 )
 
 // Scheme begins the addresses of object stores.
 const Scheme = "s3://"
 
 // ErrAddress says that an address does not name a place in an object store.
-var ErrAddress = errors.New("not the address of an object store")
+var ErrAddress = problem.New("bucket.address", "not the address of an object store")
 
 // Address is a place in an object store, written as s3://BUCKET/PATH?endpoint=URL&region=REGION.
 type Address struct {

@@ -9,10 +9,12 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"aergo/net/problem"
 )
 
 // ErrPromise says that a server does not keep the conditions of writes.
-var ErrPromise = errors.New("the object store does not keep its promise of conditional writes")
+var ErrPromise = problem.New("bucket.promise", "the object store does not keep its promise of conditional writes")
 
 // checkWriters is how many write at the same time in a check.
 const checkWriters = 8

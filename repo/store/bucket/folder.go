@@ -12,16 +12,18 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"aergo/net/problem"
 )
 
 var (
 	// ErrLost says that another process has taken a lock over, since its holder showed no sign of life.
-	ErrLost = errors.New("another machine has taken over: nothing was changed")
+	ErrLost = problem.New("bucket.lost", "another machine has taken over: nothing was changed")
 	// ErrConflict says that another process has changed a file that this one was about to change.
-	ErrConflict = errors.New("another machine has changed the same file: nothing was changed")
+	ErrConflict = problem.New("bucket.conflict", "another machine has changed the same file: nothing was changed")
 	// ErrUnclear says that the store does not answer, so that nobody knows whether a change has happened. It
 	// has happened as a whole or not at all.
-	ErrUnclear = errors.New("the object store does not answer: the change has happened as a whole, or not at all")
+	ErrUnclear = problem.New("bucket.unclear", "the object store does not answer: the change has happened as a whole, or not at all")
 )
 
 // Options of a Folder. The zero value is good.

@@ -3,24 +3,26 @@ package bucket
 import (
 	"context"
 	"errors"
+
+	"aergo/net/problem"
 )
 
 var (
 	// ErrAbsent says that an object does not exist.
-	ErrAbsent = errors.New("no such object")
+	ErrAbsent = problem.New("bucket.absent", "no such object")
 	// ErrRaced says that the condition of a write did not hold: somebody else was faster.
 	ErrRaced = errors.New("the object has changed")
 	// ErrBusy says that the server has turned a request away since another one for the object was under way.
 	// It says nothing about the condition of a write, or about whether the object is there.
-	ErrBusy = errors.New("the object store is busy with another request for the object")
+	ErrBusy = problem.New("bucket.busy", "the object store is busy with another request for the object")
 	// ErrUnchanged says that an object is still the one that the caller has.
 	ErrUnchanged = errors.New("the object has not changed")
 	// ErrRefused says that the server has understood a request and does not permit it.
-	ErrRefused = errors.New("refused by the object store")
+	ErrRefused = problem.New("bucket.refused", "refused by the object store")
 )
 
 // ErrSilent says that a server has not answered.
-var ErrSilent = errors.New("the object store does not answer")
+var ErrSilent = problem.New("bucket.silent", "the object store does not answer")
 
 // Usage is what the requests to an object store have cost until now, those included that were repeated.
 type Usage struct {

@@ -11,6 +11,7 @@ import (
 	"math"
 	"slices"
 
+	"aergo/net/problem"
 	"aergo/repo/object"
 )
 
@@ -33,7 +34,7 @@ const (
 )
 
 // ErrDamaged says that an object is not what this package has written.
-var ErrDamaged = errors.New("damaged object in the store")
+var ErrDamaged = problem.New("bucket.damaged", "damaged object in the store")
 
 // root is the object that says what the folder holds. Once it is written nothing in it changes.
 type root struct {

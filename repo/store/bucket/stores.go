@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+
+	"aergo/net/problem"
 )
 
 // ErrOccupied says that a place in an object store cannot hold parts of this folder.
-var ErrOccupied = errors.New("the place is taken")
+var ErrOccupied = problem.New("bucket.occupied", "the place is taken")
 
 // stores are the places where the objects of a folder lie. One has the root, and parts; the root names the
 // others, which have parts alone.

@@ -8,6 +8,7 @@ import (
 
 	"aergo/contract/table/format"
 	"aergo/contract/table/format/formula"
+	"aergo/net/problem"
 )
 
 // Place is where a table stands on its sheet. Rows and columns are counted from 1.
@@ -133,7 +134,7 @@ func (p *Place) isSpare(cells []Cell, key []string) bool {
 }
 
 // ErrNoResult is wrapped when a table needs the result of a formula that no spreadsheet has calculated.
-var ErrNoResult = fmt.Errorf("%w: formula without a result", format.ErrForeign)
+var ErrNoResult = problem.Register("sheets.no-result", fmt.Errorf("%w: formula without a result", format.ErrForeign))
 
 // Read reads the table of a workbook. A column of formulas that lack results is left out, with a note. Where
 // such a formula stands in the key or among typed values, Read fails with ErrNoResult.

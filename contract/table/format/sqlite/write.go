@@ -13,10 +13,11 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"aergo/contract/table/format"
+	"aergo/net/problem"
 )
 
 // ErrLocked is wrapped when another program keeps a database from being read or changed.
-var ErrLocked = errors.New("another program has locked the database")
+var ErrLocked = problem.New("sqlite.locked", "another program has locked the database")
 
 // Updated says what an update has done to a table.
 type Updated struct {

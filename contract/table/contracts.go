@@ -1,0 +1,25 @@
+package table
+
+// Contracts and rules are stored as ordinary rows and schema fields. Merges must recognize them without
+// importing the languages that run them.
+const (
+	// ContractTable has a row for each contract, keyed by its name.
+	ContractTable = "aergo.contracts"
+	// ClosedRule is the ID of the rule that lets only a contract's functions change a table.
+	ClosedRule = "closed"
+	// HandedOverRule is the ID of the rule that keeps out rows that have moved to another ledger.
+	HandedOverRule = "handed over"
+)
+
+// ChangesRules reports whether an operation changes the rules of its table.
+func ChangesRules(op *Op) bool {
+	if op.Code != Define {
+		return false
+	}
+	for i := range op.Fields {
+		if _, ok := RuleID(op.Fields[i].Name); ok {
+			return true
+		}
+	}
+	return false
+}
