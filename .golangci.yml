@@ -37,7 +37,7 @@ linters:
         - (*os.Root).Close
         - (*io.PipeReader).Close
         - (github.com/go-git/go-billy/v5.File).Close
-        - (aergo/repo/exchange.Remote).Close
+        - (aergo/ops/exchange.Remote).Close
         - (*aergo/repo.Repo).Close
         - (*aergo/repo/store/derived.Index).Close
         - (aergo/repo/store.Writer).Rollback

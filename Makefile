@@ -52,37 +52,37 @@ stores: bin/stores/versitygw ## repositories in object stores, on a real server:
 
 .PHONY: browser
 browser: ## the daemon's pages, read in a real browser: Debian's chromium, or AERGO_CHROMIUM
-	$(GO) test -tags browser -count 1 -run Browser ./net/gateway ./net/localweb
+	$(GO) test -tags browser -count 1 -run Browser ./server/gateway ./server/localweb
 
 .PHONY: accessibility
 accessibility: ## the stories of sheets, audited by axe-core: needs what browser needs, npm and the npm registry
 	axe=$$(mktemp -d) && trap 'rm -r "$$axe"' EXIT && \
 	npm install --prefix "$$axe" --no-audit --no-fund --ignore-scripts axe-core@4.14.1 && \
-	AERGO_AXE="$$axe/node_modules/axe-core/axe.min.js" $(GO) test -tags browser -count 1 -run BrowserSheet ./net/localweb
+	AERGO_AXE="$$axe/node_modules/axe-core/axe.min.js" $(GO) test -tags browser -count 1 -run BrowserSheet ./server/localweb
 
 .PHONY: office
 office: ## workbooks, edited in turn in LibreOffice and in aergo: needs Debian's libreoffice-calc and python3-uno, or AERGO_PYTHON
 	$(GO) test -tags office -count 1 -run Office ./cmd/aergo
 
 .PHONY: clients
-clients: ## psql, pgjdbc, SQLAlchemy and pandas look at a repository: net/postgres/clients_test.go names Debian's packages
-	$(GO) test -tags clients -count 1 -run TestClients ./net/postgres
+clients: ## psql, pgjdbc, SQLAlchemy and pandas look at a repository: server/postgres/clients_test.go names Debian's packages
+	$(GO) test -tags clients -count 1 -run TestClients ./server/postgres
 
 .PHONY: signin
 signin: ## people sign in at real servers of LDAP and OpenID Connect, and follow docs/hosting.md: needs Debian's slapd, nginx and chromium, node, npm and the npm registry
 	provider=$$(mktemp -d) && trap 'rm -r "$$provider"' EXIT && \
 	npm install --prefix "$$provider" --no-audit --no-fund --ignore-scripts oidc-provider@8.8.1 && \
-	AERGO_NODE_MODULES="$$provider/node_modules" $(GO) test -tags signin,browser -count 1 -run TestReal ./net/daemon
+	AERGO_NODE_MODULES="$$provider/node_modules" $(GO) test -tags signin,browser -count 1 -run TestReal ./server/daemon
 
 .PHONY: agents
 agents: ## the examples of docs/agents.md with real servers: needs Debian's slapd, postgresql and exim4-daemon-light, node, npm and the npm registry
 	provider=$$(mktemp -d) && trap 'rm -r "$$provider"' EXIT && \
 	npm install --prefix "$$provider" --no-audit --no-fund --ignore-scripts oidc-provider@8.8.1 && \
-	PATH="$$PATH:/usr/sbin" AERGO_NODE_MODULES="$$provider/node_modules" $(GO) test -tags signin -count 1 -run TestReal ./net/agent
+	PATH="$$PATH:/usr/sbin" AERGO_NODE_MODULES="$$provider/node_modules" $(GO) test -tags signin -count 1 -run TestReal ./server/agent
 
 .PHONY: ethereum-tools
 ethereum-tools: build ## forge, cast, ethers, viem and Hardhat get anvil's receipts: needs Node.js, npm and the npm registry; EXECUTION_APIS=DIR compares shapes, too
-	tools=$$(mktemp -d) && trap 'rm -rf "$$tools"' EXIT && cp -R net/ethereum/testdata/tools/. "$$tools" && cd "$$tools" && \
+	tools=$$(mktemp -d) && trap 'rm -rf "$$tools"' EXIT && cp -R server/ethereum/testdata/tools/. "$$tools" && cd "$$tools" && \
 	npm install --no-audit --no-fund --ignore-scripts && export PATH="$(CURDIR)/bin:$$PATH" && \
 	node compare.mjs $(if $(EXECUTION_APIS),&& node shapes.mjs "$(abspath $(EXECUTION_APIS))")
 
@@ -92,7 +92,7 @@ proxies: ## clones and pushes over HTTPS, through real proxies: needs Debian's n
 
 .PHONY: node
 node: ## the TypeScript client of a contract, compiled and used against a daemon, and random contracts as WebAssembly: needs Node.js, npm and the npm registry
-	$(GO) test -tags node -count 1 -run TypeScript ./net/gateway
+	$(GO) test -tags node -count 1 -run TypeScript ./server/gateway
 	$(GO) test -tags node -count 1 -run Wasm ./internal/test/programs
 
 # The folder GeneralStateTests of a clone of github.com/ethereum/tests, and the fork that they run in.
@@ -137,7 +137,7 @@ neighbours: ## how long a reader of one repository waits while another one is un
 MODULE_FOLDER = $$($(GO) mod download -json $(1) | sed -n 's/.*"Dir": "\(.*\)",/\1/p')
 WASM_FILES = AERGO_WASM_TESTS=$(call MODULE_FOLDER,github.com/tetratelabs/wazero)/internal/integration_test/spectest/v2/testdata \
 	AERGO_WASMVM=$(call MODULE_FOLDER,github.com/CosmWasm/wasmvm/v3@v3.0.8)/testdata
-WASM_TESTS = $(GO) test -tags official -count 1 -v -timeout 60m ./contract/wasm ./contract/wasm/machine
+WASM_TESTS = $(GO) test -tags official -count 1 -v -timeout 60m ./contract/wasm ./contract/wasm/interp
 PROGRAMS ?= 100000
 
 .PHONY: wasm
@@ -151,7 +151,7 @@ wasmarm: wasm ## the same on arm64, with the same answers and steps: needs Debia
 
 .PHONY: wasmrandom
 wasmrandom: ## PROGRAMS random modules, metered on both engines and plain
-	AERGO_SEED=fresh $(GO) test ./contract/wasm/machine -count 1 -v -run Random -programs $(PROGRAMS) -timeout 60m
+	AERGO_SEED=fresh $(GO) test ./contract/wasm/interp -count 1 -v -run Random -programs $(PROGRAMS) -timeout 60m
 
 .PHONY: wasmbench
 wasmbench: ## the figures of docs/wasm.md
@@ -184,7 +184,7 @@ bench: ## every measurement, into docs/benchmarks and docs/dtt.md; those of sing
 	AERGO_NETWORK_REPORT=$(CURDIR)/docs/benchmarks/networks.md $(GO) test -run '^$$' -bench 'Network$$' -benchtime 1x -timeout 60m ./cmd/aergo
 	AERGO_REPLAY_DATA=$(AERGO_REPLAY_DATA) AERGO_DTT_REPORT=$(CURDIR)/docs/dtt.md $(GO) test -run '^$$' -bench Compare -timeout 60m ./internal/test/dttbench
 	AERGO_VALIDATE_REPORT=$(CURDIR)/docs/benchmarks/validation.md $(GO) test -run '^$$' -bench ValidateTransfers -benchtime 1x -timeout 60m ./branch
-	AERGO_CALLS_REPORT=$(CURDIR)/docs/benchmarks/calls.md $(GO) test -run '^$$' -bench TransfersOfStrangers -benchtime 1x -timeout 60m ./repo/contracts
+	AERGO_CALLS_REPORT=$(CURDIR)/docs/benchmarks/calls.md $(GO) test -run '^$$' -bench TransfersOfStrangers -benchtime 1x -timeout 60m ./ops/contracts
 	AERGO_MERGE_REPORT=$(CURDIR)/docs/benchmarks/merges.md $(GO) test -run '^$$' -bench Merge -benchtime 3x -timeout 60m ./internal/test/mergebench
 	$(GO) test -count 1 -run 'BenchmarkSummary|ReadmeFigures' ./cmd/aergo -update-readme
 	$(GO) test -run '^$$' -bench . -skip 'ValidateTransfers|TransfersOfStrangers' -timeout 60m ./branch/... ./contract/... ./dtt ./dtt/optimistic ./internal/test/replay ./merge ./repo/...
@@ -199,11 +199,11 @@ sim: ## consensus: 20,000 clusters of each engine from seeds, with all that netw
 
 .PHONY: messages
 messages: ## 10,000 worlds of ledgers whose relays crash, double, delay and lie
-	$(GO) test ./repo/links/relay -count 1 -run TestSimulation -seeds 10000 -timeout 1h
+	$(GO) test ./bridge/relay -count 1 -run TestSimulation -seeds 10000 -timeout 1h
 
 .PHONY: message-latency
 message-latency: ## a message between two networks on this machine, against a push
-	$(GO) test ./net/following -run '^$$' -bench Message -benchtime 21x
+	$(GO) test ./server/relayer -run '^$$' -bench Message -benchtime 21x
 
 .PHONY: soak
 soak: ## nodes of a network that go down, lose their power and do not hear each other, for 5 minutes
@@ -223,17 +223,17 @@ histories: ## 40 random histories of 1,500 operations through the door, against 
 
 .PHONY: sqlite
 sqlite: ## 100,000 random queries and 10,000 scripts that change rows, against plain SQLite
-	AERGO_SEED=fresh $(GO) test ./repo/sqlquery -count 1 -v -run 'AgreeWithSQLite|AllWays' -queries 100000 -timeout 60m
-	AERGO_SEED=fresh $(GO) test ./repo/sqledit -count 1 -v -run AgreeWithSQLite -changes 10000 -timeout 60m
+	AERGO_SEED=fresh $(GO) test ./sql/sqlquery -count 1 -v -run 'AgreeWithSQLite|AllWays' -queries 100000 -timeout 60m
+	AERGO_SEED=fresh $(GO) test ./sql/sqledit -count 1 -v -run AgreeWithSQLite -changes 10000 -timeout 60m
 
 .PHONY: calls
 calls: ## 100,000 random calls of contracts with 1 to 16 workers, 1,000 pairs of branches that keep to rules, 100,000 queries
-	AERGO_SEED=fresh $(GO) test ./repo/contracts -count 1 -v -calls 100000 -pairs 1000 -timeout 60m
-	AERGO_SEED=fresh $(GO) test ./contract/script -count 1 -v -run AgreeWithSQLite -queries 100000 -timeout 60m
+	AERGO_SEED=fresh $(GO) test ./ops/contracts -count 1 -v -calls 100000 -pairs 1000 -timeout 60m
+	AERGO_SEED=fresh $(GO) test ./contract/aergosql -count 1 -v -run AgreeWithSQLite -queries 100000 -timeout 60m
 
 .PHONY: judge
 judge: ## merges against the book of internal/test/book: 200,000 histories of each kind by the law alone, 10,000 through the door
-	AERGO_SEED=fresh GOGC=400 $(GO) test ./branch/law -count 1 -v -run Histories -histories 200000 -timeout 3h
+	AERGO_SEED=fresh GOGC=400 $(GO) test ./table/cellmerge -count 1 -v -run Histories -histories 200000 -timeout 3h
 	AERGO_SEED=fresh GOGC=400 $(GO) test ./merge/edition2 -count 1 -run Histories -histories 3334 -timeout 3h
 
 .PHONY: fmt

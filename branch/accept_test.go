@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"aergo/branch/parallel"
+	"aergo/internal/parallel"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/key"

@@ -34,7 +34,7 @@ func (v *aloneView) slotOf(k []byte) (uint32, error) {
 	return id, nil
 }
 
-// Exists implements contract.View.
+// Exists implements execution.View.
 func (v *aloneView) Exists(k []byte) (bool, error) {
 	id, err := v.slotOf(k)
 	if err != nil {
@@ -43,7 +43,7 @@ func (v *aloneView) Exists(k []byte) (bool, error) {
 	return v.stage.slot(id).exists, nil
 }
 
-// Field implements contract.View.
+// Field implements execution.View.
 func (v *aloneView) Field(k []byte, name string) ([]byte, bool, error) {
 	id, err := v.slotOf(k)
 	if err != nil || !v.stage.slot(id).exists {
@@ -52,7 +52,7 @@ func (v *aloneView) Field(k []byte, name string) ([]byte, bool, error) {
 	return v.stage.runtime.Lookup(v.stage.slot(id).row, name)
 }
 
-// Row implements contract.View.
+// Row implements execution.View.
 func (v *aloneView) Row(k []byte) ([]byte, bool, error) {
 	id, err := v.slotOf(k)
 	if err != nil {
@@ -61,7 +61,7 @@ func (v *aloneView) Row(k []byte) ([]byte, bool, error) {
 	return v.stage.slot(id).row, v.stage.slot(id).exists, nil
 }
 
-// Rows implements contract.View.
+// Rows implements execution.View.
 func (v *aloneView) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	return v.stage.eachRow(v.ctx, 0, prefix, fn)
 }

@@ -4,15 +4,15 @@ import (
 	"fmt"
 	"testing"
 
-	"aergo/contract"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // wanderer runs calls besides operations: a call names a row, whose field "next" names
@@ -20,17 +20,17 @@ import (
 // only when it runs.
 type wanderer struct{ Runtime }
 
-func (w wanderer) Declare(tx *object.Transaction, dict any, resolver contract.Resolver, add func(contract.Access)) {
+func (w wanderer) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) {
 	if tx.Kind == object.TransactionCall {
-		add(contract.Access{Part: contract.PartAll})
+		add(execution.Access{Part: execution.PartAll})
 		return
 	}
 	w.Runtime.Declare(tx, dict, resolver, add)
 }
 
-func (w wanderer) Declarer(contract.View) contract.Declarer { return byItself{w} }
+func (w wanderer) Declarer(execution.View) execution.Declarer { return byItself{w} }
 
-func (w wanderer) Run(tx *object.Transaction, dict any, view contract.View, m *contract.Merging, out *contract.Outcome) error {
+func (w wanderer) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
 	if tx.Kind != object.TransactionCall {
 		return w.Runtime.Run(tx, dict, view, m, out)
 	}
@@ -49,9 +49,9 @@ func (w wanderer) Run(tx *object.Transaction, dict any, view contract.View, m *c
 			name = string(text)
 			continue
 		}
-		e := out.Add(id, contract.EffectFields)
+		e := out.Add(id, execution.EffectFields)
 		e.Ensure = true
-		e.Fields = append(e.Fields, contract.FieldEffect{Name: "n", Kind: contract.FieldIncr, Value: value.AppendUint(nil, 1)})
+		e.Fields = append(e.Fields, execution.FieldEffect{Name: "n", Kind: execution.FieldIncr, Value: value.AppendUint(nil, 1)})
 		return nil
 	}
 	out.Exclude(object.Exclusion{Reason: object.ReasonLimit})

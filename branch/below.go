@@ -7,12 +7,12 @@ import (
 	"slices"
 	"sort"
 
-	"aergo/branch/changed"
+	"aergo/branch/dirtyrows"
 	"aergo/consensus/directory"
-	"aergo/contract"
 	"aergo/dtt"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/execution"
 )
 
 // A transaction may read all rows whose keys begin with a prefix. A change of such a row conflicts with it at
@@ -36,18 +36,18 @@ func (s *stage) passBelow(i int) {
 		return
 	}
 	for _, prefix := range s.items[i].below {
-		s.builder.Add(s.unitOf(reach{slot: noSlot, part: contract.PartBelow, field: prefix}, i), dtt.Read)
+		s.builder.Add(s.unitOf(reach{slot: noSlot, part: execution.PartBelow, field: prefix}, i), dtt.Read)
 	}
 	last := uint32(noSlot)
 	for _, r := range s.reaches[s.starts[i]:s.starts[i+1]] {
-		if r.mode == contract.Read || r.slot == last {
+		if r.mode == execution.Read || r.slot == last {
 			continue
 		}
 		last = r.slot
 		k := s.slot(r.slot).key
 		for _, n := range s.lengths {
 			if n <= len(k) && s.ranges[string(k[:n])] {
-				s.builder.Add(s.unitOf(reach{slot: noSlot, part: contract.PartBelow, field: string(k[:n])}, i), dtt.Delta)
+				s.builder.Add(s.unitOf(reach{slot: noSlot, part: execution.PartBelow, field: string(k[:n])}, i), dtt.Delta)
 			}
 		}
 	}
@@ -62,24 +62,24 @@ func (s *stage) eachRow(ctx context.Context, at dtt.Space, prefix []byte, fn fun
 		ids = slices.Clone(ids)
 	}
 
-	rowOf := func(id uint32) (r changed.Row) {
+	rowOf := func(id uint32) (r dirtyrows.Row) {
 		r.Data, r.Exists = s.cell(at, id).read()
 		return r
 	}
-	own := func(seek contract.Seek) iter.Seq[changed.Entry] {
-		return changed.From(seek, ids, func(id uint32) []byte { return s.slot(id).key }, rowOf)
+	own := func(seek execution.Seek) iter.Seq[dirtyrows.Entry] {
+		return dirtyrows.From(seek, ids, func(id uint32) []byte { return s.slot(id).key }, rowOf)
 	}
-	return changed.OverEach(ctx, own, s.base, prefix, fn)
+	return dirtyrows.OverEach(ctx, own, s.base, prefix, fn)
 }
 
 // authorship is a transaction's signer, as the Directory knows them. The key is zero until it is signed.
 type authorship struct {
 	known  *directory.Directory
 	author [object.PublicSize]byte
-	block  contract.Block
+	block  execution.Block
 }
 
-// Identity implements contract.View.
+// Identity implements execution.View.
 func (s *authorship) Identity(k [object.PublicSize]byte) (string, bool, error) {
 	signed := s.author == k || s.author == ([object.PublicSize]byte{})
 	if !signed || s.known == nil {
@@ -88,14 +88,14 @@ func (s *authorship) Identity(k [object.PublicSize]byte) (string, bool, error) {
 	return s.known.NameOf(k), true, nil
 }
 
-// Administers implements contract.View. The signer is unknown until Ledger.Commit, which checks the pending
+// Administers implements execution.View. The signer is unknown until Ledger.Commit, which checks the pending
 // transactions again.
 func (s *authorship) Administers() bool {
 	return s.known == nil || s.author == ([object.PublicSize]byte{}) || s.known.Administers(s.author)
 }
 
-// Block implements contract.View.
-func (s *authorship) Block() contract.Block {
+// Block implements execution.View.
+func (s *authorship) Block() execution.Block {
 	b := s.block
 	if s.known != nil {
 		b.Lineage = s.known.Lineage
@@ -103,7 +103,7 @@ func (s *authorship) Block() contract.Block {
 	return b
 }
 
-// Bearer implements contract.View.
+// Bearer implements execution.View.
 func (s *authorship) Bearer(k [object.PublicSize]byte) (string, uint64) {
 	if s.known == nil {
 		return "", directory.Forever
@@ -112,17 +112,17 @@ func (s *authorship) Bearer(k [object.PublicSize]byte) (string, uint64) {
 	return b.Name, b.Until
 }
 
-// Member implements contract.View.
-func (s *authorship) Member(name string) (contract.Member, bool) {
+// Member implements execution.View.
+func (s *authorship) Member(name string) (execution.Member, bool) {
 	if s.known == nil {
-		return contract.Member{}, false
+		return execution.Member{}, false
 	}
 	who, known := s.known.Person(name)
 	if !known {
-		return contract.Member{}, false
+		return execution.Member{}, false
 	}
 
-	m := contract.Member{IsTimed: who.Since != 0 || who.Until != 0}
+	m := execution.Member{IsTimed: who.Since != 0 || who.Until != 0}
 	may, counts := who.At(s.block.TimeMillis)
 	if counts {
 		m.Key, m.Roles, m.Permission = who.Key, who.Roles, may.String()
@@ -130,7 +130,7 @@ func (s *authorship) Member(name string) (contract.Member, bool) {
 	return m, counts
 }
 
-// CallSteps implements contract.View.
+// CallSteps implements execution.View.
 func (s *authorship) CallSteps() uint64 {
 	if s.known == nil {
 		return 0
@@ -154,13 +154,13 @@ type baseView struct {
 	authorship
 }
 
-// Exists implements contract.View.
+// Exists implements execution.View.
 func (v *baseView) Exists(k []byte) (bool, error) {
 	_, ok, err := v.tree.Get(v.ctx, k)
 	return ok, err
 }
 
-// Field implements contract.View.
+// Field implements execution.View.
 func (v *baseView) Field(k []byte, name string) ([]byte, bool, error) {
 	row, ok, err := v.tree.Get(v.ctx, k)
 	if err != nil || !ok {
@@ -169,28 +169,28 @@ func (v *baseView) Field(k []byte, name string) ([]byte, bool, error) {
 	return v.runtime.Lookup(row, name)
 }
 
-// Row implements contract.View.
+// Row implements execution.View.
 func (v *baseView) Row(k []byte) ([]byte, bool, error) { return v.tree.Get(v.ctx, k) }
 
-// Rows implements contract.View.
+// Rows implements execution.View.
 func (v *baseView) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	return changed.Over(v.ctx, nil, v.tree, prefix, fn)
+	return dirtyrows.Over(v.ctx, nil, v.tree, prefix, fn)
 }
 
 // byItself declares what a transaction touches as far as it tells by itself.
 type byItself struct{ Runtime }
 
-// Declare implements contract.Declarer.
-func (d byItself) Declare(tx *object.Transaction, dict any, resolver contract.Resolver, add func(contract.Access)) error {
+// Declare implements execution.Declarer.
+func (d byItself) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) error {
 	d.Runtime.Declare(tx, dict, resolver, add)
 	return nil
 }
 
-// DeclareRuled implements contract.Declarer.
-func (d byItself) DeclareRuled(*contract.Ruling, func(contract.Access)) error { return nil }
+// DeclareRuled implements execution.Declarer.
+func (d byItself) DeclareRuled(*execution.Ruling, func(execution.Access)) error { return nil }
 
 // Touching returns the declarer for the transactions of a block.
-func (l *Ledger) Touching(ctx context.Context, b Block) (contract.Declarer, error) {
+func (l *Ledger) Touching(ctx context.Context, b Block) (execution.Declarer, error) {
 	if b.Parent.IsZero() {
 		return byItself{l.Runtime}, nil
 	}
@@ -203,6 +203,6 @@ func (l *Ledger) Touching(ctx context.Context, b Block) (contract.Declarer, erro
 }
 
 // DeclarerOver returns the declarer for transactions that run on a state. known identifies their authors.
-func DeclarerOver(ctx context.Context, runtime Runtime, base state.Tree, known *directory.Directory) contract.Declarer {
+func DeclarerOver(ctx context.Context, runtime Runtime, base state.Tree, known *directory.Directory) execution.Declarer {
 	return runtime.Declarer(&baseView{ctx: ctx, runtime: runtime, tree: base, authorship: authorship{known: known}})
 }

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"testing"
 
-	"aergo/contract/table"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // bookOf returns a book with a table of rows, and a batch on it.

@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"aergo/consensus/directory"
-	"aergo/contract"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table/execution"
 )
 
 // The blocks of a Directory differ from other blocks as follows. They have no
@@ -157,7 +157,7 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 
 	return c.Transactions(ctx, batch, 0, batch.Count, WithNames(l.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
 		own := true
-		l.Runtime.Declare(tx, dict, nil, func(a contract.Access) {
+		l.Runtime.Declare(tx, dict, nil, func(a execution.Access) {
 			own = own && (isOwn(a.Key) || readsSchema(&a))
 		})
 		if !own {
@@ -169,9 +169,9 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 
 // readsSchema says whether an access is to a table's schema, which every transaction reads and a
 // Directory does not have.
-func readsSchema(a *contract.Access) bool {
+func readsSchema(a *execution.Access) bool {
 	kind, _, _, err := rowkey.Split(a.Key)
-	return err == nil && kind == rowkey.KindSchema && a.Mode == contract.Read
+	return err == nil && kind == rowkey.KindSchema && a.Mode == execution.Read
 }
 
 // CommitDirectory signs everything pending as one batch, and seals one block of the Directory

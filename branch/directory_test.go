@@ -5,12 +5,12 @@ import (
 	"testing"
 
 	"aergo/consensus/directory"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // town is a book whose Directory changes.

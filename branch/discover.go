@@ -7,16 +7,16 @@ import (
 	"slices"
 	"sync"
 
-	"aergo/branch/changed"
-	"aergo/branch/discovery"
-	"aergo/contract"
+	"aergo/branch/accesslist"
+	"aergo/branch/dirtyrows"
 	"aergo/dtt"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/execution"
 )
 
 // A call that cannot tell what it touches runs alone. Where a stage has many of them, its proposer finds out
-// by running it (package discovery), keeps the results, and publishes what each call has touched. Validators
+// by running it (package accesslist), keeps the results, and publishes what each call has touched. Validators
 // use these lists in place of what the calls declare, so that they run side by side there, too.
 
 // AccessEdition is the first edition whose blocks may publish access lists.
@@ -85,7 +85,7 @@ func (x *Executor) isWorthDiscovery() bool {
 // discover runs and applies a stage without a tree, and builds that from what the transactions have touched.
 func (x *Executor) discover(ctx context.Context, spans []Span) error {
 	s := x.scratch
-	execute := func(i int, v *discovery.View) error {
+	execute := func(i int, v *accesslist.View) error {
 		h := &s.hands[v.Worker()]
 		h.open = openView{View: v, runtime: s.runtime}
 		defer func() { h.open = openView{} }()
@@ -97,7 +97,7 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 		return nil
 	}
 	listed, note := x.listing(spans)
-	rows, err := discovery.Run(ctx, x.pool, x.tree, len(s.items), execute, note)
+	rows, err := accesslist.Run(ctx, x.pool, x.tree, len(s.items), execute, note)
 	if *s = *listed; err != nil {
 		return err
 	}
@@ -119,13 +119,13 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 // listing returns the stage without its items, and a function that adds each again: a call with the list of
 // what it has touched. The other transactions, and calls that get no list, keep what they have declared. The
 // function changes the stage's slots, which no transaction looks at meanwhile.
-func (x *Executor) listing(spans []Span) (*stage, func(i int, t *discovery.Touched) error) {
+func (x *Executor) listing(spans []Span) (*stage, func(i int, t *accesslist.Touched) error) {
 	s, listed := x.scratch, *x.scratch
 	listed.items, listed.starts = make([]item, 0, len(s.items)), make([]uint32, 1, len(s.starts))
 	listed.reaches, listed.alone = make([]reach, 0, 2*usualAccesses*len(s.items)), 0
 
-	var declared []contract.Access
-	return &listed, func(i int, t *discovery.Touched) error {
+	var declared []execution.Access
+	return &listed, func(i int, t *accesslist.Touched) error {
 		it := s.items[i]
 		if it.runsCall(&spans[it.span]) && !it.isPremise { // a list would not tell that to those behind it
 			it.list = x.discovered.Add(x.count+i, t)
@@ -134,7 +134,7 @@ func (x *Executor) listing(spans []Span) (*stage, func(i int, t *discovery.Touch
 			listed.reaches = append(listed.reaches, s.reaches[s.starts[i]:s.starts[i+1]]...)
 		} else {
 			it.alone, it.below = false, nil
-			x.discovered.Declare(it.list, func(a contract.Access) { declared = append(declared, a) })
+			x.discovered.Declare(it.list, func(a execution.Access) { declared = append(declared, a) })
 		}
 		listed.add(it, declared)
 		if it.list != nil || it.alone {
@@ -149,19 +149,19 @@ func (x *Executor) listing(spans []Span) (*stage, func(i int, t *discovery.Touch
 
 // checkTouched fails if an item has touched a row that it does not declare: no validator would take its
 // block.
-func (s *stage) checkTouched(i int, t *discovery.Touched) error {
+func (s *stage) checkTouched(i int, t *accesslist.Touched) error {
 	v := view{stage: s, declared: s.reaches[s.starts[i]:s.starts[i+1]], below: s.items[i].below}
-	declares := func(k string, atLeast contract.Mode) bool {
+	declares := func(k string, atLeast execution.Mode) bool {
 		id, ok := s.table.find([]byte(k))
 		return ok && slices.ContainsFunc(v.declared, func(r reach) bool { return r.slot == id && r.mode >= atLeast })
 	}
 	for _, k := range slices.Concat(t.Read, t.Below) {
-		if !declares(k, contract.Read) && !v.readsBelow([]byte(k)) {
+		if !declares(k, execution.Read) && !v.readsBelow([]byte(k)) {
 			return undeclared([]byte(k), "row")
 		}
 	}
 	for _, k := range t.Written {
-		if !declares(k, contract.Delta) {
+		if !declares(k, execution.Delta) {
 			return undeclared([]byte(k), "row")
 		}
 	}
@@ -187,12 +187,12 @@ func (x *Executor) buildTree(ctx context.Context) (dtt.Tree, error) {
 
 // openView is the state as a transaction sees it while its stage is discovered: all of it.
 type openView struct {
-	*discovery.View
+	*accesslist.View
 	runtime Runtime
 	authorship
 }
 
-// Field implements contract.View.
+// Field implements execution.View.
 func (v *openView) Field(k []byte, name string) ([]byte, bool, error) {
 	row, exists, err := v.Row(k)
 	if err != nil || !exists {
@@ -215,14 +215,14 @@ func (s *stage) applyOpenly(h *hand) error {
 
 	for i, before := range h.after {
 		row, exists, err := applyEffect(s.runtime, before.Data, before.Exists, &effects[i])
-		if errors.Is(err, contract.ErrEffect) {
+		if errors.Is(err, execution.ErrEffect) {
 			h.out.Exclude(tooLarge(&effects[i]))
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		h.after[i] = changed.Row{Data: row, Exists: exists}
+		h.after[i] = dirtyrows.Row{Data: row, Exists: exists}
 	}
 
 	for i, row := range h.after {

@@ -10,15 +10,15 @@ import (
 	"slices"
 	"testing"
 
-	"aergo/contract"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // rambler runs calls besides operations. A call is a random program, of which each step follows from all that
@@ -28,21 +28,21 @@ type rambler struct {
 	rows int // of table t, which operations change too; table o has as many, in groups of five
 }
 
-func (r rambler) Declare(tx *object.Transaction, dict any, resolver contract.Resolver, add func(contract.Access)) {
+func (r rambler) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) {
 	wanderer{r.Runtime}.Declare(tx, dict, resolver, add)
 }
 
-func (r rambler) Declarer(contract.View) contract.Declarer { return byItself{r} }
+func (r rambler) Declarer(execution.View) execution.Declarer { return byItself{r} }
 
 // ramble is a call of a rambler under way.
 type ramble struct {
 	rambler
-	view contract.View
-	out  *contract.Outcome
+	view execution.View
+	out  *execution.Outcome
 	seen []byte // a hash of all that it has read
 }
 
-func (r rambler) Run(tx *object.Transaction, dict any, view contract.View, m *contract.Merging, out *contract.Outcome) error {
+func (r rambler) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
 	if tx.Kind != object.TransactionCall {
 		return r.Runtime.Run(tx, dict, view, m, out)
 	}
@@ -126,18 +126,18 @@ func (c *ramble) step() (err error) {
 	}
 
 	k := c.key()
-	if slices.ContainsFunc(c.out.Effects, func(e contract.Effect) bool { return bytes.Equal(e.Key, k) }) {
+	if slices.ContainsFunc(c.out.Effects, func(e execution.Effect) bool { return bytes.Equal(e.Key, k) }) {
 		return nil
 	}
 	switch amount := num("a", uint64(c.pick(4))); c.pick(3) {
 	case 0:
-		c.out.Add(k, contract.EffectDelete)
+		c.out.Add(k, execution.EffectDelete)
 	case 1:
-		c.out.Add(k, contract.EffectPut).Row, err = table.AppendRow(nil, []value.Field{amount})
+		c.out.Add(k, execution.EffectPut).Row, err = table.AppendRow(nil, []value.Field{amount})
 	default:
-		e := c.out.Add(k, contract.EffectFields)
+		e := c.out.Add(k, execution.EffectFields)
 		e.Ensure = true
-		e.Fields = append(e.Fields, contract.FieldEffect{Name: "paid", Kind: contract.FieldIncr, Value: amount.Enc})
+		e.Fields = append(e.Fields, execution.FieldEffect{Name: "paid", Kind: execution.FieldIncr, Value: amount.Enc})
 	}
 	return err
 }
@@ -191,7 +191,7 @@ func (b *book) listsInTurn(head Block, batch Batch) (lists []string) {
 	overlay := NewOverlay(b.t.Context(), b.Runtime, b.State(head))
 	must.Do(b.t, b.Transactions(b.t.Context(), batch, 0, batch.Count, func(place uint64, tx *object.Transaction, chunk *object.Chunk) error {
 		if tx.Kind == object.TransactionCall {
-			w, out, written := &witness{Overlay: overlay}, &contract.Outcome{}, []string(nil)
+			w, out, written := &witness{Overlay: overlay}, &execution.Outcome{}, []string(nil)
 			must.Do(b.t, b.Runtime.Run(tx, nil, w, nil, out))
 			for _, e := range out.Effects {
 				written = once(written, e.Key)
@@ -415,14 +415,14 @@ func TestNoListsBesideDisputes(t *testing.T) {
 // idler runs transactions that touch nothing.
 type idler struct{ Runtime }
 
-func (idler) Run(*object.Transaction, any, contract.View, *contract.Merging, *contract.Outcome) error {
+func (idler) Run(*object.Transaction, any, execution.View, *execution.Merging, *execution.Outcome) error {
 	return nil
 }
 
 // stray runs operations that read a row which they do not declare.
 type stray struct{ Runtime }
 
-func (s stray) Run(tx *object.Transaction, dict any, view contract.View, m *contract.Merging, out *contract.Outcome) error {
+func (s stray) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
 	if tx.Kind != object.TransactionCall {
 		if _, _, err := view.Row(keyIn("elsewhere", "row")); err != nil {
 			return err
@@ -438,7 +438,7 @@ func TestDiscoveryFindsWhatIsUndeclared(t *testing.T) {
 	batch := b.sign(b.ada, head, p, nil)
 	b.Runtime = stray{b.Runtime}
 	err := b.executor(head, 2).Propose(t.Context(), []Span{{Batch: batch, Count: batch.Count}})
-	if !errors.Is(err, contract.ErrUndeclared) || errors.Is(err, ErrInvalid) {
+	if !errors.Is(err, execution.ErrUndeclared) || errors.Is(err, ErrInvalid) {
 		t.Errorf("error is %v", err)
 	}
 }

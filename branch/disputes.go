@@ -1,21 +1,21 @@
 package branch
 
 import (
-	"aergo/branch/dispute"
-	"aergo/contract"
+	"aergo/branch/conflictsv1"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table/execution"
 )
 
 type (
 	// Dispute is a cell in open dispute.
-	Dispute = dispute.Dispute
+	Dispute = conflictsv1.Dispute
 	// LeftOut is a transaction that a dispute is about.
-	LeftOut = dispute.LeftOut
+	LeftOut = conflictsv1.LeftOut
 )
 
 // note enters in the book of edition 1 what became of item i.
-func (s *stage) note(book *dispute.Book, span *Span, i int) {
+func (s *stage) note(book *conflictsv1.Book, span *Span, i int) {
 	it, d := &s.items[i], &s.decisions[i]
 	id := TxID{Batch: span.Batch.ID, Index: it.index}
 	switch {
@@ -51,23 +51,23 @@ func (s *stage) note(book *dispute.Book, span *Span, i int) {
 
 // cellsOf returns what is left to decide once item i is excluded: of a new rule the rule, and not the row
 // that breaks it.
-func (s *stage) cellsOf(i int, x *object.Exclusion) []dispute.Cell {
-	at := dispute.Cell{Key: string(x.Key), Field: x.Field}
+func (s *stage) cellsOf(i int, x *object.Exclusion) []conflictsv1.Cell {
+	at := conflictsv1.Cell{Key: string(x.Key), Field: x.Field}
 	if x.Reason != object.ReasonRule {
-		return []dispute.Cell{at}
+		return []conflictsv1.Cell{at}
 	}
-	var rules []dispute.Cell
+	var rules []conflictsv1.Cell
 	for _, r := range s.reaches[s.starts[i]:s.starts[i+1]] {
 		switch k := string(s.slot(r.slot).key); {
-		case r.mode == contract.Read:
+		case r.mode == execution.Read:
 		case k == at.Key:
-			return []dispute.Cell{at}
-		case r.part == contract.PartField && k != "" && key.Kind(k[0]) == key.KindSchema:
-			rules = append(rules, dispute.Cell{Key: k, Field: r.field})
+			return []conflictsv1.Cell{at}
+		case r.part == execution.PartField && k != "" && key.Kind(k[0]) == key.KindSchema:
+			rules = append(rules, conflictsv1.Cell{Key: k, Field: r.field})
 		}
 	}
 	if len(rules) == 0 {
-		return []dispute.Cell{at}
+		return []conflictsv1.Cell{at}
 	}
 	return rules
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"aergo/consensus/directory"
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/state"
 )
@@ -24,7 +24,7 @@ const Edition = 2
 // ErrUpgrade says that a block is of a later edition than the repository that receives it.
 var ErrUpgrade = problem.New("branch.upgrade", "it has to be upgraded first")
 
-// LawEdition is the first edition whose merges follow package law.
+// LawEdition is the first edition whose merges follow package cellmerge.
 const LawEdition = 2
 
 // EditionOf returns the edition of the rules that a block was made by. The error wraps

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/branch/law"
 	"aergo/branch/runset"
 	"aergo/consensus/directory"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/cellmerge"
 )
 
 // admission checks what a block takes, entry by entry, and turns it into spans to run.
@@ -24,7 +24,7 @@ type admission struct {
 }
 
 // TxID names a transaction: by its batch, and its place there.
-type TxID = law.Tx
+type TxID = cellmerge.Tx
 
 // admitted is a batch of which a block takes something.
 type admitted struct {

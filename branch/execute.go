@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/branch/accesslist"
 	"aergo/branch/conflicts"
-	"aergo/branch/discovery"
-	"aergo/branch/dispute"
+	"aergo/branch/conflictsv1"
 	"aergo/consensus/directory"
-	"aergo/contract"
 	"aergo/dtt"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
+	"aergo/table/execution"
 )
 
 // StageTransactions is how many transactions of a block run as one stage. A block of more runs stage after
@@ -49,7 +49,7 @@ type Span struct {
 	// Reconciled is what the merge found out beforehand, Settled what one of edition 0 did, and
 	// Resolving what it knows for a resolver.
 	Reconciled *Reconciled
-	Settled    *contract.Settlement
+	Settled    *execution.Settlement
 	Resolving  *Resolving
 }
 
@@ -63,21 +63,21 @@ type Executor struct {
 	nodes             *state.Cache
 	writer            state.NodeWriter
 	options           dtt.Options
-	declarer          contract.Declarer           // for the whole block
-	premises          map[string]contract.Premise // rows that transactions so far may have changed, from which follows what others touch
-	pooled            *pooled                     // nil unless it runs pending transactions
-	known             *directory.Directory        // the identities
-	stageTransactions int                         // StageTransactions, except in tests
-	cutTransactions   int                         // cutTransactions, except in tests
-	discoveryCalls    int                         // discoveryCalls, except in tests
+	declarer          execution.Declarer           // for the whole block
+	premises          map[string]execution.Premise // rows that transactions so far may have changed, from which follows what others touch
+	pooled            *pooled                      // nil unless it runs pending transactions
+	known             *directory.Directory         // the identities
+	stageTransactions int                          // StageTransactions, except in tests
+	cutTransactions   int                          // cutTransactions, except in tests
+	discoveryCalls    int                          // discoveryCalls, except in tests
 
-	published  discovery.Lists // of the block that is followed
-	discovered discovery.Lists // for the block that is proposed
+	published  accesslist.Lists // of the block that is followed
+	discovered accesslist.Lists // for the block that is proposed
 
-	edition  uint64          // of the rules
-	book     *dispute.Book   // of disputes of edition 1
-	open     *conflicts.Book // from edition 2 on
-	merging  *Reconciled     // what a merge has found out, until the book knows of it
+	edition  uint64            // of the rules
+	book     *conflictsv1.Book // of disputes of edition 1
+	open     *conflicts.Book   // from edition 2 on
+	merging  *Reconciled       // what a merge has found out, until the book knows of it
 	tree     state.Tree
 	entries  []object.Entry
 	receipts object.Receipts
@@ -110,7 +110,7 @@ func (l *Ledger) NewExecutor(w store.Writer, next Next) *Executor {
 func (l *Ledger) newExecutor(chain Chain, w store.Writer, next Next, scratch *stage) *Executor {
 	x := &Executor{
 		next: next, chain: chain, pool: l.Workers, writer: w, stageTransactions: StageTransactions, cutTransactions: cutTransactions,
-		scratch: scratch, marks: map[object.Hash]uint64{}, premises: map[string]contract.Premise{}, known: l.Directory, discoveryCalls: discoveryCalls,
+		scratch: scratch, marks: map[object.Hash]uint64{}, premises: map[string]execution.Premise{}, known: l.Directory, discoveryCalls: discoveryCalls,
 	}
 	x.by(l, l.Edition)
 	if l.Nodes == nil {

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/table"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // result is everything that an execution comes to.

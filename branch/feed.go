@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/branch/discovery"
-	"aergo/contract"
+	"aergo/branch/accesslist"
 	"aergo/repo/object"
+	"aergo/table/execution"
 )
 
 // feed reads the transactions of spans ahead of an executor: it decodes their chunks and asks the runtime
@@ -16,9 +16,9 @@ import (
 type feed struct {
 	chain   Chain
 	runtime Runtime
-	touches contract.Declarer
-	lists   *discovery.Lists // that stand in the place of what calls declare
-	placed  int              // transactions that have been given to portions
+	touches execution.Declarer
+	lists   *accesslist.Lists // that stand in the place of what calls declare
+	placed  int               // transactions that have been given to portions
 	spans   []Span
 	pieces  func() (piece, bool, error)
 	ahead   []*portion
@@ -43,7 +43,7 @@ type portion struct {
 	place    int // of its first transaction
 	items    []item
 	ends     []uint32 // behind the accesses of each item
-	accesses []contract.Access
+	accesses []execution.Access
 	keys     []byte // memory of theirs, as far as one piece of it goes
 	err      error
 	done     chan struct{}
@@ -56,8 +56,8 @@ const portionTransactions = 512
 // usualAccesses is how many accesses a transaction of one or two operations declares.
 const usualAccesses = 8
 
-func newFeed(chain Chain, runtime Runtime, touches contract.Declarer, spans []Span, workers int) *feed {
-	return &feed{chain: chain, runtime: runtime, touches: touches, lists: &discovery.Lists{}, spans: spans, pieces: piecesOf(spans), workers: workers}
+func newFeed(chain Chain, runtime Runtime, touches execution.Declarer, spans []Span, workers int) *feed {
+	return &feed{chain: chain, runtime: runtime, touches: touches, lists: &accesslist.Lists{}, spans: spans, pieces: piecesOf(spans), workers: workers}
 }
 
 // piecesOf returns what gives the pieces of spans, in order.
@@ -173,7 +173,7 @@ func (p *portion) read(ctx context.Context, f *feed) {
 	p.accesses = slices.Grow(p.accesses[:0], usualAccesses*int(n))
 	keys := p.keys[:0]
 	defer func() { p.keys = keys[:0] }()
-	take := func(a contract.Access) {
+	take := func(a execution.Access) {
 		// Accesses of one row follow each other, and what the runtime gives is its own.
 		if n := len(p.accesses); n > 0 && string(p.accesses[n-1].Key) == string(a.Key) {
 			a.Key = p.accesses[n-1].Key
@@ -211,7 +211,7 @@ func (p *portion) read(ctx context.Context, f *feed) {
 }
 
 // declare calls take for all that an item may touch.
-func (f *feed) declare(it *item, take func(contract.Access)) error {
+func (f *feed) declare(it *item, take func(execution.Access)) error {
 	span := &f.spans[it.span]
 	switch {
 	case it.list != nil && !it.runsCall(span):
@@ -238,15 +238,15 @@ func (f *feed) declare(it *item, take func(contract.Access)) error {
 }
 
 // declareWide declares the rows that a ruling lets a transaction change beyond what it says.
-func declareWide(ruling *contract.Ruling, take func(contract.Access)) {
+func declareWide(ruling *execution.Ruling, take func(execution.Access)) {
 	for i := range ruling.Effects {
 		e := &ruling.Effects[i]
 		grow := len(e.Row)
 		for _, f := range e.Fields {
 			grow += len(f.Name) + len(f.Value) + wideSlackBytes
 		}
-		take(contract.Access{Key: e.Key, Part: contract.PartExistence, Mode: contract.Write})
-		take(contract.Access{Key: e.Key, Part: contract.PartRow, Mode: contract.Write, GrowBytes: grow})
+		take(execution.Access{Key: e.Key, Part: execution.PartExistence, Mode: execution.Write})
+		take(execution.Access{Key: e.Key, Part: execution.PartRow, Mode: execution.Write, GrowBytes: grow})
 	}
 }
 
@@ -254,7 +254,7 @@ func declareWide(ruling *contract.Ruling, take func(contract.Access)) {
 const wideSlackBytes = 32
 
 // resolver returns what decides the conflicts of the span's transactions, nil for nothing.
-func (s *Span) resolver() contract.Resolver {
+func (s *Span) resolver() execution.Resolver {
 	if s.Resolving == nil {
 		return nil
 	}
@@ -262,7 +262,7 @@ func (s *Span) resolver() contract.Resolver {
 }
 
 // declared returns what item i declares.
-func (p *portion) declared(i int) []contract.Access {
+func (p *portion) declared(i int) []execution.Access {
 	from := uint32(0)
 	if i > 0 {
 		from = p.ends[i-1]
@@ -271,7 +271,7 @@ func (p *portion) declared(i int) []contract.Access {
 }
 
 // each calls fn for every transaction with what it declares, in order, and ends the feed.
-func (f *feed) each(ctx context.Context, fn func(*item, []contract.Access) error) error {
+func (f *feed) each(ctx context.Context, fn func(*item, []execution.Access) error) error {
 	defer f.drain()
 	for {
 		p, err := f.next(ctx)

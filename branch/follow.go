@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/branch/discovery"
+	"aergo/branch/accesslist"
 	"aergo/dtt"
 	"aergo/repo/object"
 )
 
 // Confine gives the executor the access lists that its block publishes, nil for none. It comes before Follow.
-func (x *Executor) Confine(lists *object.Access) { x.published = discovery.ListsOf(lists) }
+func (x *Executor) Confine(lists *object.Access) { x.published = accesslist.ListsOf(lists) }
 
 // Follow runs spans by a published tree, which it checks first. It is called once, with the whole block.
 func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree) error {

@@ -7,14 +7,14 @@ import (
 	"testing"
 
 	"aergo/consensus/directory"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // person returns a signer whose key follows from the name.

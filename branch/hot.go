@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/branch/accesslist"
 	"aergo/branch/contention"
-	"aergo/branch/discovery"
-	"aergo/contract"
 	"aergo/dtt"
 	"aergo/repo/object"
+	"aergo/table/execution"
 )
 
 // Hot finds, from what transactions declare and their access lists, at which rows they meet. It runs nothing
@@ -31,14 +31,14 @@ func (l *Ledger) Hot(ctx context.Context, b Block, tree dtt.Tree, top int) (*con
 	}
 
 	in := newFeed(l.Chain, l.Runtime, touches, spans, l.Workers.Workers())
-	*in.lists = discovery.ListsOf(published)
+	*in.lists = accesslist.ListsOf(published)
 	return hot(ctx, in, tree, top, StageTransactions)
 }
 
 // hot is Hot for the transactions of a feed, in stages of the given size.
 func hot(ctx context.Context, in *feed, tree dtt.Tree, top, stageTransactions int) (*contention.Hotness, error) {
 	s, counter, count := newStage(in.runtime, 1), contention.NewCounter(tree, top), 0
-	err := in.each(ctx, func(it *item, declared []contract.Access) error {
+	err := in.each(ctx, func(it *item, declared []execution.Access) error {
 		s.add(*it, declared)
 		if count++; count%stageTransactions != 0 {
 			return nil
@@ -75,8 +75,8 @@ func (s *stage) countIn(counter *contention.Counter) error {
 		accesses[i] = contention.Access{Unit: contention.Unit{Row: r.slot, Part: r.part, Field: r.field}, Mode: r.mode}
 		// Changes of a row that they might make too long do not commute. What it held before is not looked
 		// at.
-		if r.part == contract.PartRow && r.mode == contract.Delta && s.isTight(s.slot(r.slot)) {
-			accesses[i].Mode = contract.Write
+		if r.part == execution.PartRow && r.mode == execution.Delta && s.isTight(s.slot(r.slot)) {
+			accesses[i].Mode = execution.Write
 		}
 	}
 	for i := range s.items {

@@ -9,14 +9,14 @@ import (
 	"testing"
 
 	"aergo/branch/contention"
-	"aergo/contract"
-	"aergo/contract/table"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/execution"
 )
 
 // meetings returns, for each transaction of spans, the keys of the rows at which it meets any
@@ -25,23 +25,23 @@ func (b *book) meetings(spans []Span, stageTransactions int) (rows []map[string]
 	b.t.Helper()
 	type unitName struct {
 		key, field string
-		part       contract.Part
+		part       execution.Part
 	}
-	var modes []map[unitName]contract.Mode
-	growth := map[string]*contract.Growth{} // of the rows of each stage
+	var modes []map[unitName]execution.Mode
+	growth := map[string]*execution.Growth{} // of the rows of each stage
 	at := func(tx int, key string) string { return fmt.Sprint(tx/stageTransactions, key) }
 	for _, s := range spans {
 		must.Do(b.t, b.Transactions(b.t.Context(), s.Batch, s.First, s.Count, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
-			m := map[unitName]contract.Mode{}
+			m := map[unitName]execution.Mode{}
 			if !s.Decided {
-				b.Runtime.Declare(tx, b.Runtime.Prepare(chunk.Names), nil, func(a contract.Access) {
+				b.Runtime.Declare(tx, b.Runtime.Prepare(chunk.Names), nil, func(a execution.Access) {
 					u := unitName{string(a.Key), a.Field, a.Part}
 					if growth[at(len(modes), u.key)] == nil {
-						growth[at(len(modes), u.key)] = &contract.Growth{}
+						growth[at(len(modes), u.key)] = &execution.Growth{}
 					}
 					growth[at(len(modes), u.key)].Add(&a)
 					if was, twice := m[u]; twice && was != a.Mode {
-						a.Mode = contract.Write
+						a.Mode = execution.Write
 					}
 					m[u] = a.Mode
 				})
@@ -59,15 +59,15 @@ func (b *book) meetings(spans []Span, stageTransactions int) (rows []map[string]
 			}
 			for u, mode := range modes[i] {
 				other, both := modes[j][u]
-				commute := mode == other && mode != contract.Write
-				if commute && mode == contract.Delta && u.part == contract.PartRow && growth[at(i, u.key)].Bytes() > state.MaxValueBytes {
+				commute := mode == other && mode != execution.Write
+				if commute && mode == execution.Delta && u.part == execution.PartRow && growth[at(i, u.key)].Bytes() > state.MaxValueBytes {
 					commute = false
 				}
 				if !both || commute {
 					continue
 				}
 				rows[i][u.key] = true
-				if u.part == contract.PartField {
+				if u.part == execution.PartField {
 					if fields[u.key] == nil {
 						fields[u.key] = map[string]bool{}
 					}

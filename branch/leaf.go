@@ -7,28 +7,28 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/branch/changed"
-	"aergo/contract"
+	"aergo/branch/dirtyrows"
 	"aergo/dtt"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/execution"
 )
 
 // hand is what a worker needs to run transactions, one after another.
 type hand struct {
-	out     contract.Outcome
+	out     execution.Outcome
 	view    view
 	ids     []uint32 // the slots of the effects
 	locked  []uint32 // the same, ascending
 	cells   []*cell  // of the ids
-	merging contract.Merging
+	merging execution.Merging
 	alone   *aloneView // in place of view, for a transaction that runs alone
 	open    openView   // in place of both, while the stage is discovered
-	after   []changed.Row
+	after   []dirtyrows.Row
 }
 
 // writable returns the slot of an effect's row, if the transaction may make the effect.
-func (h *hand) writable(e *contract.Effect) (uint32, error) {
+func (h *hand) writable(e *execution.Effect) (uint32, error) {
 	if h.alone != nil {
 		return h.alone.slotOf(e.Key)
 	}
@@ -52,7 +52,7 @@ func (s *stage) runLeaf(ctx context.Context, spans []Span, worker int, at dtt.Sp
 // failure names the transaction of an item in its error. To reach beyond a declaration is a mistake of the
 // runtime, to reach beyond a published list one of the block.
 func (s *stage) failure(spans []Span, i int, err error) error {
-	if s.items[i].list != nil && errors.Is(err, contract.ErrUndeclared) {
+	if s.items[i].list != nil && errors.Is(err, execution.ErrUndeclared) {
 		err = FaultAccessOutside.Of(err)
 	}
 	return fmt.Errorf("transaction %s: %w", s.nameOf(spans, i), err)
@@ -78,7 +78,7 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	}
 	h.out.Reset()
 	h.out.HasDeltas = false
-	var seen contract.View = &h.view
+	var seen execution.View = &h.view
 	by := authorship{known: s.known, author: authorOf(&span.Batch), block: s.block}
 	h.view, h.alone = view{stage: s, space: at, declared: s.reaches[s.starts[i]:s.starts[i+1]], ctx: ctx, below: it.below, authorship: by}, nil
 	apply := (*stage).apply
@@ -153,14 +153,14 @@ func (s *stage) apply(h *hand) error {
 	for i, id := range h.ids {
 		c, e := s.cell(at, id), &h.out.Effects[i]
 		row, exists, err := applyEffect(s.runtime, c.row, c.exists, e)
-		if errors.Is(err, contract.ErrEffect) {
+		if errors.Is(err, execution.ErrEffect) {
 			h.out.Exclude(tooLarge(e))
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		h.after, h.cells = append(h.after, changed.Row{Data: row, Exists: exists}), append(h.cells, c)
+		h.after, h.cells = append(h.after, dirtyrows.Row{Data: row, Exists: exists}), append(h.cells, c)
 	}
 	for i, c := range h.cells {
 		c.row, c.exists = h.after[i].Data, h.after[i].Exists
@@ -170,16 +170,16 @@ func (s *stage) apply(h *hand) error {
 }
 
 // applyEffect returns a row after an effect. If no row may be so long, the error wraps
-// contract.ErrEffect.
-func applyEffect(rt Runtime, row []byte, exists bool, e *contract.Effect) ([]byte, bool, error) {
+// execution.ErrEffect.
+func applyEffect(rt Runtime, row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
 	after, there, err := rt.Apply(row, exists, e)
 	if err == nil && len(after) > state.MaxValueBytes {
-		err = contract.ErrEffect
+		err = execution.ErrEffect
 	}
 	return after, there, err
 }
 
 // tooLarge says why a transaction with an effect that does not fit is excluded.
-func tooLarge(e *contract.Effect) object.Exclusion {
+func tooLarge(e *execution.Effect) object.Exclusion {
 	return object.Exclusion{Reason: object.ReasonLimit, Op: e.Op, Key: bytes.Clone(e.Key)}
 }

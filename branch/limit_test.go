@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/table"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // growing returns transactions that each lengthen the row "r" by about so many bytes, in

@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"aergo/branch/founding"
-	"aergo/contract"
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
+	"aergo/table/execution"
 )
 
 type (
@@ -29,7 +29,7 @@ var ErrNoLogic = problem.New("branch.no-logic", "branch has no merge logic")
 
 // Logic is a merge logic ready to run for one merge.
 type Logic interface {
-	contract.Resolver
+	execution.Resolver
 	// NeedsTimes says whether it looks at when the target changed a field.
 	NeedsTimes() bool
 	Close() error

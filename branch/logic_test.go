@@ -6,18 +6,18 @@ import (
 	"testing"
 
 	"aergo/branch/founding"
-	"aergo/contract/sql"
-	"aergo/contract/table"
+	"aergo/contract/resolver"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // sqlLogic readies logics as a repository does.
 func sqlLogic(m MergeLogic) (Logic, error) {
-	r, err := sql.CompileIn(m.Language, m.Source)
+	r, err := resolver.CompileIn(m.Language, m.Source)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func TestLogicsThatAreNotFounded(t *testing.T) {
 		logic  MergeLogic
 		kind   error
 	}{
-		{"does not compile", b.Ledger, rules("on *: nonsense("), sql.ErrProgram},
+		{"does not compile", b.Ledger, rules("on *: nonsense("), resolver.ErrProgram},
 		{"no name", b.Ledger, MergeLogic{Source: []byte("ours")}, object.ErrMalformed},
 		{"too long", b.Ledger, rules("ours" + strings.Repeat(" ", MaxLogicBytes)), object.ErrMalformed},
 		{"name too long", b.Ledger, MergeLogic{Name: strings.Repeat("n", founding.MaxNameBytes+1), Source: []byte("ours")}, object.ErrMalformed},

@@ -5,12 +5,12 @@ import (
 	"testing"
 
 	"aergo/consensus/directory"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // newNetwork is a town with a network: ada has founded it, ben is a server that is a candidate,

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"time"
 
-	"aergo/contract"
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/execution"
 )
 
 // TimeEdition is the first edition whose calls see the height and the time of their block.
@@ -47,8 +47,8 @@ func (n Next) TimeMillis() uint64 {
 func (x *Executor) Next() Next { return x.next }
 
 // seen returns what transactions see of the block.
-func (n Next) seen() contract.Block {
-	b := contract.Block{Height: n.Height(), TimeMillis: n.TimeMillis()}
+func (n Next) seen() execution.Block {
+	b := execution.Block{Height: n.Height(), TimeMillis: n.TimeMillis()}
 	if n.Parent != nil {
 		b.Parent = n.Parent.ID
 	}

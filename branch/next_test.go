@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"aergo/contract"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table/execution"
 )
 
 // clocked is a runtime whose transactions ask for their block, and answer with it: so it is part of their
@@ -24,7 +24,7 @@ type clocked struct {
 	runs  atomic.Int64
 }
 
-func (c *clocked) Run(tx *object.Transaction, dict any, view contract.View, m *contract.Merging, out *contract.Outcome) error {
+func (c *clocked) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
 	c.runs.Add(1)
 	if err := c.Runtime.Run(tx, dict, view, m, out); err != nil || !c.asks {
 		return err
@@ -37,7 +37,7 @@ func (c *clocked) Run(tx *object.Transaction, dict any, view contract.View, m *c
 	return nil
 }
 
-func answerIn(b contract.Block) []byte { return object.AppendText(nil, fmt.Sprint(b)) }
+func answerIn(b execution.Block) []byte { return object.AppendText(nil, fmt.Sprint(b)) }
 
 // clockedBook returns a book of the newest edition, and a pool with one transaction that was executed at its
 // time.
@@ -75,7 +75,7 @@ func TestTransactionsSeeTheirBlock(t *testing.T) {
 
 		var got []byte
 		must.Do(t, b.Trace(t.Context(), block, func(tr Traced) error { got = tr.Told.Answer; return nil }))
-		if want := answerIn(contract.Block{Height: 1, TimeMillis: block.TimeMillis, Parent: b.root.ID, Lineage: block.Lineage}); !bytes.Equal(got, want) {
+		if want := answerIn(execution.Block{Height: 1, TimeMillis: block.TimeMillis, Parent: b.root.ID, Lineage: block.Lineage}); !bytes.Equal(got, want) {
 			t.Errorf("%s: it has seen %q, not %q", name, got, want)
 		}
 	}

@@ -6,14 +6,14 @@ import (
 	"slices"
 
 	"aergo/branch/conflicts"
-	"aergo/branch/dispute"
-	"aergo/branch/law"
-	"aergo/contract"
+	"aergo/branch/conflictsv1"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
 )
 
-// An executor keeps the records of what is open up to date: none in edition 0, those of package dispute in
+// An executor keeps the records of what is open up to date: none in edition 0, those of package conflictsv1 in
 // edition 1, and those of package conflicts from edition 2 on. There edits go on deciding what edition 1 has
 // recorded, until a merge takes that over.
 
@@ -33,7 +33,7 @@ func (x *Executor) openBook(ctx context.Context) (err error) {
 		}
 	}
 	if x.book == nil {
-		if x.book, err = dispute.Open(ctx, x.tree); err != nil {
+		if x.book, err = conflictsv1.Open(ctx, x.tree); err != nil {
 			return err
 		}
 	}
@@ -67,7 +67,7 @@ func (x *Executor) edit(ctx context.Context, edits []state.Edit) (err error) {
 }
 
 // watched returns copies of the effects that a book has to be told of.
-func watched(book *conflicts.Book, effects []contract.Effect) (out []contract.Effect) {
+func watched(book *conflicts.Book, effects []execution.Effect) (out []execution.Effect) {
 	if book == nil || !book.IsWatching() {
 		return nil
 	}
@@ -98,7 +98,7 @@ func (x *Executor) note(span *Span, i int) {
 	}
 	switch id := (TxID{Batch: span.Batch.ID, Index: it.index}); {
 	case d.verdict == object.VerdictDropped:
-		x.open.Decide(id, law.GivenUp)
+		x.open.Decide(id, cellmerge.GivenUp)
 	case d.exclusion != nil:
 		waits := conflicts.Standing{Decision: x.open.Standing(id).Decision, IsAbsent: true}
 		if len(d.exclusion.Key) > 0 {
@@ -109,7 +109,7 @@ func (x *Executor) note(span *Span, i int) {
 			x.open.SetStanding(id, waits)
 		}
 	case span.Replayed:
-		x.open.Decide(id, law.Done)
+		x.open.Decide(id, cellmerge.Done)
 	}
 	for j := range d.watched {
 		if it.tx.Kind == object.TransactionCall {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"aergo/branch/chain"
-	"aergo/branch/parallel"
 	"aergo/consensus/directory"
+	"aergo/internal/parallel"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/branch/discovery"
-	"aergo/branch/dispute"
+	"aergo/branch/accesslist"
+	"aergo/branch/conflictsv1"
 	"aergo/dtt"
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -203,7 +203,7 @@ func (e *ExcludedError) Hint() string {
 }
 
 // Rows names the rows in the way, each with the reason.
-func (e *ExcludedError) Rows() string { return dispute.Rows(e.Exclusions) }
+func (e *ExcludedError) Rows() string { return conflictsv1.Rows(e.Exclusions) }
 
 // Is makes errors.Is(err, ErrStale) true.
 func (e *ExcludedError) Is(target error) bool { return target == ErrStale }
@@ -217,7 +217,7 @@ func (x *Executor) resume(d Done, batch Batch) {
 	x.tree = state.New(x.nodes, d.State)
 	x.pooled.kept = x.tree
 	x.count, x.isOpaque = int(d.Count), d.IsOpaque
-	x.stages, x.discovered = []dtt.Tree{d.Tree}, discovery.ListsOf(d.Access)
+	x.stages, x.discovered = []dtt.Tree{d.Tree}, accesslist.ListsOf(d.Access)
 	x.receipts.Runs = append(x.receipts.Runs, d.Receipts.Runs...)
 	x.entries = []object.Entry{{Runs: append([]object.Run(nil), d.Runs...)}}
 }

@@ -11,12 +11,12 @@ import (
 	"testing"
 
 	"aergo/branch/runset"
-	"aergo/contract/table"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 func (b *book) commitPool(w store.Writer, p *Pending, head Block) Block {

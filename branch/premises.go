@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 
-	"aergo/contract"
 	"aergo/repo/state"
+	"aergo/table/execution"
 )
 
 // What a transaction declares follows from some rows as they were before its block, its premises: the rules
@@ -18,15 +18,15 @@ import (
 
 // heed makes a transaction run alone if what it declares follows from a row that an earlier one of the block
 // may have changed.
-func (x *Executor) heed(it *item, declared []contract.Access) {
+func (x *Executor) heed(it *item, declared []execution.Access) {
 	for i := range declared {
 		a := &declared[i]
-		if a.Mode == contract.Read && a.Premise&x.premises[string(a.Key)] != 0 {
+		if a.Mode == execution.Read && a.Premise&x.premises[string(a.Key)] != 0 {
 			it.alone = true
 		}
 	}
 	for i := range declared {
-		if a := &declared[i]; a.Premise != 0 && a.Mode != contract.Read {
+		if a := &declared[i]; a.Premise != 0 && a.Mode != execution.Read {
 			x.premises[string(a.Key)] |= a.Premise
 			it.isPremise = true
 		}
@@ -44,11 +44,11 @@ type pooled struct {
 }
 
 // recall finds the premises that the unseen transactions have changed, if one of them is among some accesses.
-func (x *Executor) recall(ctx context.Context, declared []contract.Access) error {
+func (x *Executor) recall(ctx context.Context, declared []execution.Access) error {
 	p := x.pooled
 	for i := 0; i < len(declared) && p.unseen.Count > 0; i++ {
 		a := &declared[i]
-		if a.Premise == 0 || a.Mode != contract.Read || p.unchanged[string(a.Key)] {
+		if a.Premise == 0 || a.Mode != execution.Read || p.unchanged[string(a.Key)] {
 			continue
 		}
 		same, err := haveSameRow(ctx, p.parent, p.kept, a.Key)
@@ -68,7 +68,7 @@ func (x *Executor) heedUnseen(ctx context.Context) error {
 	declarer := DeclarerOver(ctx, x.runtime, x.pooled.parent, x.known)
 	in := newFeed(x.chain, x.runtime, declarer, []Span{x.pooled.unseen}, x.pool.Workers())
 	x.pooled.unseen = Span{}
-	return in.each(ctx, func(it *item, declared []contract.Access) error {
+	return in.each(ctx, func(it *item, declared []execution.Access) error {
 		x.heed(it, declared)
 		return nil
 	})

@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 
-	"aergo/branch/dispute"
-	"aergo/branch/law"
+	"aergo/branch/conflictsv1"
 	"aergo/consensus/directory"
-	"aergo/contract"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
 )
 
 // Merger compares the two sides of merges by the rules of one edition. A merge's producer and its validators
@@ -31,7 +31,7 @@ type Sides struct {
 	Nodes     state.NodeReader     // reads states
 	Directory *directory.Directory // that the block cites
 	// OnListJoin lets the maker of a block observe the lists that edition 2 joins. Validators leave it nil.
-	OnListJoin func(law.ListJoin)
+	OnListJoin func(cellmerge.ListJoin)
 }
 
 // Reconcile compares the sides of a merge by the rules of an edition. Edition 0 compares none: see
@@ -52,11 +52,11 @@ func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Recon
 // Reconciled is what a merge has worked out before its transactions run.
 type Reconciled struct {
 	// Rulings say what transactions do; one without a ruling runs by its preconditions.
-	Rulings map[TxID]*contract.Ruling
+	Rulings map[TxID]*execution.Ruling
 	// Carried are effects that the merge's author signs, each as a transaction. In edition 1 they bring
 	// values of the source that none of its transactions has made, in later ones they are the choices of a
 	// side.
-	Carried []contract.Effect
+	Carried []execution.Effect
 
 	// From edition 2 on:
 
@@ -82,17 +82,17 @@ type Reconciled struct {
 	// Source is the head that is merged.
 	Source Block
 	// Disputes are the cells that each transaction is left out at, and that stay so.
-	Disputes map[TxID][]dispute.Cell
+	Disputes map[TxID][]conflictsv1.Cell
 	// Decided is what the merge's order decides.
-	Decided []dispute.At
+	Decided []conflictsv1.At
 	// Over is what disputes of the target are about no more, Passed what they are about from now on.
-	Over, Passed []dispute.At
+	Over, Passed []conflictsv1.At
 	// Said are the decisions about cells that the target takes into account from now on.
-	Said map[dispute.Cell][]LeftOut
+	Said map[conflictsv1.Cell][]LeftOut
 }
 
 // begin readies the book of disputes for the merge.
-func (r *Reconciled) begin(book *dispute.Book) {
+func (r *Reconciled) begin(book *conflictsv1.Book) {
 	for _, p := range r.Decided {
 		book.Rule(p.Cell, p.LeftOut)
 	}
@@ -108,7 +108,7 @@ func (r *Reconciled) begin(book *dispute.Book) {
 }
 
 // ruling returns what has been found out about a transaction of the span, nil for nothing.
-func (s *Span) ruling(index uint64) *contract.Ruling {
+func (s *Span) ruling(index uint64) *execution.Ruling {
 	if s.Reconciled == nil {
 		return nil
 	}
@@ -117,7 +117,7 @@ func (s *Span) ruling(index uint64) *contract.Ruling {
 
 // Left returns the effects by which what was left out of a transaction would arrive, and whether the
 // merge has compared it. The nil Reconciled has compared nothing.
-func (r *Reconciled) Left(batch object.Hash, index uint64) (left []contract.Effect, compared bool) {
+func (r *Reconciled) Left(batch object.Hash, index uint64) (left []execution.Effect, compared bool) {
 	if r == nil || r.Rulings[TxID{Batch: batch, Index: index}] == nil {
 		return nil, false
 	}

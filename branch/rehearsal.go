@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"aergo/branch/chain"
-	"aergo/branch/changed"
+	"aergo/branch/dirtyrows"
 	"aergo/branch/runset"
 	"aergo/consensus/directory"
 	"aergo/repo/object"
@@ -25,8 +25,8 @@ type Rehearsal struct {
 	marks   map[object.Mark]Block        // known to be blocks of the head's chain
 	decided map[object.Hash][]object.Run // verdicts at the head, of batches that were looked up together
 	isTimed bool
-	steps   uint64                         // of the calls of the batch that was run last
-	traces  map[object.Hash]*changed.Trace // of the batches that were run as a whole
+	steps   uint64                           // of the calls of the batch that was run last
+	traces  map[object.Hash]*dirtyrows.Trace // of the batches that were run as a whole
 }
 
 // maxKnownMarks bounds the marks that a rehearsal remembers.
@@ -40,10 +40,10 @@ func (l *Ledger) Rehearse(ctx context.Context, branch object.Hash, head Block) *
 		tree = state.New(l.Nodes.Over(l.Objects), head.Header.State)
 	}
 	overlay := NewOverlay(ctx, l.Runtime, tree)
-	overlay.noted = &changed.Rows{}
+	overlay.noted = &dirtyrows.Rows{}
 	return &Rehearsal{
 		ledger: l, branch: branch, head: head, before: chain.LineOf(l.Chain, head), overlay: overlay,
-		marks: map[object.Mark]Block{}, traces: map[object.Hash]*changed.Trace{},
+		marks: map[object.Mark]Block{}, traces: map[object.Hash]*dirtyrows.Trace{},
 	}
 }
 
@@ -57,7 +57,7 @@ func (r *Rehearsal) CheckSteps() error {
 }
 
 // Changes returns what the batches have changed that were run until now.
-func (r *Rehearsal) Changes() *changed.Rows { return r.overlay.noted.Copy() }
+func (r *Rehearsal) Changes() *dirtyrows.Rows { return r.overlay.noted.Copy() }
 
 // IsTimed says whether a call has asked for its block. The block's time is not fixed yet, so the verdicts of
 // that batch, and of all behind it, may come out otherwise.
@@ -163,7 +163,7 @@ func without(batch Batch, have []object.Run) []object.Run {
 // one. After an error the rehearsal is void.
 func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run, now uint64) (verdicts []object.Run, excluded []object.Exclusion, err error) {
 	r.overlay.By(batch.Author.Key, r.ledger.Directory).In(After(r.head, now))
-	trace := &changed.Trace{}
+	trace := &dirtyrows.Trace{}
 	if runset.Count(which) == batch.Count {
 		r.traces[batch.ID] = trace
 	}

@@ -8,9 +8,9 @@ import (
 	"maps"
 	"slices"
 
-	"aergo/contract"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table/execution"
 )
 
 // A resolver is asked what becomes of a cell, given what the source's transaction found there and left there.
@@ -27,7 +27,7 @@ const maxGrounds = 2
 type Resolving struct {
 	Logic Logic
 	owner [object.PublicSize]byte
-	sides map[TxID][]contract.Side
+	sides map[TxID][]execution.Side
 }
 
 // Resolve is what a merge by a resolver is made from.
@@ -112,7 +112,7 @@ func (l *Ledger) PrepareResolving(ctx context.Context, from Resolve, spans []Spa
 	if err != nil {
 		return nil, err
 	}
-	r := &Resolving{Logic: logic, owner: from.Owner.Key, sides: map[TxID][]contract.Side{}}
+	r := &Resolving{Logic: logic, owner: from.Owner.Key, sides: map[TxID][]execution.Side{}}
 	if err := l.findSides(ctx, r, from, spans); err != nil {
 		return nil, errors.Join(err, logic.Close())
 	}
@@ -133,12 +133,12 @@ func (r *Resolving) Close() error {
 }
 
 // merging returns what a merge knows of a transaction of the span, nil for nothing.
-func (s *Span) merging(index uint64, m *contract.Merging) *contract.Merging {
+func (s *Span) merging(index uint64, m *execution.Merging) *execution.Merging {
 	isMoved := s.Merged || s.Replayed
 	if !isMoved && s.Settled == nil && s.Resolving == nil && s.Reconciled == nil {
 		return nil
 	}
-	*m = contract.Merging{IsMoved: isMoved, Ruling: s.ruling(index), Settled: s.Settled, TimeMillis: s.Batch.TimeMillis}
+	*m = execution.Merging{IsMoved: isMoved, Ruling: s.ruling(index), Settled: s.Settled, TimeMillis: s.Batch.TimeMillis}
 	if r := s.Resolving; r != nil {
 		m.Resolver = r.Logic
 		m.Sides = r.sides[TxID{Batch: s.Batch.ID, Index: index}]
@@ -148,8 +148,8 @@ func (s *Span) merging(index uint64, m *contract.Merging) *contract.Merging {
 }
 
 // Author returns who made a batch, as merge logic sees it.
-func (r *Resolving) Author(b *Batch) contract.Author {
-	who := contract.Author{Key: b.Author.Key, Name: b.Author.Name}
+func (r *Resolving) Author(b *Batch) execution.Author {
+	who := execution.Author{Key: b.Author.Key, Name: b.Author.Name}
 	if who.Key == r.owner {
 		who.Roles = []string{"owner"}
 	}
@@ -179,7 +179,7 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 	}
 	for _, ground := range from.Grounds {
 		overlay := NewOverlay(ctx, l.Runtime, l.State(ground)).In(from.Next)
-		err := l.eachDeclared(ctx, merged, func(it *item, _ []contract.Access) error {
+		err := l.eachDeclared(ctx, merged, func(it *item, _ []execution.Access) error {
 			out := &overlay.out
 			if err := overlay.run(it.tx, it.dict, nil, out); err != nil || !out.Verdict.Applied() {
 				return err
@@ -190,7 +190,7 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 				k := out.Effects[i].Key
 				if !known && contested[string(k)] {
 					before, after := overlay.rows[string(k)], overlay.after[i]
-					r.sides[id] = append(r.sides[id], contract.Side{
+					r.sides[id] = append(r.sides[id], execution.Side{
 						Key: bytes.Clone(k), Base: rowOrNil(before.Data, before.Exists), Theirs: rowOrNil(after.Data, after.Exists),
 						OursMillis: times[string(k)],
 					})
@@ -207,7 +207,7 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 }
 
 // eachDeclared calls fn for the transactions of spans, in order, with what each declares by itself.
-func (l *Ledger) eachDeclared(ctx context.Context, spans []Span, fn func(*item, []contract.Access) error) error {
+func (l *Ledger) eachDeclared(ctx context.Context, spans []Span, fn func(*item, []execution.Access) error) error {
 	return newFeed(l.Chain, l.Runtime, byItself{l.Runtime}, spans, l.Workers.Workers()).each(ctx, fn)
 }
 
@@ -215,9 +215,9 @@ func (l *Ledger) eachDeclared(ctx context.Context, spans []Span, fn func(*item, 
 // ground.
 func (l *Ledger) contested(ctx context.Context, target Block, grounds []Block, merged []Span) (map[string]bool, error) {
 	written := map[string]bool{}
-	err := l.eachDeclared(ctx, merged, func(_ *item, declared []contract.Access) error {
+	err := l.eachDeclared(ctx, merged, func(_ *item, declared []execution.Access) error {
 		for i := range declared {
-			if a := &declared[i]; a.Mode == contract.Write && !written[string(a.Key)] {
+			if a := &declared[i]; a.Mode == execution.Write && !written[string(a.Key)] {
 				written[string(a.Key)] = true
 			}
 		}
@@ -266,11 +266,11 @@ func (l *Ledger) LastChanges(ctx context.Context, target, source Block, conteste
 	if err != nil {
 		return err
 	}
-	return l.eachDeclared(ctx, spans, func(it *item, declared []contract.Access) error {
+	return l.eachDeclared(ctx, spans, func(it *item, declared []execution.Access) error {
 		at := spans[it.span].Batch.TimeMillis
 		for i := range declared {
 			a := &declared[i]
-			if a.Mode == contract.Read || a.Part == contract.PartExistence || !contested[string(a.Key)] || a.Part == contract.PartRow && a.Mode == contract.Delta {
+			if a.Mode == execution.Read || a.Part == execution.PartExistence || !contested[string(a.Key)] || a.Part == execution.PartRow && a.Mode == execution.Delta {
 				continue
 			}
 			row := times[string(a.Key)]

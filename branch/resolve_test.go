@@ -9,13 +9,13 @@ import (
 
 	"aergo/branch/runset"
 	"aergo/consensus/directory"
-	"aergo/contract"
-	"aergo/contract/table"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/execution"
 )
 
 // twoBranches are a branch with merge logic and another that is to be merged into it.
@@ -165,7 +165,7 @@ func TestResolversThatGiveNoAnswer(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			m := simple(t, test.source)
 			_, err := m.resolve(m.ours, m.theirs, m.base)
-			if !errors.Is(err, contract.ErrResolver) || !strings.Contains(err.Error(), test.says) || !strings.Contains(err.Error(), "transaction ") {
+			if !errors.Is(err, execution.ErrResolver) || !strings.Contains(err.Error(), test.says) || !strings.Contains(err.Error(), "transaction ") {
 				t.Errorf("the merge says %v", err)
 			}
 			// The same by another logic, passed off as this one's work.
@@ -175,7 +175,7 @@ func TestResolversThatGiveNoAnswer(t *testing.T) {
 			d.header.Resolver = own.Hash()
 			err = m.Validate(t.Context(), m.seal(d, m.ada))
 			wantRefusal(t, err, test.says)
-			if !errors.Is(err, contract.ErrResolver) {
+			if !errors.Is(err, execution.ErrResolver) {
 				t.Errorf("the block is refused with %v", err)
 			}
 		})
@@ -348,7 +348,7 @@ type counter struct {
 	calls atomic.Int64
 }
 
-func (c *counter) Resolve(conflict *contract.Conflict) (contract.Resolution, error) {
+func (c *counter) Resolve(conflict *execution.Conflict) (execution.Resolution, error) {
 	c.calls.Add(1)
 	return c.Logic.Resolve(conflict)
 }

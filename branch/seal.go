@@ -7,14 +7,14 @@ import (
 	"unicode/utf8"
 
 	"aergo/branch/approval"
+	"aergo/branch/erasure"
 	"aergo/consensus/directory"
-	"aergo/contract/value"
 	"aergo/dtt"
-	"aergo/repo/erasure"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
+	"aergo/table/value"
 )
 
 // Ledger has everything that is needed to extend and check the chains of one repository.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/value"
 	"aergo/repo/object"
+	"aergo/table/value"
 )
 
 func TestWhatCannotBeDecodedIsNotSigned(t *testing.T) {

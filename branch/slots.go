@@ -5,7 +5,7 @@ import (
 	"hash/maphash"
 	"sync"
 
-	"aergo/contract"
+	"aergo/table/execution"
 )
 
 // slot is one row that a stage touches.
@@ -15,12 +15,12 @@ type slot struct {
 	before  []byte // as the stage found it
 	existed bool
 
-	written bool            // some access is not a Read
-	shared  bool            // some access changes fields of it beside others
-	claimed bool            // some cut claims it: see spaces.go
-	lastTx  int32           // last transaction that declared it, while analysing
-	touches int32           // transactions that declare it
-	growth  contract.Growth // by which the stage may lengthen it
+	written bool             // some access is not a Read
+	shared  bool             // some access changes fields of it beside others
+	claimed bool             // some cut claims it: see spaces.go
+	lastTx  int32            // last transaction that declared it, while analysing
+	touches int32            // transactions that declare it
+	growth  execution.Growth // by which the stage may lengthen it
 }
 
 // cell holds a row, or that there is none.

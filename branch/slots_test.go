@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"aergo/contract"
 	"aergo/internal/test/random"
+	"aergo/table/execution"
 )
 
 // Rows are numbered in the order in which they are first named, stage after stage.
@@ -33,7 +33,7 @@ func TestSlotsAreNumberedByFirstUse(t *testing.T) {
 		for _, sl := range table.all() {
 			touches += sl.touches
 			sl.row, sl.written = []byte("left over"), true
-			sl.growth.Add(&contract.Access{GrowBytes: 9})
+			sl.growth.Add(&execution.Access{GrowBytes: 9})
 		}
 		if len(table.all()) != len(want) || touches == 0 {
 			t.Fatalf("stage %d: %d slots, want %d", stage, len(table.all()), len(want))

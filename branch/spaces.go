@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/contract"
 	"aergo/dtt"
+	"aergo/table/execution"
 )
 
 // A cut of a tree claims what some rows are between its halves, so that the right half need
@@ -125,10 +125,10 @@ func (s *stage) judge(first, count int) {
 	for _, r := range s.reaches[s.starts[first]:s.starts[first+count]] {
 		c := &s.changes[r.slot]
 		switch {
-		case r.mode == contract.Read || r.part == contract.PartRow:
-		case r.mode == contract.Delta:
+		case r.mode == execution.Read || r.part == execution.PartRow:
+		case r.mode == execution.Delta:
 			c.shared = true
-		case r.part == contract.PartField:
+		case r.part == execution.PartField:
 			c.shared = c.shared || c.field != "" && c.field != r.field
 			c.field = r.field
 		}

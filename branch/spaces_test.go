@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/table"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // cutBlock returns transactions that wait for each other at a few rows, and a tree for

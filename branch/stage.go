@@ -5,14 +5,14 @@ import (
 	"context"
 	"slices"
 
+	"aergo/branch/accesslist"
 	"aergo/branch/conflicts"
-	"aergo/branch/discovery"
-	"aergo/branch/parallel"
 	"aergo/consensus/directory"
-	"aergo/contract"
 	"aergo/dtt"
+	"aergo/internal/parallel"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/execution"
 )
 
 // item is one transaction on its way through a stage.
@@ -21,7 +21,7 @@ type item struct {
 	dict  any
 	span  int
 	index uint64   // in its batch
-	alone bool     // it declared contract.PartAll, or follows from what others of its block change
+	alone bool     // it declared execution.PartAll, or follows from what others of its block change
 	below []string // prefixes of all keys that it reads
 	// isPremise says that it may change a row from which follows what others touch.
 	isPremise bool
@@ -38,32 +38,32 @@ type decision struct {
 	cost      uint64
 	told      *object.Hash // of what a call has told; nil for nothing
 	// watched are its effects on rows in which something is open.
-	watched []contract.Effect
+	watched []execution.Effect
 }
 
 // reach is one declared access with its row resolved to a slot.
 type reach struct {
 	field string
 	slot  uint32
-	part  contract.Part
-	mode  contract.Mode
+	part  execution.Part
+	mode  execution.Mode
 }
 
 // unitKey names a unit inside a stage.
 type unitKey struct {
 	field string
 	slot  uint32
-	part  contract.Part
+	part  execution.Part
 }
 
 // stage is the working memory of one stage: its transactions, the rows they touch and
 // what they declared. It is reused from stage to stage.
 type stage struct {
 	runtime   Runtime
-	declarer  contract.Declarer // of the block
-	published *discovery.Lists  // of the block
+	declarer  execution.Declarer // of the block
+	published *accesslist.Lists  // of the block
 	known     *directory.Directory
-	block     contract.Block
+	block     execution.Block
 	open      *conflicts.Book // nil before edition 2
 	items     []item
 	decisions []decision
@@ -116,12 +116,12 @@ func (s *stage) expect(transactions int, p *portion) {
 }
 
 // add appends a transaction and what it declares.
-func (s *stage) add(it item, declared []contract.Access) {
+func (s *stage) add(it item, declared []execution.Access) {
 	for i := range declared {
 		switch declared[i].Part {
-		case contract.PartAll:
+		case execution.PartAll:
 			it.alone = true
-		case contract.PartBelow:
+		case execution.PartBelow:
 			it.below = append(it.below, string(declared[i].Key))
 			s.readBelow(string(declared[i].Key))
 		default:
@@ -137,7 +137,7 @@ func (s *stage) add(it item, declared []contract.Access) {
 }
 
 // take appends an access of the transaction that is being added.
-func (s *stage) take(a *contract.Access) {
+func (s *stage) take(a *execution.Access) {
 	// Operations of one table all name the same schema row, and each its own row a few
 	// times over, so the last key is worth remembering.
 	if s.lastKey == nil || !bytes.Equal(a.Key, s.lastKey) {
@@ -149,8 +149,8 @@ func (s *stage) take(a *contract.Access) {
 		sl.lastTx = tx
 		sl.touches++
 	}
-	sl.written = sl.written || a.Mode != contract.Read
-	sl.shared = sl.shared || a.Mode == contract.Delta && a.Part == contract.PartRow
+	sl.written = sl.written || a.Mode != execution.Read
+	sl.shared = sl.shared || a.Mode == execution.Delta && a.Part == execution.PartRow
 	sl.growth.Add(a)
 	s.reaches = append(s.reaches, reach{slot: s.lastSlot, part: a.Part, mode: a.Mode, field: a.Field})
 }
@@ -202,7 +202,7 @@ func (s *stage) sortSlots(workers int) [][]byte {
 // that all only read, cannot carry a conflict and get no units.
 //
 // Where a row might outgrow its limit, the order decides which change fits (see
-// contract.Access.GrowBytes): if careful is true, no two changes of such a row commute.
+// execution.Access.GrowBytes): if careful is true, no two changes of such a row commute.
 func (s *stage) lists(careful bool) (*dtt.Lists, error) {
 	s.builder.Reset()
 	s.builder.Grow(len(s.items), len(s.reaches))
@@ -216,7 +216,7 @@ func (s *stage) lists(careful bool) (*dtt.Lists, error) {
 				continue
 			}
 			mode := dttMode(r.mode)
-			if careful && r.part == contract.PartRow && mode == dtt.Delta && s.isTight(sl) {
+			if careful && r.part == execution.PartRow && mode == dtt.Delta && s.isTight(sl) {
 				mode = dtt.Write
 			}
 			s.builder.Add(s.unitOf(r, i), mode)
@@ -235,7 +235,7 @@ func (s *stage) passAll(i int) {
 	if s.items[i].alone {
 		mode = dtt.Write
 	}
-	s.builder.Add(s.unitOf(reach{slot: noSlot, part: contract.PartAll}, i), mode)
+	s.builder.Add(s.unitOf(reach{slot: noSlot, part: execution.PartAll}, i), mode)
 }
 
 // noSlot is the slot of what is no row.
@@ -251,7 +251,7 @@ func (s *stage) isTight(sl *slot) bool {
 }
 
 // declare calls add for what item i declares by itself, or by its list.
-func (s *stage) declare(i int, add func(contract.Access)) error {
+func (s *stage) declare(i int, add func(execution.Access)) error {
 	it := &s.items[i]
 	if it.list == nil {
 		return s.declarer.Declare(it.tx, it.dict, nil, add)
@@ -264,16 +264,16 @@ func (s *stage) declare(i int, add func(contract.Access)) error {
 // as they are now, as far as the limit of rows goes: changes of a row that these
 // transactions might make too long do not commute.
 func (s *stage) tightLists(first, count int) (*dtt.Lists, error) {
-	growth := map[uint32]*contract.Growth{}
+	growth := map[uint32]*execution.Growth{}
 	for i := first; i < first+count; i++ {
 		if s.starts[i] == s.starts[i+1] {
 			continue
 		}
-		err := s.declare(i, func(a contract.Access) {
+		err := s.declare(i, func(a execution.Access) {
 			if id, ok := s.table.find(a.Key); ok && a.GrowBytes > 0 && s.isTight(s.slot(id)) {
 				g := growth[id]
 				if g == nil {
-					g = &contract.Growth{}
+					g = &execution.Growth{}
 					growth[id] = g
 				}
 				g.Add(&a)
@@ -288,11 +288,11 @@ func (s *stage) tightLists(first, count int) (*dtt.Lists, error) {
 		s.builder.Begin()
 		s.passAll(i)
 		for _, r := range s.reaches[s.starts[i]:s.starts[i+1]] {
-			if r.part != contract.PartRow || growth[r.slot] == nil || len(s.slot(r.slot).row)+growth[r.slot].Bytes() <= s.rowBytes {
+			if r.part != execution.PartRow || growth[r.slot] == nil || len(s.slot(r.slot).row)+growth[r.slot].Bytes() <= s.rowBytes {
 				continue
 			}
 			mode := dtt.Write
-			if r.mode == contract.Read {
+			if r.mode == execution.Read {
 				mode = dtt.Read
 			}
 			s.builder.Add(s.unitOf(r, i), mode)
@@ -321,11 +321,11 @@ func (s *stage) unitOf(r reach, i int) dtt.Unit {
 	return u
 }
 
-func dttMode(m contract.Mode) dtt.Mode {
+func dttMode(m execution.Mode) dtt.Mode {
 	switch m {
-	case contract.Read:
+	case execution.Read:
 		return dtt.Read
-	case contract.Delta:
+	case execution.Delta:
 		return dtt.Delta
 	}
 	return dtt.Write

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"aergo/consensus/directory"
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 )
 

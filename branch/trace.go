@@ -5,19 +5,19 @@ import (
 	"context"
 	"fmt"
 
-	"aergo/contract"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/execution"
 )
 
 // Traced is one applied transaction of a block with what it did to each row.
 type Traced struct {
 	Batch   Batch
 	Index   uint64
-	Effects []contract.Effect
-	Before  [][]byte       // the row of each effect before it; nil for none
-	After   [][]byte       // and after
-	Told    *contract.Told // by a call of a contract, nil for nothing
+	Effects []execution.Effect
+	Before  [][]byte        // the row of each effect before it; nil for none
+	After   [][]byte        // and after
+	Told    *execution.Told // by a call of a contract, nil for nothing
 }
 
 // Trace runs a block's transactions again, one by one in block order, and calls fn for
@@ -59,8 +59,8 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 
 func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn func(Traced) error) error {
 	return l.Transactions(ctx, span.Batch, span.First, span.Count, WithNames(overlay.runtime, func(index uint64, tx *object.Transaction, dict any) error {
-		out := &contract.Outcome{}
-		if err := overlay.run(tx, dict, span.merging(index, &contract.Merging{}), out); err != nil {
+		out := &execution.Outcome{}
+		if err := overlay.run(tx, dict, span.merging(index, &execution.Merging{}), out); err != nil {
 			return fmt.Errorf("transaction %s.%d: %w", span.Batch.ID.Short(), index, err)
 		}
 		if len(out.Effects)+len(out.Events)+len(out.Result) == 0 {

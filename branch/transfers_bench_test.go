@@ -18,15 +18,15 @@ import (
 
 	"github.com/go-git/go-billy/v5/osfs"
 
-	"aergo/branch/parallel"
-	"aergo/contract/table"
-	"aergo/contract/value"
+	"aergo/internal/parallel"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // validateReport names the file that BenchmarkValidateTransfers writes its table to.

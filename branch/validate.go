@@ -10,13 +10,13 @@ import (
 
 	"aergo/branch/chain"
 	"aergo/consensus/directory"
-	"aergo/contract"
 	"aergo/dtt"
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
+	"aergo/table/execution"
 )
 
 // markWindow is how many blocks back a batch's mark may lie if the batch enters without an order.
@@ -320,7 +320,7 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *prepared, spans []
 		}
 	}
 	spans, resolving, err := l.foresee(ctx, p, x.State(), x.Nodes(l.Objects), spans)
-	if errors.Is(err, contract.ErrResolver) && p.edition >= LawEdition {
+	if errors.Is(err, execution.ErrResolver) && p.edition >= LawEdition {
 		return fmt.Errorf("%w: %w", FaultLogic, err)
 	}
 	if err != nil {
@@ -342,7 +342,7 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *prepared, spans []
 	begin() // a block without transactions has not begun it
 	<-after.done
 	if err != nil {
-		if errors.Is(err, contract.ErrResolver) {
+		if errors.Is(err, execution.ErrResolver) {
 			return fmt.Errorf("%w: %w", FaultLogic, err)
 		}
 		return err

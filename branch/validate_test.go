@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/table"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // refused says whether an error is of the kinds that a block is refused with.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract"
 	"aergo/dtt"
+	"aergo/table/execution"
 )
 
 // view confines one transaction to what it declared. It reads the rows of the stage as
@@ -41,11 +41,11 @@ func (v *view) slotOf(k []byte) (uint32, bool) {
 	return 0, false
 }
 
-// Exists implements contract.View. A Delta of existence is the right to make the row, not
+// Exists implements execution.View. A Delta of existence is the right to make the row, not
 // to look whether others have.
 func (v *view) Exists(k []byte) (bool, error) {
 	id, ok := v.slotOf(k)
-	if !ok || !v.reads(reach{slot: id, part: contract.PartExistence}) {
+	if !ok || !v.reads(reach{slot: id, part: execution.PartExistence}) {
 		_, exists, err := v.rowBelow(k, "existence")
 		return exists, err
 	}
@@ -53,10 +53,10 @@ func (v *view) Exists(k []byte) (bool, error) {
 	return exists, nil
 }
 
-// Field implements contract.View.
+// Field implements execution.View.
 func (v *view) Field(k []byte, name string) ([]byte, bool, error) {
 	id, ok := v.slotOf(k)
-	if !ok || !v.declares(id, contract.PartField, name, contract.Read) && !v.reads(reach{slot: id, part: contract.PartRow}) {
+	if !ok || !v.declares(id, execution.PartField, name, execution.Read) && !v.reads(reach{slot: id, part: execution.PartRow}) {
 		row, exists, err := v.rowBelow(k, "field "+name)
 		if err != nil || !exists {
 			return nil, false, err
@@ -70,11 +70,11 @@ func (v *view) Field(k []byte, name string) ([]byte, bool, error) {
 	return v.stage.runtime.Lookup(row, name)
 }
 
-// Row implements contract.View. A Delta of the row is the right to change fields of its
+// Row implements execution.View. A Delta of the row is the right to change fields of its
 // own, not to read the others.
 func (v *view) Row(k []byte) ([]byte, bool, error) {
 	id, ok := v.slotOf(k)
-	if !ok || !v.reads(reach{slot: id, part: contract.PartRow}) {
+	if !ok || !v.reads(reach{slot: id, part: execution.PartRow}) {
 		return v.rowBelow(k, "row")
 	}
 	row, exists := v.stage.cell(v.space, id).read()
@@ -99,7 +99,7 @@ func (v *view) readsBelow(k []byte) bool {
 }
 
 // declares says whether the transaction declared a unit at least so strongly.
-func (v *view) declares(id uint32, part contract.Part, field string, atLeast contract.Mode) bool {
+func (v *view) declares(id uint32, part execution.Part, field string, atLeast execution.Mode) bool {
 	want := reach{slot: id, part: part, field: field, mode: atLeast}
 	at := v.find(want)
 	return at < len(v.declared) && sameUnit(v.declared[at], want)
@@ -109,7 +109,7 @@ func (v *view) declares(id uint32, part contract.Part, field string, atLeast con
 // Read, the first in the order of one unit's accesses.
 func (v *view) reads(want reach) bool {
 	for at := v.find(want); at < len(v.declared) && sameUnit(v.declared[at], want); at++ {
-		if v.declared[at].mode != contract.Delta {
+		if v.declared[at].mode != execution.Delta {
 			return true
 		}
 	}
@@ -145,7 +145,7 @@ func compareReach(a, b reach) int {
 	return cmp.Compare(a.mode, b.mode)
 }
 
-// Rows implements contract.View.
+// Rows implements execution.View.
 func (v *view) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	if !v.readsBelow(prefix) {
 		return undeclared(prefix, "all rows below it,")
@@ -155,30 +155,30 @@ func (v *view) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 
 // writable returns the slot of an effect's row, if the transaction declared all that the
 // effect changes.
-func (v *view) writable(e *contract.Effect) (uint32, error) {
+func (v *view) writable(e *execution.Effect) (uint32, error) {
 	id, ok := v.slotOf(e.Key)
 	if !ok {
 		return 0, undeclared(e.Key, "row")
 	}
-	if e.Kind != contract.EffectFields {
-		if !v.declares(id, contract.PartRow, "", contract.Write) || !v.declares(id, contract.PartExistence, "", contract.Write) {
+	if e.Kind != execution.EffectFields {
+		if !v.declares(id, execution.PartRow, "", execution.Write) || !v.declares(id, execution.PartExistence, "", execution.Write) {
 			return 0, undeclared(e.Key, "row")
 		}
 		return id, nil
 	}
-	if e.Ensure && !v.declares(id, contract.PartExistence, "", contract.Delta) {
+	if e.Ensure && !v.declares(id, execution.PartExistence, "", execution.Delta) {
 		return 0, undeclared(e.Key, "existence")
 	}
-	if !v.declares(id, contract.PartRow, "", contract.Delta) {
+	if !v.declares(id, execution.PartRow, "", execution.Delta) {
 		return 0, undeclared(e.Key, "row")
 	}
 	for i := range e.Fields {
 		f := &e.Fields[i]
-		need := contract.Delta
-		if f.Kind == contract.FieldSet || f.Kind == contract.FieldUnset {
-			need = contract.Write
+		need := execution.Delta
+		if f.Kind == execution.FieldSet || f.Kind == execution.FieldUnset {
+			need = execution.Write
 		}
-		if !v.declares(id, contract.PartField, f.Name, need) && !v.declares(id, contract.PartRow, "", contract.Write) {
+		if !v.declares(id, execution.PartField, f.Name, need) && !v.declares(id, execution.PartRow, "", execution.Write) {
 			return 0, undeclared(e.Key, "field "+f.Name)
 		}
 	}
@@ -186,5 +186,5 @@ func (v *view) writable(e *contract.Effect) (uint32, error) {
 }
 
 func undeclared(k []byte, what string) error {
-	return fmt.Errorf("%s of row %x: %w", what, k, contract.ErrUndeclared)
+	return fmt.Errorf("%s of row %x: %w", what, k, execution.ErrUndeclared)
 }

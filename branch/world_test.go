@@ -6,12 +6,12 @@ import (
 	"testing"
 
 	"aergo/branch/runset"
-	"aergo/contract/table"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // draft is a block taken apart, to be put together differently.

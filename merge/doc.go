@@ -7,7 +7,7 @@
 // excluded before, name their transactions.
 //
 // The branch.Merger of the block's edition (see Mergers) says what each transaction does there, and
-// validators ask the same one: package edition2 follows the law of package branch/law, and package edition1
+// validators ask the same one: package edition2 follows the law of package table/cellmerge, and package edition1
 // is frozen. A target is fast-forwarded to a source that descends from it only if a merge would show nothing
 // else.
 //
@@ -15,11 +15,11 @@
 // SchemaConflict.
 //
 // Blocks of edition 0 merge by what the author of each transaction saw. There the transactions
-// that touch one row more than once are settled against each other first (contract.Settlement),
+// that touch one row more than once are settled against each other first (execution.Settlement),
 // so that a change which its own branch took back neither conflicts with nor undoes what the
 // target did.
 //
 // The package refuses to know names of branches, remotes or permissions of commands
-// (package repo); what a transaction means (package contract); and to move a ref: it
+// (package repo); what a transaction means (package execution); and to move a ref: it
 // returns blocks.
 package merge

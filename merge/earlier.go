@@ -7,8 +7,8 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
-	"aergo/contract"
 	"aergo/repo/object"
+	"aergo/table/execution"
 )
 
 // mergeEarlier runs a merge in a repository of edition 0 or 1.
@@ -81,7 +81,7 @@ func (m *making) compare(ctx context.Context, p *Plan, spans []branch.Span, reso
 }
 
 // settledBy returns what the transactions of a merge settled among themselves.
-func settledBy(spans []branch.Span) *contract.Settlement {
+func settledBy(spans []branch.Span) *execution.Settlement {
 	for i := range spans {
 		if spans[i].Settled != nil {
 			return spans[i].Settled
@@ -92,7 +92,7 @@ func settledBy(spans []branch.Span) *contract.Settlement {
 
 // force runs a batch of the signer's own with the effects of the transactions that conflicted, without their
 // preconditions, except for what the merge has settled. The originals stay excluded, as superseded.
-func (m *making) force(ctx context.Context, settled *contract.Settlement, found *branch.Reconciled) error {
+func (m *making) force(ctx context.Context, settled *execution.Settlement, found *branch.Reconciled) error {
 	var superseded []object.Selection
 	if found != nil {
 		superseded = found.Kept

@@ -8,14 +8,14 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 func person(name string) branch.Signer {

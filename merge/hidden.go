@@ -10,11 +10,11 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // A drop of a column conflicts with an edit of it that the drop's author has not seen. Edition 2 makes the

@@ -9,11 +9,11 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
-	"aergo/contract/table"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // txID names a transaction.

@@ -9,21 +9,21 @@ import (
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/runset"
-	"aergo/contract"
-	"aergo/contract/sql"
-	"aergo/contract/table"
-	"aergo/contract/value"
+	"aergo/contract/resolver"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // newRuledBook is newBook whose ledger runs merge logics.
 func newRuledBook(t testing.TB) *book {
 	b := newBook(t)
 	b.Logics = func(m branch.MergeLogic) (branch.Logic, error) {
-		r, err := sql.CompileIn(m.Language, m.Source)
+		r, err := resolver.CompileIn(m.Language, m.Source)
 		if err != nil {
 			return nil, err
 		}
@@ -179,8 +179,8 @@ func TestUnresolvedMergeWritesNothing(t *testing.T) {
 	from.commit(put("s", num("n", 1)), put("r", num("n", 2)))
 	target.commit(put("r", num("n", 1)))
 	before := b.objects()
-	var e *sql.Error
-	if _, _, err := target.resolve(from.head); !errors.Is(err, contract.ErrResolver) || !errors.As(err, &e) || e.Line != 2 {
+	var e *resolver.Error
+	if _, _, err := target.resolve(from.head); !errors.Is(err, execution.ErrResolver) || !errors.As(err, &e) || e.Line != 2 {
 		t.Errorf("%v", err)
 	}
 	if target.row("s") != `{"n":0}` || b.objects() != before {
@@ -340,7 +340,7 @@ func TestEveryTransactionIsAccountedForByRules(t *testing.T) {
 			before := l.head.ID
 			_, res, err := l.resolve(from.head)
 			switch {
-			case errors.Is(err, contract.ErrResolver):
+			case errors.Is(err, execution.ErrResolver):
 				failed++
 				if l.head.ID != before {
 					t.Error("a merge that failed moved the line")

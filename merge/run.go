@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	"aergo/branch"
-	"aergo/contract"
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table/execution"
 )
 
 var (
@@ -126,7 +126,7 @@ func (m *making) run(ctx context.Context, found *branch.Reconciled, spans []bran
 }
 
 // carry runs a batch of the signer's own with one transaction for each effect: see branch.Reconciled.Carried.
-func (m *making) carry(ctx context.Context, effects []contract.Effect, message string) error {
+func (m *making) carry(ctx context.Context, effects []execution.Effect, message string) error {
 	p := branch.NewPending(m.target)
 	for i := range effects {
 		if err := m.ledger.Runtime.ForceEffects(effects[i:i+1], p.Open); err != nil {

@@ -9,11 +9,11 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/branch/law"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/value"
 )
 
 // The checks in this file and in hidden.go run when a block is made, never when one is validated: blocks of
@@ -129,7 +129,7 @@ type joinWatcher struct {
 }
 
 // observe is branch.Sides.OnListJoin. The rules may merge a row several times.
-func (w *joinWatcher) observe(j law.ListJoin) {
+func (w *joinWatcher) observe(j cellmerge.ListJoin) {
 	if key.Kind(j.Row[0]) != key.KindSchema {
 		return
 	}
@@ -157,7 +157,7 @@ func (w *joinWatcher) observe(j law.ListJoin) {
 // isSoundJoin reports whether joining two values of a schema field as lists has given a usable result. The
 // elements of a column are independent, and so are the ledgers that rows were handed over to. Any other
 // mixture is a key, index or rule that nobody has written.
-func isSoundJoin(j law.ListJoin) bool {
+func isSoundJoin(j cellmerge.ListJoin) bool {
 	if table.IsColumnField(j.Field) {
 		return table.IsValidSchemaField(j.Field, j.Joined)
 	}
@@ -165,7 +165,7 @@ func isSoundJoin(j law.ListJoin) bool {
 }
 
 // describeColumnJoin completes the conflict of a column to which both sides have added a record.
-func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j law.ListJoin) {
+func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j cellmerge.ListJoin) {
 	ours, isOurs := table.ParseColumn(j.Field, j.Ours)
 	theirs, isTheirs := table.ParseColumn(j.Field, j.Theirs)
 	if !isOurs || !isTheirs {

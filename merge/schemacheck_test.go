@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"aergo/branch"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // defineColumn returns a transaction that sets the column n of table t, after a change.

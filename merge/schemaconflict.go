@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"aergo/contract/value"
-	"aergo/net/problem"
+	"aergo/internal/problem"
+	"aergo/table/value"
 )
 
 // ErrSchemaConflict is wrapped when a merge is refused because it would damage a table's schema, or hide

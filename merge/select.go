@@ -6,7 +6,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
-	"aergo/repo/hint"
+	"aergo/internal/hint"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )

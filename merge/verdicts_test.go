@@ -6,12 +6,12 @@ import (
 	"testing"
 
 	"aergo/branch"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // A source that goes on from the target but has decided otherwise is merged, and overturns

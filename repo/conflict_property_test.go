@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/table"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/table"
 )
 
 // randomChange is a transaction on few rows and fields, so that many meet.

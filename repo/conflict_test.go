@@ -8,13 +8,13 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // conflicts returns what is excluded at the head, by transaction.

@@ -3,8 +3,8 @@ package repo
 import (
 	"context"
 
-	"aergo/contract/sql"
-	"aergo/repo/contracts"
+	"aergo/contract/resolver"
+	"aergo/ops/contracts"
 )
 
 type (
@@ -25,6 +25,6 @@ const MaxContractBytes = contracts.MaxBytes
 var ErrNoContract = contracts.ErrNoContract
 
 // CompileContract compiles a contract, and returns the results of the test cases in its comments.
-func CompileContract(ctx context.Context, source []byte) ([]sql.Tried, error) {
+func CompileContract(ctx context.Context, source []byte) ([]resolver.Tried, error) {
 	return contracts.Compile(ctx, source)
 }

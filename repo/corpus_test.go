@@ -13,12 +13,12 @@ import (
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/util"
 
-	"aergo/contract"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/table/execution"
 )
 
 // corpus is random work of every kind in a repository and a clone of it, from which the blocks
@@ -66,7 +66,7 @@ func makeCorpus(w *repotest.World, seed uint64) billy.Filesystem {
 // must passes over what the history does not allow: it is random.
 func (c *corpus) must(err error) {
 	c.w.T.Helper()
-	for _, kind := range []error{repo.ErrConflict, repo.ErrNothing, repo.ErrNoRevision, repo.ErrRefused, contract.ErrResolver} {
+	for _, kind := range []error{repo.ErrConflict, repo.ErrNothing, repo.ErrNoRevision, repo.ErrRefused, execution.ErrResolver} {
 		if errors.Is(err, kind) {
 			return
 		}

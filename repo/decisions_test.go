@@ -5,11 +5,11 @@ import (
 	"slices"
 	"testing"
 
-	"aergo/contract/value"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/table/value"
 )
 
 // disputedPut makes a repository in which master has merged a put of two fields but for one, which

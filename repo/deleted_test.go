@@ -3,10 +3,10 @@ package repo_test
 import (
 	"testing"
 
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/table/value"
 )
 
 // Who replays a transaction on a row that has been deleted here gets all of the row, with the new values, on

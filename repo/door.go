@@ -6,13 +6,13 @@ import (
 	"iter"
 
 	"aergo/branch"
-	"aergo/contract/table"
+	"aergo/ops/proposal"
+	"aergo/ops/remote"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
-	"aergo/repo/proposal"
 	"aergo/repo/ref"
-	"aergo/repo/remote"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
 )
 
 // Door has all verbs of a repository. Repo implements it in this process, and a daemon's client over a
@@ -68,7 +68,7 @@ type Working interface {
 	Undo(ctx context.Context) (oplog.Entry, error)
 }
 
-// Reworking takes back and rewrites work that nobody else has. Package rework documents the methods.
+// Reworking takes back and rewrites work that nobody else has. Package rewrite documents the methods.
 type Reworking interface {
 	UndoMany(ctx context.Context, req UndoRequest) ([]oplog.Entry, error)
 	CommandOperations(ctx context.Context) ([]oplog.Entry, error)

@@ -9,8 +9,8 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/test/repotest"
+	"aergo/ops/exchange"
 	"aergo/repo"
-	"aergo/repo/exchange"
 )
 
 // firstRelease is a remote that does not know the rules of today's blocks.

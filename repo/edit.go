@@ -4,11 +4,11 @@ import (
 	"context"
 	"io"
 
-	"aergo/contract"
-	"aergo/contract/table"
-	"aergo/repo/edit"
-	"aergo/repo/imports"
+	"aergo/ops/edit"
+	"aergo/ops/importer"
 	"aergo/repo/ref"
+	"aergo/table"
+	"aergo/table/execution"
 )
 
 type (
@@ -17,12 +17,12 @@ type (
 	// Committed describes the block and the batch of a commit.
 	Committed = edit.Committed
 	// ImportRequest has the settings of an import.
-	ImportRequest = imports.Request
-	ImportPart    = imports.Part
+	ImportRequest = importer.Request
+	ImportPart    = importer.Part
 	// Imported counts the rows of an import.
-	Imported = imports.Result
+	Imported = importer.Result
 	// UnknownColumnsError names columns of a file that the table does not have.
-	UnknownColumnsError = imports.UnknownColumnsError
+	UnknownColumnsError = importer.UnknownColumnsError
 	// MergeRequest has the settings of a merge.
 	MergeRequest = edit.MergeRequest
 	// Checkout is the result of a checkout.
@@ -30,7 +30,7 @@ type (
 	// Called is the result of a call.
 	Called = edit.Called
 	// Event is an event that a contract has emitted.
-	Event = contract.Event
+	Event = execution.Event
 	// Prepared counts the transactions that Apply or Import has made pending.
 	Prepared = edit.Prepared
 	// SchemaChange asks for changes of a table's columns.
@@ -44,15 +44,15 @@ type (
 	// Grown is a column whose inferred type was widened because a value did not fit.
 	Grown = edit.Grown
 	// ColumnTypeError says that an import asks for a type that differs from the column's.
-	ColumnTypeError = imports.ColumnTypeError
+	ColumnTypeError = importer.ColumnTypeError
 	// ApplyError says which transaction of a call cannot be applied, and why.
 	ApplyError = edit.ApplyError
 )
 
 const (
 	// TiesTable has a row for each working file, by its path, with the table that it shows in TieField.
-	TiesTable = imports.TiesTable
-	TieField  = imports.TieField
+	TiesTable = importer.TiesTable
+	TieField  = importer.TieField
 
 	// Previous stands for what was checked out before.
 	Previous = edit.Previous
@@ -62,7 +62,7 @@ var (
 	// ErrColumns says that the columns of a file do not fit the table.
 	ErrColumns = edit.ErrColumns
 	// ErrUnchanged says that an import would change nothing.
-	ErrUnchanged = imports.ErrUnchanged
+	ErrUnchanged = importer.ErrUnchanged
 	// ErrConflict says that transactions conflict, in a verb that excludes none.
 	ErrConflict = edit.ErrConflict
 	// ErrUnmerged says that a branch has blocks, transactions or submissions that would be lost with it.
@@ -85,7 +85,7 @@ func (r *Repo) ChangeSchema(ctx context.Context, req SchemaChange) (SchemaChange
 
 // Import changes a table to the content of a file.
 func (r *Repo) Import(ctx context.Context, in io.Reader, req ImportRequest) (Imported, error) {
-	return imports.Run(ctx, r.in, in, req)
+	return importer.Run(ctx, r.in, in, req)
 }
 
 // Merge brings the transactions of a source to a target branch, and reports on each of them.

@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"aergo/branch"
-	"aergo/contract/table"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/stored"
 	"aergo/repo"
+	"aergo/table"
 )
 
 var editionSeed = flag.Uint64("edition-seed", 6, "of the history that -write-edition makes")

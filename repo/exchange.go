@@ -1,7 +1,7 @@
 package repo
 
 import (
-	"aergo/repo/exchange"
+	"aergo/ops/exchange"
 )
 
 // ErrTakesNoFiles says that a FileTaker is of an earlier version, which cannot receive files in advance.

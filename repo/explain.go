@@ -3,7 +3,7 @@ package repo
 import (
 	"context"
 
-	"aergo/repo/explain"
+	"aergo/ops/explain"
 )
 
 type (

@@ -1,6 +1,6 @@
 package repo
 
-import "aergo/repo/finality"
+import "aergo/ops/finality"
 
 type (
 	attesting = finality.Verbs

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/table/format"
-	"aergo/contract/value"
+	"aergo/format"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/table/value"
 )
 
 // A table that is written to a file and read again is the same table, whatever is in it and in whatever

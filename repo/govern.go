@@ -8,153 +8,153 @@ import (
 	"aergo/branch"
 	"aergo/consensus"
 	"aergo/consensus/directory"
-	"aergo/repo/govern"
+	"aergo/ops/admin"
 	"aergo/repo/object"
 )
 
 type (
 	// DirectoryInfo describes a repository's Directory.
-	DirectoryInfo = govern.DirectoryInfo
+	DirectoryInfo = admin.DirectoryInfo
 	// DirectoryChange asks for changes of the Directory.
-	DirectoryChange = govern.DirectoryChange
+	DirectoryChange = admin.DirectoryChange
 	// DirectoryChanged identifies the block and the batch of a change of the Directory.
-	DirectoryChanged = govern.DirectoryChanged
+	DirectoryChanged = admin.DirectoryChanged
 	// Contradiction is evidence against a delegate: two contradictory headers that it has sealed.
-	Contradiction = govern.Contradiction
+	Contradiction = admin.Contradiction
 	// SealedHeader is a header of the delegates' chain with the seal of its producer.
-	SealedHeader = govern.SealedHeader
+	SealedHeader = admin.SealedHeader
 	// Ticket is the application of a future delegate to the founder of a network.
-	Ticket = govern.Ticket
+	Ticket = admin.Ticket
 	// FoundRequest has the settings and the first delegates of a new network.
-	FoundRequest = govern.FoundRequest
+	FoundRequest = admin.FoundRequest
 	// Governor accepts signed changes of its Directory.
-	Governor = govern.Governor
+	Governor = admin.Governor
 	// NetworkInfo is the state of a repository's network, as one of its nodes sees it.
-	NetworkInfo = govern.NetworkInfo
+	NetworkInfo = admin.NetworkInfo
 	// NetworkBranch has the accepted and the final head of a branch.
-	NetworkBranch = govern.NetworkBranch
+	NetworkBranch = admin.NetworkBranch
 	// NetworkDelegate is a delegate, or a candidate who can be elected.
-	NetworkDelegate = govern.NetworkDelegate
+	NetworkDelegate = admin.NetworkDelegate
 	// NetworkPeer is another node.
-	NetworkPeer = govern.NetworkPeer
+	NetworkPeer = admin.NetworkPeer
 	// UpgradeRequest has the settings of an upgrade.
-	UpgradeRequest = govern.UpgradeRequest
+	UpgradeRequest = admin.UpgradeRequest
 	// Upgraded describes an upgrade, or a vote for one.
-	Upgraded = govern.Upgraded
+	Upgraded = admin.Upgraded
 )
 
 // ErrBadTicket says that a ticket cannot be read.
-var ErrBadTicket = govern.ErrBadTicket
+var ErrBadTicket = admin.ErrBadTicket
 
 // Directory describes the present Directory.
 func (r *Repo) Directory(ctx context.Context) (DirectoryInfo, error) {
-	return govern.Directory(ctx, r.in)
+	return admin.Directory(ctx, r.in)
 }
 
 // ChangeDirectory makes a block of the Directory with changes.
 func (r *Repo) ChangeDirectory(ctx context.Context, req DirectoryChange) (DirectoryChanged, error) {
-	return govern.ChangeDirectory(ctx, r.in, req)
+	return admin.ChangeDirectory(ctx, r.in, req)
 }
 
 // MayRead returns nil if the holder of a key may read the repository.
 func (r *Repo) MayRead(ctx context.Context, k directory.Key) error {
-	return govern.MayRead(ctx, r.in, k)
+	return admin.MayRead(ctx, r.in, k)
 }
 
 // MayPush returns nil if the holder of a key may push to a branch.
 func (r *Repo) MayPush(ctx context.Context, k directory.Key, branchName string) error {
-	return govern.MayPush(ctx, r.in, k, branchName)
+	return admin.MayPush(ctx, r.in, k, branchName)
 }
 
 // Upgrade brings the repository to the newest edition. In a network it is the vote of this node's candidate.
 func (r *Repo) Upgrade(ctx context.Context, req UpgradeRequest) (Upgraded, error) {
-	return govern.Upgrade(ctx, r.in, req)
+	return admin.Upgrade(ctx, r.in, req)
 }
 
 // EditionToTell returns the change by which this node's candidate announces the edition it accepts unvoted.
 func (r *Repo) EditionToTell(ctx context.Context) (req DirectoryChange, needed bool, err error) {
-	return govern.EditionToTell(ctx, r.in)
+	return admin.EditionToTell(ctx, r.in)
 }
 
 // Evidence returns the stored evidence against delegates, by their keys, after verifying it again.
 func (r *Repo) Evidence(ctx context.Context) ([]Contradiction, error) {
-	return govern.Evidence(ctx, r.in)
+	return admin.Evidence(ctx, r.in)
 }
 
 // ParseTicket reads the text form of a ticket.
-func ParseTicket(s string) (Ticket, error) { return govern.ParseTicket(s) }
+func ParseTicket(s string) (Ticket, error) { return admin.ParseTicket(s) }
 
 // TicketOf returns the ticket of a key for the networks of this repository's lineage.
 func (r *Repo) TicketOf(ctx context.Context, name string, signer consensus.Signer, address string) (Ticket, error) {
-	return govern.TicketOf(ctx, r.in, name, signer, address)
+	return admin.TicketOf(ctx, r.in, name, signer, address)
 }
 
 // NewTicket returns the ticket of a key for the networks of a lineage.
 func NewTicket(lineage object.Hash, name string, signer consensus.Signer, address string) Ticket {
-	return govern.NewTicket(lineage, name, signer, address)
+	return admin.NewTicket(lineage, name, signer, address)
 }
 
 // FoundNetwork hands a repository over to a network of delegates, with the owner as one of them.
 func (r *Repo) FoundNetwork(ctx context.Context, req FoundRequest) (DirectoryChanged, error) {
-	return govern.FoundNetwork(ctx, r.in, req)
+	return admin.FoundNetwork(ctx, r.in, req)
 }
 
 // SignDirectory signs a change on top of the newest known Directory, for the producer of its next block.
 func (r *Repo) SignDirectory(ctx context.Context, req DirectoryChange) (Submission, error) {
-	return govern.SignDirectory(ctx, r.in, req)
+	return admin.SignDirectory(ctx, r.in, req)
 }
 
 // DirectoryDecided returns the final Directory block that holds a signed change; false if there is none yet.
 func (r *Repo) DirectoryDecided(ctx context.Context, s Submission) (DirectoryChanged, bool, error) {
-	return govern.DirectoryDecided(ctx, r.in, s)
+	return admin.DirectoryDecided(ctx, r.in, s)
 }
 
 // Govern makes a signed change in a repository that its owner runs.
 func (r *Repo) Govern(ctx context.Context, s Submission) (DirectoryChanged, error) {
-	return govern.Govern(ctx, r.in, s)
+	return admin.Govern(ctx, r.in, s)
 }
 
 // HandOver signs the pending transactions of the checked out branch, as Commit does, and submits them to the
 // repository's delegates.
 func (r *Repo) HandOver(ctx context.Context, req CommitRequest) (Submitted, uint64, error) {
-	return govern.HandOver(ctx, r.in, req)
+	return admin.HandOver(ctx, r.in, req)
 }
 
 // NetworkFolder returns the folder for the files of the repository's network node.
 func (r *Repo) NetworkFolder() (billy.Filesystem, error) {
-	return govern.NetworkFolder(r.in)
+	return admin.NetworkFolder(r.in)
 }
 
 // IsDelegated says whether the delegates of a network run the repository.
-func (r *Repo) IsDelegated() bool { return govern.IsDelegated(r.in) }
+func (r *Repo) IsDelegated() bool { return admin.IsDelegated(r.in) }
 
 // IsDelegatedAt is IsDelegated for the repository in a folder, without opening it.
-func IsDelegatedAt(fs billy.Filesystem) (bool, error) { return govern.IsDelegatedAt(fs) }
+func IsDelegatedAt(fs billy.Filesystem) (bool, error) { return admin.IsDelegatedAt(fs) }
 
 // Protocol returns the consensus protocol of the repository's network.
 func (r *Repo) Protocol(ctx context.Context) (consensus.Protocol, error) {
-	return govern.Protocol(ctx, r.in)
+	return admin.Protocol(ctx, r.in)
 }
 
 // SealAs makes another identity of the keyring the sealer of new blocks.
 func (r *Repo) SealAs(ctx context.Context, name string) error {
-	return govern.SealAs(ctx, r.in, name)
+	return admin.SealAs(ctx, r.in, name)
 }
 
 // Sealer returns the name of the identity that seals new blocks.
-func (r *Repo) Sealer() string { return govern.Sealer(r.in) }
+func (r *Repo) Sealer() string { return admin.Sealer(r.in) }
 
 // Delegate returns the identity that makes blocks here if it is elected.
 func (r *Repo) Delegate(ctx context.Context) (branch.Signer, error) {
-	return govern.ThisDelegate(ctx, r.in)
+	return admin.ThisDelegate(ctx, r.in)
 }
 
 // Servers returns the servers in the Directory.
 func (r *Repo) Servers(ctx context.Context) ([]directory.Identity, error) {
-	return govern.Servers(ctx, r.in)
+	return admin.Servers(ctx, r.in)
 }
 
 // Network returns the state of the repository's network as far as the repository's files have it.
 func (r *Repo) Network(ctx context.Context) (NetworkInfo, error) {
-	return govern.Network(ctx, r.in)
+	return admin.Network(ctx, r.in)
 }

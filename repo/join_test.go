@@ -9,7 +9,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
-	"aergo/repo/maintain"
+	"aergo/ops/maintenance"
 )
 
 // TestJoinPacks commits so much at a time that each commit fills a pack, and joins them.
@@ -44,7 +44,7 @@ func TestJoinPacks(t *testing.T) {
 		many int
 		want bool
 	}{{before + 1, false}, {before - 1, true}, {before - 1, false}} {
-		joined, err := maintain.JoinPacks(t.Context(), r.Inside(), c.many)
+		joined, err := maintenance.JoinPacks(t.Context(), r.Inside(), c.many)
 		must.Do(t, err)
 		if joined != c.want {
 			t.Errorf("with %d packs of %d: joined is %t", packs(), c.many, joined)

@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"aergo/branch"
-	"aergo/contract"
-	"aergo/contract/sql"
+	"aergo/contract/resolver"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/table/execution"
 )
 
 func setContract(t testing.TB, r *repo.Repo, name, source string) {
@@ -58,8 +58,8 @@ func TestContracts(t *testing.T) {
 		kind         error
 	}{
 		{"sum", second, ref.ErrBadName}, {"", second, ref.ErrBadName}, {strings.Repeat("n", branch.MaxLogicNameBytes+1), second, ref.ErrBadName}, {"a\x01b", second, ref.ErrBadName},
-		{"bad", "on *: random();", sql.ErrProgram}, {"bad", "", sql.ErrProgram},
-		{"bad", "on *: ours;\n-- case: t.n base none ours {\"n\":1} theirs {\"n\":2} answers 2\n", sql.ErrProgram},
+		{"bad", "on *: random();", resolver.ErrProgram}, {"bad", "", resolver.ErrProgram},
+		{"bad", "on *: ours;\n-- case: t.n base none ours {\"n\":1} theirs {\"n\":2} answers 2\n", resolver.ErrProgram},
 		{"bad", "ours" + strings.Repeat(" ", repo.MaxContractBytes), repo.ErrTooLarge},
 	} {
 		if _, err := r.SetContract(t.Context(), test.name, []byte(test.source)); !errors.Is(err, test.kind) {
@@ -113,7 +113,7 @@ func TestBranchesKeepTheirLogic(t *testing.T) {
 	// A row written by hand that is no contract founds nothing.
 	repotest.Apply(t, r, `{"op":"put","table":"aergo.contracts","key":"hand","fields":{"source":"on *: nonsense("}}`)
 	repotest.Commit(t, r, "By hand")
-	if _, err := r.FoundBranch(t.Context(), "hand", "", "hand"); !errors.Is(err, sql.ErrProgram) {
+	if _, err := r.FoundBranch(t.Context(), "hand", "", "hand"); !errors.Is(err, resolver.ErrProgram) {
 		t.Errorf("%v", err)
 	}
 	repotest.Checkout(t, r, "shop")
@@ -158,8 +158,8 @@ func TestMergeByRulesThatFail(t *testing.T) {
 	r := repotest.New(t)
 	quarrel(t, r, "on *:\n  fail('ask');")
 	before := repotest.Head(t, r)
-	var e *sql.Error
-	if _, err := r.Merge(t.Context(), repo.MergeRequest{Source: "field"}); !errors.Is(err, contract.ErrResolver) || !errors.As(err, &e) || e.Line != 2 {
+	var e *resolver.Error
+	if _, err := r.Merge(t.Context(), repo.MergeRequest{Source: "field"}); !errors.Is(err, execution.ErrResolver) || !errors.As(err, &e) || e.Line != 2 {
 		t.Errorf("%v", err)
 	}
 	if repotest.Head(t, r) != before {

@@ -5,13 +5,13 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/value"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table/value"
 )
 
 // TestMissingPiecesAreNamed loses the pieces of a long value: fsck and whoever would read or fetch the value

@@ -3,55 +3,55 @@ package repo
 import (
 	"context"
 
-	"aergo/repo/maintain"
-	"aergo/repo/redact"
-	"aergo/repo/walk"
+	"aergo/ops/erase"
+	"aergo/ops/maintenance"
+	"aergo/ops/walk"
 )
 
 type (
 	// Problem is one fault in the stored files.
-	Problem = maintain.Problem
+	Problem = maintenance.Problem
 	// FsckReport counts the stored data, and lists its faults.
-	FsckReport = maintain.FsckReport
+	FsckReport = maintenance.FsckReport
 	// VerifyRequest says what to verify.
-	VerifyRequest = maintain.VerifyRequest
+	VerifyRequest = maintenance.VerifyRequest
 	// Verified counts the blocks, transactions and signatures that a Verify has found valid.
-	Verified = maintain.Verified
+	Verified = maintenance.Verified
 	// GCReport compares a repository before and after a garbage collection.
 	GCReport = walk.GCReport
 	// MendReport says what Mend has done and what is still wrong.
-	MendReport = maintain.MendReport
+	MendReport = maintenance.MendReport
 	// EraseRequest says what to erase, and Erased what was erased.
-	EraseRequest = redact.Request
-	Erased       = redact.Erased
+	EraseRequest = erase.Request
+	Erased       = erase.Erased
 )
 
 // Fsck reads every stored byte, and reports damaged packs, refs, pools and logs, and missing objects.
 func (r *Repo) Fsck(ctx context.Context) (FsckReport, error) {
-	return maintain.Fsck(ctx, r.in)
+	return maintenance.Fsck(ctx, r.in)
 }
 
 // Mend repairs a damaged repository, with missing objects from its remotes or from the given paths.
 func (r *Repo) Mend(ctx context.Context, from ...string) (MendReport, error) {
-	return maintain.Mend(ctx, r.in, from...)
+	return maintenance.Mend(ctx, r.in, from...)
 }
 
 // GC removes unreachable objects, except those that an undo of the newest operations would need.
 func (r *Repo) GC(ctx context.Context) (GCReport, error) {
-	return maintain.GC(ctx, r.in)
+	return maintenance.GC(ctx, r.in)
 }
 
 // MoveValues moves the long values of tables to the volumes, or back beside the rows.
 func (r *Repo) MoveValues(ctx context.Context, toVolumes bool) (GCReport, error) {
-	return maintain.MoveValues(ctx, r.in, toVolumes)
+	return maintenance.MoveValues(ctx, r.in, toVolumes)
 }
 
 // Erase removes the earlier values of a row's fields from the whole history. Their current values stay.
 func (r *Repo) Erase(ctx context.Context, req EraseRequest) (Erased, error) {
-	return redact.Erase(ctx, r.in, req)
+	return erase.Erase(ctx, r.in, req)
 }
 
 // Verify executes every block again, oldest first, and checks signatures, rights, orders, verdicts and roots.
 func (r *Repo) Verify(ctx context.Context, req VerifyRequest) (Verified, error) {
-	return maintain.Verify(ctx, r.in, req)
+	return maintenance.Verify(ctx, r.in, req)
 }

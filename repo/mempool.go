@@ -3,7 +3,7 @@ package repo
 import (
 	"context"
 
-	"aergo/repo/mempool"
+	"aergo/ops/mempool"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )

@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"aergo/branch"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/oracle"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
@@ -16,6 +14,8 @@ import (
 	"aergo/repo/ref"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // moved notes that a branch is at a block by the oracle, and compares the repository's head

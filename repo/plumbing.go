@@ -5,9 +5,9 @@ import (
 	"iter"
 
 	"aergo/branch"
+	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
-	"aergo/repo/plumbing"
 )
 
 type (

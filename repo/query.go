@@ -3,11 +3,11 @@ package repo
 import (
 	"context"
 
-	"aergo/contract/table"
-	"aergo/repo/query"
-	"aergo/repo/sqledit"
-	"aergo/repo/sqlquery"
+	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/sqledit"
+	"aergo/sql/sqlquery"
+	"aergo/table"
 )
 
 type (

@@ -7,10 +7,10 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/consensus/lightclient"
-	"aergo/repo/maintain"
+	"aergo/ops/maintenance"
+	"aergo/ops/remote"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	"aergo/repo/remote"
 )
 
 type (
@@ -72,12 +72,12 @@ func (r *Repo) Attested(ctx context.Context, remoteName ref.Name) (*lightclient.
 // Fetch receives a remote's tags and branches, or the one branch that is named. If stored objects are damaged
 // here, it first restores them from the remote, if that has all of them.
 func (r *Repo) Fetch(ctx context.Context, remoteName string, branch ref.Name) (Fetched, error) {
-	return maintain.Fetch(ctx, r.in, remoteName, branch)
+	return maintenance.Fetch(ctx, r.in, remoteName, branch)
 }
 
 // Pull fetches a branch and merges it into the one that is checked out. It repairs as Fetch does.
 func (r *Repo) Pull(ctx context.Context, req PullRequest) (Pulled, error) {
-	return maintain.Pull(ctx, r.in, req)
+	return maintenance.Pull(ctx, r.in, req)
 }
 
 // ResolveName asks a network, by the path or address of its repository, to look up IDENTITY/NAME.

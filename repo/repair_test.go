@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/value"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/table/value"
 )
 
 // excludedFrom makes a repository in which master has excluded one transaction of feature.

@@ -7,17 +7,17 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/repo/contents"
-	"aergo/repo/contracts"
-	"aergo/repo/finality"
+	"aergo/ops/blobstore"
+	"aergo/ops/contracts"
+	"aergo/ops/finality"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/ops/proposal"
+	"aergo/ops/remote"
+	"aergo/ops/resolve"
+	"aergo/ops/rewrite"
 	"aergo/repo/key"
 	"aergo/repo/lock"
-	"aergo/repo/mempool"
-	"aergo/repo/plumbing"
-	"aergo/repo/proposal"
-	"aergo/repo/remote"
-	"aergo/repo/resolve"
-	"aergo/repo/rework"
 	"aergo/repo/store"
 )
 
@@ -42,7 +42,7 @@ type (
 // Over returns the door to a repository that a package below has opened.
 func Over(in *plumbing.Repository) *Repo {
 	mempool.Of(in) // now, so that closing the repository ends it
-	return &Repo{in, rework.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in), proposal.Of(in)}
+	return &Repo{in, rewrite.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in), proposal.Of(in)}
 }
 
 // Inside returns the underlying repository, for the packages above the door.
@@ -114,7 +114,7 @@ func (o Options) inside() plumbing.Options {
 	in := plumbing.Options{
 		Keys: o.Keys, Identity: o.Identity, Clock: o.Clock, Random: o.Random, Workers: o.Workers, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
-		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, Room: o.Room, Objects: contents.OpenObjects, Command: o.Command, Daemon: o.Daemon,
+		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, Room: o.Room, Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon,
 	}
 	if o.OpenPath != nil {
 		in.OpenPath = func(ctx context.Context, path string) (*plumbing.Repository, error) {

@@ -1,8 +1,8 @@
 package repo
 
 import (
-	"aergo/repo/exchange"
-	"aergo/repo/resolve"
+	"aergo/ops/exchange"
+	"aergo/ops/resolve"
 )
 
 type (

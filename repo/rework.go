@@ -2,38 +2,38 @@ package repo
 
 import (
 	"aergo/branch"
-	"aergo/repo/edit"
-	"aergo/repo/rework"
+	"aergo/ops/edit"
+	"aergo/ops/rewrite"
 )
 
 type (
-	reworking = rework.Verbs
+	reworking = rewrite.Verbs
 	// UndoRequest says how many of the last operations to undo.
-	UndoRequest = rework.UndoRequest
+	UndoRequest = rewrite.UndoRequest
 	// RestoreRequest says which pending transactions to drop.
-	RestoreRequest = rework.RestoreRequest
+	RestoreRequest = rewrite.RestoreRequest
 	// Restored counts what Restore has done.
-	Restored = rework.Restored
+	Restored = rewrite.Restored
 	// Reverted describes the outcome of RevertUnchanged, and Kept a transaction that it has left alone.
 	Reverted = edit.Reverted
 	Kept     = edit.Kept
 	// ResetRequest moves the checked out branch back.
-	ResetRequest = rework.ResetRequest
+	ResetRequest = rewrite.ResetRequest
 	// ResetDone describes the outcome of a Reset.
-	ResetDone = rework.ResetDone
+	ResetDone = rewrite.ResetDone
 	// Stash is a set of transactions that were pending, and are kept aside.
-	Stash = rework.Stash
+	Stash = rewrite.Stash
 )
 
 var (
 	// ErrPublished means that a change would drop a block that others rely on.
-	ErrPublished = rework.ErrPublished
+	ErrPublished = rewrite.ErrPublished
 	// ErrShared says that a block or transaction holds more than what would be taken back.
-	ErrShared = rework.ErrShared
+	ErrShared = rewrite.ErrShared
 	// ErrNotBehind says that a branch does not lead to a block.
-	ErrNotBehind = rework.ErrNotBehind
+	ErrNotBehind = rewrite.ErrNotBehind
 	// ErrNoStash says that nothing is stashed, or nothing under a number.
-	ErrNoStash = rework.ErrNoStash
+	ErrNoStash = rewrite.ErrNoStash
 	// ErrStale says that pending transactions do not apply to the branch as it is now.
 	ErrStale = branch.ErrStale
 	// ErrAhead says that a block, or a call, is more than ten seconds ahead of the clock.

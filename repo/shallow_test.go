@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/table/value"
 )
 
 // heights lists what log shows.

@@ -10,7 +10,6 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
-	"aergo/contract"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -19,6 +18,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
+	"aergo/table/execution"
 )
 
 // TestHostileSubmissionsAreRefused hands over what no branch may take. Nothing of it is kept,
@@ -232,7 +232,7 @@ type trespasser struct{ branch.Runtime }
 
 const trespassing = 4711
 
-func (r trespasser) Run(tx *object.Transaction, dict any, view contract.View, m *contract.Merging, out *contract.Outcome) error {
+func (r trespasser) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
 	if tx.CostLimit == trespassing {
 		k, err := rowkey.Row("t", rowkey.Text("elsewhere"))
 		if err == nil {

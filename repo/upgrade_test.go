@@ -11,9 +11,9 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/backup"
+	"aergo/ops/plumbing"
 	"aergo/repo"
-	"aergo/repo/backup"
-	"aergo/repo/plumbing"
 	"aergo/repo/ref"
 )
 

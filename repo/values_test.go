@@ -9,7 +9,6 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/contract/value"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -17,6 +16,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table/value"
 )
 
 // longText returns a text that is stored by itself.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/table"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/table"
 )
 
 // A row of many columns stores more of its values in pieces than others do, before it is refused.

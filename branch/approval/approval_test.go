@@ -9,14 +9,14 @@ import (
 
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 func keyOf(name string) key.Private { return key.FromSeed(object.Sum([]byte(name))) }

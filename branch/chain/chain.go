@@ -11,7 +11,7 @@ import (
 
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
-	"aergo/branch/dispute"
+	"aergo/branch/conflictsv1"
 	"aergo/dtt"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -224,7 +224,7 @@ func (c Chain) Account(b Block) Account { return Account{state.New(c.Objects, b.
 
 // Disputes returns the cells about which something is left to decide after a block, in the order of their
 // rows and fields, by whichever edition they were recorded.
-func (c Chain) Disputes(ctx context.Context, at Block) ([]dispute.Dispute, error) {
+func (c Chain) Disputes(ctx context.Context, at Block) ([]conflictsv1.Dispute, error) {
 	return conflicts.Disputes(ctx, c.State(at))
 }
 

@@ -3,7 +3,7 @@ package chain
 import (
 	"errors"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // ErrInvalid is wrapped by every refusal of a block or batch: its bytes are sound but it

@@ -6,30 +6,30 @@ import (
 	"maps"
 	"slices"
 
-	"aergo/branch/dispute"
-	"aergo/branch/law"
-	"aergo/contract"
+	"aergo/branch/conflictsv1"
 	"aergo/repo/state"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
 )
 
 // Book is all that is open in a state, and keeps it up to date while transactions run. It is used by one
 // goroutine, but many may ask Watches while nothing changes it.
 type Book struct {
-	rows      map[string]law.Row // with open cells; Fields only if the row is hidden
-	standings map[law.Tx]Standing
-	ending    map[string][]law.Tx // by row, those that an edit gives up, as the book was opened
+	rows      map[string]cellmerge.Row // with open cells; Fields only if the row is hidden
+	standings map[cellmerge.Tx]Standing
+	ending    map[string][]cellmerge.Tx // by row, those that an edit gives up, as the book was opened
 
 	stored  map[string][]state.Edit // the records of rows that have changed since, as the state has them
-	changed map[law.Tx]bool
+	changed map[cellmerge.Tx]bool
 }
 
 // Open returns the book of a state.
 func Open(ctx context.Context, tree state.Tree) (*Book, error) {
-	k := &Book{rows: map[string]law.Row{}, ending: map[string][]law.Tx{}, stored: map[string][]state.Edit{}, changed: map[law.Tx]bool{}}
+	k := &Book{rows: map[string]cellmerge.Row{}, ending: map[string][]cellmerge.Tx{}, stored: map[string][]state.Edit{}, changed: map[cellmerge.Tx]bool{}}
 	err := each(ctx, tree, cellPrefix, func(_, record []byte) error {
 		a, err := decodeAlternative(record)
 		if k.rows[a.row].Open == nil {
-			k.rows[a.row] = law.Row{Open: map[string]law.Cell{}}
+			k.rows[a.row] = cellmerge.Row{Open: map[string]cellmerge.Cell{}}
 		}
 		k.rows[a.row].Open[a.field] = append(k.rows[a.row].Open[a.field], a.Alternative)
 		return err
@@ -55,10 +55,10 @@ func Open(ctx context.Context, tree state.Tree) (*Book, error) {
 func (k *Book) Rows() []string { return slices.Sorted(maps.Keys(k.rows)) }
 
 // Row returns the open cells of a row, and its fields if it is hidden.
-func (k *Book) Row(row string) law.Row { return k.rows[row] }
+func (k *Book) Row(row string) cellmerge.Row { return k.rows[row] }
 
 // Standing returns the standing of a transaction, the zero value if it has never waited.
-func (k *Book) Standing(tx law.Tx) Standing { return k.standings[tx] }
+func (k *Book) Standing(tx cellmerge.Tx) Standing { return k.standings[tx] }
 
 // IsWatching says whether Watches is true of any row.
 func (k *Book) IsWatching() bool { return len(k.rows)+len(k.ending) > 0 }
@@ -69,7 +69,7 @@ func (k *Book) Watches(row []byte) bool {
 }
 
 // SetRow notes what is open in a row from now on.
-func (k *Book) SetRow(row string, r law.Row) {
+func (k *Book) SetRow(row string, r cellmerge.Row) {
 	if _, known := k.stored[row]; !known {
 		k.stored[row] = Records(row, k.rows[row])
 	}
@@ -82,7 +82,7 @@ func (k *Book) SetRow(row string, r law.Row) {
 }
 
 // SetStanding notes the standing of a transaction. Only one that waits has a cell in its way.
-func (k *Book) SetStanding(tx law.Tx, s Standing) {
+func (k *Book) SetStanding(tx cellmerge.Tx, s Standing) {
 	if !s.Waits() {
 		s = Standing{Decision: s.Decision, IsAbsent: s.IsAbsent}
 	}
@@ -92,25 +92,25 @@ func (k *Book) SetStanding(tx law.Tx, s Standing) {
 }
 
 // Decide notes what somebody says about a transaction, if the rows have nothing of it.
-func (k *Book) Decide(tx law.Tx, said law.Said) {
-	if s := k.standings[tx]; s.IsAbsent && (s.Waits() || said == law.Done) {
-		k.SetStanding(tx, Standing{Decision: s.Next(said), IsAbsent: said == law.GivenUp})
+func (k *Book) Decide(tx cellmerge.Tx, said cellmerge.Said) {
+	if s := k.standings[tx]; s.IsAbsent && (s.Waits() || said == cellmerge.Done) {
+		k.SetStanding(tx, Standing{Decision: s.Next(said), IsAbsent: said == cellmerge.GivenUp})
 	}
 }
 
 // Edit notes the effect of somebody's edit, and says whether that decides anything.
-func (k *Book) Edit(e *contract.Effect) (decides bool) {
+func (k *Book) Edit(e *execution.Effect) (decides bool) {
 	row := string(e.Key)
 	for _, tx := range k.ending[row] {
 		field := k.standings[tx].Field
-		writes := func(f contract.FieldEffect) bool { return f.Name == field && f.Kind <= contract.FieldUnset }
-		if k.standings[tx].Waits() && (field == law.Existence || e.Kind != contract.EffectFields || slices.ContainsFunc(e.Fields, writes)) {
-			k.Decide(tx, law.GivenUp)
+		writes := func(f execution.FieldEffect) bool { return f.Name == field && f.Kind <= execution.FieldUnset }
+		if k.standings[tx].Waits() && (field == cellmerge.Existence || e.Kind != execution.EffectFields || slices.ContainsFunc(e.Fields, writes)) {
+			k.Decide(tx, cellmerge.GivenUp)
 			decides = true
 		}
 	}
 	if open := k.rows[row].Open; open != nil {
-		k.SetRow(row, law.Row{Open: law.Edited(open, e)})
+		k.SetRow(row, cellmerge.Row{Open: cellmerge.Edited(open, e)})
 		decides = decides || len(k.rows[row].Open) < len(open)
 	}
 	return decides
@@ -118,9 +118,9 @@ func (k *Book) Edit(e *contract.Effect) (decides bool) {
 
 // Call notes the effect of a call of a contract, which decides nothing: the caller has not seen the listed
 // values.
-func (k *Book) Call(e *contract.Effect) {
+func (k *Book) Call(e *execution.Effect) {
 	if open := k.rows[string(e.Key)].Open; open != nil {
-		k.SetRow(string(e.Key), law.Row{Open: law.Called(open, e)})
+		k.SetRow(string(e.Key), cellmerge.Row{Open: cellmerge.Called(open, e)})
 	}
 }
 
@@ -158,8 +158,8 @@ func (k *Book) Edits() []state.Edit {
 // Disputes returns what is left to decide in a state, in the order of rows and fields: each cell with the
 // transactions whose values it does not show, or that wait because of it. Those that edition 1 has recorded
 // are among them.
-func Disputes(ctx context.Context, tree state.Tree) ([]dispute.Dispute, error) {
-	out, err := dispute.List(ctx, tree)
+func Disputes(ctx context.Context, tree state.Tree) ([]conflictsv1.Dispute, error) {
+	out, err := conflictsv1.List(ctx, tree)
 	if err != nil {
 		return nil, err
 	}
@@ -167,10 +167,10 @@ func Disputes(ctx context.Context, tree state.Tree) ([]dispute.Dispute, error) {
 	if err != nil {
 		return nil, err
 	}
-	byCell := map[dispute.Cell][]dispute.LeftOut{}
-	add := func(row, field string, tx law.Tx) {
-		if c := (dispute.Cell{Key: row, Field: field}); tx != (law.Tx{}) {
-			byCell[c] = append(byCell[c], dispute.LeftOut{Batch: tx.Batch, Index: tx.Index})
+	byCell := map[conflictsv1.Cell][]conflictsv1.LeftOut{}
+	add := func(row, field string, tx cellmerge.Tx) {
+		if c := (conflictsv1.Cell{Key: row, Field: field}); tx != (cellmerge.Tx{}) {
+			byCell[c] = append(byCell[c], conflictsv1.LeftOut{Batch: tx.Batch, Index: tx.Index})
 		}
 	}
 	for row, r := range k.rows {
@@ -186,9 +186,9 @@ func Disputes(ctx context.Context, tree state.Tree) ([]dispute.Dispute, error) {
 		}
 	}
 	for c, left := range byCell {
-		slices.SortFunc(left, dispute.LeftOut.Compare)
-		out = append(out, dispute.Dispute{Key: []byte(c.Key), Field: c.Field, Left: slices.Compact(left)})
+		slices.SortFunc(left, conflictsv1.LeftOut.Compare)
+		out = append(out, conflictsv1.Dispute{Key: []byte(c.Key), Field: c.Field, Left: slices.Compact(left)})
 	}
-	slices.SortStableFunc(out, func(a, b dispute.Dispute) int { return a.Cell().Compare(b.Cell()) })
+	slices.SortStableFunc(out, func(a, b conflictsv1.Dispute) int { return a.Cell().Compare(b.Cell()) })
 	return out, nil
 }

@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"aergo/branch/conflicts"
-	"aergo/branch/law"
-	"aergo/contract"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
 )
 
 // brief names each edit by its kind of record, with a minus before a deletion.
@@ -26,7 +26,7 @@ func brief(edits []state.Edit) (out string) {
 
 func TestEditsAreWhatHasChanged(t *testing.T) {
 	waits := conflicts.Standing{IsAbsent: true, Row: "open", Field: "n"}
-	s := empty(t).withRows(t, map[string]law.Row{"open": openIn(1, 2, 3), "hidden": hidden(rowWith(t, 1))})
+	s := empty(t).withRows(t, map[string]cellmerge.Row{"open": openIn(1, 2, 3), "hidden": hidden(rowWith(t, 1))})
 	k := s.book(t)
 	k.SetStanding(tx(4, 0), waits)
 	s = s.with(t, k.Edits()...)
@@ -36,17 +36,17 @@ func TestEditsAreWhatHasChanged(t *testing.T) {
 	}{
 		"nothing":           {func(*conflicts.Book) {}, ""},
 		"the same row":      {func(k *conflicts.Book) { k.SetRow("open", openIn(1, 2, 3)) }, ""},
-		"a closed row":      {func(k *conflicts.Book) { k.SetRow("closed", law.Row{Fields: rowWith(t, 1)}) }, ""},
-		"there and back":    {func(k *conflicts.Book) { k.SetRow("open", law.Row{}); k.SetRow("open", openIn(1, 2, 3)) }, ""},
+		"a closed row":      {func(k *conflicts.Book) { k.SetRow("closed", cellmerge.Row{Fields: rowWith(t, 1)}) }, ""},
+		"there and back":    {func(k *conflicts.Book) { k.SetRow("open", cellmerge.Row{}); k.SetRow("open", openIn(1, 2, 3)) }, ""},
 		"one value":         {func(k *conflicts.Book) { k.SetRow("open", openIn(1, 5, 3)) }, "+cell"},
 		"one value fewer":   {func(k *conflicts.Book) { k.SetRow("open", openIn(1, 2)) }, "-cell"},
-		"a decision":        {func(k *conflicts.Book) { k.SetRow("open", law.Row{}) }, "-cell-cell-cell"},
+		"a decision":        {func(k *conflicts.Book) { k.SetRow("open", cellmerge.Row{}) }, "-cell-cell-cell"},
 		"hidden fields":     {func(k *conflicts.Book) { k.SetRow("hidden", hidden(rowWith(t, 2))) }, "+hide"},
-		"a deletion stands": {func(k *conflicts.Book) { k.SetRow("hidden", law.Row{}) }, "-cell-cell-hide"},
+		"a deletion stands": {func(k *conflicts.Book) { k.SetRow("hidden", cellmerge.Row{}) }, "-cell-cell-hide"},
 		"the same standing": {func(k *conflicts.Book) { k.SetStanding(tx(4, 0), waits) }, ""},
 		"no standing":       {func(k *conflicts.Book) { k.SetStanding(tx(4, 0), conflicts.Standing{}) }, "-wait"},
-		"giving up":         {func(k *conflicts.Book) { k.Decide(tx(4, 0), law.GivenUp) }, "+wait"},
-		"what never waited": {func(k *conflicts.Book) { k.Decide(tx(5, 0), law.GivenUp) }, ""},
+		"giving up":         {func(k *conflicts.Book) { k.Decide(tx(4, 0), cellmerge.GivenUp) }, "+wait"},
+		"what never waited": {func(k *conflicts.Book) { k.Decide(tx(5, 0), cellmerge.GivenUp) }, ""},
 	} {
 		k := s.book(t)
 		c.do(k)
@@ -65,35 +65,35 @@ func TestEditsAreWhatHasChanged(t *testing.T) {
 func TestWhatIsGivenUpCanStillBeDone(t *testing.T) {
 	k := empty(t).book(t)
 	k.SetStanding(tx(1, 0), conflicts.Standing{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
-	givenUp := conflicts.Standing{Decision: law.Decision{Round: 1, Said: law.GivenUp}, IsAbsent: true}
-	done := conflicts.Standing{Decision: law.Decision{Round: 2, Said: law.Done}}
+	givenUp := conflicts.Standing{Decision: cellmerge.Decision{Round: 1, Said: cellmerge.GivenUp}, IsAbsent: true}
+	done := conflicts.Standing{Decision: cellmerge.Decision{Round: 2, Said: cellmerge.Done}}
 	for i, step := range []struct {
-		said law.Said
+		said cellmerge.Said
 		want conflicts.Standing
-	}{{law.GivenUp, givenUp}, {law.GivenUp, givenUp}, {law.Done, done}, {law.GivenUp, done}} {
+	}{{cellmerge.GivenUp, givenUp}, {cellmerge.GivenUp, givenUp}, {cellmerge.Done, done}, {cellmerge.GivenUp, done}} {
 		k.Decide(tx(1, 0), step.said)
 		wantEqual(t, fmt.Sprint("step ", i), k.Standing(tx(1, 0)), step.want)
 	}
 }
 
 func TestWritesDecideAndCallsDoNot(t *testing.T) {
-	s := empty(t).withRows(t, map[string]law.Row{"row": openIn(1, 2)})
+	s := empty(t).withRows(t, map[string]cellmerge.Row{"row": openIn(1, 2)})
 	k := s.book(t)
 	k.SetStanding(tx(4, 0), conflicts.Standing{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
 	s = s.with(t, k.Edits()...)
-	effect := func(field string, kind contract.FieldEffectKind) *contract.Effect {
-		return &contract.Effect{Key: []byte("row"), Fields: []contract.FieldEffect{{Name: field, Kind: kind, Value: number(10)}}}
+	effect := func(field string, kind execution.FieldEffectKind) *execution.Effect {
+		return &execution.Effect{Key: []byte("row"), Fields: []execution.FieldEffect{{Name: field, Kind: kind, Value: number(10)}}}
 	}
 	for name, c := range map[string]struct {
-		effect *contract.Effect
+		effect *execution.Effect
 		isCall bool
 		left   [][]byte
 	}{
-		"a write":       {effect("n", contract.FieldSet), false, nil},
-		"a deletion":    {&contract.Effect{Key: []byte("row"), Kind: contract.EffectDelete}, false, nil},
-		"another field": {effect("m", contract.FieldSet), false, [][]byte{number(1), number(2)}},
-		"an addition":   {effect("n", contract.FieldIncr), false, [][]byte{number(11), number(12)}},
-		"a call":        {effect("n", contract.FieldSet), true, [][]byte{number(10), number(2)}},
+		"a write":       {effect("n", execution.FieldSet), false, nil},
+		"a deletion":    {&execution.Effect{Key: []byte("row"), Kind: execution.EffectDelete}, false, nil},
+		"another field": {effect("m", execution.FieldSet), false, [][]byte{number(1), number(2)}},
+		"an addition":   {effect("n", execution.FieldIncr), false, [][]byte{number(11), number(12)}},
+		"a call":        {effect("n", execution.FieldSet), true, [][]byte{number(10), number(2)}},
 	} {
 		k := s.book(t)
 		if c.isCall {
@@ -112,11 +112,11 @@ func TestWritesDecideAndCallsDoNot(t *testing.T) {
 
 func TestDisputesAndBatches(t *testing.T) {
 	open := openIn(1, 3, 2)
-	open.Open["n"] = append(open.Open["n"], law.Alternative{Value: number(9)}) // by nobody in particular
-	s := empty(t).withRows(t, map[string]law.Row{"a": open, "b": hidden(rowWith(t, 1))})
+	open.Open["n"] = append(open.Open["n"], cellmerge.Alternative{Value: number(9)}) // by nobody in particular
+	s := empty(t).withRows(t, map[string]cellmerge.Row{"a": open, "b": hidden(rowWith(t, 1))})
 	k := s.book(t)
 	k.SetStanding(tx(4, 0), conflicts.Standing{IsAbsent: true, Row: "a", Field: "n"})
-	k.SetStanding(tx(5, 0), conflicts.Standing{Decision: law.Decision{Round: 1, Said: law.GivenUp}, IsAbsent: true, Row: "a", Field: "n"})
+	k.SetStanding(tx(5, 0), conflicts.Standing{Decision: cellmerge.Decision{Round: 1, Said: cellmerge.GivenUp}, IsAbsent: true, Row: "a", Field: "n"})
 	s = s.with(t, k.Edits()...)
 
 	list, err := conflicts.Disputes(t.Context(), s.Tree)
@@ -159,21 +159,21 @@ func TestReplace(t *testing.T) {
 		return enc
 	}
 	for name, c := range map[string]struct {
-		was, want law.Row
+		was, want cellmerge.Row
 		by        func(string, []byte) []byte
 		edits     string
 	}{
 		"nothing":      {openIn(1, 2), openIn(1, 2), keep, ""},
 		"one value":    {openIn(1, 2), replaced, second, "+cell"},
-		"all values":   {openIn(1, 2), law.Row{}, zero, "-cell-cell"},
+		"all values":   {openIn(1, 2), cellmerge.Row{}, zero, "-cell-cell"},
 		"a hidden row": {hidden(rowWith(t, 7)), hidden(rowWith(t, 0)), zero, "+hide"},
 	} {
-		s := empty(t).withRows(t, map[string]law.Row{"row": c.was})
+		s := empty(t).withRows(t, map[string]cellmerge.Row{"row": c.was})
 		was, err := conflicts.Recorded(t.Context(), s.Tree, "row")
 		must.Do(t, err)
 		edits := conflicts.Replace("row", was, c.want.Fields, c.by)
 		wantEqual(t, name, brief(edits), c.edits)
 		wantEqual(t, name+", what it was given", was, c.was)
-		wantEqual(t, name+", root", s.with(t, edits...).Root(), empty(t).withRows(t, map[string]law.Row{"row": c.want}).Root())
+		wantEqual(t, name+", root", s.with(t, edits...).Root(), empty(t).withRows(t, map[string]cellmerge.Row{"row": c.want}).Root())
 	}
 }

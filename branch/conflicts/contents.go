@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"aergo/branch/law"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/cellmerge"
 )
 
 // This file serves code that copies a state, collects garbage, or erases values.
@@ -43,7 +43,7 @@ func Holds(k, record []byte) (row []byte, holds bool) {
 }
 
 // Recorded returns what the records of a state say of a row: its open cells, and its fields if it is hidden.
-func Recorded(ctx context.Context, tree state.Tree, row string) (r law.Row, err error) {
+func Recorded(ctx context.Context, tree state.Tree, row string) (r cellmerge.Row, err error) {
 	if r.Open, err = Cells(ctx, tree, row); err != nil || !r.IsHidden() {
 		return r, err
 	}
@@ -53,10 +53,10 @@ func Recorded(ctx context.Context, tree state.Tree, row string) (r law.Row, err 
 // Replace returns the edits that give a row's records other values, in the order of keys. was is what
 // Recorded returns, hidden what is to stand for its fields, and by returns what is to stand for a value. A
 // cell whose values all come out equal is open no longer.
-func Replace(row string, was law.Row, hidden []byte, by func(field string, enc []byte) []byte) []state.Edit {
-	is := law.Row{Fields: hidden, Open: maps.Clone(was.Open)}
+func Replace(row string, was cellmerge.Row, hidden []byte, by func(field string, enc []byte) []byte) []state.Edit {
+	is := cellmerge.Row{Fields: hidden, Open: maps.Clone(was.Open)}
 	for _, field := range slices.Sorted(maps.Keys(was.Open)) {
-		if field == law.Existence {
+		if field == cellmerge.Existence {
 			continue
 		}
 		cell, differs := slices.Clone(was.Open[field]), false
@@ -69,7 +69,7 @@ func Replace(row string, was law.Row, hidden []byte, by func(field string, enc [
 		}
 	}
 
-	k := Book{rows: map[string]law.Row{row: was}, stored: map[string][]state.Edit{}}
+	k := Book{rows: map[string]cellmerge.Row{row: was}, stored: map[string][]state.Edit{}}
 	k.SetRow(row, is)
 	return k.Edits()
 }

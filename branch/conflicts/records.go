@@ -20,12 +20,12 @@ import (
 	"maps"
 	"slices"
 
-	"aergo/branch/law"
-	"aergo/contract/table/rowcode"
-	"aergo/contract/value"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
 )
 
 const (
@@ -59,7 +59,7 @@ func cellKey(row string, number int) []byte {
 // alternative is the record of one value of an open cell.
 type alternative struct {
 	row, field string
-	law.Alternative
+	cellmerge.Alternative
 }
 
 func (a *alternative) encode() []byte {
@@ -77,13 +77,13 @@ func (a *alternative) encode() []byte {
 }
 
 func decodeAlternative(record []byte) (a alternative, err error) {
-	enc, _ := rowcode.Lookup(record, aboutField)
+	enc, _ := rowcodec.Lookup(record, aboutField)
 	about, _ := value.AsBytes(enc)
 	r := object.NewReader(about)
 	r.ArrayOf(4)
 	a.row, a.field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
-	a.By = law.Tx{Batch: r.Hash(), Index: r.UintMax(object.MaxBatchItems)}
-	a.Value, _ = rowcode.Lookup(record, valueField)
+	a.By = cellmerge.Tx{Batch: r.Hash(), Index: r.UintMax(object.MaxBatchItems)}
+	a.Value, _ = rowcodec.Lookup(record, valueField)
 	if !bytes.Equal(a.encode(), record) { // else a value that is cut short would read as an absent one
 		r.Fail("it is not encoded as records are")
 	}
@@ -94,7 +94,7 @@ func decodeAlternative(record []byte) (a alternative, err error) {
 }
 
 // Records returns the records of what is open in a row, in the order of their keys.
-func Records(row string, r law.Row) []state.Edit {
+func Records(row string, r cellmerge.Row) []state.Edit {
 	var out []state.Edit
 	for _, field := range slices.Sorted(maps.Keys(r.Open)) {
 		for _, a := range r.Open[field] {
@@ -108,11 +108,11 @@ func Records(row string, r law.Row) []state.Edit {
 }
 
 // Cells returns the open cells of a row as they are recorded, by field; nil if it has none.
-func Cells(ctx context.Context, tree state.Tree, row string) (open map[string]law.Cell, err error) {
+func Cells(ctx context.Context, tree state.Tree, row string) (open map[string]cellmerge.Cell, err error) {
 	err = each(ctx, tree, cellPrefix+rowID(row), func(_, record []byte) error {
 		a, err := decodeAlternative(record)
 		if open == nil {
-			open = map[string]law.Cell{}
+			open = map[string]cellmerge.Cell{}
 		}
 		open[a.field] = append(open[a.field], a.Alternative)
 		return err
@@ -122,29 +122,29 @@ func Cells(ctx context.Context, tree state.Tree, row string) (open map[string]la
 
 // RowOf returns a row with its open cells, given those and the row as its table has it, nil for none. The
 // table has the last word on what is shown: merge logic may have mended that.
-func RowOf(ctx context.Context, tree state.Tree, row string, shown []byte, open map[string]law.Cell) (law.Row, error) {
-	out := law.Row{Fields: shown, Open: open}
+func RowOf(ctx context.Context, tree state.Tree, row string, shown []byte, open map[string]cellmerge.Cell) (cellmerge.Row, error) {
+	out := cellmerge.Row{Fields: shown, Open: open}
 	if out.IsHidden() {
 		hidden, _, err := tree.Get(ctx, []byte(hidePrefix+rowID(row)))
-		return law.Row{Fields: hidden, Open: open}, err
+		return cellmerge.Row{Fields: hidden, Open: open}, err
 	}
 	for field, cell := range open {
-		if v, _ := rowcode.Lookup(shown, field); field != law.Existence && !value.Equal(v, cell.Shown()) {
-			out.Open = law.Restated(out.Open, field, v)
+		if v, _ := rowcodec.Lookup(shown, field); field != cellmerge.Existence && !value.Equal(v, cell.Shown()) {
+			out.Open = cellmerge.Restated(out.Open, field, v)
 		}
 	}
 	return out, nil
 }
 
 // Row returns a row of a state with its open cells.
-func Row(ctx context.Context, tree state.Tree, row string) (law.Row, error) {
+func Row(ctx context.Context, tree state.Tree, row string) (cellmerge.Row, error) {
 	shown, _, err := tree.Get(ctx, []byte(row))
 	if err != nil {
-		return law.Row{}, err
+		return cellmerge.Row{}, err
 	}
 	open, err := Cells(ctx, tree, row)
 	if err != nil {
-		return law.Row{}, err
+		return cellmerge.Row{}, err
 	}
 	return RowOf(ctx, tree, row, shown, open)
 }
@@ -187,7 +187,7 @@ func Differing(ctx context.Context, a, b state.Tree) (rows []string, err error) 
 
 // Standing is what a branch knows of a transaction that waits, or has waited somewhere.
 type Standing struct {
-	law.Decision
+	cellmerge.Decision
 	// IsAbsent says that the rows have nothing of it.
 	IsAbsent bool
 	// EndsByEdit says that whoever writes the cell in its way gives it up.
@@ -197,9 +197,9 @@ type Standing struct {
 }
 
 // Waits says whether somebody has to decide about the transaction.
-func (s Standing) Waits() bool { return s.IsAbsent && s.Said != law.GivenUp }
+func (s Standing) Waits() bool { return s.IsAbsent && s.Said != cellmerge.GivenUp }
 
-func waitKey(tx law.Tx) []byte {
+func waitKey(tx cellmerge.Tx) []byte {
 	return binary.BigEndian.AppendUint64(append([]byte(waitPrefix), tx.Batch[:]...), tx.Index)
 }
 
@@ -215,12 +215,12 @@ func (s Standing) encode() []byte {
 }
 
 // Standings returns the standings that a state records.
-func Standings(ctx context.Context, tree state.Tree) (map[law.Tx]Standing, error) {
-	out := map[law.Tx]Standing{}
+func Standings(ctx context.Context, tree state.Tree) (map[cellmerge.Tx]Standing, error) {
+	out := map[cellmerge.Tx]Standing{}
 	return out, each(ctx, tree, waitPrefix, func(k, record []byte) error {
 		r := object.NewReader(record)
 		r.ArrayOf(5)
-		s := Standing{Decision: law.Decision{Round: r.Uint(), Said: law.Said(r.UintMax(uint64(law.GivenUp)))}}
+		s := Standing{Decision: cellmerge.Decision{Round: r.Uint(), Said: cellmerge.Said(r.UintMax(uint64(cellmerge.GivenUp)))}}
 		flags := r.UintMax(3)
 		s.IsAbsent, s.EndsByEdit = flags&1 != 0, flags&2 != 0
 		s.Row, s.Field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
@@ -230,7 +230,7 @@ func Standings(ctx context.Context, tree state.Tree) (map[law.Tx]Standing, error
 		if err := r.End(); err != nil {
 			return fmt.Errorf("record of a transaction that waits: %w", err)
 		}
-		out[law.Tx{Batch: object.Hash(k), Index: binary.BigEndian.Uint64(k[object.HashSize:])}] = s
+		out[cellmerge.Tx{Batch: object.Hash(k), Index: binary.BigEndian.Uint64(k[object.HashSize:])}] = s
 		return nil
 	})
 }

@@ -10,17 +10,17 @@ import (
 	"testing"
 
 	"aergo/branch/conflicts"
-	"aergo/branch/law"
-	"aergo/contract/table/rowcode"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/cellmerge"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
 )
 
 // tx returns a transaction of the batch whose hash repeats one byte.
-func tx(batch byte, index uint64) law.Tx {
-	return law.Tx{Batch: object.Hash(bytes.Repeat([]byte{batch}, object.HashSize)), Index: index}
+func tx(batch byte, index uint64) cellmerge.Tx {
+	return cellmerge.Tx{Batch: object.Hash(bytes.Repeat([]byte{batch}, object.HashSize)), Index: index}
 }
 
 func number(n int64) []byte { return value.AppendInt(nil, n) }
@@ -28,23 +28,23 @@ func number(n int64) []byte { return value.AppendInt(nil, n) }
 // rowWith returns an encoded row with one field, n.
 func rowWith(t testing.TB, n int64) []byte {
 	t.Helper()
-	row, err := rowcode.Append(nil, []value.Field{{Name: "n", Enc: number(n)}})
+	row, err := rowcodec.Append(nil, []value.Field{{Name: "n", Enc: number(n)}})
 	must.Do(t, err)
 	return row
 }
 
 // openIn returns a row whose field n is open between some numbers, each written by the batch of that number.
-func openIn(numbers ...int64) law.Row {
-	var cell law.Cell
+func openIn(numbers ...int64) cellmerge.Row {
+	var cell cellmerge.Cell
 	for _, n := range numbers {
-		cell = append(cell, law.Alternative{Value: number(n), By: tx(byte(n), 0)})
+		cell = append(cell, cellmerge.Alternative{Value: number(n), By: tx(byte(n), 0)})
 	}
-	return law.Row{Open: map[string]law.Cell{"n": cell}}
+	return cellmerge.Row{Open: map[string]cellmerge.Cell{"n": cell}}
 }
 
 // hidden returns a row that batch 8 has deleted and batch 9 has edited.
-func hidden(fields []byte) law.Row {
-	return law.Row{Fields: fields, Open: map[string]law.Cell{law.Existence: {{By: tx(8, 0)}, {Value: law.There(), By: tx(9, 0)}}}}
+func hidden(fields []byte) cellmerge.Row {
+	return cellmerge.Row{Fields: fields, Open: map[string]cellmerge.Cell{cellmerge.Existence: {{By: tx(8, 0)}, {Value: cellmerge.There(), By: tx(9, 0)}}}}
 }
 
 // snapshot is a state tree with its store.
@@ -77,7 +77,7 @@ func (s snapshot) book(t testing.TB) *conflicts.Book {
 }
 
 // withRows returns the state in which other things are open in some rows.
-func (s snapshot) withRows(t testing.TB, rows map[string]law.Row) snapshot {
+func (s snapshot) withRows(t testing.TB, rows map[string]cellmerge.Row) snapshot {
 	t.Helper()
 	k := s.book(t)
 	for row, r := range rows {
@@ -98,7 +98,7 @@ func oneOfEach(t testing.TB) []state.Edit {
 	t.Helper()
 	k := empty(t).book(t)
 	k.SetRow("row", hidden(rowWith(t, 7)))
-	k.SetStanding(tx(0x11, 258), conflicts.Standing{Decision: law.Decision{Round: 3, Said: law.Done}, IsAbsent: true, Row: "row", Field: "n"})
+	k.SetStanding(tx(0x11, 258), conflicts.Standing{Decision: cellmerge.Decision{Round: 3, Said: cellmerge.Done}, IsAbsent: true, Row: "row", Field: "n"})
 	return k.Edits()
 }
 
@@ -118,7 +118,7 @@ func TestBytesOfRecords(t *testing.T) {
 		{"30" + text("cell") + row + "00000000", "84" + "65" + text("about") + "582a" + "84" + "43" + text("row") + "61" + text("n") +
 			"5820" + hash("05") + "02" + "65" + text("value") + "07"},
 	}
-	field := conflicts.Records("row", law.Row{Open: map[string]law.Cell{"n": {{Value: number(7), By: tx(5, 2)}, {}}}})[0]
+	field := conflicts.Records("row", cellmerge.Row{Open: map[string]cellmerge.Cell{"n": {{Value: number(7), By: tx(5, 2)}, {}}}})[0]
 	var got [][2]string
 	for _, e := range append(oneOfEach(t), field) {
 		got = append(got, [2]string{hex.EncodeToString(e.Key), hex.EncodeToString(e.Value)})
@@ -129,12 +129,12 @@ func TestBytesOfRecords(t *testing.T) {
 func TestRowsRoundTrip(t *testing.T) {
 	ctx := t.Context()
 	several, both, many := openIn(1, 2, 3), hidden(rowWith(t, 4)), openIn(1)
-	several.Open["gone"] = law.Cell{{}, {Value: value.AppendText(nil, "x"), By: tx(2, 70000)}}
+	several.Open["gone"] = cellmerge.Cell{{}, {Value: value.AppendText(nil, "x"), By: tx(2, 70000)}}
 	both.Open["n"] = openIn(4, 5).Open["n"]
 	for n := range int64(300) { // more than one byte numbers
-		many.Open["n"] = append(many.Open["n"], law.Alternative{Value: number(1000 - n), By: tx(1, uint64(n))})
+		many.Open["n"] = append(many.Open["n"], cellmerge.Alternative{Value: number(1000 - n), By: tx(1, uint64(n))})
 	}
-	rows := map[string]law.Row{"several": several, "hidden": hidden(rowWith(t, 7)), "both": both, "many": many}
+	rows := map[string]cellmerge.Row{"several": several, "hidden": hidden(rowWith(t, 7)), "both": both, "many": many}
 	s := empty(t).with(t, state.Edit{Key: []byte("many"), Value: rowWith(t, 1)}, state.Edit{Key: []byte("several"), Value: rowWith(t, 1)})
 	if isOpen, err := conflicts.AnyOpen(ctx, s.Tree); isOpen || err != nil || s.book(t).IsWatching() {
 		t.Errorf("without records open is %v, %v", isOpen, err)
@@ -146,7 +146,7 @@ func TestRowsRoundTrip(t *testing.T) {
 
 	k := s.book(t)
 	wantEqual(t, "rows", k.Rows(), slices.Sorted(maps.Keys(rows)))
-	rows["closed"] = law.Row{}
+	rows["closed"] = cellmerge.Row{}
 	for row, want := range rows {
 		wantEqual(t, row+" in the book", k.Row(row), want)
 		wantEqual(t, row+" is watched", k.Watches([]byte(row)), want.Open != nil)
@@ -163,8 +163,8 @@ func TestRowsRoundTrip(t *testing.T) {
 }
 
 func TestTheTableSaysWhatIsShown(t *testing.T) {
-	s := empty(t).withRows(t, map[string]law.Row{"row": openIn(1, 2)})
-	for shown, want := range map[int64]law.Cell{5: {{Value: number(5), By: tx(1, 0)}, {Value: number(2), By: tx(2, 0)}}, 2: nil} {
+	s := empty(t).withRows(t, map[string]cellmerge.Row{"row": openIn(1, 2)})
+	for shown, want := range map[int64]cellmerge.Cell{5: {{Value: number(5), By: tx(1, 0)}, {Value: number(2), By: tx(2, 0)}}, 2: nil} {
 		got, err := conflicts.Row(t.Context(), s.with(t, state.Edit{Key: []byte("row"), Value: rowWith(t, shown)}).Tree, "row")
 		must.Do(t, err)
 		wantEqual(t, "the cell", got.Open["n"], want)
@@ -172,11 +172,11 @@ func TestTheTableSaysWhatIsShown(t *testing.T) {
 }
 
 func TestStandingsRoundTrip(t *testing.T) {
-	want := map[law.Tx]conflicts.Standing{
+	want := map[cellmerge.Tx]conflicts.Standing{
 		tx(1, 0):   {IsAbsent: true},
 		tx(1, 300): {IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"},
-		tx(2, 0):   {Decision: law.Decision{Round: 1, Said: law.Done}},
-		tx(3, 0):   {Decision: law.Decision{Round: 1 << 40, Said: law.GivenUp}, IsAbsent: true},
+		tx(2, 0):   {Decision: cellmerge.Decision{Round: 1, Said: cellmerge.Done}},
+		tx(3, 0):   {Decision: cellmerge.Decision{Round: 1 << 40, Said: cellmerge.GivenUp}, IsAbsent: true},
 	}
 	s := empty(t)
 	k := s.book(t)
@@ -191,8 +191,8 @@ func TestStandingsRoundTrip(t *testing.T) {
 func TestDiffering(t *testing.T) {
 	rewritten := openIn(1, 2)
 	rewritten.Open["n"][1].By = tx(7, 7)
-	a := empty(t).withRows(t, map[string]law.Row{"same": openIn(3, 4), "open": openIn(1, 2), "hidden": hidden(rowWith(t, 1))})
-	for name, rows := range map[string]map[string]law.Row{
+	a := empty(t).withRows(t, map[string]cellmerge.Row{"same": openIn(3, 4), "open": openIn(1, 2), "hidden": hidden(rowWith(t, 1))})
+	for name, rows := range map[string]map[string]cellmerge.Row{
 		"nothing":              {},
 		"a new cell":           {"new": openIn(1, 2)},
 		"a decision":           {"open": {}},
@@ -276,7 +276,7 @@ func FuzzRecords(f *testing.F) {
 			return
 		}
 		for _, row := range k.Rows() {
-			again := empty(t).withRows(t, map[string]law.Row{row: k.Row(row)})
+			again := empty(t).withRows(t, map[string]cellmerge.Row{row: k.Row(row)})
 			wantEqual(t, "written again", again.book(t).Row(row).Open, k.Row(row).Open)
 		}
 	})

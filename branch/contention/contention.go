@@ -7,8 +7,8 @@ package contention
 import (
 	"errors"
 
-	"aergo/contract"
 	"aergo/dtt"
+	"aergo/table/execution"
 )
 
 // ErrClaim says that a tree is not that of the transactions.
@@ -31,14 +31,14 @@ type Transaction struct {
 // Access is how a transaction touches a unit.
 type Access struct {
 	Unit
-	Mode contract.Mode
+	Mode execution.Mode
 }
 
-// Unit is a row or a part of it, as in contract.Access.
+// Unit is a row or a part of it, as in execution.Access.
 type Unit struct {
 	Field string
 	Row   uint32 // index in Stage.Rows
-	Part  contract.Part
+	Part  execution.Part
 }
 
 // Row is a row of a stage.

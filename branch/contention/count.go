@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract"
 	"aergo/dtt"
+	"aergo/table/execution"
 )
 
 // Counter counts, for one stage after another, where transactions meet.
@@ -115,9 +115,9 @@ func (h *Counter) meet() {
 			var does meeting
 			for ; ; same++ {
 				mode := run[same-1].Mode
-				does.read = does.read || mode == contract.Read
-				does.delta = does.delta || mode == contract.Delta
-				does.written = does.written || mode == contract.Write
+				does.read = does.read || mode == execution.Read
+				does.delta = does.delta || mode == execution.Delta
+				does.written = does.written || mode == execution.Write
 				if same == len(run) || run[same].Unit != r.Unit {
 					break
 				}
@@ -222,10 +222,10 @@ func (h *Counter) claims(n dtt.Node) error {
 func (h *Counter) nameFields() {
 	for _, m := range h.units {
 		id, ok := h.named[m.Row]
-		if !ok || m.Part != contract.PartField || !m.contested() {
+		if !ok || m.Part != execution.PartField || !m.contested() {
 			continue
 		}
-		// Behind a byte below a space is a sub-unit: see contract.Access.
+		// Behind a byte below a space is a sub-unit: see execution.Access.
 		name := m.Field
 		if end := strings.IndexFunc(name, func(r rune) bool { return r < ' ' }); end >= 0 {
 			name = name[:end]

@@ -6,20 +6,20 @@ import (
 	"testing"
 
 	"aergo/branch/contention"
-	"aergo/contract"
 	"aergo/dtt"
 	"aergo/internal/test/must"
+	"aergo/table/execution"
 )
 
 // stage reads transactions on the rows a and b. "a.n= b.n+" writes field n of a and adds to that of b, "a.n?"
 // reads, and "*" runs alone.
 func stage(transactions ...string) *contention.Stage {
-	modes := map[byte]contract.Mode{'?': contract.Read, '+': contract.Delta, '=': contract.Write}
+	modes := map[byte]execution.Mode{'?': execution.Read, '+': execution.Delta, '=': execution.Write}
 	s := &contention.Stage{Rows: []contention.Row{{Key: []byte("a"), IsContended: true}, {Key: []byte("b"), IsContended: true}}}
 	for _, text := range transactions {
 		tx := contention.Transaction{IsAlone: text == "*"}
 		for access := range strings.FieldsSeq(strings.Trim(text, "*")) {
-			unit := contention.Unit{Row: uint32(access[0] - 'a'), Part: contract.PartField, Field: access[2:3]}
+			unit := contention.Unit{Row: uint32(access[0] - 'a'), Part: execution.PartField, Field: access[2:3]}
 			tx.Accesses = append(tx.Accesses, contention.Access{Unit: unit, Mode: modes[access[3]]})
 		}
 		s.Transactions = append(s.Transactions, tx)

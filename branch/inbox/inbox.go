@@ -15,7 +15,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/branch"
-	"aergo/branch/frames"
+	"aergo/branch/wal"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -34,7 +34,7 @@ import (
 type Inbox struct {
 	fs     billy.Filesystem
 	folder string
-	files  frames.Log
+	files  wal.Log
 }
 
 const (
@@ -53,7 +53,7 @@ const (
 
 // New returns the inbox in a folder, which need not exist.
 func New(fs billy.Filesystem, folder string) *Inbox {
-	return &Inbox{fs: fs, folder: folder, files: frames.NewLog(fs, folder)}
+	return &Inbox{fs: fs, folder: folder, files: wal.NewLog(fs, folder)}
 }
 
 // Settled is what became of a batch that was accepted.
@@ -77,7 +77,7 @@ type Contents struct {
 
 	OpenBytes    int
 	settledBytes int
-	place        frames.Place
+	place        wal.Place
 	known        map[object.Hash]mentioned // by batch
 }
 
@@ -125,9 +125,9 @@ func (b *Inbox) Load() (*Contents, error) {
 	return c, nil
 }
 
-// Mend repairs an inbox whose Load fails with frames.ErrDamaged, as far as it can be read. It returns nil if
+// Mend repairs an inbox whose Load fails with wal.ErrDamaged, as far as it can be read. It returns nil if
 // the inbox is not damaged.
-func (b *Inbox) Mend() (*frames.Mended, error) {
+func (b *Inbox) Mend() (*wal.Mended, error) {
 	_, err := b.Load()
 	return b.files.Mend(err, func(n uint64, data []byte) error { _, err := parseInbox(n, data); return err })
 }
@@ -148,11 +148,11 @@ func (b *Inbox) TornBytes(c *Contents) (int64, error) {
 // parseInbox reads the content of a file up to its end or a torn tail.
 func parseInbox(file uint64, data []byte) (*Contents, error) {
 	c := &Contents{}
-	length, err := frames.Take(data, c.take)
+	length, err := wal.Take(data, c.take)
 	if err != nil {
 		return nil, err
 	}
-	c.place = frames.Place{File: file, LengthBytes: length}
+	c.place = wal.Place{File: file, LengthBytes: length}
 	return c, nil
 }
 
@@ -239,7 +239,7 @@ func (b *Inbox) Condense(c *Contents) error {
 // write appends records as one frame, durably.
 func (b *Inbox) write(c *Contents, records [][]byte) error {
 	frame := appendRecords(nil, records...)
-	if len(frame) > frames.MaxBytes {
+	if len(frame) > wal.MaxBytes {
 		return fmt.Errorf("inbox: %d records of %d bytes at once are more than it takes", len(records), len(frame))
 	}
 	if c.place.File == 0 {
@@ -275,7 +275,7 @@ func (b *Inbox) begin(c *Contents, frame []byte) error {
 // appendRecords appends a frame of records.
 func appendRecords(data []byte, records ...[]byte) []byte {
 	payload := slices.Concat(append([][]byte{object.AppendArray(nil, len(records))}, records...)...)
-	return frames.Append(data, payload)
+	return wal.Append(data, payload)
 }
 
 func acceptedRecord(a *branch.Accepted) []byte {
@@ -292,7 +292,7 @@ func acceptedRecord(a *branch.Accepted) []byte {
 }
 
 func settledRecord(s *Settled) []byte {
-	f := frames.Record(8, recordSettled)
+	f := wal.Record(8, recordSettled)
 	f = object.AppendBytes(f, s.Receipt.Record)
 	f = object.AppendBytes(f, s.Receipt.Seal[:])
 	f = object.AppendBytes(f, nonZero(s.Block))
@@ -311,11 +311,11 @@ func nonZero(h object.Hash) []byte {
 
 // take applies one frame.
 func (c *Contents) take(payload []byte) error {
-	if err := frames.CheckVersion(payload, inboxVersion); err != nil {
+	if err := wal.CheckVersion(payload, inboxVersion); err != nil {
 		return err
 	}
 	r := object.NewReader(payload)
-	n := r.Array(frames.MaxBytes)
+	n := r.Array(wal.MaxBytes)
 	if r.Err() == nil && n == 0 {
 		r.Fail("frame without records")
 	}

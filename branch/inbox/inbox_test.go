@@ -10,7 +10,7 @@ import (
 	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/branch"
-	"aergo/branch/frames"
+	"aergo/branch/wal"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -207,7 +207,7 @@ func TestDamagedInboxesAreReported(t *testing.T) {
 	for n := last; n < int64(len(data)); n += 7 {
 		must.Do(t, util.WriteFile(fs, name, data[:n], 0o644))
 		b.files.NoteDurable(1, c.place.LengthBytes)
-		if _, err := b.Load(); !errors.Is(err, frames.ErrDamaged) {
+		if _, err := b.Load(); !errors.Is(err, wal.ErrDamaged) {
 			t.Fatalf("cut at byte %d, after it was durable: %v", n, err)
 		}
 		b.files.NoteDurable(1, last)
@@ -219,7 +219,7 @@ func TestDamagedInboxesAreReported(t *testing.T) {
 		bad := bytes.Clone(data)
 		bad[n] ^= 0x21
 		must.Do(t, util.WriteFile(fs, name, bad, 0o644))
-		if _, err := b.Load(); !errors.Is(err, frames.ErrDamaged) {
+		if _, err := b.Load(); !errors.Is(err, wal.ErrDamaged) {
 			t.Fatalf("spoilt at byte %d: %v", n, err)
 		}
 	}
@@ -280,9 +280,9 @@ func FuzzInbox(f *testing.F) {
 	f.Add(payload)
 	f.Add(append(object.AppendArray(nil, 1), settledRecord(&Settled{Receipt: all[0].Receipt, Refusal: "late"})...))
 	f.Fuzz(func(t *testing.T, payload []byte) {
-		c, err := parseInbox(1, frames.Append(nil, payload))
+		c, err := parseInbox(1, wal.Append(nil, payload))
 		if err != nil {
-			if !errors.Is(err, frames.ErrDamaged) {
+			if !errors.Is(err, wal.ErrDamaged) {
 				t.Errorf("error is %v", err)
 			}
 			return

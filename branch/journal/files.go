@@ -3,17 +3,17 @@ package journal
 import (
 	"fmt"
 
-	"aergo/branch/frames"
+	"aergo/branch/wal"
 )
 
 // At returns what the journal held at a place.
-func (j *Journal) At(p frames.Place) (Contents, error) {
+func (j *Journal) At(p wal.Place) (Contents, error) {
 	if p.File == 0 {
 		return Contents{}, nil
 	}
 	data, err := j.Read(p.File)
 	if err == nil && int64(len(data)) < p.LengthBytes {
-		err = fmt.Errorf("%w: it is shorter than it was", frames.ErrDamaged)
+		err = fmt.Errorf("%w: it is shorter than it was", wal.ErrDamaged)
 	}
 	var c Contents
 	if err == nil {
@@ -44,9 +44,9 @@ func (j *Journal) Check(file uint64) (c Contents, tornBytes int64, err error) {
 	return c, int64(len(data)) - c.Place.LengthBytes, nil
 }
 
-// Mend repairs a pool whose Load fails with frames.ErrDamaged, as far as it can be read. It returns nil if
+// Mend repairs a pool whose Load fails with wal.ErrDamaged, as far as it can be read. It returns nil if
 // the pool is not damaged.
-func (j *Journal) Mend() (*frames.Mended, error) {
+func (j *Journal) Mend() (*wal.Mended, error) {
 	_, err := j.Load()
 	return j.Log.Mend(err, func(n uint64, data []byte) error { _, err := parse(n, data); return err })
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/branch"
-	"aergo/branch/frames"
 	"aergo/branch/runset"
+	"aergo/branch/wal"
 	"aergo/dtt"
 	"aergo/repo/object"
 )
@@ -42,8 +42,8 @@ import (
 //
 // A torn tail is a write that never succeeded and is ignored; it is cut off by the next.
 // A frame that cannot be read is damage if another one is behind it, or if it is known to
-// have been durable: see package frames.
-type Journal struct{ frames.Log }
+// have been durable: see package wal.
+type Journal struct{ wal.Log }
 
 const (
 	recordStart, recordAdd, recordChunk, recordDone, recordMove, recordSealed, recordValues, recordCalls = 0, 1, 2, 3, 4, 5, 6, 7
@@ -58,7 +58,7 @@ const (
 
 // New returns the journal in a folder, which need not exist.
 func New(fs billy.Filesystem, folder string) *Journal {
-	return &Journal{frames.NewLog(fs, folder)}
+	return &Journal{wal.NewLog(fs, folder)}
 }
 
 // Sealed is the block that a journal's transactions went into.
@@ -68,7 +68,7 @@ type Sealed struct{ Batch, Block object.Hash }
 type Contents struct {
 	Pending *branch.Pending // nil if there is no file
 	Sealed  *Sealed         // the last thing it says, if that is where its transactions went
-	Place   frames.Place
+	Place   wal.Place
 }
 
 // Load reads the current file.
@@ -93,17 +93,17 @@ func (j *Journal) Load() (Contents, error) {
 // parse reads the content of a file up to its end or a torn tail.
 func parse(file uint64, data []byte) (Contents, error) {
 	c := Contents{}
-	length, err := frames.Take(data, c.take)
+	length, err := wal.Take(data, c.take)
 	if err != nil {
 		return Contents{}, err
 	}
-	c.Place = frames.Place{File: file, LengthBytes: length}
+	c.Place = wal.Place{File: file, LengthBytes: length}
 	return c, nil
 }
 
 // take applies one frame.
 func (c *Contents) take(payload []byte) error {
-	if err := frames.CheckVersion(payload, poolVersion); err != nil {
+	if err := wal.CheckVersion(payload, poolVersion); err != nil {
 		return err
 	}
 	r := object.NewReader(payload)
@@ -111,7 +111,7 @@ func (c *Contents) take(payload []byte) error {
 	if r.Err() == nil && n == 0 {
 		r.Fail("frame without records")
 	}
-	if version := frames.VersionRecord(poolVersion); bytes.HasPrefix(r.Rest(), version) {
+	if version := wal.VersionRecord(poolVersion); bytes.HasPrefix(r.Rest(), version) {
 		r.Array(2)
 		r.Uint()
 		r.Uint()
@@ -182,12 +182,12 @@ func takeAdd(r *object.Reader, p *branch.Pending) {
 
 func takeDone(r *object.Reader, p *branch.Pending) {
 	d := branch.Done{Count: r.Uint(), State: r.Hash()}
-	tree, err := dtt.Decode(r.Bytes(frames.MaxBytes))
+	tree, err := dtt.Decode(r.Bytes(wal.MaxBytes))
 	if r.Err() == nil && err != nil {
 		r.Fail("%v", err)
 	}
 	d.Tree, d.Runs = tree, r.Runs()
-	receipts, err := object.DecodeReceipts(r.Bytes(frames.MaxBytes))
+	receipts, err := object.DecodeReceipts(r.Bytes(wal.MaxBytes))
 	if r.Err() == nil && err != nil {
 		r.Fail("%v", err)
 	}

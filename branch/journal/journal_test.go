@@ -15,7 +15,7 @@ import (
 	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/branch"
-	"aergo/branch/frames"
+	"aergo/branch/wal"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -78,11 +78,11 @@ func TestJournalKeepsThePool(t *testing.T) {
 	rng := random.New(t)
 	for range 60 {
 		j := New(memfs.New(), "pools/master")
-		if c := load(t, j); c.Pending != nil || c.Place != (frames.Place{}) {
+		if c := load(t, j); c.Pending != nil || c.Place != (wal.Place{}) {
 			t.Fatalf("a journal that is not there holds %+v", c)
 		}
 		type moment struct {
-			place  frames.Place
+			place  wal.Place
 			pool   *branch.Pending
 			sealed *Sealed
 		}
@@ -119,7 +119,7 @@ func TestJournalKeepsThePool(t *testing.T) {
 				err = j.MarkSealed(c, *now.sealed)
 				now.place = load(t, j).Place
 			case 4, 5: // only some files stay
-				back := past[max(0, len(past)-frames.KeptFiles/2)+rng.IntN(min(len(past), frames.KeptFiles/2))]
+				back := past[max(0, len(past)-wal.KeptFiles/2)+rng.IntN(min(len(past), wal.KeptFiles/2))]
 				now.pool, now.sealed = back.pool, back.sealed
 				now.place, err = j.Return(back.place)
 			default:
@@ -235,24 +235,24 @@ func TestDamagedJournalsAreReported(t *testing.T) {
 			bad := slices.Clone(data)
 			bad[at] ^= flip
 			must.Do(t, util.WriteFile(fs, name, bad, 0o644))
-			if _, err := j.Load(); !errors.Is(err, frames.ErrDamaged) || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), "byte") {
+			if _, err := j.Load(); !errors.Is(err, wal.ErrDamaged) || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), "byte") {
 				t.Fatalf("byte %d: error is %v", at, err)
 			}
 		}
 	}
-	_, err := j.At(frames.Place{File: 1, LengthBytes: int64(len(data)) + 1})
-	if !errors.Is(err, frames.ErrDamaged) {
+	_, err := j.At(wal.Place{File: 1, LengthBytes: int64(len(data)) + 1})
+	if !errors.Is(err, wal.ErrDamaged) {
 		t.Errorf("a place beyond the end: %v", err)
 	}
-	if _, err := j.Return(frames.Place{File: 1, LengthBytes: int64(len(data)) + 1}); !errors.Is(err, frames.ErrDamaged) {
+	if _, err := j.Return(wal.Place{File: 1, LengthBytes: int64(len(data)) + 1}); !errors.Is(err, wal.ErrDamaged) {
 		t.Errorf("return beyond the end: %v", err)
 	}
 }
 
 // Frames that are sound but make no sense are damage too.
 func TestSenselessRecordsAreRefused(t *testing.T) {
-	start := object.AppendHash(frames.Record(2, recordStart), object.Hash{1})
-	add := append(object.AppendArray(frames.Record(3, recordAdd), 1), object.AppendArray(object.AppendText(nil, "n"), 0)...)
+	start := object.AppendHash(wal.Record(2, recordStart), object.Hash{1})
+	add := append(object.AppendArray(wal.Record(3, recordAdd), 1), object.AppendArray(object.AppendText(nil, "n"), 0)...)
 	done := func(count uint64, tree int, runs, receipts uint64) []byte {
 		d := branch.Done{Count: count, Tree: dtt.Serial(tree)}
 		if runs > 0 {
@@ -261,7 +261,7 @@ func TestSenselessRecordsAreRefused(t *testing.T) {
 		d.Receipts.Add(receipts, object.Receipt{})
 		return doneRecord(&d)
 	}
-	chunk := object.AppendUint(object.AppendHash(frames.Record(3, recordChunk), object.Hash{2}), 5)
+	chunk := object.AppendUint(object.AppendHash(wal.Record(3, recordChunk), object.Hash{2}), 5)
 	for name, test := range map[string]struct {
 		records [][]byte
 		ok      bool
@@ -274,15 +274,15 @@ func TestSenselessRecordsAreRefused(t *testing.T) {
 		"tree of another length":    {[][]byte{start, chunk, done(5, 4, 5, 5)}, false},
 		"runs of another length":    {[][]byte{start, chunk, done(5, 5, 4, 5)}, false},
 		"receipts of another":       {[][]byte{start, chunk, done(5, 5, 5, 4)}, false},
-		"unknown kind":              {[][]byte{start, frames.Record(1, 7)}, false},
-		"too many elements":         {[][]byte{start, append(object.AppendHash(frames.Record(3, recordMove), object.Hash{1}), 0)}, false},
+		"unknown kind":              {[][]byte{start, wal.Record(1, 7)}, false},
+		"too many elements":         {[][]byte{start, append(object.AppendHash(wal.Record(3, recordMove), object.Hash{1}), 0)}, false},
 		"none":                      {nil, false},
 	} {
 		payload := object.AppendArray(nil, len(test.records))
 		for _, r := range test.records {
 			payload = append(payload, r...)
 		}
-		if _, err := parse(1, frames.Append(nil, payload)); (err == nil) != test.ok || err != nil && !errors.Is(err, frames.ErrDamaged) {
+		if _, err := parse(1, wal.Append(nil, payload)); (err == nil) != test.ok || err != nil && !errors.Is(err, wal.ErrDamaged) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -344,15 +344,15 @@ func TestAPoolThatIsAnotherBeginsAnew(t *testing.T) {
 func TestFramesHaveALimit(t *testing.T) {
 	fs := memfs.New()
 	j := New(fs, "pool")
-	start := object.AppendHash(frames.Record(2, recordStart), object.Hash{1})
-	huge := make([]byte, frames.MaxBytes)
-	_, err := j.write(frames.Place{}, true, [][]byte{start, append(frames.Record(6, recordDone), huge...)})
+	start := object.AppendHash(wal.Record(2, recordStart), object.Hash{1})
+	huge := make([]byte, wal.MaxBytes)
+	_, err := j.write(wal.Place{}, true, [][]byte{start, append(wal.Record(6, recordDone), huge...)})
 	must.Do(t, err)
 	before := load(t, j)
 	if !samePool(before.Pending, emptyPool(1)) {
 		t.Errorf("the pool holds %+v", before.Pending)
 	}
-	if _, err := j.write(before.Place, false, [][]byte{append(frames.Record(3, recordAdd), huge...)}); err == nil {
+	if _, err := j.write(before.Place, false, [][]byte{append(wal.Record(3, recordAdd), huge...)}); err == nil {
 		t.Error("a frame beyond the limit is written")
 	}
 	if _, err := j.write(before.Place, false, make([][]byte, maxRecords+1)); err == nil {
@@ -366,18 +366,18 @@ func TestFramesHaveALimit(t *testing.T) {
 // An update that fails half-way has changed nothing, whether it goes on with a file or
 // begins one.
 func TestFailedWritesChangeNothing(t *testing.T) {
-	for what, act := range map[string]func(j *Journal, c Contents, to frames.Place) error{
-		"write to update": func(j *Journal, c Contents, _ frames.Place) error {
+	for what, act := range map[string]func(j *Journal, c Contents, to wal.Place) error{
+		"write to update": func(j *Journal, c Contents, _ wal.Place) error {
 			p := clone(c.Pending)
 			addTo(p, "more", 1)
 			_, err := j.Update(c, p)
 			return err
 		},
-		"write to seal":    func(j *Journal, c Contents, _ frames.Place) error { return j.MarkSealed(c, Sealed{}) },
-		"write to return":  func(j *Journal, _ Contents, to frames.Place) error { _, err := j.Return(to); return err },
-		"rename to return": func(j *Journal, _ Contents, to frames.Place) error { _, err := j.Return(to); return err },
-		"rename to empty":  func(j *Journal, _ Contents, _ frames.Place) error { _, err := j.Return(frames.Place{}); return err },
-		"rename to begin anew": func(j *Journal, c Contents, _ frames.Place) error {
+		"write to seal":    func(j *Journal, c Contents, _ wal.Place) error { return j.MarkSealed(c, Sealed{}) },
+		"write to return":  func(j *Journal, _ Contents, to wal.Place) error { _, err := j.Return(to); return err },
+		"rename to return": func(j *Journal, _ Contents, to wal.Place) error { _, err := j.Return(to); return err },
+		"rename to empty":  func(j *Journal, _ Contents, _ wal.Place) error { _, err := j.Return(wal.Place{}); return err },
+		"rename to begin anew": func(j *Journal, c Contents, _ wal.Place) error {
 			_, err := j.Update(c, emptyPool(3))
 			return err
 		},
@@ -386,7 +386,7 @@ func TestFailedWritesChangeNothing(t *testing.T) {
 		j, lengths, pools := written(t, fs)
 		c := load(t, j)
 		fs.fail, _, _ = strings.Cut(what, " ")
-		err := act(j, c, frames.Place{File: 1, LengthBytes: lengths[1]})
+		err := act(j, c, wal.Place{File: 1, LengthBytes: lengths[1]})
 		fs.fail = ""
 		if !errors.Is(err, io.ErrShortWrite) {
 			t.Errorf("%s: error is %v", what, err)
@@ -442,15 +442,15 @@ func FuzzJournal(f *testing.F) {
 	_, data := fileOf(f, fs, j)
 	f.Add(data, false)
 	f.Add(data[:len(data)-3], false)
-	payload, _ := frames.Next(data)
+	payload, _ := wal.Next(data)
 	f.Add(payload, true)
 	f.Fuzz(func(t *testing.T, data []byte, frame bool) {
 		if frame {
-			data = frames.Append(nil, data)
+			data = wal.Append(nil, data)
 		}
 		c, err := parse(1, data)
 		if err != nil {
-			if !errors.Is(err, frames.ErrDamaged) {
+			if !errors.Is(err, wal.ErrDamaged) {
 				t.Errorf("error is %v", err)
 			}
 			return

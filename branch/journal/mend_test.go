@@ -8,7 +8,7 @@ import (
 	"github.com/go-git/go-billy/v5/memfs"
 	"github.com/go-git/go-billy/v5/util"
 
-	"aergo/branch/frames"
+	"aergo/branch/wal"
 	"aergo/internal/test/must"
 	"aergo/repo/durable"
 )
@@ -47,7 +47,7 @@ func TestMend(t *testing.T) {
 		}
 	}
 	must.Do(t, fs.Remove(name))
-	if _, err := j.Load(); !errors.Is(err, frames.ErrDamaged) {
+	if _, err := j.Load(); !errors.Is(err, wal.ErrDamaged) {
 		t.Fatalf("a pool without its file: %v", err)
 	}
 	if m, err := j.Mend(); err != nil || m.LostBytes != int64(len(data)) || load(t, j).Pending != nil {

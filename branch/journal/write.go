@@ -6,38 +6,38 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/branch/frames"
+	"aergo/branch/wal"
 	"aergo/repo/object"
 )
 
 // Update writes what changed in the pool since it was loaded as c, durably, and returns
 // the new place. Nothing but the caller, who holds the repository's lock, writes here.
-func (j *Journal) Update(c Contents, p *branch.Pending) (frames.Place, error) {
+func (j *Journal) Update(c Contents, p *branch.Pending) (wal.Place, error) {
 	var records [][]byte
 	before := c.Pending
 	p.Values = p.Values || object.NameStored(p.Open.Names())
 	fresh := before == nil || c.Sealed != nil || !extends(p, before)
 	if fresh {
-		records = append(records, object.AppendHash(frames.Record(2, recordStart), p.Base))
+		records = append(records, object.AppendHash(wal.Record(2, recordStart), p.Base))
 		before = &branch.Pending{Base: p.Base, Open: object.NewChunkBuilder()}
 	}
 	done := before.Done
 	// What was done at another time is kept only if the pool still has it.
 	if before.Base != p.Base || before.TimeMillis != p.TimeMillis && done.Count > 0 && (before.IsTimed || p.Done.Count != done.Count) {
-		records = append(records, object.AppendHash(frames.Record(2, recordMove), p.Base))
+		records = append(records, object.AppendHash(wal.Record(2, recordMove), p.Base))
 		done = branch.Done{}
 	}
 	if before.TimeMillis != p.TimeMillis || before.IsTimed != p.IsTimed {
 		records = append(records, timeRecord(p))
 	}
 	if p.Values && !before.Values {
-		records = append(records, frames.Record(1, recordValues))
+		records = append(records, wal.Record(1, recordValues))
 	}
 	if p.Calls != nil && (before.Calls == nil || *before.Calls != *p.Calls) {
-		records = append(records, object.AppendHash(object.AppendHash(frames.Record(3, recordCalls), p.Calls.Key), p.Calls.Directory))
+		records = append(records, object.AppendHash(object.AppendHash(wal.Record(3, recordCalls), p.Calls.Key), p.Calls.Directory))
 	}
 	for _, chunk := range p.Closed[len(before.Closed):] {
-		f := object.AppendHash(frames.Record(3, recordChunk), chunk.Hash)
+		f := object.AppendHash(wal.Record(3, recordChunk), chunk.Hash)
 		records = append(records, object.AppendUint(f, chunk.Count))
 	}
 	if add := addRecord(before, p); add != nil {
@@ -62,11 +62,11 @@ func extends(p *branch.Pending, before *branch.Pending) bool {
 
 // write appends records as one frame. What was executed is only kept to save time: it is
 // left out where the frame would become too large with it.
-func (j *Journal) write(at frames.Place, fresh bool, records [][]byte) (frames.Place, error) {
+func (j *Journal) write(at wal.Place, fresh bool, records [][]byte) (wal.Place, error) {
 	if len(records) == 0 {
 		return j.Append(at, fresh, nil)
 	}
-	if versioned := frames.VersionRecord(poolVersion); slices.ContainsFunc(records, isLater) && !bytes.Equal(records[0], versioned) {
+	if versioned := wal.VersionRecord(poolVersion); slices.ContainsFunc(records, isLater) && !bytes.Equal(records[0], versioned) {
 		records = append([][]byte{versioned}, records...)
 	}
 	sizeBytes := 0
@@ -74,22 +74,22 @@ func (j *Journal) write(at frames.Place, fresh bool, records [][]byte) (frames.P
 		sizeBytes += len(r)
 	}
 	last := records[len(records)-1]
-	if sizeBytes+frames.HeadBytes > frames.MaxBytes && (last[1] == recordDone || last[1] == recordDoneOpaque) {
+	if sizeBytes+wal.HeadBytes > wal.MaxBytes && (last[1] == recordDone || last[1] == recordDoneOpaque) {
 		return j.write(at, fresh, records[:len(records)-1])
 	}
-	if sizeBytes+frames.HeadBytes > frames.MaxBytes || len(records) > maxRecords {
-		return frames.Place{}, fmt.Errorf("pool: %d records of %d bytes at once are more than it takes", len(records), sizeBytes)
+	if sizeBytes+wal.HeadBytes > wal.MaxBytes || len(records) > maxRecords {
+		return wal.Place{}, fmt.Errorf("pool: %d records of %d bytes at once are more than it takes", len(records), sizeBytes)
 	}
 	payload := object.AppendArray(make([]byte, 0, sizeBytes+9), len(records))
 	for _, r := range records {
 		payload = append(payload, r...)
 	}
-	return j.Append(at, fresh, frames.Append(nil, payload))
+	return j.Append(at, fresh, wal.Append(nil, payload))
 }
 
 // isLater says whether the first version of pools had no such record.
 func isLater(record []byte) bool {
-	return bytes.Equal(record, frames.Record(1, recordValues)) || bytes.HasPrefix(record, frames.Record(3, recordCalls))
+	return bytes.Equal(record, wal.Record(1, recordValues)) || bytes.HasPrefix(record, wal.Record(3, recordCalls))
 }
 
 // addRecord returns the record of the open transactions and names that before does not
@@ -102,7 +102,7 @@ func addRecord(before, p *branch.Pending) []byte {
 	if p.Open.Count() == count && len(p.Open.Names()) == len(names) {
 		return nil
 	}
-	f := frames.Record(3, recordAdd)
+	f := wal.Record(3, recordAdd)
 	added := p.Open.Names()[len(names):]
 	f = object.AppendArray(f, len(added))
 	for _, n := range added {
@@ -121,7 +121,7 @@ func timeRecord(p *branch.Pending) []byte {
 	if p.IsTimed {
 		timed = 1
 	}
-	return object.AppendUint(object.AppendUint(frames.Record(3, recordTime), p.TimeMillis), timed)
+	return object.AppendUint(object.AppendUint(wal.Record(3, recordTime), p.TimeMillis), timed)
 }
 
 func doneRecord(d *branch.Done) []byte {
@@ -133,7 +133,7 @@ func doneRecord(d *branch.Done) []byte {
 	if d.Access != nil {
 		elements++
 	}
-	f := object.AppendUint(frames.Record(elements, kind), d.Count)
+	f := object.AppendUint(wal.Record(elements, kind), d.Count)
 	f = object.AppendHash(f, d.State)
 	f = object.AppendBytes(f, d.Tree.Append(nil))
 	f = object.AppendRuns(f, d.Runs)
@@ -150,27 +150,27 @@ func (j *Journal) MarkSealed(c Contents, s Sealed) error {
 	if c.Pending == nil || c.Sealed != nil {
 		return nil
 	}
-	f := object.AppendHash(frames.Record(3, recordSealed), s.Batch)
+	f := object.AppendHash(wal.Record(3, recordSealed), s.Batch)
 	_, err := j.write(c.Place, false, [][]byte{object.AppendHash(f, s.Block)})
 	return err
 }
 
 // Return makes the pool what it was at a place, in a new file: what came since stays in
 // the old one, and can be returned to.
-func (j *Journal) Return(to frames.Place) (frames.Place, error) {
+func (j *Journal) Return(to wal.Place) (wal.Place, error) {
 	now, err := j.Current()
 	if err != nil || to.File == 0 && now == 0 {
-		return frames.Place{}, err
+		return wal.Place{}, err
 	}
 	var data []byte
 	if to.File != 0 {
 		if data, err = j.Read(to.File); err != nil {
-			return frames.Place{}, err
+			return wal.Place{}, err
 		}
 		if int64(len(data)) < to.LengthBytes {
-			return frames.Place{}, fmt.Errorf("%s: %w: it is shorter than it was", j.Name(to.File), frames.ErrDamaged)
+			return wal.Place{}, fmt.Errorf("%s: %w: it is shorter than it was", j.Name(to.File), wal.ErrDamaged)
 		}
 		data = data[:to.LengthBytes]
 	}
-	return j.Append(frames.Place{File: now}, true, data)
+	return j.Append(wal.Place{File: now}, true, data)
 }

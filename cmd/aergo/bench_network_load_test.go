@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
-	"aergo/repo/mempool"
+	"aergo/ops/mempool"
 )
 
 var (

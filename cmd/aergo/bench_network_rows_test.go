@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"aergo/branch"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // nothing is a view of a table without rows: what clients submit is always new.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/net/daemon"
+	"aergo/server/daemon"
 )
 
 // What contrib says of the daemon's settings is what the daemon understands.

@@ -1,21 +1,21 @@
 package main
 
 import (
-	"aergo/cmd/aergo/care"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/contracts"
 	"aergo/cmd/aergo/files"
 	"aergo/cmd/aergo/history"
 	"aergo/cmd/aergo/ledgers"
+	"aergo/cmd/aergo/maintenancecmd"
 	"aergo/cmd/aergo/merges"
 	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/sqlcommand"
 	"aergo/cmd/aergo/tables"
-	"aergo/net/agent"
-	"aergo/net/audit"
-	"aergo/net/hostbackup"
-	"aergo/net/search"
+	"aergo/server/agent"
+	"aergo/server/audit"
+	"aergo/server/hostbackup"
+	"aergo/server/search"
 
 	"bytes"
 	"encoding/json"
@@ -26,14 +26,14 @@ import (
 
 	"aergo/cmd/aergo/drafts"
 	"aergo/cmd/aergo/hooks"
-	"aergo/cmd/aergo/staff"
+	"aergo/cmd/aergo/peoplecmd"
 	"aergo/cmd/aergo/ui"
-	"aergo/net/news/outbox"
-	"aergo/net/people"
-	"aergo/net/schedule"
-	"aergo/repo/fromgit"
+	"aergo/ops/sheet"
 	"aergo/repo/shape"
-	"aergo/repo/sheet"
+	"aergo/server/mirror"
+	"aergo/server/notify/outbox"
+	"aergo/server/people"
+	"aergo/worktree/gitimport"
 )
 
 // shapes are what the headings in docs/json.md document.
@@ -53,7 +53,7 @@ func shapes() map[string]any {
 		"commit, revert":        &cli.CommittedJSON{},
 		"revert --keep-changed": &merges.RevertedJSON{},
 		"undo, op log":          &history.OperationJSON{},
-		"import-git":            &fromgit.Done{},
+		"import-git":            &gitimport.Done{},
 		"restore":               &history.RestoredJSON{},
 		"reset":                 &history.ResetJSON{},
 		"stash":                 &history.StashJSON{},
@@ -108,7 +108,7 @@ func shapes() map[string]any {
 		"daemon search":            &search.Hit{},
 		"daemon backup":            &hostbackup.Made{},
 		"daemon restore":           &hostbackup.Restored{},
-		"daemon schedules":         &schedule.State{},
+		"daemon schedules":         &mirror.State{},
 		"remote":                   &share.RemoteJSON{},
 		"share":                    &share.PlaceJSON{},
 		"network known":            &network.KnownNetworkJSON{},
@@ -137,19 +137,19 @@ func shapes() map[string]any {
 		"proposals":                &shape.Proposal{},
 		"proposals show":           &shape.ProposalDetails{},
 		"proposals rule":           &shape.Protection{},
-		"verify":                   &care.VerifiedJSON{},
-		"fsck":                     &care.FsckJSON{},
-		"gc":                       &care.GcJSON{},
-		"erase":                    &care.ErasedJSON{},
-		"upgrade":                  &care.UpgradedJSON{},
-		"fsck --repair":            &care.MendedJSON{},
-		"doctor":                   &care.FindingJSON{},
-		"store volumes":            &care.VolumeJSON{},
-		"store check":              &care.StoreJSON{},
-		"store extend":             &care.PlacesJSON{},
-		"backup":                   &care.BackupJSON{},
-		"backup restore":           &care.RestoredJSON{},
-		"bundle create":            &care.BundleJSON{},
+		"verify":                   &maintenancecmd.VerifiedJSON{},
+		"fsck":                     &maintenancecmd.FsckJSON{},
+		"gc":                       &maintenancecmd.GcJSON{},
+		"erase":                    &maintenancecmd.ErasedJSON{},
+		"upgrade":                  &maintenancecmd.UpgradedJSON{},
+		"fsck --repair":            &maintenancecmd.MendedJSON{},
+		"doctor":                   &maintenancecmd.FindingJSON{},
+		"store volumes":            &maintenancecmd.VolumeJSON{},
+		"store check":              &maintenancecmd.StoreJSON{},
+		"store extend":             &maintenancecmd.PlacesJSON{},
+		"backup":                   &maintenancecmd.BackupJSON{},
+		"backup restore":           &maintenancecmd.RestoredJSON{},
+		"bundle create":            &maintenancecmd.BundleJSON{},
 		"prove":                    &network.ProvedJSON{},
 		"verify-proof":             &network.ProvenJSON{},
 		"verify-proof of evidence": &network.EvidenceJSON{},
@@ -163,8 +163,8 @@ func shapes() map[string]any {
 		"people log, and the commands of people that change something": &people.Done{},
 		"link witness":  &ledgers.StatementJSON{},
 		"split":         &ledgers.SplitJSON{},
-		"people revoke": &staff.RevokedJSON{},
-		"people prove":  &staff.ProofJSON{},
+		"people revoke": &peoplecmd.RevokedJSON{},
+		"people prove":  &peoplecmd.ProofJSON{},
 	}
 }
 

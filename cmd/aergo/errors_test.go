@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/internal/problem"
 	"aergo/internal/test/must"
-	"aergo/net/problem"
 )
 
 // These tests are here because only the program links every package that declares an error.

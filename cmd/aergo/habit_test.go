@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/cmd/aergo/habit"
+	"aergo/cmd/aergo/suggest"
 )
 
 // TestHabitsGetTheirHints types each word and option of other programs: none has become one of ours, or hides
@@ -13,7 +13,7 @@ import (
 func TestHabitsGetTheirHints(t *testing.T) {
 	d := newDesk(t)
 	d.must("init")
-	for _, h := range slices.Concat(habit.Words(), habit.Options()) {
+	for _, h := range slices.Concat(suggest.Words(), suggest.Options()) {
 		if !strings.Contains(h.Hint, "aergo ") {
 			t.Errorf("%s: the hint names no command: %s", h.Typed, h.Hint)
 		}

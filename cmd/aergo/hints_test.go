@@ -26,7 +26,8 @@ func TestTextsNameCommands(t *testing.T) {
 	root.InitDefaultHelpCmd()
 	command := regexp.MustCompile("\\baergo((?: +[^ \n;,:)`]+)+)")
 	found := 0
-	for _, folder := range []string{".", "../../net", "../../repo", "../../consensus", "../../contract"} {
+	for _, folder := range []string{".", "../../server", "../../bridge", "../../worktree", "../../net", "../../repo", "../../sql", "../../ops",
+		"../../format", "../../merge", "../../contract", "../../consensus", "../../table", "../../internal/problem"} {
 		err := eachText(folder, func(at, text string) {
 			for _, m := range command.FindAllStringSubmatch(text, -1) {
 				if c, fault := commandIn(root, strings.Fields(m[1])); fault != "" {

@@ -18,10 +18,10 @@ import (
 	"strings"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/cmd/aergo/habit"
+	"aergo/cmd/aergo/suggest"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 func main() {
@@ -66,7 +66,7 @@ func run(ctx context.Context, args []string, streams *ui.Streams, env cli.Enviro
 		return int(v.Exit)
 	}
 	if v.Exit == problem.ExitUsage || v.Exit == problem.ExitNotFound {
-		v.Problem.Hint = cmp.Or(habit.OfWords(commandWords(args)), v.Problem.Hint)
+		v.Problem.Hint = cmp.Or(suggest.OfWords(commandWords(args)), v.Problem.Hint)
 	}
 	// A flag before the mistake was not read yet, but the user has asked for JSON.
 	streams.JSON = streams.JSON || wantsJSON(args)

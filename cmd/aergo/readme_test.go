@@ -27,7 +27,7 @@ func TestMergingExamples(t *testing.T) {
 	runTour(t, "docs/merging.md", 14)
 }
 
-// TestResolverExamples runs those of contract/sql/RESOLVERS.md.
+// TestResolverExamples runs those of contract/resolver/RESOLVERS.md.
 func TestResolverExamples(t *testing.T) {
 	runTour(t, "contract/sql/RESOLVERS.md", 20)
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/agents"
-	"aergo/cmd/aergo/care"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/contracts"
 	"aergo/cmd/aergo/drafts"
@@ -15,12 +14,13 @@ import (
 	"aergo/cmd/aergo/history"
 	"aergo/cmd/aergo/hooks"
 	"aergo/cmd/aergo/ledgers"
+	"aergo/cmd/aergo/maintenancecmd"
 	"aergo/cmd/aergo/merges"
 	"aergo/cmd/aergo/network"
+	"aergo/cmd/aergo/peoplecmd"
 	"aergo/cmd/aergo/proposals"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/sqlcommand"
-	"aergo/cmd/aergo/staff"
 	"aergo/cmd/aergo/tables"
 )
 
@@ -183,7 +183,7 @@ func workMakers(a *cli.App) []maker {
 		{"messages", groupShare, ledgers.Of(a).Messages},
 		{"daemon", groupShare, n.Daemon},
 		{"directory", groupShare, n.Directory},
-		{"people", groupShare, func() *cobra.Command { return staff.Command(a, n.DaemonRoot) }},
+		{"people", groupShare, func() *cobra.Command { return peoplecmd.Command(a, n.DaemonRoot) }},
 		{"hooks", groupShare, func() *cobra.Command { return hooks.Command(a, n.DaemonRoot) }},
 		{"agent", groupShare, func() *cobra.Command { return agents.Command(a) }},
 		{"network", groupShare, n.Network},
@@ -191,7 +191,7 @@ func workMakers(a *cli.App) []maker {
 }
 
 func careMakers(a *cli.App) []maker {
-	h, k, n := history.Of(a), care.Of(a), network.Of(a)
+	h, k, n := history.Of(a), maintenancecmd.Of(a), network.Of(a)
 	return []maker{
 		{"verify", groupCare, k.Verify},
 		{"fsck", groupCare, k.Fsck},

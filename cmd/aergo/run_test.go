@@ -17,7 +17,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/net/rpc"
 	"aergo/repo/lock"
 )

@@ -9,9 +9,9 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/sheet"
 	"aergo/repo"
-	"aergo/repo/folder"
-	"aergo/repo/sheet"
+	"aergo/repo/store/backend"
 )
 
 // TestLongDraftsOfARepositoryInAStore stay on their machine until they are committed.
@@ -23,7 +23,7 @@ func TestLongDraftsOfARepositoryInAStore(t *testing.T) {
 		d.must("-C", "one", "commit", "-m", "First")
 
 		path := filepath.Join(d.folder, "one", ".aergo")
-		files, err := folder.Open(path, func(string) {})
+		files, err := backend.Open(path, func(string) {})
 		must.Do(t, err)
 		r, err := repo.Open(files, repo.Options{DerivedPath: filepath.Join(path, "derived")})
 		must.Do(t, err)

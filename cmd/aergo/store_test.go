@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"aergo/cmd/aergo/network"
+	"aergo/internal/problem"
 	"aergo/internal/test/must"
 	"aergo/internal/test/objectstore"
-	"aergo/net/problem"
 )
 
 // inStores runs a test with a place in an object store, and somebody who works there.

@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"aergo/internal/problem"
 	"aergo/internal/test/must"
 	"aergo/internal/test/objectstore"
-	"aergo/net/problem"
 )
 
 // writeFiles writes a large file and small ones.

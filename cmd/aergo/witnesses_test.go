@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/bridge/sqlsource"
 	"aergo/internal/test/miner"
 	"aergo/internal/test/must"
-	"aergo/net/sqlsource"
 )
 
 // TestWitnessExamples runs those of docs/witnesses.md, beside a node of Bitcoin whose third block of nine has

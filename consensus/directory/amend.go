@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Ballot is the vote of a delegate on an amendment.

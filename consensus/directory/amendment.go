@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"aergo/consensus"
-	"aergo/contract/value"
 	rowkey "aergo/repo/state/key"
+	"aergo/table/value"
 )
 
 // The tables of amendments, and their fields.
@@ -275,7 +275,7 @@ func (a *Amendment) ballotOf(name string) string {
 }
 
 // checkEnactment checks that the settings become those of an adopted amendment. Whether it is due is not the
-// Directory's to say: see package charter.
+// Directory's to say: see package governance.
 func (d *Directory) checkEnactment(old, now *Amendment, after *View) error {
 	if old.Stage(0) != Adopted || now.Enacted != d.Height+1 {
 		return fmt.Errorf("it is not adopted, or not enacted at the height of the block")

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 var (

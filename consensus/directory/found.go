@@ -3,10 +3,10 @@ package directory
 import (
 	"fmt"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Founding makes a network. The owner becomes a server and a candidate that votes for itself, and

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // From KeepsNames on a client may have further keys beside the one in its row: one that a host keeps, and one

@@ -3,11 +3,11 @@ package directory
 import (
 	"testing"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Every row is either valid or gives an error.

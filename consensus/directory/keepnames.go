@@ -3,7 +3,7 @@ package directory
 import (
 	"fmt"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // Contracts know people by their names, so a name carries all that it owns. From KeepsNames on a name

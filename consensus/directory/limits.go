@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // The names of limits, which are rows of the table settings.

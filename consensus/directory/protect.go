@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // TableProtections is the table of protected branches.

@@ -4,9 +4,9 @@ import (
 	"strconv"
 	"testing"
 
-	"aergo/contract/table"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
+	"aergo/table"
 )
 
 func TestProtectionsHaveABound(t *testing.T) {

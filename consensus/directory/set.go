@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"sync"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"

@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // ErrUnknownSetting says that this program does not know a setting of a network, or the engine that one

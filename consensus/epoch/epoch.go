@@ -15,7 +15,6 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directory"
-	"aergo/consensus/engines"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -72,7 +71,7 @@ func (o *Opening) Protocol(d *directory.Directory) (consensus.Protocol, error) {
 		return nil, fmt.Errorf("opening at height %d: %w: its block of the Directory enacts nothing", o.Height, consensus.ErrInvalid)
 	}
 	g := consensus.Genesis{Lineage: o.Lineage, Branch: o.Branch, ID: o.ID, Height: o.Height, TimeMillis: o.TimeMillis}
-	return engines.From(*n, g, Without(Without(d.Electorate(), o.Denied), o.Convicted), d.Owner.Key)
+	return From(*n, g, Without(Without(d.Electorate(), o.Denied), o.Convicted), d.Owner.Key)
 }
 
 // Without returns an electorate in which some candidates have resigned, unless nobody could be elected then.

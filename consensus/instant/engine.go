@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/key"
 )
 
 // engine is the consensus.Engine of one node.
 type engine struct {
-	*prompt.Node[state]
+	*finalchain.Node[state]
 
 	contest                    // for the height above the head
 	heard   map[uint64]ballots // by height, from that one on
@@ -27,7 +27,7 @@ type engine struct {
 
 func newEngine(p *Protocol, signer consensus.Signer) *engine {
 	return &engine{
-		Node:  prompt.NewNode(state{Tip: p.Origin()}, signer),
+		Node:  finalchain.NewNode(state{Tip: p.Origin()}, signer),
 		heard: map[uint64]ballots{}, misses: map[key.Public]*misses{}, convicted: map[key.Public]bool{},
 	}
 }
@@ -140,7 +140,7 @@ func (e *engine) hear(s statement, n consensus.Note) {
 		if len(n.Blocks) != 1 {
 			return
 		}
-		if w.block = prompt.CopyOf(n.Blocks[0]); w.block == nil || w.block.ID != s.about || !e.IsSealed(w.block) {
+		if w.block = finalchain.CopyOf(n.Blocks[0]); w.block == nil || w.block.ID != s.about || !e.IsSealed(w.block) {
 			return
 		}
 	}

@@ -2,13 +2,13 @@ package instant
 
 import (
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/object"
 )
 
 // decide notes that a quorum has precommitted a block.
 func (e *engine) decide(p *proof) {
-	e.Decided[p.block.Height] = &prompt.Decision{Block: p.block, Proof: p.appendTo(nil)}
+	e.Decided[p.block.Height] = &finalchain.Decision{Block: p.block, Proof: p.appendTo(nil)}
 }
 
 // finalise makes the block that is decided at this height the head, once it has been executed here.
@@ -35,7 +35,7 @@ func (e *engine) finalise() bool {
 }
 
 // extend makes a final block the head, and begins the next height.
-func (e *engine) extend(d *prompt.Decision, after state) {
+func (e *engine) extend(d *finalchain.Decision, after state) {
 	e.countMisses(roundOf(d.Block), &after)
 	e.Extend(d, after)
 
@@ -56,7 +56,7 @@ func (e *engine) Records() []consensus.Record {
 
 // load continues from the records of an earlier engine.
 func (e *engine) load(records []consensus.Record) error {
-	err := e.Load(records, prompt.Loader[state]{
+	err := e.Load(records, finalchain.Loader[state]{
 		State: decodeState, Extend: e.extend,
 		Proof: func(r *object.Reader) []byte { return readProof(r).appendTo(nil) },
 		Promise: func(r consensus.Record) (err error) {

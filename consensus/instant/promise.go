@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/object"
 )
 
@@ -45,7 +45,7 @@ func (e *engine) vow(k kind, about object.Hash, blocks ...*consensus.Block) {
 	if k == precommit && !about.IsZero() {
 		p.locked, p.lockedIn = about, e.number
 	}
-	if e.polka != nil && e.Examine(e.polka.block) == prompt.Valid {
+	if e.polka != nil && e.Examine(e.polka.block) == finalchain.Valid {
 		p.polka = e.polka
 	}
 	e.Write(p.record())
@@ -107,7 +107,7 @@ func (e *engine) resume() {
 	}
 
 	e.begin(p.round)
-	if p.polka != nil && e.Admit(p.polka.block, prompt.Valid) {
+	if p.polka != nil && e.Admit(p.polka.block, finalchain.Valid) {
 		e.polka = p.polka
 	}
 	for _, k := range [...]kind{prevote, precommit} {

@@ -2,7 +2,7 @@ package instant
 
 import (
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/object"
 )
 
@@ -16,7 +16,7 @@ type proof struct {
 }
 
 // holds says whether a quorum of delegates has signed p.
-func (p *proof) holds(g *consensus.Genesis, delegates prompt.Set, v consensus.Verifier) bool {
+func (p *proof) holds(g *consensus.Genesis, delegates finalchain.Set, v consensus.Verifier) bool {
 	if len(p.signed) < consensus.Quorum(len(delegates)) || consensus.HashKeys(delegates) != p.block.Delegates {
 		return false
 	}
@@ -57,7 +57,7 @@ func proofsIn(n consensus.Note) []*proof {
 	var proofs []*proof
 	for _, b := range n.Blocks {
 		p := readProof(r)
-		if p.block = prompt.CopyOf(b); p.block == nil || r.Err() != nil {
+		if p.block = finalchain.CopyOf(b); p.block == nil || r.Err() != nil {
 			return nil
 		}
 		proofs = append(proofs, p)

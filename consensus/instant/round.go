@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/object"
 )
 
@@ -107,7 +107,7 @@ func (e *engine) statement(k kind, about object.Hash) statement {
 // prevote prevotes the proposal of this round, or no block if that is invalid or late. Nodes that do not vote
 // execute it, too, so that they are ready when it is final.
 func (e *engine) prevote() {
-	b, v := e.proposal(), prompt.Executing
+	b, v := e.proposal(), finalchain.Executing
 	if b != nil {
 		v = e.Examine(b)
 	}
@@ -116,9 +116,9 @@ func (e *engine) prevote() {
 	}
 
 	switch {
-	case v == prompt.Valid && e.isTimely(b) && e.isFreeFor(b):
+	case v == finalchain.Valid && e.isTimely(b) && e.isFreeFor(b):
 		e.vow(prevote, b.ID)
-	case v == prompt.Invalid || e.elapsed() >= e.patience():
+	case v == finalchain.Invalid || e.elapsed() >= e.patience():
 		e.vow(prevote, object.Hash{})
 	}
 }
@@ -146,7 +146,7 @@ func (e *engine) precommit() {
 	}
 
 	switch {
-	case e.polka != nil && e.polka.round == e.number && e.Examine(e.polka.block) == prompt.Valid:
+	case e.polka != nil && e.polka.round == e.number && e.Examine(e.polka.block) == finalchain.Valid:
 		e.vow(precommit, e.polka.block.ID)
 	case !e.hasSaid(prevote) || !e.hasTurnout(prevote):
 	case e.isRefused(prevote) || e.prevotes.hasRun(e.patience()/2, e.Clock):

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -13,9 +13,9 @@ import (
 // something out of the chain. A delegate that is down costs one timeout whenever the lead comes to it.
 const termBlocks = 64
 
-// state is the prompt.State of this engine.
+// state is the finalchain.State of this engine.
 type state struct {
-	prompt.Tip
+	finalchain.Tip
 	lead     uint64     // place among the delegates of the leader of round 0
 	led      uint64     // blocks since it took the lead
 	producer key.Public // of the block
@@ -30,7 +30,7 @@ func (s state) leader(round uint64) key.Public {
 // roundOf returns the round in which a valid block was made.
 func roundOf(b *consensus.Block) uint64 { return object.NewReader(b.Extra).Uint() }
 
-// Apply implements prompt.State. It does not check whose turn it was.
+// Apply implements finalchain.State. It does not check whose turn it was.
 func (s state) Apply(b *consensus.Block) (state, error) {
 	round := roundOf(b)
 	tip, err := s.After(b, object.AppendUint(nil, round))
@@ -53,14 +53,14 @@ func (s state) Apply(b *consensus.Block) (state, error) {
 
 const stateItems = 11
 
-// Encode implements prompt.State.
+// Encode implements finalchain.State.
 func (s state) Encode() []byte {
 	b := object.AppendUint(s.BeginState(stateItems), s.lead)
 	b = object.AppendUint(b, s.led)
 	return object.AppendBytes(b, s.producer[:])
 }
 
-func decodeState(c *prompt.Chain, data []byte) (s state, err error) {
+func decodeState(c *finalchain.Chain, data []byte) (s state, err error) {
 	err = c.Genesis().DecodeState(data, stateItems, func(r *object.Reader) {
 		s = state{
 			Tip:  c.ReadTip(r),

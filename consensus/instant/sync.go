@@ -2,7 +2,7 @@ package instant
 
 import (
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 )
 
 // receiveProofs verifies and keeps quorums that another node has seen. It stops at the first one that does
@@ -16,7 +16,7 @@ func (e *engine) receiveProofs(from consensus.Peer, proofs []*proof) {
 				return
 			}
 			e.keepPolka(p)
-		case p.kind == precommit && height >= e.Height() && height <= e.Head.Height+prompt.MaxAhead && e.Decided[height] == nil:
+		case p.kind == precommit && height >= e.Height() && height <= e.Head.Height+finalchain.MaxAhead && e.Decided[height] == nil:
 			if !e.isProven(p, e.delegatesAt(height)) {
 				e.NoteAhead(from, height+1)
 				return
@@ -26,13 +26,13 @@ func (e *engine) receiveProofs(from consensus.Peer, proofs []*proof) {
 	}
 }
 
-func (e *engine) isProven(p *proof, delegates prompt.Set) bool {
+func (e *engine) isProven(p *proof, delegates finalchain.Set) bool {
 	return len(delegates) > 0 && p.holds(e.Genesis, delegates, e.Verifier) && e.IsSealed(p.block)
 }
 
 // delegatesAt returns the delegates of a height above the head, as far as final blocks tell them, and else
 // nil.
-func (e *engine) delegatesAt(height uint64) prompt.Set {
+func (e *engine) delegatesAt(height uint64) finalchain.Set {
 	switch before := e.Decided[height-1]; {
 	case height == e.Height():
 		return e.Head.Delegates

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -49,7 +49,7 @@ func (e *engine) takeTurn() {
 	}
 
 	if e.polka != nil {
-		if e.Examine(e.polka.block) == prompt.Valid {
+		if e.Examine(e.polka.block) == finalchain.Valid {
 			e.Send(consensus.Everyone, e.polka.note())
 			e.vow(proposal, e.polka.block.ID, e.polka.block)
 		}
@@ -94,7 +94,7 @@ func (e *engine) built(in consensus.Built) {
 		return
 	}
 	b.Seal = e.Signer.Sign(key.DomainBlock, e.Genesis.Lineage, b.ID)
-	if !e.Admit(b, prompt.Valid) {
+	if !e.Admit(b, finalchain.Valid) {
 		return
 	}
 

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 )
 

@@ -6,13 +6,13 @@ import (
 	"fmt"
 
 	"aergo/consensus/directorytree"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Bounds of a Proof.
@@ -58,7 +58,7 @@ type Shown struct {
 	Table      string
 	Key        []rowkey.Component
 	Exists     bool
-	Data       []byte        // row as its table's columns show it, encoded by contract/table; nil if it does not exist
+	Data       []byte        // row as its table's columns show it, encoded by table; nil if it does not exist
 	Fields     []value.Field // fields of the row, by the names that their columns had at the block
 	Told       *ShownCall    // by a call, in place of a row; nil for a row
 	// Final is set if delegates have proven the block, Owner if the owner has.

@@ -8,9 +8,6 @@ import (
 	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
-	"aergo/contract"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/chains"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
@@ -18,6 +15,9 @@ import (
 	"aergo/repo/ref"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // book is a minimal repository for proofs: the genesis of a Directory, and a branch whose blocks
@@ -217,7 +217,7 @@ func FuzzRecords(f *testing.F) {
 // TestCallsAreProved has what a call has told, and lies about it.
 func TestCallsAreProved(t *testing.T) {
 	b := newBook(t, 2)
-	told := &contract.Told{Answer: value.AppendUint(nil, 5), Events: []contract.Event{{Contract: "bank", Name: "paid", Values: [][]byte{value.AppendText(nil, "ada")}}}}
+	told := &execution.Told{Answer: value.AppendUint(nil, 5), Events: []execution.Event{{Contract: "bank", Name: "paid", Values: [][]byte{value.AppendText(nil, "ada")}}}}
 	body := &object.Body{Entries: []object.Entry{
 		{Batch: object.Hash{1}, Runs: []object.Run{{First: 7, Count: 2}}}, {Batch: object.Hash{2}, Runs: []object.Run{{First: 6, Count: 2}}},
 	}}

@@ -3,9 +3,9 @@ package lightclient
 import (
 	"fmt"
 
-	"aergo/contract"
-	"aergo/contract/value"
 	"aergo/repo/object"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // ToldProof proves what a call of a contract has answered and emitted in a block. The block's header names
@@ -14,14 +14,14 @@ import (
 type ToldProof struct {
 	Batch    object.Hash
 	Index    uint64 // of the transaction in its batch
-	Told     []byte // encoded contract.Told
+	Told     []byte // encoded execution.Told
 	Body     []byte // encoded object.Body of the block
 	Receipts []byte // encoded object.Receipts of the block
 }
 
 // ShownCall is a call with what it has told.
 type ShownCall struct {
-	contract.Told
+	execution.Told
 	Batch object.Hash
 	Index uint64
 }
@@ -53,7 +53,7 @@ func (t *ToldProof) Verify(at *object.Header) (*ShownCall, error) {
 	if !found || resultAt(receipts, place) != object.Sum(t.Told) {
 		return nil, fmt.Errorf("transaction %s.%d has not told that in the block", t.Batch.Short(), t.Index)
 	}
-	told, err := contract.DecodeTold(t.Told)
+	told, err := execution.DecodeTold(t.Told)
 	if err != nil {
 		return nil, err
 	}

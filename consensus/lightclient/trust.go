@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )

@@ -1,10 +1,10 @@
 package raft
 
-import "aergo/consensus/prompt"
+import "aergo/consensus/finalchain"
 
 // decide keeps a final block until its turn has come.
-func (e *engine) decide(d *prompt.Decision) {
-	if h := d.Block.Height; h > e.Head.Height && h <= e.Head.Height+prompt.MaxAhead && e.Decided[h] == nil {
+func (e *engine) decide(d *finalchain.Decision) {
+	if h := d.Block.Height; h > e.Head.Height && h <= e.Head.Height+finalchain.MaxAhead && e.Decided[h] == nil {
 		e.Decided[h] = d
 	}
 }
@@ -14,7 +14,7 @@ func (e *engine) decide(d *prompt.Decision) {
 func (e *engine) decideAttested() {
 	for _, a := range e.early[e.Height()] {
 		if c := e.Candidates[a.ID]; c != nil && a.Delegates == c.Block.Delegates && e.Head.Delegates.Has(a.Signer) {
-			e.decide(&prompt.Decision{Block: c.Block})
+			e.decide(&finalchain.Decision{Block: c.Block})
 		}
 	}
 }

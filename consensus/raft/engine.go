@@ -2,14 +2,14 @@ package raft
 
 import (
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/key"
 )
 
 // engine is the consensus.Engine of one node. It has two layers. The Node is the final blocks, which every
 // node follows. The group decides the next one, and only delegates have it.
 type engine struct {
-	*prompt.Node[state]
+	*finalchain.Node[state]
 	early  map[uint64][]consensus.Attestation // by height above the head; their signatures hold
 	routes map[key.Public]consensus.Peer      // where a delegate's last letter came from; without one, letters go to everyone
 
@@ -25,7 +25,7 @@ type engine struct {
 
 func newEngine(p *Protocol, signer consensus.Signer) *engine {
 	return &engine{
-		Node:  prompt.NewNode(state{Tip: p.Origin(), era: p.Genesis().Height, mark: origin()}, signer),
+		Node:  finalchain.NewNode(state{Tip: p.Origin(), era: p.Genesis().Height, mark: origin()}, signer),
 		early: map[uint64][]consensus.Attestation{}, routes: map[key.Public]consensus.Peer{},
 	}
 }
@@ -115,7 +115,7 @@ func (e *engine) flush() {
 			e.vow(e.group.promise(&e.Head))
 		}
 		for _, b := range news.committed {
-			e.decide(&prompt.Decision{Block: b})
+			e.decide(&finalchain.Decision{Block: b})
 		}
 		for _, l := range news.letters {
 			e.post(l)

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -257,7 +257,7 @@ func TestAllDelegatesChangeAtOnce(t *testing.T) {
 // TestLogIsBounded also has a delegate come back that is behind the leader's log, and be needed.
 func TestLogIsBounded(t *testing.T) {
 	b := newBench(t)
-	const blocks = prompt.MaxHistory + 8
+	const blocks = finalchain.MaxHistory + 8
 	for i := range blocks {
 		b.nodes[2].down = i > blocks-3*consensus.MaxRun
 		b.push(0)
@@ -265,7 +265,7 @@ func TestLogIsBounded(t *testing.T) {
 
 	leader := b.nodes[0]
 	first, _ := leader.group.log.FirstIndex()
-	if entries, records := leader.group.last()-first+1, len(leader.Records()); entries > keptEntries+1 || records > prompt.MaxHistory+2 {
+	if entries, records := leader.group.last()-first+1, len(leader.Records()); entries > keptEntries+1 || records > finalchain.MaxHistory+2 {
 		t.Errorf("%d entries and %d records", entries, records)
 	}
 

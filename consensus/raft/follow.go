@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 )
 
 // office is what a delegate knows of the lead in one era. Times are those of the engine's clock.
@@ -125,7 +125,7 @@ func (e *engine) queueAppend(from consensus.Peer, l *letter) {
 	}
 	for _, b := range blocks {
 		if markOf(b).index <= l.commit {
-			e.decide(&prompt.Decision{Block: b})
+			e.decide(&finalchain.Decision{Block: b})
 		} else if b.Height > e.Height() {
 			e.hearOf(from, b.Height-1)
 		}
@@ -145,11 +145,11 @@ func (e *engine) takeAppend() bool {
 
 	l := e.appends[0]
 	switch e.judge(l) {
-	case prompt.Executing:
+	case finalchain.Executing:
 		return false
-	case prompt.Valid:
+	case finalchain.Valid:
 		e.group.step(l)
-	case prompt.Invalid:
+	case finalchain.Invalid:
 		e.distrusted = max(e.distrusted, l.term)
 	}
 	e.appends = e.appends[1:]
@@ -157,9 +157,9 @@ func (e *engine) takeAppend() bool {
 }
 
 // judge returns the verdict on the entries of an append.
-func (e *engine) judge(l *letter) prompt.Verdict {
+func (e *engine) judge(l *letter) finalchain.Verdict {
 	if l.term < e.group.term() {
-		return prompt.Valid // the library only answers
+		return finalchain.Valid // the library only answers
 	}
 
 	for i, x := range l.entries {
@@ -167,22 +167,22 @@ func (e *engine) judge(l *letter) prompt.Verdict {
 		switch {
 		case index <= e.Head.index:
 			if term := e.group.termAt(index); term != 0 && term != x.term {
-				return prompt.Invalid // its leader has been deposed, and does not know yet
+				return finalchain.Invalid // its leader has been deposed, and does not know yet
 			}
 		case b == nil:
 		case b.Height > e.Height():
-			return prompt.Executing // of the blocks before it
+			return finalchain.Executing // of the blocks before it
 		case index > l.commit && b.TimeMillis > e.NowMillis+e.quarters(2):
 			e.distrusted = max(e.distrusted, l.term) // until the block's time has come
-			return prompt.Executing
+			return finalchain.Executing
 		default:
-			if v := e.Examine(b); v != prompt.Valid {
+			if v := e.Examine(b); v != finalchain.Valid {
 				return v
 			}
 			e.distrusted = 0
 		}
 	}
-	return prompt.Valid
+	return finalchain.Valid
 }
 
 // follow has a follower with work ask its leader for a sign of life or for the lead, and stand for election

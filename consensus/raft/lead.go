@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/key"
 )
 
@@ -128,7 +128,7 @@ func (e *engine) built(in consensus.Built) {
 
 	t.asked = false
 	b.Seal = e.Signer.Sign(key.DomainBlock, e.Genesis.Lineage, b.ID)
-	if e.Admit(b, prompt.Valid) {
+	if e.Admit(b, finalchain.Valid) {
 		e.work.owed = true
 		g.propose(b)
 	}

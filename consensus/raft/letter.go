@@ -4,7 +4,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/object"
 )
 
@@ -127,7 +127,7 @@ func readEntries(r *object.Reader, at mark, term uint64, blocks []*consensus.Blo
 		at = mark{term: x.term, index: at.index + 1}
 		if !id.IsZero() {
 			if len(blocks) > 0 {
-				x.block, blocks = prompt.CopyOf(blocks[0]), blocks[1:]
+				x.block, blocks = finalchain.CopyOf(blocks[0]), blocks[1:]
 			}
 			if x.block == nil || x.block.ID != id || markOf(x.block) != at {
 				r.Fail("entry %d lacks its block", at.index)

@@ -4,17 +4,17 @@ import (
 	"fmt"
 
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/key"
 )
 
 // Protocol implements consensus.Protocol for one chain.
-type Protocol struct{ *prompt.Chain }
+type Protocol struct{ *finalchain.Chain }
 
 // NewProtocol returns the protocol of a chain whose first delegates an electorate elects. See
-// prompt.NewChain.
+// finalchain.NewChain.
 func NewProtocol(g consensus.Genesis, seats int, e consensus.Electorate) (*Protocol, error) {
-	c, err := prompt.NewChain(g, seats, e, consensus.Majority)
+	c, err := finalchain.NewChain(g, seats, e, consensus.Majority)
 	if err != nil {
 		return nil, err
 	}

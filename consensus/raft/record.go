@@ -2,7 +2,7 @@ package raft
 
 import (
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/object"
 )
 
@@ -90,7 +90,7 @@ func (e *engine) Records() []consensus.Record {
 
 // load continues from the records of an earlier engine.
 func (e *engine) load(records []consensus.Record) error {
-	err := e.Load(records, prompt.Loader[state]{
+	err := e.Load(records, finalchain.Loader[state]{
 		State: decodeState, Extend: e.Extend,
 		Promise: func(r consensus.Record) (err error) {
 			e.promise, err = decodePromise(r)
@@ -102,7 +102,7 @@ func (e *engine) load(records []consensus.Record) error {
 	}
 
 	for _, b := range blocksOf(e.promise.entries) {
-		e.Admit(b, prompt.Valid) // it was executed before it came into the log
+		e.Admit(b, finalchain.Valid) // it was executed before it came into the log
 	}
 	e.regroup()
 	return nil

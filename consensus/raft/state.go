@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/object"
 )
 
@@ -29,21 +29,21 @@ func readMark(r *object.Reader) mark {
 // markOf returns the place in the log that a block was made for.
 func markOf(b *consensus.Block) mark { return readMark(object.NewReader(b.Extra)) }
 
-// state is the prompt.State of this engine.
+// state is the finalchain.State of this engine.
 type state struct {
-	prompt.Tip
+	finalchain.Tip
 	era  uint64 // height after which the delegates took over; each era has a log of its own
 	mark        // of the block in the log of that era
 }
 
 // between returns how many delegates stand between two, counting upwards and cyclically. The library knows a
-// delegate by its prompt.Set.Number; 0 stands before the first.
+// delegate by its finalchain.Set.Number; 0 stands before the first.
 func (s state) between(from, to uint64) uint64 {
 	n := uint64(len(s.Delegates))
 	return (to + n - from - 1) % n
 }
 
-// Apply implements prompt.State.
+// Apply implements finalchain.State.
 func (s state) Apply(b *consensus.Block) (state, error) {
 	at := markOf(b)
 	tip, err := s.After(b, at.appendTo(nil))
@@ -60,10 +60,10 @@ func (s state) Apply(b *consensus.Block) (state, error) {
 
 const stateItems = 10
 
-// Encode implements prompt.State.
+// Encode implements finalchain.State.
 func (s state) Encode() []byte { return s.appendTo(object.AppendUint(s.BeginState(stateItems), s.era)) }
 
-func decodeState(c *prompt.Chain, data []byte) (s state, err error) {
+func decodeState(c *finalchain.Chain, data []byte) (s state, err error) {
 	err = c.Genesis().DecodeState(data, stateItems, func(r *object.Reader) {
 		s = state{Tip: c.ReadTip(r), era: r.Uint(), mark: readMark(r)}
 		if s.term == 0 || s.index == 0 {

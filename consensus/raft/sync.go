@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
-	"aergo/consensus/prompt"
+	"aergo/consensus/finalchain"
 	"aergo/repo/object"
 )
 
@@ -16,7 +16,7 @@ func (e *engine) receiveAttestation(from consensus.Peer, a consensus.Attestation
 		return
 	}
 
-	counts := a.Height <= e.Head.Height+prompt.MaxAhead && (e.Head.Delegates.Has(a.Signer) || e.Head.Next.Has(a.Signer))
+	counts := a.Height <= e.Head.Height+finalchain.MaxAhead && (e.Head.Delegates.Has(a.Signer) || e.Head.Next.Has(a.Signer))
 	known := slices.ContainsFunc(e.early[a.Height], func(other consensus.Attestation) bool { return other.Signer == a.Signer })
 	if counts && !known && e.IsSigned(a) {
 		e.early[a.Height] = append(e.early[a.Height], a)
@@ -43,7 +43,7 @@ func (e *engine) receiveRun(n consensus.Note) {
 
 	at := e.Head
 	for _, b := range n.Blocks {
-		signed, d := consensus.ReadSigned(r), &prompt.Decision{Block: prompt.CopyOf(b), Delegates: at.Delegates}
+		signed, d := consensus.ReadSigned(r), &finalchain.Decision{Block: finalchain.CopyOf(b), Delegates: at.Delegates}
 		if r.Err() != nil || d.Block == nil {
 			return
 		}

@@ -13,44 +13,44 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
 // Part is some tables and functions of a contract, so that several packages can make one.
 type Part struct {
-	Tables    []*engine.Table
+	Tables    []*lang.Table
 	Functions []Function
 	Guard     Guard // of the contract; one part at most has one
 }
 
 // Guard may refuse a function of another contract that asks for the row of a key, which exists or not, in a
 // table that has a dot in its name, and that Function.Defines has made or might. It changes nothing.
-type Guard func(in engine.Ledger, t *engine.Table, key []engine.Value, exists bool) error
+type Guard func(in lang.Ledger, t *lang.Table, key []lang.Value, exists bool) error
 
 // Function is a function of a contract. New gives it its digest.
 type Function struct {
-	engine.Function
+	lang.Function
 	// Run is what it does: a pure function of the call. It has one argument for each parameter, NULL or of
 	// its type.
-	Run func(c *Call) (engine.Value, error)
+	Run func(c *Call) (lang.Value, error)
 	// Defines returns the tables that a call with such arguments needs besides those of the contract, and may
 	// be nil. They are made, or get these columns, before Run; not if Run refuses. Only a transaction calls
 	// such a function. A table without a key is to go, and Run deletes its rows.
-	Defines func(args []engine.Value) []*engine.Table
+	Defines func(args []lang.Value) []*lang.Table
 	// HandsOver says that it calls Host.HandOver, for the table that its first argument names.
 	HandsOver bool
 }
 
-// Contract is a contract of functions in Go. It implements engine.Program.
+// Contract is a contract of functions in Go. It implements lang.Program.
 type Contract struct {
-	engine.Interface
+	lang.Interface
 	functions map[string]*Function
 	guard     Guard
 }
 
 // New returns the contract that some parts make. All its tables are closed.
 func New(name, comment string, parts ...Part) *Contract {
-	c := &Contract{Interface: engine.Interface{Comment: comment}, functions: map[string]*Function{}}
+	c := &Contract{Interface: lang.Interface{Comment: comment}, functions: map[string]*Function{}}
 	for _, part := range parts {
 		c.Tables = append(c.Tables, part.Tables...)
 		if part.Guard != nil {
@@ -66,30 +66,30 @@ func New(name, comment string, parts ...Part) *Contract {
 
 // GuardOf returns the guard of a table that the contract has made, nil for none.
 func (c *Contract) GuardOf(table string) Guard {
-	if slices.ContainsFunc(c.Tables, func(t *engine.Table) bool { return t.Name == table }) {
+	if slices.ContainsFunc(c.Tables, func(t *lang.Table) bool { return t.Name == table }) {
 		return nil
 	}
 	return c.guard
 }
 
 // MayDefine says whether a function of the contract makes tables of its own.
-func (c *Contract) MayDefine(f *engine.Function) bool { return c.functions[f.Name].Defines != nil }
+func (c *Contract) MayDefine(f *lang.Function) bool { return c.functions[f.Name].Defines != nil }
 
 // HandsOver says whether a function of the contract hands rows over.
-func (c *Contract) HandsOver(f *engine.Function) bool { return c.functions[f.Name].HandsOver }
+func (c *Contract) HandsOver(f *lang.Function) bool { return c.functions[f.Name].HandsOver }
 
 // Defines returns the tables that a call needs besides those of the contract.
-func (c *Contract) Defines(f *engine.Function, args []engine.Value) []*engine.Table {
+func (c *Contract) Defines(f *lang.Function, args []lang.Value) []*lang.Table {
 	if !c.MayDefine(f) || checkArguments(f, args) != nil {
 		return nil
 	}
 	return c.functions[f.Name].Defines(args)
 }
 
-// Run implements engine.Program. The ledger has to be a Host.
-func (c *Contract) Run(l engine.Ledger, in engine.Invocation) (engine.Value, int, error) {
+// Run implements lang.Program. The ledger has to be a Host.
+func (c *Contract) Run(l lang.Ledger, in lang.Invocation) (lang.Value, int, error) {
 	if err := checkArguments(in.Function, in.Args); err != nil {
-		return engine.Value{}, 0, err
+		return lang.Value{}, 0, err
 	}
 
 	call := &Call{Host: l.(Host), Args: in.Args, Depth: in.Depth, limit: in.Steps}
@@ -98,26 +98,26 @@ func (c *Contract) Run(l engine.Ledger, in engine.Invocation) (engine.Value, int
 }
 
 // checkArguments refuses arguments that are not those of a function.
-func checkArguments(f *engine.Function, args []engine.Value) error {
+func checkArguments(f *lang.Function, args []lang.Value) error {
 	if len(args) != len(f.Parameters) {
-		return engine.Refuse("it takes %d arguments, not %d", len(f.Parameters), len(args))
+		return lang.Refuse("it takes %d arguments, not %d", len(f.Parameters), len(args))
 	}
 	for i, p := range f.Parameters {
 		if !fits(p.Type, args[i]) {
-			return engine.Refuse("%s must be of type %s, not %s", p.Name, strings.ToUpper(p.Type), args[i].Kind())
+			return lang.Refuse("%s must be of type %s, not %s", p.Name, strings.ToUpper(p.Type), args[i].Kind())
 		}
 	}
 	return nil
 }
 
-func fits(typ string, v engine.Value) bool {
+func fits(typ string, v lang.Value) bool {
 	switch v.Kind() {
-	case engine.Null:
+	case lang.Null:
 		return true
-	case engine.Number:
+	case lang.Number:
 		_, isWhole := v.Whole()
 		return typ == "any" || typ == "decimal" || typ == "integer" && isWhole
 	}
-	names := [...]string{engine.Bool: "bool", engine.Text: "text", engine.Bytes: "bytes", engine.List: "list", engine.File: "file", engine.Unknown: ""}
+	names := [...]string{lang.Bool: "bool", lang.Text: "text", lang.Bytes: "bytes", lang.List: "list", lang.File: "file", lang.Unknown: ""}
 	return typ == "any" || typ == names[v.Kind()]
 }

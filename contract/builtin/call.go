@@ -1,13 +1,13 @@
 package builtin
 
-import "aergo/contract/engine"
+import "aergo/contract/lang"
 
 // Host is a ledger, with what it lets only the functions of this package do.
 type Host interface {
-	engine.Ledger
+	lang.Ledger
 
 	// CallAs is Call in the name of somebody else, which is what the called function has as its caller.
-	CallAs(caller, contract, function string, args []engine.Value, limit int) (answer engine.Value, steps int, err error)
+	CallAs(caller, contract, function string, args []lang.Value, limit int) (answer lang.Value, steps int, err error)
 	// Administers says whether the author of the transaction is an administrator, and has made this call
 	// directly: they may have signed to pass on what a stranger has written.
 	Administers() bool
@@ -25,13 +25,13 @@ type Host interface {
 	// HandOver deletes the rows of a table that meet a condition, also of a closed one, and gives it a rule
 	// that keeps them out for good. It visits all rows in the order of keys. A transaction's own call does
 	// so, once.
-	HandOver(t *engine.Table, ledger, condition string, visit func(row engine.Row, leaves bool) error) error
+	HandOver(t *lang.Table, ledger, condition string, visit func(row lang.Row, leaves bool) error) error
 }
 
 // Call is a call under way. Nothing that it does costs a step by itself: its function pays for all.
 type Call struct {
 	Host
-	Args  []engine.Value
+	Args  []lang.Value
 	Depth int // how many contracts wait for it; 0 if the transaction has made it
 
 	limit, steps int
@@ -41,7 +41,7 @@ type Call struct {
 func (c *Call) Pay(steps int) error {
 	if steps > c.Left() {
 		c.steps = c.limit
-		return engine.Refuse("%s %d steps", engine.TooManySteps, c.limit)
+		return lang.Refuse("%s %d steps", lang.TooManySteps, c.limit)
 	}
 	c.steps += steps
 	return nil
@@ -51,10 +51,10 @@ func (c *Call) Pay(steps int) error {
 func (c *Call) Left() int { return c.limit - c.steps }
 
 // Open returns a table of the contract. It refuses if a contract calls before any transaction has.
-func (c *Call) Open(name string) (*engine.Table, error) {
+func (c *Call) Open(name string) (*lang.Table, error) {
 	t, err := c.Table(name)
 	if err == nil && t == nil {
-		err = engine.Refuse("there is no table %s yet", name)
+		err = lang.Refuse("there is no table %s yet", name)
 	}
 	return t, err
 }

@@ -7,20 +7,20 @@ import (
 	"strings"
 	"time"
 
-	"aergo/contract"
-	"aergo/contract/engine"
-	"aergo/contract/program"
-	"aergo/contract/script"
-	"aergo/contract/script/syntax"
-	"aergo/contract/table"
-	"aergo/contract/value"
+	"aergo/contract/aergosql"
+	"aergo/contract/aergosql/syntax"
+	"aergo/contract/lang"
+	"aergo/contract/vm"
 	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // call is a function or an event with its values, as a line writes it.
 type call struct {
 	contract, name string // the contract is empty if the line names none
-	args           []engine.Value
+	args           []lang.Value
 }
 
 // parseCall reads [CONTRACT.]NAME(LITERAL, ...), and returns what stands behind it.
@@ -29,7 +29,7 @@ func parseCall(text string) (c call, rest string, err error) {
 		dot := strings.LastIndex(before, ".") // the name of a built-in contract has one, too
 		c.contract, text = text[:dot], text[dot+1:]
 	}
-	c.name, c.args, rest, err = script.ParseCall(text)
+	c.name, c.args, rest, err = aergosql.ParseCall(text)
 	return c, rest, err
 }
 
@@ -149,16 +149,16 @@ func isAnswer(answer []byte, want string) bool {
 	if err != nil {
 		return false
 	}
-	a, errA := engine.OfAny(answer)
-	b, errB := engine.OfAny(enc)
+	a, errA := lang.OfAny(answer)
+	b, errB := lang.OfAny(enc)
 	return errA == nil && errB == nil && isSame(a, b)
 }
 
 // isSame says whether two values are one: 5 is 5.00.
-func isSame(a, b engine.Value) bool { return string(a.Identity(nil)) == string(b.Identity(nil)) }
+func isSame(a, b lang.Value) bool { return string(a.Identity(nil)) == string(b.Identity(nil)) }
 
 // call makes a call behind the upgrades that it needs, and keeps what it does.
-func (w *world) call(c call, caller string) (*contract.Outcome, error) {
+func (w *world) call(c call, caller string) (*execution.Outcome, error) {
 	if c.contract == "" {
 		c.contract = w.tested
 	}
@@ -183,7 +183,7 @@ func (w *world) call(c call, caller string) (*contract.Outcome, error) {
 		if c, err = calledBack(c); err != nil {
 			return nil, err
 		}
-		f = &engine.Function{}
+		f = &lang.Function{}
 	}
 	args, err := argumentsOf(f, c.args)
 	if err != nil {
@@ -193,11 +193,11 @@ func (w *world) call(c call, caller string) (*contract.Outcome, error) {
 }
 
 // argumentsOf encodes arguments. A text stands for a file that holds it, where the function wants a file.
-func argumentsOf(f *engine.Function, values []engine.Value) ([][]byte, error) {
+func argumentsOf(f *lang.Function, values []lang.Value) ([][]byte, error) {
 	args := make([][]byte, len(values))
 	for i, v := range values {
 		var err error
-		if i < len(f.Parameters) && f.Parameters[i].Type == value.TypeFile.String() && v.Kind() == engine.Text {
+		if i < len(f.Parameters) && f.Parameters[i].Type == value.TypeFile.String() && v.Kind() == lang.Text {
 			var ref object.FileRef
 			ref, err = object.CutFile(strings.NewReader(v.Text()), func(object.Hash, []byte) error { return nil })
 			args[i] = value.AppendFile(nil, ref)
@@ -235,11 +235,11 @@ func (w *world) upgradeAll() error {
 }
 
 // run runs a call in the next block, and keeps what it does.
-func (w *world) run(c *table.Call, caller string) (*contract.Outcome, error) {
-	out := &contract.Outcome{}
+func (w *world) run(c *table.Call, caller string) (*execution.Outcome, error) {
+	out := &execution.Outcome{}
 	names := object.NewChunkBuilder()
 	tx, err := w.runtime.Draft(w, c, [object.PublicSize]byte{}, w.block.TimeMillis, names)
-	if refused := new(engine.Refusal); errors.As(err, &refused) { // a private function
+	if refused := new(lang.Refusal); errors.As(err, &refused) { // a private function
 		out.Exclude(object.Exclusion{Reason: object.ReasonRule, Found: []byte(refused.Words)})
 		return out, nil
 	}
@@ -249,8 +249,8 @@ func (w *world) run(c *table.Call, caller string) (*contract.Outcome, error) {
 
 	w.caller = caller
 	w.block.Height++
-	err = w.runtime.Trace(&tx, w.runtime.Prepare(names.Names()), w, out, func(s program.Step) {
-		if s.Kind == program.StepLine && s.Contract == w.tested {
+	err = w.runtime.Trace(&tx, w.runtime.Prepare(names.Names()), w, out, func(s vm.Step) {
+		if s.Kind == vm.StepLine && s.Contract == w.tested {
 			delete(w.coverage.missed, s.Line)
 		}
 	})

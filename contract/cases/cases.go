@@ -7,7 +7,7 @@
 //	-- has: accounts {"id":"a","balance":50}
 //
 // Each case begins with what is given above it, and sees nothing of other cases. docs/contracts.md has all
-// that a line can say. Calls run as in a block, by package program.
+// that a line can say. Calls run as in a block, by package vm.
 //
 // The package refuses to read repositories and files: it is given the contracts that cases may reach, and
 // never a row of theirs, so that a case holds tomorrow as it does today.
@@ -19,8 +19,8 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/engine"
-	"aergo/contract/table"
+	"aergo/contract/lang"
+	"aergo/table"
 )
 
 // Source is a contract with functions.
@@ -58,7 +58,7 @@ type Result struct {
 	Missed []int
 }
 
-// Run runs the cases of a contract. The error is an *engine.Error if the contract does not compile, if a
+// Run runs the cases of a contract. The error is an *lang.Error if the contract does not compile, if a
 // comment looks like a line of a case but is malformed, or if the given state is invalid.
 func Run(c Source, around Surroundings) (Result, error) {
 	start, err := newWorld(c, around)
@@ -108,12 +108,12 @@ func markOf(line string) (mark, text string) {
 
 // wrong says what is wrong with a line of a source; 0 is none.
 func wrong(line int, err error) error {
-	var inner *engine.Error
+	var inner *lang.Error
 	if errors.As(err, &inner) && line == 0 {
 		return inner
 	}
 
-	at := &engine.Error{Line: line, Column: min(line, 1), Message: err.Error()}
+	at := &lang.Error{Line: line, Column: min(line, 1), Message: err.Error()}
 	if inner != nil {
 		at.Help = inner.Help
 	}

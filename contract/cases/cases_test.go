@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"aergo/contract/cases"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/internal/test/must"
 )
 
@@ -122,7 +122,7 @@ var unsound = map[string]string{
 func TestUnsoundLines(t *testing.T) {
 	for text, words := range unsound {
 		_, err := run(text)
-		if at := new(engine.Error); !errors.As(err, &at) || at.Line != 1+strings.Count(text, "\n") || !strings.Contains(at.Message, words) {
+		if at := new(lang.Error); !errors.As(err, &at) || at.Line != 1+strings.Count(text, "\n") || !strings.Contains(at.Message, words) {
 			t.Errorf("%s: %v, want %q", text, err, words)
 		}
 	}
@@ -133,7 +133,7 @@ func FuzzLines(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if _, err := run(text); err != nil && !errors.Is(err, engine.ErrProgram) {
+		if _, err := run(text); err != nil && !errors.Is(err, lang.ErrProgram) {
 			t.Errorf("the error says nothing about the source: %v", err)
 		}
 	})

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
+	"aergo/table/execution"
 )
 
 // try runs a line of a case, by its mark.
@@ -46,7 +46,7 @@ func (w *world) emits(text string) (Tried, error) {
 	if err != nil || strings.TrimSpace(rest) != "" {
 		return t, errors.New("want one [CONTRACT.]EVENT(...), or nothing")
 	}
-	at := slices.IndexFunc(w.events, func(e contract.Event) bool {
+	at := slices.IndexFunc(w.events, func(e execution.Event) bool {
 		return e.Name == want.name && (want.contract == "" || e.Contract == want.contract) && slices.EqualFunc(valuesOf(e), want.args, isSame)
 	})
 	if t.Holds = at >= 0; t.Holds {
@@ -55,16 +55,16 @@ func (w *world) emits(text string) (Tried, error) {
 	return t, nil
 }
 
-func valuesOf(e contract.Event) []engine.Value {
-	values := make([]engine.Value, len(e.Values))
+func valuesOf(e execution.Event) []lang.Value {
+	values := make([]lang.Value, len(e.Values))
 	for i, enc := range e.Values {
-		values[i], _ = engine.OfAny(enc) // which a program has encoded
+		values[i], _ = lang.OfAny(enc) // which a program has encoded
 	}
 	return values
 }
 
 // written returns an event as a line would state it.
-func written(e contract.Event) string {
+func written(e execution.Event) string {
 	var texts []string
 	for _, v := range valuesOf(e) {
 		texts = append(texts, v.String())
@@ -82,7 +82,7 @@ func (w *world) has(text string, wanted bool) (Tried, error) {
 	}
 
 	t, best := Tried{Got: "no row"}, -1
-	err = w.runtime.Select(w, name, columns, func(row []engine.Value) {
+	err = w.runtime.Select(w, name, columns, func(row []lang.Value) {
 		same, texts := 0, make([]string, len(row))
 		for i, v := range row {
 			if isSame(v, values[i]) {

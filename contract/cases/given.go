@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/templates"
-	"aergo/contract/value"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // given changes the world as a line says: by a row, a call, a time, a member or a contract.
@@ -42,13 +42,13 @@ func (w *world) given(text string) error {
 }
 
 // fieldsOf reads a JSON object as columns with their values.
-func fieldsOf(text string) (columns []string, values []engine.Value, err error) {
+func fieldsOf(text string) (columns []string, values []lang.Value, err error) {
 	fields, err := value.ParseJSONObject([]byte(text))
 	if err != nil {
 		return nil, nil, fmt.Errorf("want TABLE {...}: %w", err)
 	}
 	for _, f := range fields {
-		v, err := engine.OfAny(f.Enc)
+		v, err := lang.OfAny(f.Enc)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -93,7 +93,7 @@ func (w *world) givenMember(name, text string) error {
 		return fmt.Errorf("the permission of a member must be none, read, propose, write or admin, not %q", said.May)
 	}
 
-	m := contract.Member{Roles: slices.Compact(slices.Sorted(slices.Values(said.Roles))), Permission: said.May}
+	m := execution.Member{Roles: slices.Compact(slices.Sorted(slices.Values(said.Roles))), Permission: said.May}
 	key, err := hex.DecodeString(said.Key)
 	if err != nil || len(key) != 0 && len(key) != len(m.Key) {
 		return fmt.Errorf("a key has %d hexadecimal digits", 2*len(m.Key))

@@ -3,11 +3,11 @@ package cases
 import (
 	"slices"
 
+	"aergo/contract/aergosql/syntax"
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/languages"
 	"aergo/contract/link"
-	"aergo/contract/script/syntax"
 )
 
 // callBack is the function of the stand-in by which a case calls a handler.
@@ -17,21 +17,21 @@ const callBack = "call_back"
 // sending, forwarding and rejecting are events, and a line that says "by aergo.links" calls a function as the
 // outcome of a message does. Links to repositories are added and frozen as in a ledger.
 func standIn() languages.Builtin {
-	function := func(name string, parameters int, run func(*builtin.Call) (engine.Value, error)) builtin.Function {
-		untyped := slices.Repeat([]engine.Column{{Type: "any"}}, parameters)
-		return builtin.Function{Function: engine.Function{Name: name, Parameters: untyped, Reentrant: true, Tells: true}, Run: run}
+	function := func(name string, parameters int, run func(*builtin.Call) (lang.Value, error)) builtin.Function {
+		untyped := slices.Repeat([]lang.Column{{Type: "any"}}, parameters)
+		return builtin.Function{Function: lang.Function{Name: name, Parameters: untyped, Reentrant: true, Tells: true}, Run: run}
 	}
 	event := func(name string, parameters int) builtin.Function {
-		return function(name, parameters, func(c *builtin.Call) (engine.Value, error) { return engine.Value{}, c.Emit(name, c.Args) })
+		return function(name, parameters, func(c *builtin.Call) (lang.Value, error) { return lang.Value{}, c.Emit(name, c.Args) })
 	}
 
 	part := builtin.Part{Functions: []builtin.Function{
 		event("forward", 2), event("reject", 3),
-		function("send", 11, func(c *builtin.Call) (engine.Value, error) {
+		function("send", 11, func(c *builtin.Call) (lang.Value, error) {
 			route, function, args := c.Args[0], c.Args[2], c.Args[3]
-			return engine.Value{}, c.Emit("send", append([]engine.Value{route, function}, elementsOf(args)...))
+			return lang.Value{}, c.Emit("send", append([]lang.Value{route, function}, elementsOf(args)...))
 		}),
-		function(callBack, 3, func(c *builtin.Call) (engine.Value, error) {
+		function(callBack, 3, func(c *builtin.Call) (lang.Value, error) {
 			contract, function, args := c.Args[0].Text(), c.Args[1].Text(), c.Args[2]
 			answer, _, err := c.CallAs("contract:"+contract, contract, function, elementsOf(args), c.Left())
 			return answer, err
@@ -43,13 +43,13 @@ func standIn() languages.Builtin {
 
 // calledBack returns the call of the stand-in that makes another one.
 func calledBack(c call) (call, error) {
-	args, err := engine.OfList(c.args)
-	return call{syntax.Links, callBack, []engine.Value{engine.OfText(c.contract), engine.OfText(c.name), args}}, err
+	args, err := lang.OfList(c.args)
+	return call{syntax.Links, callBack, []lang.Value{lang.OfText(c.contract), lang.OfText(c.name), args}}, err
 }
 
-func elementsOf(list engine.Value) (all []engine.Value) {
+func elementsOf(list lang.Value) (all []lang.Value) {
 	if list.HasElements() {
-		_ = list.Elements(0, func(v engine.Value) (bool, error) { // a record ends it
+		_ = list.Elements(0, func(v lang.Value) (bool, error) { // a record ends it
 			all = append(all, v)
 			return true, nil
 		})

@@ -8,29 +8,29 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract"
-	"aergo/contract/program"
-	"aergo/contract/table"
+	"aergo/contract/vm"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
 )
 
 // somebody makes the calls that name no caller, and the upgrades that no line asks for.
 const somebody = "somebody"
 
-// world is a ledger in memory. It implements contract.View.
+// world is a ledger in memory. It implements execution.View.
 type world struct {
-	runtime   *program.Runtime
+	runtime   *vm.Runtime
 	tested    string // the name of the contract whose cases these are
 	schema    func(table string) (*table.Schema, error)
 	coverage  *coverage // shared by all copies
 	contracts []string
 
 	rows    map[string][]byte // by state key
-	members map[string]contract.Member
-	block   contract.Block
+	members map[string]execution.Member
+	block   execution.Block
 	caller  string
-	events  []contract.Event // of the last call, that no line has stated yet
+	events  []execution.Event // of the last call, that no line has stated yet
 }
 
 // coverage is which lines of the tested contract calls have reached.
@@ -42,8 +42,8 @@ type coverage struct {
 // newWorld returns a world with a contract and those around it, their tables without rows.
 func newWorld(tested Source, around Surroundings) (*world, error) {
 	w := &world{
-		runtime: program.New(), tested: tested.Name, schema: around.Schema, coverage: &coverage{missed: map[int]bool{}},
-		rows: map[string][]byte{}, members: map[string]contract.Member{},
+		runtime: vm.New(), tested: tested.Name, schema: around.Schema, coverage: &coverage{missed: map[int]bool{}},
+		rows: map[string][]byte{}, members: map[string]execution.Member{},
 	}
 	w.runtime.StandIn(standIn())
 	for _, c := range around.Contracts {
@@ -82,7 +82,7 @@ func (w *world) install(c Source) error {
 }
 
 // closeCalled closes the contracts without tables that one calls by name, as setting a closed one does.
-func (w *world) closeCalled(c *program.Contract, sources []Source, seen map[string]bool) error {
+func (w *world) closeCalled(c *vm.Contract, sources []Source, seen map[string]bool) error {
 	for _, f := range c.Functions {
 		for _, out := range f.Calls {
 			called, err := w.runtime.Find(w, out.Contract)
@@ -115,7 +115,7 @@ func (w *world) copy() *world {
 }
 
 // apply makes effects.
-func (w *world) apply(effects []contract.Effect) error {
+func (w *world) apply(effects []execution.Effect) error {
 	for i := range effects {
 		k := string(effects[i].Key)
 		before, existed := w.rows[k]
@@ -130,7 +130,7 @@ func (w *world) apply(effects []contract.Effect) error {
 	return nil
 }
 
-// Row implements contract.View.
+// Row implements execution.View.
 func (w *world) Row(k []byte) ([]byte, bool, error) {
 	if row, ok := w.rows[string(k)]; ok || w.schema == nil || len(k) == 0 || key.Kind(k[0]) != key.KindSchema {
 		return row, ok, nil
@@ -152,20 +152,20 @@ func (w *world) Row(k []byte) ([]byte, bool, error) {
 	return row, true, nil
 }
 
-// Exists implements contract.View.
+// Exists implements execution.View.
 func (w *world) Exists(k []byte) (bool, error) {
 	_, ok, err := w.Row(k)
 	return ok, err
 }
 
-// Field implements contract.View.
+// Field implements execution.View.
 func (w *world) Field(k []byte, name string) ([]byte, bool, error) {
 	row, _, err := w.Row(k)
 	v, ok := table.Lookup(row, name)
 	return v, ok, err
 }
 
-// Rows implements contract.View.
+// Rows implements execution.View.
 func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	keys := slices.DeleteFunc(slices.Collect(maps.Keys(w.rows)), func(k string) bool { return !strings.HasPrefix(k, string(prefix)) })
 	slices.Sort(keys)
@@ -179,7 +179,7 @@ func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error 
 	}
 
 	err := each(keys)
-	seek, ok := errors.AsType[*contract.Seek](err)
+	seek, ok := errors.AsType[*execution.Seek](err)
 	if !ok {
 		return err
 	}
@@ -191,23 +191,23 @@ func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error 
 	return each(keys[at:])
 }
 
-// Identity implements contract.View.
+// Identity implements execution.View.
 func (w *world) Identity([object.PublicSize]byte) (string, bool, error) { return w.caller, true, nil }
 
-// Bearer implements contract.View.
+// Bearer implements execution.View.
 func (w *world) Bearer([object.PublicSize]byte) (string, uint64) { return w.caller, math.MaxUint64 }
 
-// Administers implements contract.View: any caller in a case may run an upgrade.
+// Administers implements execution.View: any caller in a case may run an upgrade.
 func (w *world) Administers() bool { return true }
 
-// Block implements contract.View.
-func (w *world) Block() contract.Block { return w.block }
+// Block implements execution.View.
+func (w *world) Block() execution.Block { return w.block }
 
-// Member implements contract.View.
-func (w *world) Member(name string) (contract.Member, bool) {
+// Member implements execution.View.
+func (w *world) Member(name string) (execution.Member, bool) {
 	m, ok := w.members[name]
 	return m, ok
 }
 
-// CallSteps implements contract.View.
+// CallSteps implements execution.View.
 func (w *world) CallSteps() uint64 { return 0 }

@@ -3,26 +3,26 @@ package evm
 import (
 	"strings"
 
-	"aergo/contract/engine"
 	"aergo/contract/evm/abi"
-	"aergo/contract/evm/pipe"
+	"aergo/contract/evm/ipc"
+	"aergo/contract/lang"
 )
 
 // request is a call that Solidity makes of a contract of another language. Aergo.sol has its side of it.
 type request struct {
 	contract, function string
-	args               []engine.Value
+	args               []lang.Value
 	onlyReads          bool
 
 	outer, inner *abi.Signature // of the bridge's function, and of the one that is called
 }
 
 func readRequest(input []byte) (*request, error) {
-	selector := string(input[:min(len(input), len(pipe.RunSelector))])
-	if selector != pipe.RunSelector && selector != pipe.ReadSelector {
-		return nil, engine.Refuse("the bridge has the functions run(string,bytes) and read(string,bytes)")
+	selector := string(input[:min(len(input), len(ipc.RunSelector))])
+	if selector != ipc.RunSelector && selector != ipc.ReadSelector {
+		return nil, lang.Refuse("the bridge has the functions run(string,bytes) and read(string,bytes)")
 	}
-	r := &request{onlyReads: selector == pipe.ReadSelector}
+	r := &request{onlyReads: selector == ipc.ReadSelector}
 	r.outer, _ = abi.Parse("(string,bytes)(bytes)") // which is one
 	given, err := r.outer.Takes.Decode(input[len(selector):])
 	if err != nil {
@@ -34,7 +34,7 @@ func readRequest(input []byte) (*request, error) {
 	}
 	dot := strings.LastIndexByte(r.inner.Name, '.')
 	if dot < 0 {
-		return nil, engine.Refuse("%.80q does not name a function as CONTRACT.FUNCTION", r.inner.Name)
+		return nil, lang.Refuse("%.80q does not name a function as CONTRACT.FUNCTION", r.inner.Name)
 	}
 	r.contract, r.function = r.inner.Name[:dot], r.inner.Name[dot+1:]
 	r.args, err = r.inner.Takes.Decode([]byte(given[1].Text()))
@@ -42,8 +42,8 @@ func readRequest(input []byte) (*request, error) {
 }
 
 // answer returns what the bridge returns for the answer of the called function. Several results are a list.
-func (r *request) answer(v engine.Value) (output []byte, err error) {
-	var results []engine.Value
+func (r *request) answer(v lang.Value) (output []byte, err error) {
+	var results []lang.Value
 	switch r.inner.Returns.Len() {
 	case 0:
 	case 1:
@@ -57,5 +57,5 @@ func (r *request) answer(v engine.Value) (output []byte, err error) {
 	if output, err = r.inner.Returns.Encode(results); err != nil {
 		return nil, err
 	}
-	return r.outer.Returns.Encode([]engine.Value{engine.OfBytes(string(output))})
+	return r.outer.Returns.Encode([]lang.Value{lang.OfBytes(string(output))})
 }

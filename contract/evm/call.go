@@ -3,22 +3,22 @@ package evm
 import (
 	"cmp"
 
-	"aergo/contract/engine"
 	"aergo/contract/evm/abi"
-	"aergo/contract/evm/pipe"
+	"aergo/contract/evm/ipc"
+	"aergo/contract/lang"
 )
 
 // People and contracts of other languages call by their own addresses, with values and not with encoded
 // bytes. If the message fails, the call is refused.
 
 // call is the functions call and pay.
-func call(l ledger) (engine.Value, error) { return l.invoke(false) }
+func call(l ledger) (lang.Value, error) { return l.invoke(false) }
 
-func read(l ledger) (engine.Value, error) { return l.invoke(true) }
+func read(l ledger) (lang.Value, error) { return l.invoke(true) }
 
-func (l ledger) invoke(isTried bool) (none engine.Value, err error) {
+func (l ledger) invoke(isTried bool) (none lang.Value, err error) {
 	var r reader
-	m := pipe.Message{Route: pipe.Route{To: r.address(l.Args[0])}}
+	m := ipc.Message{Route: ipc.Route{To: r.address(l.Args[0])}}
 	if len(l.Args) > 3 {
 		m.Value = r.wei(l.Args[3])
 	}
@@ -47,31 +47,31 @@ func (l ledger) invoke(isTried bool) (none engine.Value, err error) {
 	case len(results) == 1:
 		return results[0], nil
 	default:
-		return engine.OfList(results)
+		return lang.OfList(results)
 	}
 }
 
 // needCode refuses an account without code, whose functions would all succeed.
-func (l ledger) needCode(address pipe.Address) error {
+func (l ledger) needCode(address ipc.Address) error {
 	a, err := l.account(address)
-	if err == nil && a.CodeHash == (pipe.Word{}) {
-		err = engine.Refuse("there is no contract at %s", ofAddress(address).Text())
+	if err == nil && a.CodeHash == (ipc.Word{}) {
+		err = lang.Refuse("there is no contract at %s", ofAddress(address).Text())
 	}
 	return err
 }
 
-func deploy(l ledger) (engine.Value, error) {
+func deploy(l ledger) (lang.Value, error) {
 	var r reader
 	code := r.bytes(l.Args[0])
 	r.demand(len(code) > 0, l.Args[0], "code")
 	_, arguments, err := l.encode()
 	if err := cmp.Or(r.err, err); err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 
-	result, err := l.asCaller(pipe.Message{Route: pipe.Route{Creates: true}, Data: append(code, arguments...)}, false)
+	result, err := l.asCaller(ipc.Message{Route: ipc.Route{Creates: true}, Data: append(code, arguments...)}, false)
 	if err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 	return ofAddress(result.Created), nil
 }
@@ -95,7 +95,7 @@ func (l ledger) encode() (*abi.Signature, []byte, error) {
 }
 
 // asCaller runs a message from the caller's address, and refuses if it fails.
-func (l ledger) asCaller(m pipe.Message, isTried bool) (*pipe.Result, error) {
+func (l ledger) asCaller(m ipc.Message, isTried bool) (*ipc.Result, error) {
 	name, err := l.Caller()
 	if err == nil {
 		m.Sender, err = l.addressOf(name)

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/contract/aergosql/crypt"
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
-	"aergo/contract/evm/pipe"
-	"aergo/contract/script/crypt"
+	"aergo/contract/evm/ipc"
+	"aergo/contract/lang"
 )
 
 // Name is the contract's name.
@@ -51,7 +51,7 @@ const receipt = "hash text, sender text, recipient text, nonce integer, status i
 
 // New returns the contract.
 func New(name string) *builtin.Contract {
-	tables := []*engine.Table{
+	tables := []*lang.Table{
 		table(AccountTable, 1, "address text, balance integer, nonce integer, code_hash text, owner text"),
 		table(CodeTable, 1, "hash text, code bytes"),
 		table(StorageTable, 2, "address text, slot text, value text"),
@@ -60,11 +60,11 @@ func New(name string) *builtin.Contract {
 		table(SettingsTable, 1, "contract text, fork text, chain_id integer, gas_limit integer, base_fee integer, coinbase text, time_offset integer"),
 	}
 	const about = "Ethereum's accounts and its machine. Bytes may be written as a text that begins with 0x."
-	part, shared := builtin.Part{Tables: tables}, &machines{pool: pipe.NewPool()}
+	part, shared := builtin.Part{Tables: tables}, &machines{pool: ipc.NewPool()}
 	for _, f := range slices.Concat(running(), naming(), administering()) {
-		part.Functions = append(part.Functions, builtin.Function{Function: f.Function, Run: func(c *builtin.Call) (engine.Value, error) {
+		part.Functions = append(part.Functions, builtin.Function{Function: f.Function, Run: func(c *builtin.Call) (lang.Value, error) {
 			if err := c.Pay(priceOf(c)); err != nil {
-				return engine.Value{}, err
+				return lang.Value{}, err
 			}
 			return f.run(ledger{c, shared})
 		}})
@@ -129,15 +129,15 @@ func priceOf(c *builtin.Call) int {
 
 // function is one of the contract's.
 type function struct {
-	engine.Function
-	run func(ledger) (engine.Value, error)
+	lang.Function
+	run func(ledger) (lang.Value, error)
 }
 
 // declare returns a function that is written as "name(parameter type, ...) type".
-func declare(declared string, run func(ledger) (engine.Value, error), comment string) function {
+func declare(declared string, run func(ledger) (lang.Value, error), comment string) function {
 	name, rest, _ := strings.Cut(declared, "(")
 	parameters, returns, _ := strings.Cut(rest, ")")
-	f := engine.Function{Name: name, Comment: comment, Parameters: columns(parameters), Returns: strings.TrimSpace(returns), Reentrant: true}
+	f := lang.Function{Name: name, Comment: comment, Parameters: columns(parameters), Returns: strings.TrimSpace(returns), Reentrant: true}
 	return function{f, run}
 }
 
@@ -149,30 +149,30 @@ func writes(f function, tables ...string) function {
 // runs declares all that the machine may do.
 func runs(f function) function {
 	f.Tells, f.CallsAny = true, true
-	f.Emits = []engine.Event{event(LogEvent, "address text, topics list, data bytes"), event(RanEvent, receipt)}
+	f.Emits = []lang.Event{event(LogEvent, "address text, topics list, data bytes"), event(RanEvent, receipt)}
 	return writes(f, AccountTable, CodeTable, StorageTable, TransactionTable)
 }
 
 // administers returns a function for administrators, which has no answer.
 func administers(declared string, run func(ledger) error, comment string, tables ...string) function {
-	return writes(declare(declared, func(l ledger) (engine.Value, error) {
+	return writes(declare(declared, func(l ledger) (lang.Value, error) {
 		if err := l.mayAdminister(); err != nil {
-			return engine.Value{}, err
+			return lang.Value{}, err
 		}
-		return engine.Value{}, run(l)
+		return lang.Value{}, run(l)
 	}, comment+" For administrators."), tables...)
 }
 
-func table(name string, keyColumns int, declared string) *engine.Table {
-	t := &engine.Table{Name: name, Columns: columns(declared)}
+func table(name string, keyColumns int, declared string) *lang.Table {
+	t := &lang.Table{Name: name, Columns: columns(declared)}
 	for _, c := range t.Columns[:keyColumns] {
 		t.Key = append(t.Key, c.Name)
 	}
 	return t
 }
 
-func event(name, declared string) engine.Event {
-	e := engine.Event{Name: name}
+func event(name, declared string) lang.Event {
+	e := lang.Event{Name: name}
 	for _, c := range columns(declared) {
 		e.Values, e.Names, e.Types = e.Values+1, append(e.Names, c.Name), append(e.Types, c.Type)
 	}
@@ -180,10 +180,10 @@ func event(name, declared string) engine.Event {
 }
 
 // columns reads "name type, ...".
-func columns(declared string) (all []engine.Column) {
+func columns(declared string) (all []lang.Column) {
 	for column := range strings.SplitSeq(declared, ", ") {
 		if name, typ, ok := strings.Cut(column, " "); ok {
-			all = append(all, engine.Column{Name: name, Type: typ})
+			all = append(all, lang.Column{Name: name, Type: typ})
 		}
 	}
 	return all

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/engine"
 	"aergo/contract/evm/abi"
-	"aergo/contract/evm/pipe"
+	"aergo/contract/evm/ipc"
+	"aergo/contract/lang"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 )
@@ -28,7 +28,7 @@ func TestChainIDsSuitWallets(t *testing.T) {
 func TestWordsComeBackFromRows(t *testing.T) {
 	rng := random.New(t)
 	for size := range 33 {
-		var w pipe.Word
+		var w ipc.Word
 		for i := range size {
 			w[len(w)-1-i] = byte(rng.Uint32())
 		}
@@ -43,13 +43,13 @@ func TestWordsComeBackFromRows(t *testing.T) {
 
 func TestArgumentsThatAreRefused(t *testing.T) {
 	for name, read := range map[string]func(*reader){
-		"an odd number of digits": func(r *reader) { r.bytes(engine.OfText("0x123")) },
-		"digits without 0x":       func(r *reader) { r.bytes(engine.OfText("12")) },
-		"a short address":         func(r *reader) { r.address(engine.OfText("0x12")) },
-		"no address":              func(r *reader) { r.address(engine.Value{}) },
-		"a long word":             func(r *reader) { r.word(engine.OfText("0x1" + strings.Repeat("0", 64))) },
-		"less than no wei":        func(r *reader) { r.wei(engine.OfInt(-1)) },
-		"a nonce of 65 bits":      func(r *reader) { r.uint(ofWei(pipe.Word{23: 1})) },
+		"an odd number of digits": func(r *reader) { r.bytes(lang.OfText("0x123")) },
+		"digits without 0x":       func(r *reader) { r.bytes(lang.OfText("12")) },
+		"a short address":         func(r *reader) { r.address(lang.OfText("0x12")) },
+		"no address":              func(r *reader) { r.address(lang.Value{}) },
+		"a long word":             func(r *reader) { r.word(lang.OfText("0x1" + strings.Repeat("0", 64))) },
+		"less than no wei":        func(r *reader) { r.wei(lang.OfInt(-1)) },
+		"a nonce of 65 bits":      func(r *reader) { r.uint(ofWei(ipc.Word{23: 1})) },
 	} {
 		var r reader
 		if read(&r); r.err == nil {
@@ -59,10 +59,10 @@ func TestArgumentsThatAreRefused(t *testing.T) {
 }
 
 func TestTheBridgeKnowsItsFunctions(t *testing.T) {
-	for name, selector := range map[string]string{"run": pipe.RunSelector, "read": pipe.ReadSelector} {
+	for name, selector := range map[string]string{"run": ipc.RunSelector, "read": ipc.ReadSelector} {
 		s, err := abi.Parse(name + "(string,bytes)")
 		must.Do(t, err)
-		input, err := s.Takes.Encode([]engine.Value{engine.OfText("aergo.evm.statement()"), engine.OfBytes("")})
+		input, err := s.Takes.Encode([]lang.Value{lang.OfText("aergo.evm.statement()"), lang.OfBytes("")})
 		must.Do(t, err)
 
 		r, err := readRequest(append(s.Selector(), input...))

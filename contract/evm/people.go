@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"aergo/contract/engine"
-	"aergo/contract/evm/pipe"
-	"aergo/contract/script/crypt"
+	"aergo/contract/aergosql/crypt"
+	"aergo/contract/evm/ipc"
+	"aergo/contract/lang"
 )
 
 // Everybody who calls has a name and an address. People who have claimed an address have that one, as long as
@@ -22,86 +22,86 @@ const stepsOfSignature = 3000
 
 // claimed returns the address that somebody has claimed, NULL if there is none, or if the claim counts no
 // more.
-func (l ledger) claimed(name engine.Value) (engine.Value, error) {
+func (l ledger) claimed(name lang.Value) (lang.Value, error) {
 	c, err := l.get(PeopleTable, name)
 	if c == nil || err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
-	return orNull(c[personAddress], engine.Compare(c[personKey], l.Member(name.Text()).Key) == 0), nil
+	return orNull(c[personAddress], lang.Compare(c[personKey], l.Member(name.Text()).Key) == 0), nil
 }
 
-func (l ledger) addressOf(name engine.Value) (pipe.Address, error) {
+func (l ledger) addressOf(name lang.Value) (ipc.Address, error) {
 	var r reader
 	if address, ok := strings.CutPrefix(name.Text(), namePrefix); ok {
-		return r.address(engine.OfText(address)), r.err
+		return r.address(lang.OfText(address)), r.err
 	}
 	claimed, err := l.claimed(name)
-	if err != nil || claimed.Kind() != engine.Null {
+	if err != nil || claimed.Kind() != lang.Null {
 		return r.address(claimed), err
 	}
 	return addressIn([]byte(Name + "/" + name.Text())), nil
 }
 
 // addressIn returns the end of a hash.
-func addressIn(data []byte) pipe.Address {
+func addressIn(data []byte) ipc.Address {
 	hash := crypt.Keccak256(data)
-	return pipe.Address(hash[12:])
+	return ipc.Address(hash[12:])
 }
 
-func (l ledger) nameOf(address pipe.Address) (string, error) {
+func (l ledger) nameOf(address ipc.Address) (string, error) {
 	a, err := l.account(address)
-	if err == nil && a.owner.Kind() != engine.Null {
-		var claimed engine.Value
-		if claimed, err = l.claimed(a.owner); claimed.Kind() != engine.Null {
+	if err == nil && a.owner.Kind() != lang.Null {
+		var claimed lang.Value
+		if claimed, err = l.claimed(a.owner); claimed.Kind() != lang.Null {
 			return a.owner.Text(), nil
 		}
 	}
 	return namePrefix + ofAddress(address).Text(), err
 }
 
-func addressOfName(l ledger) (engine.Value, error) {
-	if l.Args[0].Kind() == engine.Null {
-		return engine.Value{}, nil
+func addressOfName(l ledger) (lang.Value, error) {
+	if l.Args[0].Kind() == lang.Null {
+		return lang.Value{}, nil
 	}
 	address, err := l.addressOf(l.Args[0])
 	return ofAddress(address), cmp.Or(err, l.Pay(len(l.Args[0].Text())/bytesPerStep))
 }
 
-func nameOfAddress(l ledger) (engine.Value, error) {
+func nameOfAddress(l ledger) (lang.Value, error) {
 	var r reader
 	address := r.address(l.Args[0])
 	if r.err != nil {
-		return engine.Value{}, r.err
+		return lang.Value{}, r.err
 	}
 	name, err := l.nameOf(address)
-	return engine.OfText(name), err
+	return lang.OfText(name), err
 }
 
 // person returns who has signed the transaction, and refuses a contract.
-func (l ledger) person() (engine.Value, error) {
+func (l ledger) person() (lang.Value, error) {
 	if l.Depth > 0 {
-		return engine.Value{}, engine.Refuse("only a transaction can call this function, not a contract")
+		return lang.Value{}, lang.Refuse("only a transaction can call this function, not a contract")
 	}
 	return l.Caller()
 }
 
-func statement(l ledger) (engine.Value, error) {
+func statement(l ledger) (lang.Value, error) {
 	name, number, err := l.nextClaim()
 	if err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 
 	who := name.Text()
-	if key := l.Member(who).Key; key.Kind() != engine.Null {
+	if key := l.Member(who).Key; key.Kind() != lang.Null {
 		who = fmt.Sprintf("%s (key %x)", who, key.Text())
 	}
 	const form = "This address belongs to %s, who may spend from it in the repository %x. Claim %d in %s."
-	return engine.OfText(fmt.Sprintf(form, who, l.Lineage(), number, Name)), nil
+	return lang.OfText(fmt.Sprintf(form, who, l.Lineage(), number, Name)), nil
 }
 
 // nextClaim returns who calls, and the number of their next claim. By that a signature serves once, so that
 // nobody takes an address back that has been signed over.
-func (l ledger) nextClaim() (name engine.Value, number uint64, err error) {
+func (l ledger) nextClaim() (name lang.Value, number uint64, err error) {
 	if name, err = l.person(); err != nil {
 		return name, 0, err
 	}
@@ -109,7 +109,7 @@ func (l ledger) nextClaim() (name engine.Value, number uint64, err error) {
 	return name, new(reader).uint(c.at(personClaims)) + 1, err
 }
 
-func claim(l ledger) (none engine.Value, err error) {
+func claim(l ledger) (none lang.Value, err error) {
 	var r reader
 	address, signature := r.address(l.Args[0]), r.bytes(l.Args[1])
 	text, err := statement(l)
@@ -117,11 +117,11 @@ func claim(l ledger) (none engine.Value, err error) {
 		return none, err
 	}
 	if l.IsKeyReplaced() { // the claim would last as long as the new one
-		return none, engine.Refuse("the key that has signed the call has been replaced and cannot claim an address")
+		return none, lang.Refuse("the key that has signed the call has been replaced and cannot claim an address")
 	}
 	hash := crypt.Keccak256(fmt.Appendf(nil, "\x19Ethereum Signed Message:\n%d%s", len(text.Text()), text.Text()))
 	if key := crypt.RecoverSecp256k1(hash[:], signature); key == nil || addressIn(key) != address {
-		return none, engine.Refuse("the key of %s has not signed the text that %s.statement returns", ofAddress(address).Text(), Name)
+		return none, lang.Refuse("the key of %s has not signed the text that %s.statement returns", ofAddress(address).Text(), Name)
 	}
 
 	name, number, failed := l.nextClaim()
@@ -129,7 +129,7 @@ func claim(l ledger) (none engine.Value, err error) {
 	if err := cmp.Or(failed, err); err != nil {
 		return none, err
 	}
-	if had.owner.Kind() != engine.Null { // the holder of the address has signed it over
+	if had.owner.Kind() != lang.Null { // the holder of the address has signed it over
 		if err := l.disown(had.owner); err != nil {
 			return none, err
 		}
@@ -143,7 +143,7 @@ func claim(l ledger) (none engine.Value, err error) {
 	return none, l.edit(address, func(a *account) { a.owner = name })
 }
 
-func release(l ledger) (none engine.Value, err error) {
+func release(l ledger) (none lang.Value, err error) {
 	name, err := l.person()
 	if err != nil {
 		return none, err
@@ -152,14 +152,14 @@ func release(l ledger) (none engine.Value, err error) {
 }
 
 // disown ends the claim of a name, if it has one.
-func (l ledger) disown(name engine.Value) error {
+func (l ledger) disown(name lang.Value) error {
 	c, err := l.get(PeopleTable, name)
-	if err != nil || c.at(personAddress).Kind() == engine.Null {
+	if err != nil || c.at(personAddress).Kind() == lang.Null {
 		return err
 	}
 	var r reader
-	if err := l.edit(r.address(c[personAddress]), func(a *account) { a.owner = engine.Value{} }); err != nil {
+	if err := l.edit(r.address(c[personAddress]), func(a *account) { a.owner = lang.Value{} }); err != nil {
 		return err
 	}
-	return l.put(PeopleTable, name, engine.Value{}, engine.Value{}, c[personClaims])
+	return l.put(PeopleTable, name, lang.Value{}, lang.Value{}, c[personClaims])
 }

@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
-	"aergo/contract/evm/pipe"
+	"aergo/contract/evm/ipc"
+	"aergo/contract/lang"
 )
 
 // ledger is a call under way, which sees rows as accounts. A table that is not made yet has no rows.
@@ -15,12 +15,12 @@ type ledger struct {
 }
 
 // cells is the values of a row in the order of its columns, the key first; nil for no row.
-type cells []engine.Value
+type cells []lang.Value
 
 // at returns a value; NULL if there is no row.
-func (c cells) at(column int) engine.Value {
+func (c cells) at(column int) lang.Value {
 	if c == nil {
-		return engine.Value{}
+		return lang.Value{}
 	}
 	return c[column]
 }
@@ -33,7 +33,7 @@ const (
 	personAddress, personKey, personClaims                  = 1, 2, 3
 )
 
-func (l ledger) find(table string, key ...engine.Value) (*engine.Table, engine.Row, error) {
+func (l ledger) find(table string, key ...lang.Value) (*lang.Table, lang.Row, error) {
 	t, err := l.Table(table)
 	if err != nil || t == nil {
 		return nil, nil, err
@@ -42,7 +42,7 @@ func (l ledger) find(table string, key ...engine.Value) (*engine.Table, engine.R
 	return t, row, err
 }
 
-func (l ledger) get(table string, key ...engine.Value) (cells, error) {
+func (l ledger) get(table string, key ...lang.Value) (cells, error) {
 	t, row, err := l.find(table, key...)
 	if err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func (l ledger) get(table string, key ...engine.Value) (cells, error) {
 	return cellsOf(t, row, key...)
 }
 
-func cellsOf(t *engine.Table, row engine.Row, key ...engine.Value) (c cells, err error) {
+func cellsOf(t *lang.Table, row lang.Row, key ...lang.Value) (c cells, err error) {
 	if row == nil {
 		return nil, nil
 	}
@@ -62,7 +62,7 @@ func cellsOf(t *engine.Table, row engine.Row, key ...engine.Value) (c cells, err
 }
 
 // put makes a row what the cells say. One that has nothing but its key goes.
-func (l ledger) put(table string, c ...engine.Value) error {
+func (l ledger) put(table string, c ...lang.Value) error {
 	t, err := l.Open(table)
 	if err != nil {
 		return err
@@ -75,11 +75,11 @@ func (l ledger) put(table string, c ...engine.Value) error {
 }
 
 // replace is put for a row that has just been looked for, and is nil if there is none.
-func (l ledger) replace(t *engine.Table, row engine.Row, c ...engine.Value) error {
+func (l ledger) replace(t *lang.Table, row lang.Row, c ...lang.Value) error {
 	keyed := len(t.Key)
 	names, isEmpty := make([]string, len(c)), true
 	for i := range c {
-		names[i], isEmpty = t.Columns[i].Name, isEmpty && (i < keyed || c[i].Kind() == engine.Null)
+		names[i], isEmpty = t.Columns[i].Name, isEmpty && (i < keyed || c[i].Kind() == lang.Null)
 	}
 	switch {
 	case isEmpty && row == nil:
@@ -94,11 +94,11 @@ func (l ledger) replace(t *engine.Table, row engine.Row, c ...engine.Value) erro
 
 // account is the row of an account.
 type account struct {
-	pipe.Account
-	owner engine.Value
+	ipc.Account
+	owner lang.Value
 }
 
-func (l ledger) account(a pipe.Address) (account, error) {
+func (l ledger) account(a ipc.Address) (account, error) {
 	c, err := l.get(AccountTable, ofAddress(a))
 	if err != nil {
 		return account{}, err
@@ -108,18 +108,18 @@ func (l ledger) account(a pipe.Address) (account, error) {
 
 func accountOf(c cells) (account, error) {
 	var r reader
-	read := pipe.Account{Balance: r.wei(c.at(accountBalance)), Nonce: r.uint(c.at(accountNonce)), CodeHash: r.word(c.at(accountCode))}
+	read := ipc.Account{Balance: r.wei(c.at(accountBalance)), Nonce: r.uint(c.at(accountNonce)), CodeHash: r.word(c.at(accountCode))}
 	return account{read, c.at(accountOwner)}, r.err
 }
 
 // edit changes an account. An empty one has no row, unless it belongs to somebody.
-func (l ledger) edit(a pipe.Address, change func(*account)) error {
+func (l ledger) edit(a ipc.Address, change func(*account)) error {
 	address := ofAddress(a)
 	t, err := l.Open(AccountTable)
 	if err != nil {
 		return err
 	}
-	row, err := l.Row(t, []engine.Value{address})
+	row, err := l.Row(t, []lang.Value{address})
 	if err != nil {
 		return err
 	}
@@ -130,51 +130,51 @@ func (l ledger) edit(a pipe.Address, change func(*account)) error {
 	}
 
 	change(&now)
-	isThere := now.Account != pipe.Account{} || now.owner.Kind() != engine.Null
+	isThere := now.Account != ipc.Account{} || now.owner.Kind() != lang.Null
 	return l.replace(t, row, address, orNull(ofWei(now.Balance), isThere), orNull(ofUint(now.Nonce), isThere),
-		orNull(ofHex(now.CodeHash[:]), now.CodeHash != pipe.Word{}), now.owner)
+		orNull(ofHex(now.CodeHash[:]), now.CodeHash != ipc.Word{}), now.owner)
 }
 
-// Account implements pipe.Host. It reads the row of the code, too: whether the machine asks for that depends
+// Account implements ipc.Host. It reads the row of the code, too: whether the machine asks for that depends
 // on what it has kept, and what a call touches must not.
-func (l ledger) Account(a pipe.Address) (pipe.Account, error) {
+func (l ledger) Account(a ipc.Address) (ipc.Account, error) {
 	found, err := l.account(a)
-	if err == nil && found.CodeHash != (pipe.Word{}) {
+	if err == nil && found.CodeHash != (ipc.Word{}) {
 		_, _, err = l.find(CodeTable, ofHex(found.CodeHash[:]))
 	}
 	return found.Account, err
 }
 
-// Code implements pipe.Host.
-func (l ledger) Code(hash pipe.Word) ([]byte, error) {
+// Code implements ipc.Host.
+func (l ledger) Code(hash ipc.Word) ([]byte, error) {
 	c, err := l.get(CodeTable, ofHex(hash[:]))
 	return []byte(c.at(codeBytes).Text()), err
 }
 
-// Slot implements pipe.Host.
-func (l ledger) Slot(a pipe.Address, key pipe.Word) (pipe.Word, error) {
+// Slot implements ipc.Host.
+func (l ledger) Slot(a ipc.Address, key ipc.Word) (ipc.Word, error) {
 	c, err := l.get(StorageTable, ofAddress(a), ofQuantity(key))
 	if err != nil {
-		return pipe.Word{}, err
+		return ipc.Word{}, err
 	}
 	var r reader
 	return r.word(c.at(storageValue)), r.err
 }
 
-func (l ledger) putSlot(s pipe.Slot) error {
-	return l.put(StorageTable, ofAddress(s.Address), ofQuantity(s.Key), orNull(ofQuantity(s.Value), s.Value != pipe.Word{}))
+func (l ledger) putSlot(s ipc.Slot) error {
+	return l.put(StorageTable, ofAddress(s.Address), ofQuantity(s.Key), orNull(ofQuantity(s.Value), s.Value != ipc.Word{}))
 }
 
 // putCode keeps code for good, since any number of accounts may have it.
-func (l ledger) putCode(hash pipe.Word, code []byte) error {
+func (l ledger) putCode(hash ipc.Word, code []byte) error {
 	if len(code) == 0 {
 		return nil
 	}
-	return l.put(CodeTable, ofHex(hash[:]), engine.OfBytes(string(code)))
+	return l.put(CodeTable, ofHex(hash[:]), lang.OfBytes(string(code)))
 }
 
 // apply makes the changes of a job, and emits its logs.
-func (l ledger) apply(c *pipe.Changes) error {
+func (l ledger) apply(c *ipc.Changes) error {
 	for i := range c.Accounts {
 		if err := l.putAccount(&c.Accounts[i]); err != nil {
 			return err
@@ -187,19 +187,19 @@ func (l ledger) apply(c *pipe.Changes) error {
 	}
 
 	for _, log := range c.Logs {
-		topics := make([]engine.Value, len(log.Topics))
+		topics := make([]lang.Value, len(log.Topics))
 		for i := range topics {
 			topics[i] = ofHex(log.Topics[i][:])
 		}
-		list, _ := engine.OfList(topics) // which takes four texts
-		if err := l.Emit(LogEvent, []engine.Value{ofAddress(log.Address), list, engine.OfBytes(string(log.Data))}); err != nil {
+		list, _ := lang.OfList(topics) // which takes four texts
+		if err := l.Emit(LogEvent, []lang.Value{ofAddress(log.Address), list, lang.OfBytes(string(log.Data))}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (l ledger) putAccount(c *pipe.Changed) error {
+func (l ledger) putAccount(c *ipc.Changed) error {
 	if err := l.putCode(c.CodeHash, c.Code); err != nil {
 		return err
 	}
@@ -211,8 +211,8 @@ func (l ledger) putAccount(c *pipe.Changed) error {
 	if err != nil {
 		return err
 	}
-	var rows []engine.Row
-	err = l.Rows(t, engine.Search{Key: []engine.Value{ofAddress(c.Address)}}, func(row engine.Row) (bool, error) {
+	var rows []lang.Row
+	err = l.Rows(t, lang.Search{Key: []lang.Value{ofAddress(c.Address)}}, func(row lang.Row) (bool, error) {
 		rows = append(rows, row)
 		return true, nil
 	})

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"sync"
 
-	"aergo/contract/engine"
 	"aergo/contract/evm/abi"
-	"aergo/contract/evm/pipe"
+	"aergo/contract/evm/ipc"
+	"aergo/contract/lang"
 )
 
 // Prices that are not gas.
@@ -20,21 +20,21 @@ const (
 // leastGas is what a job costs that is refused before it begins: as much as the cheapest one that runs.
 const leastGas = 21_000
 
-// run is a job under way. It implements pipe.Host.
+// run is a job under way. It implements ipc.Host.
 type run struct {
 	ledger
-	job     pipe.Job
-	machine *pipe.Machine
-	hash    engine.Value // of the transaction; NULL for a call that is none
+	job     ipc.Job
+	machine *ipc.Machine
+	hash    lang.Value // of the transaction; NULL for a call that is none
 
-	admitted  pipe.Admission
-	marks     []engine.Mark // one before each outcall that is not taken back
-	transient []pipe.Slot   // at the last outcall
+	admitted  ipc.Admission
+	marks     []lang.Mark // one before each outcall that is not taken back
+	transient []ipc.Slot  // at the last outcall
 }
 
 // machines is what the calls in one repository share.
 type machines struct {
-	pool *pipe.Pool
+	pool *ipc.Pool
 	// waiting has the runs that wait for a contract of another language, by the transaction that they are
 	// part of, which is their builtin.Host. If that contract calls back, the inner run goes on in the same
 	// machine.
@@ -42,9 +42,9 @@ type machines struct {
 }
 
 // newRun returns the run of a message. Without gas it has as much as it may.
-func (l ledger) newRun(m pipe.Message) (*run, error) {
+func (l ledger) newRun(m ipc.Message) (*run, error) {
 	chain, err := l.chain()
-	r := &run{ledger: l, job: pipe.Job{Chain: chain, Message: m}}
+	r := &run{ledger: l, job: ipc.Job{Chain: chain, Message: m}}
 	if outer, ok := l.waiting.Load(l.Host); ok && err == nil {
 		r.machine, r.job.IsInner, r.job.Transient = outer.(*run).machine, true, outer.(*run).transient
 		err = l.Pay(stepsOfSlot * len(r.job.Transient))
@@ -58,7 +58,7 @@ func (l ledger) newRun(m pipe.Message) (*run, error) {
 
 // finish runs the job and pays for it. Its changes are made unless it is only tried; those of a failed one
 // are its nonce and its fee.
-func (r *run) finish(isTried bool) (*pipe.Result, error) {
+func (r *run) finish(isTried bool) (*ipc.Result, error) {
 	if !r.job.IsInner {
 		var err error
 		if r.machine, err = r.pool.Open(); err != nil {
@@ -69,7 +69,7 @@ func (r *run) finish(isTried bool) (*pipe.Result, error) {
 
 	result, err := r.machine.Run(&r.job, r)
 	if err == nil && result.Refusal != "" {
-		err = &engine.Refusal{Words: result.Refusal}
+		err = &lang.Refusal{Words: result.Refusal}
 	}
 	gas := r.admitted.Gas // who ends it early does not learn what it has used
 	if result != nil {
@@ -100,13 +100,13 @@ func (r *run) endMarks(err error, isTried bool) error {
 	return err
 }
 
-// Admit implements pipe.Host.
-func (r *run) Admit(m *pipe.Admission) (both [2]pipe.Account, err error) {
+// Admit implements ipc.Host.
+func (r *run) Admit(m *ipc.Admission) (both [2]ipc.Account, err error) {
 	if m.Gas > r.job.GasLimit {
-		return both, engine.Refuse("exceeds block gas limit: it asks for %d, and may have %d", m.Gas, r.job.GasLimit)
+		return both, lang.Refuse("exceeds block gas limit: it asks for %d, and may have %d", m.Gas, r.job.GasLimit)
 	}
 	if m.Gas > uint64(r.Left())*GasPerStep {
-		return both, engine.Refuse("exceeds block gas limit: it asks for %d, and the steps of the call cover %d", m.Gas, uint64(r.Left())*GasPerStep)
+		return both, lang.Refuse("exceeds block gas limit: it asks for %d, and the steps of the call cover %d", m.Gas, uint64(r.Left())*GasPerStep)
 	}
 
 	if both[0], err = r.Account(m.Sender); err == nil && !m.Creates {
@@ -124,11 +124,11 @@ func (r *run) Admit(m *pipe.Admission) (both [2]pipe.Account, err error) {
 	return both, nil
 }
 
-// Call implements pipe.Host.
-func (r *run) Call(c *pipe.Outcall) (pipe.Returned, error) {
+// Call implements ipc.Host.
+func (r *run) Call(c *ipc.Outcall) (ipc.Returned, error) {
 	r.marks, r.transient = append(r.marks, r.Mark()), c.Transient
 	if err := r.apply(&c.Changes); err != nil {
-		return pipe.Returned{}, err
+		return ipc.Returned{}, err
 	}
 
 	if outer, ok := r.waiting.Swap(r.Host, r); ok {
@@ -138,15 +138,15 @@ func (r *run) Call(c *pipe.Outcall) (pipe.Returned, error) {
 	}
 	output, steps, err := r.bridge(c)
 
-	returned := pipe.Returned{Output: output, Gas: uint64(steps) * GasPerStep}
-	if refused, ok := errors.AsType[*engine.Refusal](err); ok {
-		returned.Failure, returned.Output, err = pipe.Reverted, abi.Revert(refused.Words), nil
+	returned := ipc.Returned{Output: output, Gas: uint64(steps) * GasPerStep}
+	if refused, ok := errors.AsType[*lang.Refusal](err); ok {
+		returned.Failure, returned.Output, err = ipc.Reverted, abi.Revert(refused.Words), nil
 		returned.Gas += uint64(len(refused.Words)+refused.ShownBytes) * GasPerStep / bytesPerStep
 	}
 	return returned, err
 }
 
-// Undo implements pipe.Host.
+// Undo implements ipc.Host.
 func (r *run) Undo() error {
 	last := len(r.marks) - 1
 	r.Revert(r.marks[last])
@@ -156,10 +156,10 @@ func (r *run) Undo() error {
 
 // bridge does what the bridge is asked for, and returns its answer and the steps that it took. What a refused
 // call has done is left to Undo, which follows since the gate reverts.
-func (r *run) bridge(c *pipe.Outcall) (output []byte, steps int, err error) {
+func (r *run) bridge(c *ipc.Outcall) (output []byte, steps int, err error) {
 	limit := int(c.Gas / GasPerStep)
 	if steps = len(c.Input) / bytesPerStep; steps > limit {
-		return nil, steps, engine.Refuse(pipe.OutOfGas)
+		return nil, steps, lang.Refuse(ipc.OutOfGas)
 	}
 	request, err := readRequest(c.Input)
 	if err != nil {

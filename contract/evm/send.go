@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 
-	"aergo/contract/engine"
+	"aergo/contract/aergosql/crypt"
 	"aergo/contract/evm/abi"
-	"aergo/contract/evm/pipe"
-	"aergo/contract/script/crypt"
+	"aergo/contract/evm/ipc"
+	"aergo/contract/lang"
 )
 
 // How much of its output a receipt has.
@@ -16,58 +16,58 @@ const (
 	maxSimulatedOutput = 400 << 10
 )
 
-func send(l ledger) (engine.Value, error) {
+func send(l ledger) (lang.Value, error) {
 	var read reader
 	signed := read.bytes(l.Args[0])
 	read.demand(len(signed) > 0, l.Args[0], "transaction")
 	if _, err := l.person(); err != nil || read.err != nil {
-		return engine.Value{}, cmp.Or(err, read.err)
+		return lang.Value{}, cmp.Or(err, read.err)
 	}
-	r, err := l.newRun(pipe.Message{})
+	r, err := l.newRun(ipc.Message{})
 	if err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 
 	r.job.Signed = signed
 	return r.transact(crypt.Keccak256(signed))
 }
 
-func sendAs(l ledger) (engine.Value, error) {
+func sendAs(l ledger) (lang.Value, error) {
 	if err := l.mayAdminister(); err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 	r, err := l.runOfArguments()
 	if err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 
 	sender, err := l.account(r.job.Sender)
 	if err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 	m := &r.job.Message
 	return r.transact(crypt.Keccak256(fmt.Appendf(nil, "%x %d %x %t %x %x %s", m.Sender, sender.Nonce, m.To, m.Creates, m.Value, m.Data, l.SignedAt().Plain())))
 }
 
-func simulate(l ledger) (engine.Value, error) {
+func simulate(l ledger) (lang.Value, error) {
 	r, err := l.runOfArguments()
 	if err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 	result, err := r.finish(true)
 	if err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 
 	result.Refund = 0 // it is asked to learn how much gas a transaction has to have
-	return engine.OfList(r.receipt(result, maxSimulatedOutput))
+	return lang.OfList(r.receipt(result, maxSimulatedOutput))
 }
 
 // runOfArguments returns the run of the message that send_as and simulate take.
 func (l ledger) runOfArguments() (*run, error) {
 	var r reader
-	m := pipe.Message{Data: r.bytes(l.Args[2]), Value: r.wei(l.Args[3]), Gas: r.uint(l.Args[4])}
-	if m.Sender, m.Creates = r.address(l.Args[0]), l.Args[1].Kind() == engine.Null; !m.Creates {
+	m := ipc.Message{Data: r.bytes(l.Args[2]), Value: r.wei(l.Args[3]), Gas: r.uint(l.Args[4])}
+	if m.Sender, m.Creates = r.address(l.Args[0]), l.Args[1].Kind() == lang.Null; !m.Creates {
 		m.To = r.address(l.Args[1])
 	}
 	if r.err != nil {
@@ -83,20 +83,20 @@ func (r *run) mayUse(nonce, next uint64) error {
 	case nonce == next || r.IsMoved():
 		return nil
 	case nonce < next:
-		return engine.Refuse("nonce too low: it has %d, and the next one is %d", nonce, next)
+		return lang.Refuse("nonce too low: it has %d, and the next one is %d", nonce, next)
 	}
-	return engine.Refuse("nonce too high: it has %d, and the next one is %d", nonce, next)
+	return lang.Refuse("nonce too high: it has %d, and the next one is %d", nonce, next)
 }
 
 // transact runs a transaction unless the branch has it, and answers with its receipt.
-func (r *run) transact(hash pipe.Word) (none engine.Value, err error) {
+func (r *run) transact(hash ipc.Word) (none lang.Value, err error) {
 	r.hash = ofHex(hash[:])
 	transactions, known, err := r.find(TransactionTable, r.hash)
 	if err != nil {
 		return none, err
 	}
 	if known != nil {
-		return none, engine.Refuse("already known: transaction %s has run", r.hash.Text())
+		return none, lang.Refuse("already known: transaction %s has run", r.hash.Text())
 	}
 
 	result, err := r.finish(false)
@@ -112,30 +112,30 @@ func (r *run) transact(hash pipe.Word) (none engine.Value, err error) {
 	if err := cmp.Or(err, r.Emit(RanEvent, receipt)); err != nil {
 		return none, err
 	}
-	return engine.OfList(receipt)
+	return lang.OfList(receipt)
 }
 
 // receipt returns the values that the constant of this name lists.
-func (r *run) receipt(result *pipe.Result, outputBytes int) []engine.Value {
+func (r *run) receipt(result *ipc.Result, outputBytes int) []lang.Value {
 	m, hasFailed := &r.admitted, result.Failure != ""
 	status, output := int64(1), result.Output
 	if hasFailed {
 		status = 0
-	} else if m.Creates && r.hash.Kind() != engine.Null {
+	} else if m.Creates && r.hash.Kind() != lang.Null {
 		output = nil // the code, which has a row
 	}
 
-	return []engine.Value{
-		r.hash, ofAddress(m.Sender), orNull(ofAddress(m.To), !m.Creates), ofUint(m.Nonce), engine.OfInt(status),
+	return []lang.Value{
+		r.hash, ofAddress(m.Sender), orNull(ofAddress(m.To), !m.Creates), ofUint(m.Nonce), lang.OfInt(status),
 		ofUint(result.Gas - result.Refund), orNull(ofAddress(result.Created), m.Creates && !hasFailed),
-		engine.OfBytes(string(output[:min(len(output), outputBytes)])), orNull(engine.OfText(result.Failure), hasFailed),
+		lang.OfBytes(string(output[:min(len(output), outputBytes)])), orNull(lang.OfText(result.Failure), hasFailed),
 	}
 }
 
 // failure returns how a message has failed as a refusal.
-func failure(result *pipe.Result) error {
-	if result.Failure == pipe.Reverted && len(result.Output) > 0 {
-		return engine.Refuse("%s: %.1000s", result.Failure, abi.Reason(result.Output))
+func failure(result *ipc.Result) error {
+	if result.Failure == ipc.Reverted && len(result.Output) > 0 {
+		return lang.Refuse("%s: %.1000s", result.Failure, abi.Reason(result.Output))
 	}
-	return engine.Refuse("%s", result.Failure)
+	return lang.Refuse("%s", result.Failure)
 }

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/engine"
-	"aergo/contract/evm/pipe"
-	"aergo/contract/script/crypt"
+	"aergo/contract/aergosql/crypt"
+	"aergo/contract/evm/ipc"
+	"aergo/contract/lang"
 )
 
 // What holds until an administrator says otherwise. Both are part of what blocks mean.
@@ -20,7 +20,7 @@ const (
 // Bounds of settings.
 const (
 	minGasLimit = 21_000
-	maxGasLimit = 3_000_000_000 // which engine.MaxSteps covers
+	maxGasLimit = 3_000_000_000 // which lang.MaxSteps covers
 	maxChainID  = 1<<52 - 1
 	maxSeconds  = 1 << 48
 	maxCodeSize = 256 << 10 // of set_code
@@ -37,19 +37,19 @@ const (
 )
 
 // settingAt returns the place of a setting.
-func settingAt(name engine.Value) (int, error) {
+func settingAt(name lang.Value) (int, error) {
 	names := []string{"fork", "chain_id", "gas_limit", "base_fee", "coinbase", "time_offset"}
 	if at := slices.Index(names, name.Text()); at >= 0 {
 		return at + 1, nil
 	}
-	return 0, engine.Refuse("%.80s is not one of the settings %s", name, strings.Join(names, ", "))
+	return 0, lang.Refuse("%.80s is not one of the settings %s", name, strings.Join(names, ", "))
 }
 
 // stated returns the settings as administrators have left them.
 func (l ledger) stated() (cells, error) {
-	c, err := l.get(SettingsTable, engine.OfText(Name))
+	c, err := l.get(SettingsTable, lang.OfText(Name))
 	if c == nil {
-		c = append(cells{engine.OfText(Name)}, make(cells, settingTimeOffset)...)
+		c = append(cells{lang.OfText(Name)}, make(cells, settingTimeOffset)...)
 	}
 	return c, err
 }
@@ -58,11 +58,11 @@ func (l ledger) stated() (cells, error) {
 func (l ledger) settings() (cells, error) {
 	c, err := l.stated()
 	defaults := cells{
-		settingFork: engine.OfText(DefaultFork), settingChainID: ofUint(ChainID(l.Lineage())),
-		settingGasLimit: engine.OfInt(DefaultGasLimit), settingCoinbase: ofAddress(pipe.Address{}), settingTimeOffset: engine.OfInt(0),
+		settingFork: lang.OfText(DefaultFork), settingChainID: ofUint(ChainID(l.Lineage())),
+		settingGasLimit: lang.OfInt(DefaultGasLimit), settingCoinbase: ofAddress(ipc.Address{}), settingTimeOffset: lang.OfInt(0),
 	}
 	for i := range c {
-		if c[i].Kind() == engine.Null {
+		if c[i].Kind() == lang.Null {
 			c[i] = defaults[i]
 		}
 	}
@@ -70,18 +70,18 @@ func (l ledger) settings() (cells, error) {
 }
 
 // chain returns the rules and the block of a job.
-func (l ledger) chain() (pipe.Chain, error) {
+func (l ledger) chain() (ipc.Chain, error) {
 	c, err := l.settings()
 	if err != nil {
-		return pipe.Chain{}, err
+		return ipc.Chain{}, err
 	}
 
 	var r reader
 	height, _ := l.Block()
 	offset, _ := c[settingTimeOffset].Number().Int64()
-	return pipe.Chain{
+	return ipc.Chain{
 		Fork: c[settingFork].Text(), ID: r.uint(c[settingChainID]), GasLimit: r.uint(c[settingGasLimit]),
-		HasFees: c[settingBaseFee].Kind() != engine.Null, BaseFee: r.uint(c[settingBaseFee]), Coinbase: r.address(c[settingCoinbase]),
+		HasFees: c[settingBaseFee].Kind() != lang.Null, BaseFee: r.uint(c[settingBaseFee]), Coinbase: r.address(c[settingCoinbase]),
 		Number: r.uint(height), Seconds: uint64(max(0, l.seconds()+offset)), Parent: l.Parent(),
 	}, r.err
 }
@@ -93,10 +93,10 @@ func (l ledger) seconds() int64 {
 	return millis / 1000
 }
 
-func setting(l ledger) (engine.Value, error) {
+func setting(l ledger) (lang.Value, error) {
 	at, err := settingAt(l.Args[0])
 	if err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 	c, err := l.settings()
 	return c[at], err
@@ -104,7 +104,7 @@ func setting(l ledger) (engine.Value, error) {
 
 func (l ledger) mayAdminister() error {
 	if !l.Administers() {
-		return engine.Refuse("only an administrator can call this function")
+		return lang.Refuse("only an administrator can call this function")
 	}
 	return nil
 }
@@ -123,11 +123,11 @@ func warp(l ledger) error {
 	if r.err != nil {
 		return r.err
 	}
-	return l.change(settingTimeOffset, engine.OfInt(to-l.seconds()))
+	return l.change(settingTimeOffset, lang.OfInt(to-l.seconds()))
 }
 
 // change sets a setting.
-func (l ledger) change(at int, v engine.Value) error {
+func (l ledger) change(at int, v lang.Value) error {
 	var r reader
 	within := func(least, most int64) bool {
 		whole, isWhole := v.Whole()
@@ -135,9 +135,9 @@ func (l ledger) change(at int, v engine.Value) error {
 		return isWhole && fits && least <= n && n <= most
 	}
 	switch {
-	case v.Kind() == engine.Null:
+	case v.Kind() == lang.Null:
 	case at == settingFork:
-		r.demand(v.Kind() == engine.Text && slices.Contains([]string{"cancun", "prague", "osaka"}, v.Text()), v, "fork: cancun, prague or osaka")
+		r.demand(v.Kind() == lang.Text && slices.Contains([]string{"cancun", "prague", "osaka"}, v.Text()), v, "fork: cancun, prague or osaka")
 	case at == settingChainID:
 		r.demand(within(1, maxChainID), v, "chain id from 1 to 2^52 - 1")
 	case at == settingGasLimit:
@@ -168,7 +168,7 @@ func fund(l ledger) error {
 
 	sum := new(big.Int).SetBytes(wei[:])
 	if sum.Add(sum, new(big.Int).SetBytes(had.Balance[:])).BitLen() > 8*len(wei) {
-		return engine.Refuse("a balance must be less than 2^256 wei")
+		return lang.Refuse("a balance must be less than 2^256 wei")
 	}
 	return l.edit(address, func(a *account) { sum.FillBytes(a.Balance[:]) })
 }
@@ -195,13 +195,13 @@ func setCode(l ledger) error {
 	var r reader
 	address, code := r.address(l.Args[0]), r.bytes(l.Args[1])
 	if len(code) > maxCodeSize {
-		return engine.Refuse("code has at most %d bytes", maxCodeSize)
+		return lang.Refuse("code has at most %d bytes", maxCodeSize)
 	}
 	if err := cmp.Or(r.err, l.Pay(len(code)/bytesPerStep)); err != nil {
 		return err
 	}
 
-	var hash pipe.Word
+	var hash ipc.Word
 	if len(code) > 0 {
 		hash = crypt.Keccak256(code)
 	}
@@ -213,7 +213,7 @@ func setCode(l ledger) error {
 
 func setStorage(l ledger) error {
 	var r reader
-	slot := pipe.Slot{Address: r.address(l.Args[0]), Key: r.word(l.Args[1]), Value: r.word(l.Args[2])}
+	slot := ipc.Slot{Address: r.address(l.Args[0]), Key: r.word(l.Args[1]), Value: r.word(l.Args[2])}
 	if r.err != nil {
 		return r.err
 	}

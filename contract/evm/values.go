@@ -7,41 +7,41 @@ import (
 	"math/big"
 	"strings"
 
-	"aergo/contract/engine"
 	"aergo/contract/evm/abi"
-	"aergo/contract/evm/pipe"
-	"aergo/contract/exact"
+	"aergo/contract/evm/ipc"
+	"aergo/contract/lang"
+	"aergo/table/decimal"
 )
 
 // How Ethereum's values stand in rows, answers and events.
 
-func ofHex(b []byte) engine.Value {
-	var room [2 + 2*len(pipe.Word{})]byte
-	return engine.OfText(string(hex.AppendEncode(append(room[:0], "0x"...), b)))
+func ofHex(b []byte) lang.Value {
+	var room [2 + 2*len(ipc.Word{})]byte
+	return lang.OfText(string(hex.AppendEncode(append(room[:0], "0x"...), b)))
 }
 
-func ofAddress(a pipe.Address) engine.Value { return ofHex(a[:]) }
+func ofAddress(a ipc.Address) lang.Value { return ofHex(a[:]) }
 
 // ofQuantity writes a word without its leading zeros.
-func ofQuantity(w pipe.Word) engine.Value {
-	return engine.OfText("0x" + cmp.Or(strings.TrimLeft(ofHex(w[:]).Text(), "0x"), "0"))
+func ofQuantity(w ipc.Word) lang.Value {
+	return lang.OfText("0x" + cmp.Or(strings.TrimLeft(ofHex(w[:]).Text(), "0x"), "0"))
 }
 
-func ofWei(w pipe.Word) engine.Value {
-	return engine.OfExact(exact.OfBig(new(big.Int).SetBytes(w[:]), 0))
+func ofWei(w ipc.Word) lang.Value {
+	return lang.OfExact(decimal.OfBig(new(big.Int).SetBytes(w[:]), 0))
 }
 
-func ofUint(n uint64) engine.Value {
+func ofUint(n uint64) lang.Value {
 	if n <= math.MaxInt64 {
-		return engine.OfInt(int64(n))
+		return lang.OfInt(int64(n))
 	}
-	return engine.OfExact(exact.OfBig(new(big.Int).SetUint64(n), 0))
+	return lang.OfExact(decimal.OfBig(new(big.Int).SetUint64(n), 0))
 }
 
 // orNull returns a value if there is one.
-func orNull(v engine.Value, isThere bool) engine.Value {
+func orNull(v lang.Value, isThere bool) lang.Value {
 	if !isThere {
-		return engine.Value{}
+		return lang.Value{}
 	}
 	return v
 }
@@ -49,19 +49,19 @@ func orNull(v engine.Value, isThere bool) engine.Value {
 // reader reads arguments and cells, and keeps the first refusal.
 type reader struct{ err error }
 
-func (r *reader) demand(ok bool, v engine.Value, what string) {
+func (r *reader) demand(ok bool, v lang.Value, what string) {
 	if !ok && r.err == nil {
-		r.err = engine.Refuse("%.80s is not a valid %s", v, what)
+		r.err = lang.Refuse("%.80s is not a valid %s", v, what)
 	}
 }
 
-func (r *reader) bytes(v engine.Value) []byte {
+func (r *reader) bytes(v lang.Value) []byte {
 	b, ok := abi.Bytes(v)
-	r.demand(ok || v.Kind() == engine.Null, v, "byte string: 0x and two hexadecimal digits for each")
+	r.demand(ok || v.Kind() == lang.Null, v, "byte string: 0x and two hexadecimal digits for each")
 	return b
 }
 
-func (r *reader) address(v engine.Value) (a pipe.Address) {
+func (r *reader) address(v lang.Value) (a ipc.Address) {
 	b, ok := abi.Bytes(v)
 	r.demand(ok && len(b) == len(a), v, "address: 0x and 40 hexadecimal digits")
 	copy(a[:], b)
@@ -69,31 +69,31 @@ func (r *reader) address(v engine.Value) (a pipe.Address) {
 }
 
 // word reads 0x and up to 64 digits. NULL is zero.
-func (r *reader) word(v engine.Value) (w pipe.Word) {
+func (r *reader) word(v lang.Value) (w ipc.Word) {
 	digits, ok := strings.CutPrefix(v.Text(), "0x")
 	if ok = ok && len(digits) <= 2*len(w); ok {
 		_, err := hex.Decode(w[:], []byte(strings.Repeat("0", 2*len(w)-len(digits))+digits))
 		ok = err == nil
 	}
-	r.demand(ok || v.Kind() == engine.Null, v, "word: 0x and up to 64 hexadecimal digits")
+	r.demand(ok || v.Kind() == lang.Null, v, "word: 0x and up to 64 hexadecimal digits")
 	return w
 }
 
 // natural reads a whole number of at most so many bits, and not below zero. NULL is zero.
-func (r *reader) natural(v engine.Value, bits int, what string) *big.Int {
+func (r *reader) natural(v lang.Value, bits int, what string) *big.Int {
 	n, ok := abi.Integer(v)
 	if ok && n.Sign() >= 0 && n.BitLen() <= bits {
 		return n
 	}
-	r.demand(v.Kind() == engine.Null, v, what)
+	r.demand(v.Kind() == lang.Null, v, what)
 	return new(big.Int)
 }
 
-func (r *reader) wei(v engine.Value) (w pipe.Word) {
+func (r *reader) wei(v lang.Value) (w ipc.Word) {
 	r.natural(v, 8*len(w), "amount of wei").FillBytes(w[:])
 	return w
 }
 
-func (r *reader) uint(v engine.Value) uint64 {
+func (r *reader) uint(v lang.Value) uint64 {
 	return r.natural(v, 64, "number from 0 to 2^64 - 1").Uint64()
 }

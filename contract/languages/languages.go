@@ -1,14 +1,14 @@
 // Package languages is the register of the languages that contracts are written in. A contract's row names
 // its language by number, so a number keeps its meaning for ever.
 //
-// It knows languages only through the interfaces of package engine.
+// It knows languages only through the interfaces of package lang.
 package languages
 
 import (
 	"slices"
 
-	"aergo/contract/engine"
-	"aergo/contract/script"
+	"aergo/contract/aergosql"
+	"aergo/contract/lang"
 	"aergo/contract/wasm"
 )
 
@@ -20,16 +20,16 @@ const WebAssembly = 3
 
 // Language is a language with its place in the register.
 type Language struct {
-	engine.Language
+	lang.Language
 	Number  uint64
 	Name    string
 	Edition uint64 // of the rules of blocks, from which on it is known
 }
 
-// CompileAs compiles the source of a contract of some name. The error is an *engine.Error.
-func (l Language) CompileAs(name, source string) (engine.Program, error) {
+// CompileAs compiles the source of a contract of some name. The error is an *lang.Error.
+func (l Language) CompileAs(name, source string) (lang.Program, error) {
 	p, err := l.Compile(source)
-	if named, ok := p.(engine.Named); ok {
+	if named, ok := p.(lang.Named); ok {
 		return named.As(name), nil
 	}
 	return p, err
@@ -41,8 +41,8 @@ type Register []Language
 // Of returns the languages that blocks of an edition know.
 func Of(edition uint64) Register {
 	all := Register{
-		{Number: First, Name: "AERGOSQL 1", Edition: 1, Language: script.Edition(1)},
-		{Number: 2, Name: "AERGOSQL 2", Edition: 2, Language: script.Edition(2)},
+		{Number: First, Name: "AERGOSQL 1", Edition: 1, Language: aergosql.Edition(1)},
+		{Number: 2, Name: "AERGOSQL 2", Edition: 2, Language: aergosql.Edition(2)},
 		{Number: WebAssembly, Name: "WebAssembly", Edition: 2, Language: &wasm.Language{}},
 	}
 	return slices.DeleteFunc(all, func(l Language) bool { return l.Edition > edition })

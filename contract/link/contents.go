@@ -7,14 +7,14 @@ import (
 	"slices"
 
 	"aergo/consensus/lightclient"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/relation"
 	"aergo/contract/rule"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Bounds of what one proof is about.
@@ -97,7 +97,7 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 	f = &Facts{Block: BlockOf(id, h)}
 	if p.Told != nil {
 		if f.Call, err = p.Told.Verify(h); err != nil {
-			return nil, engine.Refuse("block %d does not have that call", h.Height)
+			return nil, lang.Refuse("block %d does not have that call", h.Height)
 		}
 		f.Table = eventsTable()
 		f.Rows, err = rowsOf(f.Call)
@@ -116,11 +116,11 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 		return nil, err
 	}
 	if there == nil {
-		f.Table = &engine.Table{Name: p.Table}
+		f.Table = &lang.Table{Name: p.Table}
 		return f, nil
 	}
 	if len(p.Keys)*len(there.Columns) > MaxCells {
-		return nil, engine.Refuse("a proof covers at most %d cells", MaxCells)
+		return nil, lang.Refuse("a proof covers at most %d cells", MaxCells)
 	}
 
 	f.Table, f.IsBuiltIn = asQuoted(there), isBuiltIn(there, h)
@@ -146,7 +146,7 @@ func isBuiltIn(there *relation.Table, h *object.Header) bool {
 
 // Describe returns the table that Open will if it does not refuse, nil if p is of none. p is from
 // ReadContents.
-func (p *Contents) Describe() *engine.Table {
+func (p *Contents) Describe() *lang.Table {
 	if p.Told != nil {
 		return eventsTable()
 	}
@@ -158,7 +158,7 @@ func (p *Contents) Describe() *engine.Table {
 }
 
 func unproven() error {
-	return engine.Refuse("the proof does not show these rows in the state of its block")
+	return lang.Refuse("the proof does not show these rows in the state of its block")
 }
 
 // open returns the part of a state that p has, and the schema of the table in it: nil if it has none.
@@ -182,7 +182,7 @@ func (p *Contents) table(stated []byte) (*relation.Table, error) {
 		return nil, unproven()
 	}
 	if table.FieldCount(stated) > MaxFields {
-		return nil, engine.Refuse("a quoted table has at most %d columns, rules and indexes", MaxFields)
+		return nil, lang.Refuse("a quoted table has at most %d columns, rules and indexes", MaxFields)
 	}
 
 	schema, err := table.ParseSchema(stated)
@@ -194,8 +194,8 @@ func (p *Contents) table(stated []byte) (*relation.Table, error) {
 
 // asQuoted returns the columns that quotes of a table have. A type that was found in the data allows
 // exceptions, so it promises nothing. A file stays where it is, and is quoted by its name.
-func asQuoted(there *relation.Table) *engine.Table {
-	t := &engine.Table{Name: there.Name, Key: there.Key, Columns: slices.Clone(there.Columns)}
+func asQuoted(there *relation.Table) *lang.Table {
+	t := &lang.Table{Name: there.Name, Key: there.Key, Columns: slices.Clone(there.Columns)}
 	for i := range t.Columns {
 		switch stated, _ := there.Schema.Column(t.Columns[i].Name); {
 		case there.InKey(i):
@@ -212,7 +212,7 @@ func asQuoted(there *relation.Table) *engine.Table {
 func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 	key, err := there.KeyOf(tuple)
 	if err != nil {
-		return Row{}, engine.Refuse("the proof has an invalid key for %s", there.Name)
+		return Row{}, lang.Refuse("the proof has an invalid key for %s", there.Name)
 	}
 	data, exists, err := rows.Get(context.Background(), rowkey.RowFromEncoded(there.Name, tuple))
 	if err != nil || exists && table.CheckRow(data) != nil {
@@ -222,7 +222,7 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 	// One key can be spelled in two ways. The absence of a row with the unusual spelling proves nothing about
 	// the key.
 	if usual, _, err := there.Tuple(key); err != nil || !exists && string(usual) != string(tuple) {
-		return Row{}, engine.Refuse("the proof has an invalid key for %s", there.Name)
+		return Row{}, lang.Refuse("the proof has an invalid key for %s", there.Name)
 	}
 	if !exists {
 		return Row{Key: key}, nil
@@ -247,9 +247,9 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 }
 
 // Named returns a value as it is quoted: a file as the text HASH/SIZE, and any other value as it is.
-func Named(v engine.Value) engine.Value {
+func Named(v lang.Value) lang.Value {
 	if hash, size, isFile := v.AsFile(); isFile {
-		return engine.OfText(object.Hash([]byte(hash)).String() + "/" + engine.OfInt(size).Plain())
+		return lang.OfText(object.Hash([]byte(hash)).String() + "/" + lang.OfInt(size).Plain())
 	}
 	return v
 }

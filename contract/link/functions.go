@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
 // Comment describes the contract.
@@ -17,10 +17,10 @@ func (k Kinds) Part() builtin.Part {
 	quote := Function("quote", "Puts the rows that a proof shows into the table LINK.TABLE.", k.quote, "link text", "proof bytes")
 	forget := Function("forget", "Removes the table LINK.TABLE with all its quotes.", forget, "link text", "table_name text")
 	quote.Defines, forget.Defines = k.defines, forgotten
-	keepers := &engine.Table{Name: KeepersTable, Key: []string{"name"}, Columns: Columns("name text")}
+	keepers := &lang.Table{Name: KeepersTable, Key: []string{"name"}, Columns: Columns("name text")}
 
 	return builtin.Part{
-		Tables: []*engine.Table{linksTable(), quotesTable(), tablesTable(), freezesTable(), keepers},
+		Tables: []*lang.Table{linksTable(), quotesTable(), tablesTable(), freezesTable(), keepers},
 		Guard:  guard,
 		Functions: []builtin.Function{
 			Function("add", "Says whom to trust about another ledger. Times are in milliseconds.", k.add,
@@ -42,8 +42,8 @@ func (k Kinds) Part() builtin.Part {
 // Which tables it changes depends on the kind of its link, so it may change any.
 func Function(name, comment string, run func(*builtin.Call) error, parameters ...string) builtin.Function {
 	return builtin.Function{
-		Function: engine.Function{Name: name, Comment: comment, Parameters: Columns(parameters...), Writes: []string{Table}, CallsAny: true},
-		Run:      func(c *builtin.Call) (engine.Value, error) { return engine.Value{}, run(c) },
+		Function: lang.Function{Name: name, Comment: comment, Parameters: Columns(parameters...), Writes: []string{Table}, CallsAny: true},
+		Run:      func(c *builtin.Call) (lang.Value, error) { return lang.Value{}, run(c) },
 	}
 }
 
@@ -59,7 +59,7 @@ func keeper(c *builtin.Call) (string, error) {
 
 	allowed, err := Read(c, KeepersTable, caller)
 	if err == nil && allowed == nil {
-		err = engine.Refuse("%s can manage links", OnlyAdministrators)
+		err = lang.Refuse("%s can manage links", OnlyAdministrators)
 	}
 	if name, isContract := strings.CutPrefix(caller.Text(), "contract:"); err == nil && isContract {
 		err = CheckClosed(c, name)
@@ -72,7 +72,7 @@ func keeper(c *builtin.Call) (string, error) {
 func CheckClosed(c *builtin.Call, contract string) error {
 	isClosed, err := c.IsClosed(contract)
 	if err == nil && !isClosed {
-		err = engine.Refuse("contract %.80s is not closed, so it cannot manage links or witnesses", contract)
+		err = lang.Refuse("contract %.80s is not closed, so it cannot manage links or witnesses", contract)
 	}
 	return err
 }
@@ -85,7 +85,7 @@ func Kept(c *builtin.Call, name string) (*Link, error) {
 	}
 	l, err := Get(c, name)
 	if err == nil && !c.Administers() && l.By != caller {
-		err = engine.Refuse("%s can manage link %s, which %s added", OnlyAdministrators, name, l.By)
+		err = lang.Refuse("%s can manage link %s, which %s added", OnlyAdministrators, name, l.By)
 	}
 	return l, err
 }
@@ -93,7 +93,7 @@ func Kept(c *builtin.Call, name string) (*Link, error) {
 func allow(c *builtin.Call) error {
 	switch {
 	case !c.Administers():
-		return engine.Refuse("%s can appoint keepers of links", OnlyAdministrators)
+		return lang.Refuse("%s can appoint keepers of links", OnlyAdministrators)
 	case c.Args[1].IsTrue():
 		return Write(c, KeepersTable, c.Args[0])
 	}
@@ -114,10 +114,10 @@ func (k Kinds) add(c *builtin.Call) (err error) {
 		return err
 	}
 	if k[l.Kind] == nil {
-		return engine.Refuse("there is no kind of link %s", a[1])
+		return lang.Refuse("there is no kind of link %s", a[1])
 	}
 	if l.Lineage.IsZero() && a[3].Text() != "" {
-		return engine.Refuse("a lineage has 64 hexadecimal digits")
+		return lang.Refuse("a lineage has 64 hexadecimal digits")
 	}
 
 	all, err := All(c)
@@ -126,11 +126,11 @@ func (k Kinds) add(c *builtin.Call) (err error) {
 	}
 	for _, other := range all {
 		if other.Name == l.Name {
-			return engine.Refuse("there is a link %s already", l.Name)
+			return lang.Refuse("there is a link %s already", l.Name)
 		}
 	}
 	if len(all) == MaxLinks {
-		return engine.Refuse("a ledger has at most %d links", MaxLinks)
+		return lang.Refuse("a ledger has at most %d links", MaxLinks)
 	}
 
 	if err := checkUnused(c, l.Name); err != nil {
@@ -149,10 +149,10 @@ const (
 )
 
 // policyOf returns the policy of three arguments. NULL is 0.
-func policyOf(args []engine.Value) (Policy, error) {
+func policyOf(args []lang.Value) (Policy, error) {
 	for i, most := range []uint64{MaxDepth, maxMillis, maxMillis} {
-		if v := args[i]; v.Kind() != engine.Null && (count(v) > most || engine.Compare(v, Number(count(v))) != 0) {
-			return Policy{}, engine.Refuse("%s is not between 0 and %d", v, most)
+		if v := args[i]; v.Kind() != lang.Null && (count(v) > most || lang.Compare(v, Number(count(v))) != 0) {
+			return Policy{}, lang.Refuse("%s is not between 0 and %d", v, most)
 		}
 	}
 	return Policy{Depth: count(args[0]), DelayMillis: count(args[1]), MaxAgeMillis: count(args[2])}, nil
@@ -194,7 +194,7 @@ func freeze(c *builtin.Call) error {
 	case err != nil || l.Frozen != "":
 		return err
 	case why == "":
-		return engine.Refuse("freezing link %s needs a reason", l.Name)
+		return lang.Refuse("freezing link %s needs a reason", l.Name)
 	}
 	return Freeze(c, l, why, nil)
 }
@@ -205,8 +205,8 @@ func (k Kinds) resume(c *builtin.Call) error {
 		return err
 	}
 	height := count(c.Args[1])
-	if engine.Compare(c.Args[1], Number(height)) != 0 || height > l.Height {
-		return engine.Refuse("link %s must resume at a height between 0 and %d", l.Name, l.Height)
+	if lang.Compare(c.Args[1], Number(height)) != 0 || height > l.Height {
+		return lang.Refuse("link %s must resume at a height between 0 and %d", l.Name, l.Height)
 	}
 	if err := drop(c, l.Name, height); err != nil {
 		return err
@@ -216,7 +216,7 @@ func (k Kinds) resume(c *builtin.Call) error {
 	if height < l.Height {
 		l.Block = Block{Height: height} // whose id the next proof need not agree with
 	}
-	if c.Args[2].Kind() != engine.Null {
+	if c.Args[2].Kind() != lang.Null {
 		l.Trust = c.Args[2].Text()
 	}
 	if err := k[l.Kind].CheckTrust(c, l); err != nil {
@@ -225,7 +225,7 @@ func (k Kinds) resume(c *builtin.Call) error {
 	if err := Put(c, l); err != nil {
 		return err
 	}
-	return c.Emit("resumed", []engine.Value{Text(l.Name), Number(height)})
+	return c.Emit("resumed", []lang.Value{Text(l.Name), Number(height)})
 }
 
 func remove(c *builtin.Call) error {
@@ -234,7 +234,7 @@ func remove(c *builtin.Call) error {
 		return err
 	}
 	if tables, err := ReadAll(c, TablesTable, Text(l.Name)); err != nil || len(tables) > 0 {
-		return cmp.Or(err, engine.Refuse("tables of link %s are still quoted and must be forgotten first", l.Name))
+		return cmp.Or(err, lang.Refuse("tables of link %s are still quoted and must be forgotten first", l.Name))
 	}
 	if err := noteStop(c, l, "it was removed", nil); err != nil {
 		return err

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
 // Why a call may not read a row of a quoted table. The words go on with ": LINK.TABLE/KEY".
@@ -34,9 +34,9 @@ func (q *Quote) Flaw(l *Link, columns string, now func() uint64) string {
 // guard refuses a function that reads a row of a quoted table which it cannot rely on. So that it finds no
 // row means that the other ledger has none, and not that nobody has asked. A table that somebody has made by
 // hand under such a name has no quotes, so none of its rows passes.
-func guard(in engine.Ledger, t *engine.Table, key []engine.Value, exists bool) error {
+func guard(in lang.Ledger, t *lang.Table, key []lang.Value, exists bool) error {
 	name, table, _ := strings.Cut(t.Name, ".")
-	linked, err := Read(in, Table, engine.OfText(name))
+	linked, err := Read(in, Table, lang.OfText(name))
 	if linked == nil { // so it is an ordinary table
 		return err
 	}
@@ -59,7 +59,7 @@ func guard(in engine.Ledger, t *engine.Table, key []engine.Value, exists bool) e
 	if flaw == "" {
 		return nil
 	}
-	return engine.Refuse("%s: %s/%s", flaw, t.Name, KeyOf(key).Plain())
+	return lang.Refuse("%s: %s/%s", flaw, t.Name, KeyOf(key).Plain())
 }
 
 // Need is a quote that a call lacks.

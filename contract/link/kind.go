@@ -6,7 +6,7 @@ import (
 
 	"aergo/consensus/lightclient"
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
 // Kind is a way to check facts about another ledger. Its methods are pure functions, and refuse in words of
@@ -20,7 +20,7 @@ type Kind interface {
 	Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error)
 	// Table returns what Facts.Table will be if the proof holds. It is nil for a proof of no rows or of
 	// another kind.
-	Table(proof []byte) *engine.Table
+	Table(proof []byte) *lang.Table
 }
 
 // Facts is what a proof shows: a block, and perhaps rows or a call.
@@ -28,7 +28,7 @@ type Facts struct {
 	Block
 	// Table has the name that it has there, and no rules. It is nil if the proof does not show a table, and
 	// has no key if the proof is that there is no such table.
-	Table *engine.Table
+	Table *lang.Table
 	Rows  []Row                  // of that table
 	Call  *lightclient.ShownCall // what a call has answered and emitted in the block; nil for none
 	// IsBuiltIn says that the table is one of this contract in the other ledger, so that nobody has written
@@ -40,21 +40,21 @@ type Facts struct {
 
 // Row is a row of another ledger, or that there is none.
 type Row struct {
-	Key     []engine.Value // in the order of the table's key
-	Values  Record         // nil if there is no such row
-	Omitted []string       // fields that the row has and Values has not, ascending
+	Key     []lang.Value // in the order of the table's key
+	Values  Record       // nil if there is no such row
+	Omitted []string     // fields that the row has and Values has not, ascending
 }
 
 // Row returns the row of a table that has a key, nil if it is proven that there is none. It refuses if the
 // proof says nothing about it.
-func (f *Facts) Row(table string, key ...engine.Value) (Record, error) {
+func (f *Facts) Row(table string, key ...lang.Value) (Record, error) {
 	if f.Table != nil && f.Table.Name == table && f.Table.Key == nil {
 		return nil, nil
 	}
 
-	at := slices.IndexFunc(f.Rows, func(r Row) bool { return engine.CompareAll(r.Key, key) == 0 })
+	at := slices.IndexFunc(f.Rows, func(r Row) bool { return lang.CompareAll(r.Key, key) == 0 })
 	if f.Table == nil || f.Table.Name != table || at < 0 {
-		return nil, engine.Refuse("the proof is not about row %s of %s", KeyOf(key).Plain(), table)
+		return nil, lang.Refuse("the proof is not about row %s of %s", KeyOf(key).Plain(), table)
 	}
 	return f.Rows[at].Values, nil
 }
@@ -75,7 +75,7 @@ func (k Kinds) Verify(c *builtin.Call, name string, proof []byte) (*Link, *Facts
 		return nil, nil, err
 	}
 	if f.Contradiction != "" {
-		return nil, nil, engine.Refuse("the proof contradicts link %s: %s", name, f.Contradiction)
+		return nil, nil, lang.Refuse("the proof contradicts link %s: %s", name, f.Contradiction)
 	}
 	return l, f, advance(c, l, f.Block)
 }
@@ -96,9 +96,9 @@ func (k Kinds) check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	isFollowed := f.Block == l.Block
 	switch {
 	case !f.fits():
-		return nil, engine.Refuse("the height or the time of the block is out of range")
+		return nil, lang.Refuse("the height or the time of the block is out of range")
 	case !isFollowed && l.DelayMillis > 0 && f.TimeMillis+l.DelayMillis > count(c.SignedAt()):
-		return nil, engine.Refuse("block %d of %s is not yet %d ms old", f.Height, l.Name, l.DelayMillis)
+		return nil, lang.Refuse("block %d of %s is not yet %d ms old", f.Height, l.Name, l.DelayMillis)
 	case f.Contradiction == "" && f.Height == l.Height && !l.ID.IsZero() && f.ID != l.ID:
 		f.Contradiction = "it has two blocks at height " + Number(f.Height).Plain() + ", " + l.ID.Short() + " and " + f.ID.Short()
 	}
@@ -108,7 +108,7 @@ func (k Kinds) check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 // IsFrozen is part of the words about a link that is frozen.
 const IsFrozen = "is frozen"
 
-func frozen(l *Link) error { return engine.Refuse("link %s %s: %s", l.Name, IsFrozen, l.Frozen) }
+func frozen(l *Link) error { return lang.Refuse("link %s %s: %s", l.Name, IsFrozen, l.Frozen) }
 
 // advance stores a link, at a block if that is later than its own.
 func advance(c *builtin.Call, l *Link, to Block) error {
@@ -119,7 +119,7 @@ func advance(c *builtin.Call, l *Link, to Block) error {
 }
 
 // table returns the table that a proof of any kind is about, nil for none.
-func (k Kinds) table(proof []byte) *engine.Table {
+func (k Kinds) table(proof []byte) *lang.Table {
 	for _, name := range slices.Sorted(maps.Keys(k)) {
 		if t := k[name].Table(proof); t != nil {
 			return t

@@ -9,7 +9,7 @@ import (
 
 	"aergo/consensus/lightclient"
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -46,7 +46,7 @@ func (t Trust) String() string {
 // ParseTrust reads what Trust.String returns, and refuses all else.
 func ParseTrust(text string) (t Trust, err error) {
 	if json.Unmarshal([]byte(text), &t) != nil || t.String() != text || t.Key.IsZero() == t.Delegates.IsZero() {
-		return t, engine.Refuse("the link names neither an owner nor delegates to trust")
+		return t, lang.Refuse("the link names neither an owner nor delegates to trust")
 	}
 	return t, nil
 }
@@ -69,14 +69,14 @@ func (t Trust) After(f *lightclient.Finality) Trust {
 // CheckTrust implements Kind.
 func (Ledger) CheckTrust(_ *builtin.Call, l *Link) error {
 	if l.Lineage.IsZero() || l.Branch == "" {
-		return engine.Refuse("a link to a repository needs a lineage and a branch")
+		return lang.Refuse("a link to a repository needs a lineage and a branch")
 	}
 	_, err := ParseTrust(l.Trust)
 	return err
 }
 
 // Table implements Kind.
-func (Ledger) Table(proof []byte) *engine.Table {
+func (Ledger) Table(proof []byte) *lang.Table {
 	p, err := DecodeProof(proof)
 	if err != nil {
 		return nil
@@ -88,7 +88,7 @@ func (Ledger) Table(proof []byte) *engine.Table {
 func (Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	p, err := DecodeProof(proof)
 	if err != nil || len(p.Headers) == 0 {
-		return nil, engine.Refuse("this is not a proof for link %s", l.Name)
+		return nil, lang.Refuse("this is not a proof for link %s", l.Name)
 	}
 	top, last, err := Descend(p.Headers, l.Lineage)
 	if err != nil {
@@ -120,9 +120,9 @@ func checkVoucher(c *builtin.Call, l *Link, p *Proof, top *object.Header, b Bloc
 
 	switch {
 	case top.TimeMillis < t.SinceMillis && object.Sum(p.Headers[0]) != t.Start:
-		return "", engine.Refuse("block %d is from before link %s was added or resumed", top.Height, l.Name)
+		return "", lang.Refuse("block %d is from before link %s was added or resumed", top.Height, l.Name)
 	case b.ID != l.ID && uint64(len(p.Headers)) <= l.Depth:
-		return "", engine.Refuse("link %s accepts a block only after %d more have followed it", l.Name, l.Depth)
+		return "", lang.Refuse("link %s accepts a block only after %d more have followed it", l.Name, l.Depth)
 	case p.Finality == nil:
 		return "", t.checkOwner(c, l, p, top)
 	}
@@ -135,7 +135,7 @@ func Descend(headers [][]byte, lineage object.Hash) (top, last *object.Header, e
 	for _, raw := range headers {
 		h, err := object.DecodeHeader(raw)
 		if err != nil || h.Lineage != lineage || last != nil && object.Sum(raw) != last.Parent {
-			return nil, nil, engine.Refuse("the headers of the proof do not form a chain of lineage %s", lineage.Short())
+			return nil, nil, lang.Refuse("the headers of the proof do not form a chain of lineage %s", lineage.Short())
 		}
 		if last = h; top == nil {
 			top = h
@@ -166,10 +166,10 @@ func (t Trust) checkOwner(c *builtin.Call, l *Link, p *Proof, top *object.Header
 		return err
 	}
 	if t.Key.IsZero() || key.Verify(t.Key, key.DomainBlock, l.Lineage, object.Sum(p.Headers[0]), p.Seal) != nil {
-		return engine.Refuse("block %d is not sealed by a key that link %s trusts", top.Height, l.Name)
+		return lang.Refuse("block %d is not sealed by a key that link %s trusts", top.Height, l.Name)
 	}
 	if top.Branch != t.Branch {
-		return engine.Refuse("block %d was not made on branch %s", top.Height, l.Branch)
+		return lang.Refuse("block %d was not made on branch %s", top.Height, l.Branch)
 	}
 	return nil
 }
@@ -185,14 +185,14 @@ func (t Trust) checkDelegates(c *builtin.Call, l *Link, p *Proof) (contradiction
 	// run.
 	b, isBranch := p.Place.Branch()
 	if !isBranch || p.Place.Tree() != p.Finality.Content.Tree || b.ID != t.Branch || b.Head != object.Sum(p.Headers[0]) {
-		return "", engine.Refuse("the delegates have not put branch %s at that block", l.Branch)
+		return "", lang.Refuse("the delegates have not put branch %s at that block", l.Branch)
 	}
 
 	if errors.Is(lightclient.Compare(t.log(), p.Finality.Log(), p.Then), lightclient.ErrSplit) {
 		return fmt.Sprintf("its delegates have certified two histories, %s and %s", t.log(), p.Finality.Log()), nil
 	}
 	if p.Then.Then != (lightclient.LogHead{}) || len(p.Then.Path) > 0 {
-		return "", engine.Refuse("the evidence does not contradict link %s", l.Name)
+		return "", lang.Refuse("the evidence does not contradict link %s", l.Name)
 	}
 	l.Trust = t.After(p.Finality).String()
 	return "", nil
@@ -204,7 +204,7 @@ func (t Trust) checkFinality(c *builtin.Call, l *Link, f *lightclient.Finality) 
 		return err
 	}
 	if f.Height() <= t.Changed {
-		return engine.Refuse("the proof is from before the delegates of %s last changed", l.Name)
+		return lang.Refuse("the proof is from before the delegates of %s last changed", l.Name)
 	}
 	if _, err := f.Verify(t.Of(l.Lineage)); err != nil {
 		return uncertified(l)
@@ -213,7 +213,7 @@ func (t Trust) checkFinality(c *builtin.Call, l *Link, f *lightclient.Finality) 
 }
 
 func uncertified(l *Link) error {
-	return engine.Refuse("the proof is not certified by the delegates that link %s trusts", l.Name)
+	return lang.Refuse("the proof is not certified by the delegates that link %s trusts", l.Name)
 }
 
 // pay pays for the signatures of certificates.
@@ -245,7 +245,7 @@ func handover(c *builtin.Call) error {
 	t, err := ParseTrust(l.Trust)
 	f, malformed := lightclient.DecodeFinality([]byte(c.Args[1].Text()))
 	if err != nil || malformed != nil || l.Kind != Aergo {
-		return engine.Refuse("this is not a proof for link %s", l.Name)
+		return lang.Refuse("this is not a proof for link %s", l.Name)
 	}
 
 	changes := f.Since(t.Changed).Changes

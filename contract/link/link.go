@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/repo/object"
 )
 
@@ -57,8 +57,8 @@ type Block struct {
 // fits says whether rows can hold the numbers of b.
 func (b Block) fits() bool { return b.Height <= math.MaxInt64 && b.TimeMillis <= math.MaxInt64 }
 
-func linksTable() *engine.Table {
-	return &engine.Table{Name: Table, Key: []string{"name"}, Columns: Columns(
+func linksTable() *lang.Table {
+	return &lang.Table{Name: Table, Key: []string{"name"}, Columns: Columns(
 		"name text", "kind text", "address text", "lineage text", "branch text", "trust text",
 		"depth integer", "delay integer", "max_age integer",
 		"height integer", "block text", "time integer", "state text", "followed integer", "frozen text",
@@ -67,12 +67,12 @@ func linksTable() *engine.Table {
 }
 
 // values returns l in the order of the table's columns.
-func (l *Link) values() []engine.Value {
-	return []engine.Value{
+func (l *Link) values() []lang.Value {
+	return []lang.Value{
 		Text(l.Name), Text(l.Kind), Text(l.Address), Hex(l.Lineage), Text(l.Branch), Text(l.Trust),
 		Number(l.Depth), Number(l.DelayMillis), Number(l.MaxAgeMillis),
 		Number(l.Height), Hex(l.ID), Number(l.TimeMillis), Hex(l.State), Number(l.FollowedMillis), Text(l.Frozen),
-		Text(l.By), engine.OfBool(l.ByKeeper),
+		Text(l.By), lang.OfBool(l.ByKeeper),
 	}
 }
 
@@ -90,19 +90,19 @@ func Of(r Record) *Link {
 }
 
 // Get returns a link, frozen or not. It refuses if there is none of the name.
-func Get(in engine.Tables, name string) (*Link, error) {
-	r, err := Read(in, Table, engine.OfText(name))
+func Get(in lang.Tables, name string) (*Link, error) {
+	r, err := Read(in, Table, lang.OfText(name))
 	if err != nil {
 		return nil, err
 	}
 	if r == nil {
-		return nil, engine.Refuse("there is no link %s", name)
+		return nil, lang.Refuse("there is no link %s", name)
 	}
 	return Of(r), nil
 }
 
 // All returns all links, by their names.
-func All(in engine.Tables) (all []*Link, err error) {
+func All(in lang.Tables) (all []*Link, err error) {
 	rows, err := ReadAll(in, Table)
 	for _, r := range rows {
 		all = append(all, Of(r))
@@ -123,14 +123,14 @@ func Freeze(c *builtin.Call, l *Link, why string, evidence []byte) error {
 	if err := noteStop(c, l, why, evidence); err != nil {
 		return err
 	}
-	return c.Emit("frozen", []engine.Value{Text(l.Name), Text(why)})
+	return c.Emit("frozen", []lang.Value{Text(l.Name), Text(why)})
 }
 
 // noteStop notes for good where and why a link has stopped.
 func noteStop(c *builtin.Call, l *Link, why string, evidence []byte) error {
-	kept := engine.Value{}
+	kept := lang.Value{}
 	if evidence != nil {
-		kept = engine.OfBytes(string(evidence))
+		kept = lang.OfBytes(string(evidence))
 	}
 	return Write(c, FreezesTable, Text(l.Name), c.SignedAt(), Text(why), Number(l.Height), Hex(l.ID), kept)
 }
@@ -142,13 +142,13 @@ func checkUnused(c *builtin.Call, name string) error {
 	if err != nil || c.Administers() {
 		return err
 	}
-	return c.Rows(t, engine.Search{Key: []engine.Value{Text(name)}}, func(engine.Row) (bool, error) {
-		return false, engine.Refuse("there has been a link %s, and %s can reuse that name", name, OnlyAdministrators)
+	return c.Rows(t, lang.Search{Key: []lang.Value{Text(name)}}, func(lang.Row) (bool, error) {
+		return false, lang.Refuse("there has been a link %s, and %s can reuse that name", name, OnlyAdministrators)
 	})
 }
 
-func freezesTable() *engine.Table {
-	return &engine.Table{Name: FreezesTable, Key: []string{"link", "time"}, Columns: Columns(
+func freezesTable() *lang.Table {
+	return &lang.Table{Name: FreezesTable, Key: []string{"link", "time"}, Columns: Columns(
 		"link text", "time integer", "why text", "height integer", "block text", "evidence bytes",
 	)}
 }
@@ -156,10 +156,10 @@ func freezesTable() *engine.Table {
 // CheckName refuses what cannot name a link: it has to stand before the name of a table, without quotes.
 func CheckName(name string) error {
 	if name == "" || len(name) > 32 || name[0] < 'a' || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != "" {
-		return engine.Refuse("the name of a link has up to 32 lowercase letters, digits and _, and begins with a letter")
+		return lang.Refuse("the name of a link has up to 32 lowercase letters, digits and _, and begins with a letter")
 	}
 	if slices.Contains([]string{"aergo", "contract", "key", "temp", "public", "pg_catalog", "information_schema"}, name) {
-		return engine.Refuse("no link can be called %s", name)
+		return lang.Refuse("no link can be called %s", name)
 	}
 	return nil
 }

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"testing"
 
-	"aergo/contract/engine"
-	"aergo/contract/table"
-	"aergo/contract/value"
+	"aergo/contract/lang"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Tests over whole repositories are in package links.
@@ -44,7 +44,7 @@ func TestTrustHasOneSpelling(t *testing.T) {
 
 func TestPoliciesKeepToTheirBounds(t *testing.T) {
 	for depth, isGood := range map[int64]bool{-1: false, 0: true, MaxDepth: true, MaxDepth + 1: false} {
-		if _, err := policyOf([]engine.Value{engine.OfInt(depth), {}, {}}); (err == nil) != isGood {
+		if _, err := policyOf([]lang.Value{lang.OfInt(depth), {}, {}}); (err == nil) != isGood {
 			t.Errorf("depth %d: %v", depth, err)
 		}
 	}

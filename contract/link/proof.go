@@ -3,9 +3,9 @@ package link
 import (
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
-	"aergo/contract/value"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/table/value"
 )
 
 const proofMark = "aergo/link/v1"

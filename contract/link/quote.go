@@ -7,16 +7,16 @@ import (
 	"strings"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
-	"aergo/contract/value"
+	"aergo/contract/lang"
 	"aergo/repo/object"
+	"aergo/table/value"
 )
 
 // Quote is a row of the table aergo.quotes: where a quoted row is from, or that the other ledger has none of
 // its key.
 type Quote struct {
-	Link, Table  string       // by the name that the table has there
-	Key          engine.Value // see KeyOf
+	Link, Table  string     // by the name that the table has there
+	Key          lang.Value // see KeyOf
 	Present      bool
 	Block               // without its state
 	QuotedMillis uint64 // when it was last known to be of the newest block that the link has
@@ -25,8 +25,8 @@ type Quote struct {
 	Omitted      string // fields that are not quoted, with commas between them
 }
 
-func quotesTable() *engine.Table {
-	return &engine.Table{Name: QuotesTable, Key: []string{"link", "table_name", "row_key"}, Columns: Columns(
+func quotesTable() *lang.Table {
+	return &lang.Table{Name: QuotesTable, Key: []string{"link", "table_name", "row_key"}, Columns: Columns(
 		"link text", "table_name text", "row_key any", "present bool", "height integer", "block text", "time integer",
 		"quoted integer", "dropped bool", "columns text", "omitted text",
 	)}
@@ -42,28 +42,28 @@ func QuoteOf(r Record) Quote {
 }
 
 func (q *Quote) write(c *builtin.Call) error {
-	return Write(c, QuotesTable, Text(q.Link), Text(q.Table), q.Key, engine.OfBool(q.Present), Number(q.Height), Hex(q.ID),
-		Number(q.TimeMillis), Number(q.QuotedMillis), engine.OfBool(q.Dropped), Text(q.Columns), Text(q.Omitted))
+	return Write(c, QuotesTable, Text(q.Link), Text(q.Table), q.Key, lang.OfBool(q.Present), Number(q.Height), Hex(q.ID),
+		Number(q.TimeMillis), Number(q.QuotedMillis), lang.OfBool(q.Dropped), Text(q.Columns), Text(q.Omitted))
 }
 
 // KeyOf returns a key as one value: its only one, or else the text of a JSON array, as the command line takes
 // it.
-func KeyOf(key []engine.Value) engine.Value {
+func KeyOf(key []lang.Value) lang.Value {
 	if len(key) == 1 {
 		return key[0]
 	}
 
 	parts := make([]string, len(key))
 	for i, v := range key {
-		if parts[i] = v.Plain(); v.Kind() != engine.Number || v.Number().Scale() > 0 {
+		if parts[i] = v.Plain(); v.Kind() != lang.Number || v.Number().Scale() > 0 {
 			parts[i] = string(value.AppendJSON(nil, value.AppendText(nil, v.Plain())))
 		}
 	}
-	return engine.OfText("[" + strings.Join(parts, ",") + "]")
+	return lang.OfText("[" + strings.Join(parts, ",") + "]")
 }
 
 // digest returns a short name for the columns of a table.
-func digest(t *engine.Table) string {
+func digest(t *lang.Table) string {
 	var all []byte
 	for _, c := range t.Columns {
 		all = object.AppendText(object.AppendText(all, c.Name), c.Type)
@@ -72,12 +72,12 @@ func digest(t *engine.Table) string {
 }
 
 // defines returns the table into which a call of quote puts its rows.
-func (k Kinds) defines(args []engine.Value) []*engine.Table {
+func (k Kinds) defines(args []lang.Value) []*lang.Table {
 	there := k.table([]byte(args[1].Text()))
 	if there == nil || CheckName(args[0].Text()) != nil {
 		return nil
 	}
-	return []*engine.Table{{Name: args[0].Text() + "." + there.Name, Key: there.Key, Columns: there.Columns}}
+	return []*lang.Table{{Name: args[0].Text() + "." + there.Name, Key: there.Key, Columns: there.Columns}}
 }
 
 func (k Kinds) quote(c *builtin.Call) error {
@@ -86,14 +86,14 @@ func (k Kinds) quote(c *builtin.Call) error {
 		return err
 	}
 	if f.Table == nil || f.Table.Key == nil {
-		return engine.Refuse("the proof does not show a table")
+		return lang.Refuse("the proof does not show a table")
 	}
 	t, err := c.Open(l.Name + "." + f.Table.Name)
 	if err != nil {
 		return err
 	}
 	if !slices.Equal(t.Columns, f.Table.Columns) {
-		return engine.Refuse("the proof does not show the columns of %s", t.Name)
+		return lang.Refuse("the proof does not show the columns of %s", t.Name)
 	}
 	if err := c.Pay(len(f.Rows) * len(t.Columns)); err != nil {
 		return err
@@ -112,8 +112,8 @@ func (k Kinds) quote(c *builtin.Call) error {
 // TablesTable has a row for each quoted table, which says from which height its columns are.
 const TablesTable = "aergo.quoted"
 
-func tablesTable() *engine.Table {
-	return &engine.Table{Name: TablesTable, Key: []string{"link", "table_name"}, Columns: Columns(
+func tablesTable() *lang.Table {
+	return &lang.Table{Name: TablesTable, Key: []string{"link", "table_name"}, Columns: Columns(
 		"link text", "table_name text", "columns text", "height integer",
 	)}
 }
@@ -126,14 +126,14 @@ func noteColumns(c *builtin.Call, q Quote) error {
 	case err != nil || was["columns"].Text() == q.Columns:
 		return err
 	case was.Number("height") > q.Height:
-		return engine.Refuse("the columns of %s.%s have changed since block %d", q.Link, q.Table, q.Height)
+		return lang.Refuse("the columns of %s.%s have changed since block %d", q.Link, q.Table, q.Height)
 	}
 	return Write(c, TablesTable, Text(q.Link), Text(q.Table), Text(q.Columns), Number(q.Height))
 }
 
 // quoteRows puts rows into a table, and takes those out that are gone, unless a later block has told of them.
-func quoteRows(c *builtin.Call, t *engine.Table, from Quote, rows []Row) error {
-	var gone [][]engine.Value
+func quoteRows(c *builtin.Call, t *lang.Table, from Quote, rows []Row) error {
+	var gone [][]lang.Value
 	for _, row := range rows {
 		q := from
 		q.Key, q.Present, q.Omitted = KeyOf(row.Key), row.Values != nil, strings.Join(row.Omitted, ",")
@@ -161,7 +161,7 @@ func quoteRows(c *builtin.Call, t *engine.Table, from Quote, rows []Row) error {
 }
 
 // takeOut deletes the rows of some keys, but for those that other rows refer to.
-func takeOut(c *builtin.Call, table string, keys [][]engine.Value) error {
+func takeOut(c *builtin.Call, table string, keys [][]lang.Value) error {
 	if len(keys) == 0 {
 		return nil
 	}
@@ -173,7 +173,7 @@ func takeOut(c *builtin.Call, table string, keys [][]engine.Value) error {
 		}
 	}
 	steps, err := c.Keep(mark)
-	if !errors.As(err, new(*engine.Refusal)) {
+	if !errors.As(err, new(*lang.Refusal)) {
 		return cmp.Or(err, c.Pay(steps))
 	}
 
@@ -230,7 +230,7 @@ func forget(c *builtin.Call) error {
 		return err
 	}
 	if quoted, err := Read(c, TablesTable, c.Args...); err != nil || quoted == nil {
-		return cmp.Or(err, engine.Refuse("nothing is quoted of %s.%s", l.Name, c.Args[1].Text()))
+		return cmp.Or(err, lang.Refuse("nothing is quoted of %s.%s", l.Name, c.Args[1].Text()))
 	}
 
 	if err := DeleteAll(c, l.Name+"."+c.Args[1].Text()); err != nil {
@@ -243,9 +243,9 @@ func forget(c *builtin.Call) error {
 }
 
 // forgotten returns the table that a call of forget ends.
-func forgotten(args []engine.Value) []*engine.Table {
+func forgotten(args []lang.Value) []*lang.Table {
 	if CheckName(args[0].Text()) != nil {
 		return nil
 	}
-	return []*engine.Table{{Name: args[0].Text() + "." + args[1].Text()}}
+	return []*lang.Table{{Name: args[0].Text() + "." + args[1].Text()}}
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/repo/object"
 )
 
@@ -17,7 +17,7 @@ const (
 )
 
 // Record is the values of a row, key included, by the names of their columns. What it lacks is NULL.
-type Record map[string]engine.Value
+type Record map[string]lang.Value
 
 // Number returns a column that holds a count, 0 if it holds none.
 func (r Record) Number(column string) uint64 { return count(r[column]) }
@@ -26,22 +26,22 @@ func (r Record) Number(column string) uint64 { return count(r[column]) }
 func (r Record) Hash(column string) object.Hash { return hashOf(r[column]) }
 
 // Values returns some columns, in their order.
-func (r Record) Values(columns []string) []engine.Value {
-	values := make([]engine.Value, len(columns))
+func (r Record) Values(columns []string) []lang.Value {
+	values := make([]lang.Value, len(columns))
 	for i, c := range columns {
 		values[i] = r[c]
 	}
 	return values
 }
 
-func count(v engine.Value) uint64 {
+func count(v lang.Value) uint64 {
 	if n, ok := v.Number().Int64(); ok && n > 0 {
 		return uint64(n)
 	}
 	return 0
 }
 
-func hashOf(v engine.Value) object.Hash {
+func hashOf(v lang.Value) object.Hash {
 	if h, err := object.ParseHash(v.Text()); err == nil {
 		return h
 	}
@@ -49,35 +49,35 @@ func hashOf(v engine.Value) object.Hash {
 }
 
 // Text returns a text as a column holds it: NULL if it is empty.
-func Text(s string) engine.Value {
+func Text(s string) lang.Value {
 	if s == "" {
-		return engine.Value{}
+		return lang.Value{}
 	}
-	return engine.OfText(s)
+	return lang.OfText(s)
 }
 
 // Number returns a count as a column holds it.
-func Number(n uint64) engine.Value { return engine.OfInt(int64(min(n, math.MaxInt64))) }
+func Number(n uint64) lang.Value { return lang.OfInt(int64(min(n, math.MaxInt64))) }
 
 // Hex returns a hash as a column holds it: NULL if it is zero.
-func Hex(h object.Hash) engine.Value {
+func Hex(h object.Hash) lang.Value {
 	if h.IsZero() {
-		return engine.Value{}
+		return lang.Value{}
 	}
-	return engine.OfText(h.String())
+	return lang.OfText(h.String())
 }
 
 // Columns returns columns or parameters, each written as its name, a space and its type.
-func Columns(all ...string) (columns []engine.Column) {
+func Columns(all ...string) (columns []lang.Column) {
 	for _, c := range all {
 		name, typ, _ := strings.Cut(c, " ")
-		columns = append(columns, engine.Column{Name: name, Type: typ})
+		columns = append(columns, lang.Column{Name: name, Type: typ})
 	}
 	return columns
 }
 
 // Read returns the row of a key, nil if there is none, or no such table.
-func Read(in engine.Tables, table string, key ...engine.Value) (Record, error) {
+func Read(in lang.Tables, table string, key ...lang.Value) (Record, error) {
 	t, err := in.Table(table)
 	if err != nil || t == nil {
 		return nil, err
@@ -90,13 +90,13 @@ func Read(in engine.Tables, table string, key ...engine.Value) (Record, error) {
 }
 
 // ReadAll returns the rows whose keys begin with some values, in the order of their keys.
-func ReadAll(in engine.Tables, table string, key ...engine.Value) (all []Record, err error) {
+func ReadAll(in lang.Tables, table string, key ...lang.Value) (all []Record, err error) {
 	t, err := in.Table(table)
 	if err != nil || t == nil {
 		return nil, err
 	}
 
-	err = in.Rows(t, engine.Search{Key: key}, func(row engine.Row) (bool, error) {
+	err = in.Rows(t, lang.Search{Key: key}, func(row lang.Row) (bool, error) {
 		r, err := recordOf(t, row)
 		all = append(all, r)
 		return true, err
@@ -104,7 +104,7 @@ func ReadAll(in engine.Tables, table string, key ...engine.Value) (all []Record,
 	return all, err
 }
 
-func recordOf(t *engine.Table, row engine.Row) (r Record, err error) {
+func recordOf(t *lang.Table, row lang.Row) (r Record, err error) {
 	r = make(Record, len(t.Columns))
 	for i, c := range t.Columns {
 		if r[c.Name], err = row.Value(i); err != nil {
@@ -116,13 +116,13 @@ func recordOf(t *engine.Table, row engine.Row) (r Record, err error) {
 
 // Write puts a row into a table of the contract, in place of the one of its key, and pays for it. It has a
 // value for each column, in their order.
-func Write(c *builtin.Call, table string, values ...engine.Value) error {
+func Write(c *builtin.Call, table string, values ...lang.Value) error {
 	t, err := c.Open(table)
 	if err != nil {
 		return err
 	}
 
-	key := make([]engine.Value, len(t.Key))
+	key := make([]lang.Value, len(t.Key))
 	for i, column := range t.Key {
 		key[i] = values[t.Place(column)]
 	}
@@ -132,7 +132,7 @@ func Write(c *builtin.Call, table string, values ...engine.Value) error {
 	return c.Insert(t, names(t), values)
 }
 
-func names(t *engine.Table) (all []string) {
+func names(t *lang.Table) (all []string) {
 	for _, c := range t.Columns {
 		all = append(all, c.Name)
 	}
@@ -140,7 +140,7 @@ func names(t *engine.Table) (all []string) {
 }
 
 // Delete deletes the row of a key from a table of the contract, if it is there, and pays for it.
-func Delete(c *builtin.Call, table string, key ...engine.Value) error {
+func Delete(c *builtin.Call, table string, key ...lang.Value) error {
 	t, err := c.Open(table)
 	if err != nil {
 		return err
@@ -158,14 +158,14 @@ func Delete(c *builtin.Call, table string, key ...engine.Value) error {
 
 // DeleteAll deletes the rows whose keys begin with some values from a table of the contract, and pays for
 // that.
-func DeleteAll(c *builtin.Call, table string, key ...engine.Value) error {
+func DeleteAll(c *builtin.Call, table string, key ...lang.Value) error {
 	t, err := c.Open(table)
 	if err != nil {
 		return err
 	}
 
-	var rows []engine.Row
-	err = c.Rows(t, engine.Search{Key: key}, func(row engine.Row) (bool, error) {
+	var rows []lang.Row
+	err = c.Rows(t, lang.Search{Key: key}, func(row lang.Row) (bool, error) {
 		rows = append(rows, row)
 		return true, c.Pay(StepsRow)
 	})

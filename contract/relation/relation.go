@@ -9,15 +9,15 @@ import (
 	"math/big"
 	"slices"
 
-	"aergo/contract/engine"
-	"aergo/contract/table"
-	"aergo/contract/value"
+	"aergo/contract/lang"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Table is a table as a program sees it.
 type Table struct {
-	*engine.Table
+	*lang.Table
 	Schema *table.Schema
 	fields []string // of the columns, in rows
 	types  []value.Type
@@ -31,13 +31,13 @@ func Of(name string, s *table.Schema) *Table {
 	if s == nil || len(s.Key) == 0 {
 		return nil
 	}
-	t := &Table{Table: &engine.Table{Name: name, Key: s.Key}, Schema: s, open: s.IsOpen()}
+	t := &Table{Table: &lang.Table{Name: name, Key: s.Key}, Schema: s, open: s.IsOpen()}
 	add := func(name, field string, typ value.Type) {
 		known := typ
 		if typ.IsDate() { // the language has no dates
 			known = value.TypeText
 		}
-		t.Columns = append(t.Columns, engine.Column{Name: name, Type: known.String()})
+		t.Columns = append(t.Columns, lang.Column{Name: name, Type: known.String()})
 		t.fields, t.types = append(t.fields, field), append(t.types, typ)
 		t.inKey = append(t.inKey, slices.Index(s.Key, name))
 	}
@@ -58,7 +58,7 @@ func (t *Table) Place(id string) int { return slices.Index(t.fields, id) }
 
 // ID returns the ID of the column of a name, and whether there is one.
 func (t *Table) ID(name string) (string, bool) {
-	i := slices.IndexFunc(t.Columns, func(c engine.Column) bool { return c.Name == name })
+	i := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
 	if i < 0 {
 		return "", false
 	}
@@ -69,7 +69,7 @@ func (t *Table) ID(name string) (string, bool) {
 func (t *Table) InKey(column int) bool { return t.inKey[column] >= 0 }
 
 // Tuple returns the encoded components for the first columns of the key, and false if no row can have them.
-func (t *Table) Tuple(values []engine.Value) ([]byte, bool, error) {
+func (t *Table) Tuple(values []lang.Value) ([]byte, bool, error) {
 	comps := make([]key.Component, len(values))
 	for i, v := range values {
 		typ := value.TypeAny
@@ -84,22 +84,22 @@ func (t *Table) Tuple(values []engine.Value) ([]byte, bool, error) {
 	}
 	tuple, err := key.Encode(comps...)
 	if err != nil {
-		return nil, false, &engine.Refusal{Words: err.Error()}
+		return nil, false, &lang.Refusal{Words: err.Error()}
 	}
 	return tuple, true, nil
 }
 
 // component returns a value as a key column of a type has it.
-func component(typ value.Type, v engine.Value) (key.Component, bool, error) {
+func component(typ value.Type, v lang.Value) (key.Component, bool, error) {
 	text, isText := v.AsText()
-	if isText && v.Kind() == engine.Bytes {
+	if isText && v.Kind() == lang.Bytes {
 		return key.Bytes([]byte(text)), typ == value.TypeBytes || typ == value.TypeAny, nil
 	}
 	if isText {
 		return key.Text(text), typ != value.TypeInteger && typ != value.TypeBytes, nil
 	}
 	enc, err := v.Append(nil)
-	if err != nil || v.Kind() == engine.Null || !v.IsKnown() {
+	if err != nil || v.Kind() == lang.Null || !v.IsKnown() {
 		return key.Component{}, false, err
 	}
 	if typ == value.TypeInteger || typ == value.TypeAny {
@@ -117,30 +117,30 @@ func component(typ value.Type, v engine.Value) (key.Component, bool, error) {
 }
 
 // content returns what a component of a key says in a column of a type.
-func content(typ value.Type, c key.Component) (engine.Value, error) {
+func content(typ value.Type, c key.Component) (lang.Value, error) {
 	if s, ok := c.Text(); ok {
 		if typ == value.TypeDecimal || typ == value.TypeBool || typ == value.TypeInteger {
 			if enc, err := value.ParsePlain(nil, typ, []byte(s)); err == nil {
-				return engine.Of(enc)
+				return lang.Of(enc)
 			}
 		}
-		return engine.OfText(s), nil
+		return lang.OfText(s), nil
 	}
 	if b, ok := c.Bytes(); ok {
-		return engine.Of(value.AppendBytes(nil, b))
+		return lang.Of(value.AppendBytes(nil, b))
 	}
 	n, ok := c.BigInt()
 	if !ok {
-		return engine.Value{}, nil
+		return lang.Value{}, nil
 	}
 	enc, err := value.AppendBigInt(nil, n)
 	if err != nil {
-		return engine.Value{}, &engine.Refusal{Words: err.Error()}
+		return lang.Value{}, &lang.Refusal{Words: err.Error()}
 	}
 	if typ == value.TypeText {
-		return engine.OfText(c.String()), nil
+		return lang.OfText(c.String()), nil
 	}
-	return engine.Of(enc)
+	return lang.Of(enc)
 }
 
 // Row is a row of a table.
@@ -153,48 +153,48 @@ type Row struct {
 	key      []key.Component
 }
 
-// Value implements engine.Row.
-func (r *Row) Value(column int) (engine.Value, error) {
+// Value implements lang.Row.
+func (r *Row) Value(column int) (lang.Value, error) {
 	if at := r.Table.inKey[column]; at >= 0 {
 		if r.key == nil {
 			comps, err := key.Decode(r.Tuple)
 			if err != nil {
-				return engine.Value{}, err
+				return lang.Value{}, err
 			}
 			r.key = comps
 		}
 		if at >= len(r.key) {
-			return engine.Value{}, nil
+			return lang.Value{}, nil
 		}
 		return content(r.Table.types[column], r.key[at])
 	}
 	enc, ok := table.Lookup(r.Data, r.Table.fields[column])
 	if !ok {
-		return engine.Value{}, nil
+		return lang.Value{}, nil
 	}
 	if r.HasFiles && value.KindOf(enc) == value.KindFile {
-		return engine.OfAny(enc)
+		return lang.OfAny(enc)
 	}
 	return r.Table.shown(column, enc)
 }
 
 // shown returns a field as its column shows it: a number in a column of texts is a text.
-func (t *Table) shown(column int, enc []byte) (engine.Value, error) {
+func (t *Table) shown(column int, enc []byte) (lang.Value, error) {
 	if k := value.KindOf(enc); t.types[column] == value.TypeText && (k == value.KindInteger || k == value.KindDecimal || k == value.KindBool) {
-		return engine.OfText(string(value.AppendPlain(nil, enc))), nil
+		return lang.OfText(string(value.AppendPlain(nil, enc))), nil
 	}
-	return engine.Of(enc)
+	return lang.Of(enc)
 }
 
 // Field returns the field of rows in which a column stands, and a value as the column takes it: absent for
 // NULL. It refuses a value of another type, but for an exception among dates.
-func (t *Table) Field(column int, v engine.Value) (value.Field, error) {
+func (t *Table) Field(column int, v lang.Value) (value.Field, error) {
 	f := value.Field{Name: t.fields[column]}
-	if v.Kind() == engine.Null {
+	if v.Kind() == lang.Null {
 		f.Enc = value.AppendAbsent(nil)
 		return f, nil
 	}
-	if v.Kind() == engine.Number && t.types[column] == value.TypeInteger {
+	if v.Kind() == lang.Number && t.types[column] == value.TypeInteger {
 		if c, ok, err := component(value.TypeInteger, v); err == nil && ok {
 			n, _ := c.BigInt()
 			f.Enc, err = value.AppendBigInt(nil, n)
@@ -213,20 +213,20 @@ func (t *Table) Field(column int, v engine.Value) (value.Field, error) {
 		}
 	}
 	if !t.types[column].Fits(f.Enc) {
-		return f, &engine.Refusal{Words: "column " + t.Columns[column].Name + " of " + t.Name + " holds values of type " + t.types[column].String() + ", and not " + v.String()}
+		return f, &lang.Refusal{Words: "column " + t.Columns[column].Name + " of " + t.Name + " holds values of type " + t.types[column].String() + ", and not " + v.String()}
 	}
 	return f, nil
 }
 
 // KeyOf returns the values of an encoded key. It fails unless that has one component for each column of the
 // key.
-func (t *Table) KeyOf(tuple []byte) ([]engine.Value, error) {
+func (t *Table) KeyOf(tuple []byte) ([]lang.Value, error) {
 	comps, err := key.Decode(tuple)
 	if err != nil || len(comps) != len(t.Key) {
 		return nil, key.ErrMalformed
 	}
 
-	values := make([]engine.Value, len(comps))
+	values := make([]lang.Value, len(comps))
 	for i, at := range t.inKey {
 		if at < 0 {
 			continue

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/relation"
-	"aergo/contract/table"
 	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/execution"
 )
 
 // entries returns what rules keep beside a row, nil for none.
@@ -20,7 +20,7 @@ func (h *holding) entries(set *Set, row *relation.Row, c *change, only func(*Rul
 		return list, nil
 	}
 	list, err = set.entriesOf(row, only)
-	if refused := new(engine.Refusal); errors.As(err, &refused) {
+	if refused := new(lang.Refusal); errors.As(err, &refused) {
 		h.breaks(c, nil, "%s", refused.Words)
 		return list, nil
 	}
@@ -91,11 +91,11 @@ func (h *holding) count(k []byte, by int64, about *count) {
 }
 
 // settle compares what was noted with what there is, and adds the changes beside the rows to the outcome.
-func (h *holding) settle(out *contract.Outcome) error {
+func (h *holding) settle(out *execution.Outcome) error {
 	put := func(k string, at *change, data []byte) {
-		kind := contract.EffectPut
+		kind := execution.EffectPut
 		if data == nil {
-			kind = contract.EffectDelete
+			kind = execution.EffectDelete
 		}
 		e := out.Add([]byte(k), kind)
 		e.Row = data

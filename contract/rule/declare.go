@@ -3,12 +3,12 @@ package rule
 import (
 	"slices"
 
-	"aergo/contract"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/relation"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // What keeping to rules touches beside what an operation does anyway. A row of a table with rules is looked
@@ -17,12 +17,12 @@ import (
 
 // Declare calls add for what a table's rules look at when an operation runs. It is false if that does not
 // follow from the operation.
-func (s *Set) Declare(op *table.Op, add func(contract.Access)) bool {
+func (s *Set) Declare(op *table.Op, add func(execution.Access)) bool {
 	if op.Code == table.Define {
 		return true
 	}
-	add(contract.Access{Key: op.Key, Part: contract.PartExistence, Mode: contract.Write})
-	add(contract.Access{Key: op.Key, Part: contract.PartRow, Mode: contract.Write})
+	add(execution.Access{Key: op.Key, Part: execution.PartExistence, Mode: execution.Write})
+	add(execution.Access{Key: op.Key, Part: execution.PartRow, Mode: execution.Write})
 	if op.Code == table.Del {
 		s.DeclareEnd(op.Key, add)
 	} else {
@@ -57,7 +57,7 @@ func withoutAbsent(fields []value.Field) []value.Field {
 }
 
 // DeclareNew calls add for the entries of a new row. It is false if they cannot be told.
-func (s *Set) DeclareNew(tuple, data []byte, add func(contract.Access)) bool {
+func (s *Set) DeclareNew(tuple, data []byte, add func(execution.Access)) bool {
 	s.declareGone(key.RowFromEncoded(s.Name, tuple), add)
 	list, err := s.entriesOf(&relation.Row{Table: s.Table, Tuple: tuple, Data: data}, nil)
 	if err != nil {
@@ -68,14 +68,14 @@ func (s *Set) DeclareNew(tuple, data []byte, add func(contract.Access)) bool {
 	}
 	for _, e := range list.refers {
 		write(e.key, add)
-		add(contract.Access{Key: e.row, Part: contract.PartExistence, Mode: contract.Read})
+		add(execution.Access{Key: e.row, Part: execution.PartExistence, Mode: execution.Read})
 	}
 	return true
 }
 
-func write(k []byte, add func(contract.Access)) {
-	add(contract.Access{Key: k, Part: contract.PartExistence, Mode: contract.Write})
-	add(contract.Access{Key: k, Part: contract.PartRow, Mode: contract.Write})
+func write(k []byte, add func(execution.Access)) {
+	add(execution.Access{Key: k, Part: execution.PartExistence, Mode: execution.Write})
+	add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write})
 }
 
 // keeps says whether an operation may change what lies beside its row.
@@ -93,7 +93,7 @@ func (s *Set) keeps(op *table.Op, isNew bool) bool {
 // Keeps says whether a change of some columns of a row, or with none its end, may change what lies beside it.
 func (s *Set) Keeps(columns []string) bool {
 	for _, r := range s.Rules {
-		if r.Kind != engine.RuleUnique && r.Kind != engine.RuleReferences {
+		if r.Kind != lang.RuleUnique && r.Kind != lang.RuleReferences {
 			continue
 		}
 		if len(columns) == 0 {
@@ -107,9 +107,9 @@ func (s *Set) Keeps(columns []string) bool {
 }
 
 // DeclareEnd calls add for what is looked at when a row goes.
-func (s *Set) DeclareEnd(row []byte, add func(contract.Access)) {
+func (s *Set) DeclareEnd(row []byte, add func(execution.Access)) {
 	if s.Referenced {
-		add(contract.Access{Key: refersKey(row), Part: contract.PartExistence, Mode: contract.Read})
-		add(contract.Access{Key: refersKey(row), Part: contract.PartRow, Mode: contract.Read})
+		add(execution.Access{Key: refersKey(row), Part: execution.PartExistence, Mode: execution.Read})
+		add(execution.Access{Key: refersKey(row), Part: execution.PartRow, Mode: execution.Read})
 	}
 }

@@ -6,19 +6,19 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract"
-	"aergo/contract/engine"
+	"aergo/contract/aergosql"
+	"aergo/contract/lang"
 	"aergo/contract/relation"
-	"aergo/contract/script"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // HandedOver is the kind and the ID of the rule that keeps rows out which other ledgers have now. A table
 // gets it from a function alone, and never loses it.
-const HandedOver engine.RuleKind = table.HandedOverRule
+const HandedOver lang.RuleKind = table.HandedOverRule
 
 // HasGone is part of the words about a change of a row that another ledger has.
 const HasGone = "handed over to"
@@ -28,19 +28,19 @@ const gonePrefix = string(byte(key.KindSystem)) + "gone"
 // Handover is the rows of a table that another ledger has got.
 type Handover struct {
 	Ledger    string
-	Condition *script.Check // that they meet; its columns are IDs
+	Condition *aergosql.Check // that they meet; its columns are IDs
 }
 
 // NewHandover returns the handover of the rows that meet a condition. It fails as New does.
 func NewHandover(t *relation.Table, ledger, condition string) (Handover, error) {
-	r, err := New(t, engine.Rule{Kind: engine.RuleCheck, Check: condition})
+	r, err := New(t, lang.Rule{Kind: lang.RuleCheck, Check: condition})
 	if err != nil {
 		return Handover{}, err
 	}
 	return Handover{Ledger: ledger, Condition: r.Check}, nil
 }
 
-// Takes says whether a row meets the condition. The error is a *engine.Refusal if that cannot be told.
+// Takes says whether a row meets the condition. The error is a *lang.Refusal if that cannot be told.
 func (h Handover) Takes(row *relation.Row) (bool, error) { return h.Condition.IsTrue(lookAt(row)) }
 
 // Says returns the condition with the names that columns have now.
@@ -79,7 +79,7 @@ func parseHandovers(says [][]byte) (all []Handover) {
 	for ; len(says) >= 2; says = says[2:] {
 		ledger, _ := value.AsText(says[0])
 		text, _ := value.AsText(says[1])
-		if condition, err := script.CompileCheck(string(text)); err == nil {
+		if condition, err := aergosql.CompileCheck(string(text)); err == nil {
 			all = append(all, Handover{Ledger: string(ledger), Condition: condition})
 		}
 	}
@@ -100,10 +100,10 @@ func goneKey(row []byte) []byte {
 }
 
 // declareGone calls add for what says whether the row of a state key has been handed over.
-func (s *Set) declareGone(row []byte, add func(contract.Access)) {
+func (s *Set) declareGone(row []byte, add func(execution.Access)) {
 	if len(s.Handovers) > 0 {
-		add(contract.Access{Key: goneKey(row), Part: contract.PartExistence, Mode: contract.Read})
-		add(contract.Access{Key: goneKey(row), Part: contract.PartRow, Mode: contract.Read})
+		add(execution.Access{Key: goneKey(row), Part: execution.PartExistence, Mode: execution.Read})
+		add(execution.Access{Key: goneKey(row), Part: execution.PartRow, Mode: execution.Read})
 	}
 }
 
@@ -112,7 +112,7 @@ func (h *holding) handovers(before, after *Set, c *change) error {
 	if c.after == nil {
 		isLeaving := before == nil || len(before.Handovers) < len(after.Handovers)
 		if last := after.Handovers[len(after.Handovers)-1]; isLeaving && !last.isByKey(after.Table) {
-			h.gone = append(h.gone, contract.Effect{Key: goneKey(c.key), Row: object.AppendText(nil, last.Ledger)})
+			h.gone = append(h.gone, execution.Effect{Key: goneKey(c.key), Row: object.AppendText(nil, last.Ledger)})
 		}
 		return nil
 	}
@@ -130,7 +130,7 @@ func (h *holding) handovers(before, after *Set, c *change) error {
 
 	for _, to := range after.Handovers {
 		takes, err := to.Takes(rowOf(after, c, c.after))
-		switch refused := new(engine.Refusal); {
+		switch refused := new(lang.Refusal); {
 		case errors.As(err, &refused):
 			h.breaks(c, nil, "it cannot be told whether the row has been %s %s: %s", HasGone, to.Ledger, refused.Words)
 		case err != nil:

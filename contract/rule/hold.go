@@ -7,13 +7,13 @@ import (
 	"strings"
 	"sync"
 
-	"aergo/contract"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/relation"
-	"aergo/contract/table"
-	"aergo/contract/table/roweffect"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/roweffect"
 )
 
 // Broken says which rule a transaction would break, and where.
@@ -77,7 +77,7 @@ type change struct {
 // holding is the look at one outcome.
 type holding struct {
 	book    *Book
-	view    contract.View
+	view    execution.View
 	by      string
 	changes []change
 	schemas map[string]*change
@@ -87,7 +87,7 @@ type holding struct {
 	refers map[string]*count
 	order  []string // of both
 
-	gone  []contract.Effect  // the entries of rows that are handed over
+	gone  []execution.Effect // the entries of rows that are handed over
 	byKey map[string]*change // nil until it is needed
 }
 
@@ -111,7 +111,7 @@ type count struct {
 
 // Hold checks that an outcome leaves all tables to their rules, and adds what changes beside their rows. by
 // is the contract that makes it, empty for none. It returns what is broken, or nil.
-func (b *Book) Hold(view contract.View, out *contract.Outcome, by string) (*Broken, error) {
+func (b *Book) Hold(view execution.View, out *execution.Outcome, by string) (*Broken, error) {
 	h := &holding{book: b, view: view, by: by, schemas: map[string]*change{}, taken: map[string]*claim{}, refers: map[string]*count{}}
 	if err := h.gather(out); err != nil {
 		return nil, err
@@ -139,7 +139,7 @@ func (b *Book) Hold(view contract.View, out *contract.Outcome, by string) (*Brok
 }
 
 // gather finds the rows and schemas that an outcome changes, as they are before and after it.
-func (h *holding) gather(out *contract.Outcome) error {
+func (h *holding) gather(out *execution.Outcome) error {
 	for i := range out.Effects {
 		e := &out.Effects[i]
 		kind, name, tuple, err := key.Split(e.Key)
@@ -147,7 +147,7 @@ func (h *holding) gather(out *contract.Outcome) error {
 			continue // what lies beside tables
 		}
 		before, exists, err := h.view.Row(e.Key)
-		if errors.Is(err, contract.ErrUndeclared) && h.book.AllowsMixed && h.by == "" && e.Kind == contract.EffectFields {
+		if errors.Is(err, execution.ErrUndeclared) && h.book.AllowsMixed && h.by == "" && e.Kind == execution.EffectFields {
 			// In a table without rules an operation declares only its fields. No rule asks more about such a
 			// row than whether it exists afterwards.
 			if kind != key.KindSchema {
@@ -159,7 +159,7 @@ func (h *holding) gather(out *contract.Outcome) error {
 			return err
 		}
 		after, exists, err := roweffect.Apply(nil, before, exists, e)
-		if errors.Is(err, table.ErrRowTooLarge) || errors.Is(err, contract.ErrEffect) {
+		if errors.Is(err, table.ErrRowTooLarge) || errors.Is(err, execution.ErrEffect) {
 			continue // the executor leaves it out for that
 		}
 		if err != nil {
@@ -277,11 +277,11 @@ func (h *holding) row(c *change) error {
 }
 
 // lookAt returns what reads the columns of a row by their IDs. One that is gone is NULL.
-func lookAt(row *relation.Row) func(id string) (engine.Value, error) {
-	return func(id string) (engine.Value, error) {
+func lookAt(row *relation.Row) func(id string) (lang.Value, error) {
+	return func(id string) (lang.Value, error) {
 		at := row.Table.Place(id)
 		if at < 0 {
-			return engine.Value{}, nil
+			return lang.Value{}, nil
 		}
 		return row.Value(at)
 	}
@@ -303,23 +303,23 @@ func (h *holding) checks(set *Set, rules []*Rule, c *change, row *relation.Row) 
 	look := lookAt(row)
 	for _, r := range rules {
 		switch r.Kind {
-		case engine.RuleRequired:
+		case lang.RuleRequired:
 			for _, id := range r.Columns {
 				v, err := look(id)
-				if refused := new(engine.Refusal); errors.As(err, &refused) {
+				if refused := new(lang.Refusal); errors.As(err, &refused) {
 					continue // it is there, and long
 				}
 				if err != nil {
 					return err
 				}
-				if v.Kind() == engine.Null && set.Place(id) >= 0 {
+				if v.Kind() == lang.Null && set.Place(id) >= 0 {
 					h.breaks(c, []string{id}, "%s is required", set.Schema.Names(id)[0])
 					return nil
 				}
 			}
-		case engine.RuleCheck:
+		case lang.RuleCheck:
 			holds, err := r.Check.Holds(look)
-			if refused := new(engine.Refusal); errors.As(err, &refused) {
+			if refused := new(lang.Refusal); errors.As(err, &refused) {
 				h.breaks(c, r.Columns, "%s: %s", r.label(set.Schema), refused.Words)
 				return nil
 			}

@@ -33,31 +33,31 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/engine"
+	"aergo/contract/aergosql"
+	"aergo/contract/lang"
 	"aergo/contract/relation"
-	"aergo/contract/script"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Kinds of rule besides those that AERGOSQL has.
 const (
-	Referenced engine.RuleKind = "referenced"
-	Closed     engine.RuleKind = table.ClosedRule
+	Referenced lang.RuleKind = "referenced"
+	Closed     lang.RuleKind = table.ClosedRule
 )
 
 // Rule is a rule of a table.
 type Rule struct {
 	ID      string
-	Kind    engine.RuleKind
-	Columns []string      // by their IDs; those that a check looks at, too
-	Check   *script.Check // of a check; its columns are IDs
-	Text    string        // of the check
-	Table   string        // that it refers to
-	Default []byte        // encoded
-	By      string        // the contract that has closed the table
+	Kind    lang.RuleKind
+	Columns []string        // by their IDs; those that a check looks at, too
+	Check   *aergosql.Check // of a check; its columns are IDs
+	Text    string          // of the check
+	Table   string          // that it refers to
+	Default []byte          // encoded
+	By      string          // the contract that has closed the table
 	// Handovers are the rows that other ledgers have got, in the order in which they have left.
 	Handovers []Handover
 }
@@ -65,14 +65,14 @@ type Rule struct {
 // maxID leaves room for "rule." in a field's name.
 const maxID = value.MaxNameBytes - 8
 
-// New returns the rule of a table that a definition says. Its error is a *engine.Error or wraps
+// New returns the rule of a table that a definition says. Its error is a *lang.Error or wraps
 // table.ErrNoColumn.
-func New(t *relation.Table, d engine.Rule) (*Rule, error) {
+func New(t *relation.Table, d lang.Rule) (*Rule, error) {
 	r := &Rule{ID: d.Name, Kind: d.Kind, Table: d.Table}
 	id := func(name string) (string, error) {
 		id, ok := t.ID(name)
 		if !ok {
-			return "", &engine.Error{Message: "table " + t.Name + " has no column " + name}
+			return "", &lang.Error{Message: "table " + t.Name + " has no column " + name}
 		}
 		return id, nil
 	}
@@ -84,15 +84,15 @@ func New(t *relation.Table, d engine.Rule) (*Rule, error) {
 		r.Columns = append(r.Columns, c)
 	}
 	switch d.Kind {
-	case engine.RuleDefault:
-		column := slices.IndexFunc(t.Columns, func(c engine.Column) bool { return c.Name == d.Columns[0] })
+	case lang.RuleDefault:
+		column := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == d.Columns[0] })
 		f, err := t.Field(column, d.Default)
 		if err != nil {
 			return nil, fmt.Errorf("default: %w", err)
 		}
 		r.Default = f.Enc
-	case engine.RuleCheck:
-		c, err := script.CompileCheck(d.Check)
+	case lang.RuleCheck:
+		c, err := aergosql.CompileCheck(d.Check)
 		if err != nil {
 			return nil, err
 		}
@@ -102,19 +102,19 @@ func New(t *relation.Table, d engine.Rule) (*Rule, error) {
 			}
 		}
 		if name, alone := c.Column(); alone {
-			at := slices.IndexFunc(t.Columns, func(c engine.Column) bool { return c.Name == name })
+			at := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
 			if at >= 0 && t.Columns[at].Type != "bool" && t.Columns[at].Type != "any" {
-				return nil, &engine.Error{Message: "column " + name + " is no condition", Help: "write what it is compared with: " + name + " > 0"}
+				return nil, &lang.Error{Message: "column " + name + " is no condition", Help: "write what it is compared with: " + name + " > 0"}
 			}
 		}
 		why := c.Never(func(name string) string {
-			return t.Columns[slices.IndexFunc(t.Columns, func(c engine.Column) bool { return c.Name == name })].Type
+			return t.Columns[slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })].Type
 		})
 		if why != "" {
-			return nil, &engine.Error{Message: "check (" + d.Check + ") refuses every row: " + why, Help: "compare columns with values of their own type, or write CAST(" + c.Columns()[0] + " AS DECIMAL)"}
+			return nil, &lang.Error{Message: "check (" + d.Check + ") refuses every row: " + why, Help: "compare columns with values of their own type, or write CAST(" + c.Columns()[0] + " AS DECIMAL)"}
 		}
 		r.Text = c.Renamed(func(name string) string { c, _ := t.ID(name); return c })
-		if r.Check, err = script.CompileCheck(r.Text); err != nil {
+		if r.Check, err = aergosql.CompileCheck(r.Text); err != nil {
 			return nil, err
 		}
 		r.Columns = r.Check.Columns()
@@ -128,7 +128,7 @@ func New(t *relation.Table, d engine.Rule) (*Rule, error) {
 // name returns an ID that says the whole rule.
 func (r *Rule) name() string {
 	parts := []string{string(r.Kind)}
-	if r.Kind == engine.RuleCheck {
+	if r.Kind == lang.RuleCheck {
 		parts = append(parts, r.Text)
 	} else {
 		parts = append(parts, r.Columns...)
@@ -152,7 +152,7 @@ func (r *Rule) Field() value.Field {
 	}
 	says := [][]byte{text(string(r.Kind))}
 	switch r.Kind {
-	case engine.RuleCheck:
+	case lang.RuleCheck:
 		says = append(says, text(r.Text))
 	case Closed:
 		says = append(says, text(r.By))
@@ -165,7 +165,7 @@ func (r *Rule) Field() value.Field {
 	if r.Table != "" {
 		says = append(says, text(r.Table))
 	}
-	if r.Kind == engine.RuleDefault {
+	if r.Kind == lang.RuleDefault {
 		says = append(says, r.Default)
 	}
 	return value.Field{Name: r.ID, Enc: value.AppendList(nil, says...)}
@@ -182,7 +182,7 @@ func Parse(f value.Field) (*Rule, error) {
 		s, _ := value.AsText(says[i])
 		return string(s)
 	}
-	if r.Kind = engine.RuleKind(text(0)); len(says) > 1 {
+	if r.Kind = lang.RuleKind(text(0)); len(says) > 1 {
 		for c := range value.Elements(says[1]) {
 			s, _ := value.AsText(c)
 			r.Columns = append(r.Columns, string(s))
@@ -190,18 +190,18 @@ func Parse(f value.Field) (*Rule, error) {
 	}
 	sound := len(r.Columns) > 0
 	switch r.Kind {
-	case engine.RuleRequired, engine.RuleUnique:
-	case engine.RuleReferences:
+	case lang.RuleRequired, lang.RuleUnique:
+	case lang.RuleReferences:
 		r.Table = text(2)
 		sound = sound && key.CheckTable(r.Table) == nil
-	case engine.RuleDefault:
+	case lang.RuleDefault:
 		if sound = sound && len(says) == 3; sound {
 			r.Default = says[2]
 		}
-	case engine.RuleCheck:
+	case lang.RuleCheck:
 		r.Text = text(1)
 		var err error
-		if r.Check, err = script.CompileCheck(r.Text); err != nil {
+		if r.Check, err = aergosql.CompileCheck(r.Text); err != nil {
 			return nil, fmt.Errorf("rule %q: %w: %w", r.ID, object.ErrMalformed, err)
 		}
 		r.Columns, sound = r.Check.Columns(), true
@@ -231,11 +231,11 @@ func (r *Rule) Says(s *table.Schema) string {
 	}
 	list := strings.Join(names, ", ")
 	switch r.Kind {
-	case engine.RuleCheck:
+	case lang.RuleCheck:
 		return "check (" + r.Check.Renamed(name) + ")"
-	case engine.RuleReferences:
+	case lang.RuleReferences:
 		return list + " refers to " + r.Table
-	case engine.RuleDefault:
+	case lang.RuleDefault:
 		return list + " is " + string(value.AppendPlain(nil, r.Default)) + " by default"
 	case Closed:
 		return "closed by contract " + r.By
@@ -287,15 +287,15 @@ func Of(name string, s *table.Schema) *Set {
 }
 
 // values returns what a row has in the columns of a rule, and whether it has something in each.
-func (s *Set) values(r *Rule, row *relation.Row) ([]engine.Value, bool, error) {
-	out := make([]engine.Value, len(r.Columns))
+func (s *Set) values(r *Rule, row *relation.Row) ([]lang.Value, bool, error) {
+	out := make([]lang.Value, len(r.Columns))
 	for i, id := range r.Columns {
 		at := s.Place(id)
 		if at < 0 {
 			return nil, false, nil // its column is gone
 		}
 		v, err := row.Value(at)
-		if err != nil || v.Kind() == engine.Null {
+		if err != nil || v.Kind() == lang.Null {
 			return nil, false, err
 		}
 		out[i] = v
@@ -324,7 +324,7 @@ const (
 // entriesOf returns what the rules that only picks keep beside a row.
 func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out entries, err error) {
 	for _, r := range s.Rules {
-		if r.Kind != engine.RuleUnique && r.Kind != engine.RuleReferences || only != nil && !only(r) {
+		if r.Kind != lang.RuleUnique && r.Kind != lang.RuleReferences || only != nil && !only(r) {
 			continue
 		}
 		values, all, err := s.values(r, row)
@@ -334,7 +334,7 @@ func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out entries, 
 		if !all {
 			continue
 		}
-		if r.Kind == engine.RuleUnique {
+		if r.Kind == lang.RuleUnique {
 			out.unique = append(out.unique, entry{key: s.uniqueKey(r, values), rule: r})
 			continue
 		}
@@ -352,7 +352,7 @@ func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out entries, 
 }
 
 // uniqueKey returns the key of the entry for values of a unique rule.
-func (s *Set) uniqueKey(r *Rule, values []engine.Value) []byte {
+func (s *Set) uniqueKey(r *Rule, values []lang.Value) []byte {
 	b := object.AppendText(object.AppendText(nil, s.Name), r.ID)
 	for _, v := range values {
 		b = v.Identity(b)
@@ -367,15 +367,15 @@ func refersKey(row []byte) []byte {
 }
 
 // referredKey returns the key of the row that values refer to: texts and whole numbers, as keys write them.
-func referredKey(values []engine.Value) ([]byte, bool, error) {
-	t := &relation.Table{Table: &engine.Table{}}
+func referredKey(values []lang.Value) ([]byte, bool, error) {
+	t := &relation.Table{Table: &lang.Table{}}
 	return t.Tuple(values)
 }
 
 // WithDefaults adds to the fields of a new row what the table's columns hold that nobody has named.
 func (s *Set) WithDefaults(fields []value.Field, named []string) []value.Field {
 	for _, r := range s.Rules {
-		if r.Kind != engine.RuleDefault || value.KindOf(r.Default) == value.KindNull || slices.Contains(named, s.Schema.Names(r.Columns[0])[0]) {
+		if r.Kind != lang.RuleDefault || value.KindOf(r.Default) == value.KindNull || slices.Contains(named, s.Schema.Names(r.Columns[0])[0]) {
 			continue
 		}
 		if !slices.ContainsFunc(fields, func(f value.Field) bool { return f.Name == r.Columns[0] }) {

@@ -6,21 +6,21 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/relation"
 	"aergo/contract/rule"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 var (
-	required   = engine.Rule{Kind: engine.RuleRequired, Columns: []string{"n"}}
-	positive   = engine.Rule{Kind: engine.RuleCheck, Check: "n > 0"}
-	unique     = engine.Rule{Kind: engine.RuleUnique, Columns: []string{"n"}}
-	references = engine.Rule{Kind: engine.RuleReferences, Columns: []string{"team"}, Table: "teams"}
+	required   = lang.Rule{Kind: lang.RuleRequired, Columns: []string{"n"}}
+	positive   = lang.Rule{Kind: lang.RuleCheck, Check: "n > 0"}
+	unique     = lang.Rule{Kind: lang.RuleUnique, Columns: []string{"n"}}
+	references = lang.Rule{Kind: lang.RuleReferences, Columns: []string{"team"}, Table: "teams"}
 )
 
 func schema() *table.Schema {
@@ -33,7 +33,7 @@ func schema() *table.Schema {
 
 // ledger is a state in memory. Rules ask a view for nothing but rows.
 type ledger struct {
-	contract.View
+	execution.View
 	t    *testing.T
 	book rule.Book
 	rows map[string][]byte
@@ -60,8 +60,8 @@ func (l *ledger) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error
 }
 
 // hold applies effects that keep the rules, and otherwise returns the words about what they break.
-func (l *ledger) hold(by string, effects ...contract.Effect) string {
-	out := contract.Outcome{Effects: effects}
+func (l *ledger) hold(by string, effects ...execution.Effect) string {
+	out := execution.Outcome{Effects: effects}
 	broken, err := l.book.Hold(l, &out, by)
 	must.Do(l.t, err)
 	if broken != nil {
@@ -69,7 +69,7 @@ func (l *ledger) hold(by string, effects ...contract.Effect) string {
 	}
 
 	for _, e := range out.Effects {
-		if l.rows[string(e.Key)] = e.Row; e.Kind == contract.EffectDelete {
+		if l.rows[string(e.Key)] = e.Row; e.Kind == execution.EffectDelete {
 			delete(l.rows, string(e.Key))
 		}
 	}
@@ -86,10 +86,10 @@ func (l *ledger) define(name string, rules ...*rule.Rule) string {
 	must.Do(l.t, err)
 	row, err := table.AppendRow(nil, s.Fields())
 	must.Do(l.t, err)
-	return l.hold("", contract.Effect{Key: k, Kind: contract.EffectPut, Row: row})
+	return l.hold("", execution.Effect{Key: k, Kind: execution.EffectPut, Row: row})
 }
 
-func (l *ledger) rule(d engine.Rule) *rule.Rule {
+func (l *ledger) rule(d lang.Rule) *rule.Rule {
 	r, err := rule.New(relation.Of("t", schema()), d)
 	must.Do(l.t, err)
 	return r
@@ -97,17 +97,17 @@ func (l *ledger) rule(d engine.Rule) *rule.Rule {
 
 // do runs a transaction, such as `t a {"n":1} + t b`. A row without fields is deleted.
 func (l *ledger) do(by, transaction string) string {
-	var effects []contract.Effect
+	var effects []execution.Effect
 	for op := range strings.SplitSeq(transaction, " + ") {
 		words := strings.Fields(op)
 		k, err := key.Row(words[0], key.Text(words[1]))
 		must.Do(l.t, err)
 
-		e := contract.Effect{Key: k, Kind: contract.EffectDelete}
+		e := execution.Effect{Key: k, Kind: execution.EffectDelete}
 		if len(words) > 2 {
 			fields, err := value.ParseJSONObject([]byte(words[2]))
 			must.Do(l.t, err)
-			e.Kind = contract.EffectPut
+			e.Kind = execution.EffectPut
 			e.Row, err = table.AppendRow(nil, fields)
 			must.Do(l.t, err)
 		}
@@ -126,7 +126,7 @@ func (l *ledger) want(what, got, want string) {
 func TestRowsAreHeldToRules(t *testing.T) {
 	const taken, noTeam = "t: there is a row with this n already", "t: there is no row in teams with this team"
 	for _, c := range []struct {
-		rule  engine.Rule
+		rule  lang.Rule
 		steps [][2]string // a transaction, and what it breaks
 	}{
 		{required, [][2]string{{`t a {"n":0}`}, {`t b {}`, "t: n is required"}, {`t a {"n":null}`, "t: n is required"}, {`t a`}}},
@@ -195,7 +195,7 @@ func TestOnlyItsContractChangesAClosedTable(t *testing.T) {
 
 func TestRulesThatMakeNoSenseAreRefused(t *testing.T) {
 	for check, want := range map[string]string{"m > 0": "has no column m", "n": "is no condition", "team > 0": "refuses every row"} {
-		_, err := rule.New(relation.Of("t", schema()), engine.Rule{Kind: engine.RuleCheck, Check: check})
+		_, err := rule.New(relation.Of("t", schema()), lang.Rule{Kind: lang.RuleCheck, Check: check})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("check (%s): %v, want %q", check, err, want)
 		}

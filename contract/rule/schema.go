@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"slices"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/relation"
-	"aergo/contract/table"
 	"aergo/repo/state/key"
+	"aergo/table"
 )
 
 // schema holds all rows of a table to rules that it gets, and forgets what those that go have kept.
@@ -34,15 +34,15 @@ func (h *holding) schema(c *change) error {
 	}
 	var fresh, gone []*Rule
 	if after != nil {
-		fresh = slices.DeleteFunc(slices.Clone(after.Rules), func(r *Rule) bool { return r.Kind == engine.RuleDefault || has(before, r) })
+		fresh = slices.DeleteFunc(slices.Clone(after.Rules), func(r *Rule) bool { return r.Kind == lang.RuleDefault || has(before, r) })
 	}
 	if before != nil {
 		gone = slices.DeleteFunc(slices.Clone(before.Rules), func(r *Rule) bool {
-			return r.Kind != engine.RuleUnique && r.Kind != engine.RuleReferences || has(after, r)
+			return r.Kind != lang.RuleUnique && r.Kind != lang.RuleReferences || has(after, r)
 		})
 	}
 	for _, r := range fresh {
-		if r.Kind != engine.RuleReferences {
+		if r.Kind != lang.RuleReferences {
 			continue
 		}
 		if _, other, err := h.sets(r.Table); err != nil || other == nil || !other.Referenced || len(other.Key) != len(r.Columns) {

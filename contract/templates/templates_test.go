@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"aergo/contract/cases"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/languages"
 	"aergo/contract/templates"
 )
@@ -37,7 +37,7 @@ func sourceOf(t *testing.T, template, name string) string {
 	return source
 }
 
-func compile(t *testing.T, source string) engine.Program {
+func compile(t *testing.T, source string) lang.Program {
 	t.Helper()
 	language, _ := languages.Of(2).For(source)
 	p, err := language.Compile(source)
@@ -56,7 +56,7 @@ func TestCases(t *testing.T) {
 			if result := hold(t, "it's renamed", source); len(result.Missed) > 0 {
 				t.Errorf("no case reaches the lines %v", result.Missed)
 			}
-			if warnings := compile(t, source).(engine.Inspector).Inspect(); len(warnings) > 0 {
+			if warnings := compile(t, source).(lang.Inspector).Inspect(); len(warnings) > 0 {
 				t.Errorf("warnings: %v", warnings)
 			}
 		})

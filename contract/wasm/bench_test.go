@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/wasm/machine"
+	"aergo/contract/wasm/interp"
 	"aergo/contract/wasm/meter"
 	"aergo/internal/test/modules"
 )
@@ -35,7 +35,7 @@ func dense(code string, price, count int) string {
 // BenchmarkHostile looks for the dearest step.
 func BenchmarkHostile(b *testing.B) {
 	b.Run("AERGOSQL", func(b *testing.B) {
-		w := newWorld(b, machine.Interpreter)
+		w := newWorld(b, interp.Interpreter)
 		w.set("a", `CREATE FUNCTION execute(msg TEXT) AS LET n = 0; FOR i IN 1..100000000 LOOP LET n = n + i; END LOOP; END;`)
 		timeOfSteps(b, w, "", "a")
 	})
@@ -58,7 +58,7 @@ func BenchmarkHostile(b *testing.B) {
 		"calls": calling.String(), "locals": locals.String(), "functions": dense("", 1, 15000), "elements": elements.String(),
 	} {
 		b.Run(name, func(b *testing.B) {
-			w := newWorld(b, machine.Interpreter)
+			w := newWorld(b, interp.Interpreter)
 			w.set("a", m)
 			timeOfSteps(b, w, "", "a")
 		})
@@ -67,7 +67,7 @@ func BenchmarkHostile(b *testing.B) {
 	// More modules than are kept, so that each call loads one.
 	for code, price := range map[string]int{"\x20\x00\x1a": 2, "\x20\x00\x0d\x00": 6} {
 		b.Run(fmt.Sprintf("loading %x", code), func(b *testing.B) {
-			w, names := newWorld(b, machine.Interpreter), []string{}
+			w, names := newWorld(b, interp.Interpreter), []string{}
 			w.steps = 2_000_000
 			for i := range 4 {
 				names = append(names, fmt.Sprint("a", i))

@@ -7,31 +7,31 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"aergo/contract"
-	"aergo/contract/engine"
-	"aergo/contract/wasm/machine"
+	"aergo/contract/lang"
+	"aergo/contract/wasm/interp"
+	"aergo/table/execution"
 )
 
 // Ledger is what a module needs of a ledger, beside what all languages do.
 type Ledger interface {
-	engine.Ledger
+	lang.Ledger
 
 	// Session returns that of the transaction. No Revert changes it.
 	Session() *Session
 	// Lineage returns that of the repository: what all its clones have in common, and no other repository.
 	Lineage() [32]byte
 	// Offers returns the interface of a contract, nil if there is none.
-	Offers(contract string) (*engine.Interface, error)
+	Offers(contract string) (*lang.Interface, error)
 	// Emitted returns the events since a mark. The caller must not change them.
-	Emitted(since engine.Mark) []contract.Event
+	Emitted(since lang.Mark) []execution.Event
 	// First returns the first row, or the last, whose key is a text that is not below from and below to; nil
 	// if there is none. The key of the table is one column. passed counts the rows on the way that the call
 	// has deleted.
-	First(t *engine.Table, from, to string, last bool) (row engine.Row, passed int, err error)
+	First(t *lang.Table, from, to string, last bool) (row lang.Row, passed int, err error)
 }
 
 // Session is the modules that a transaction has paid for loading.
-type Session = machine.Session
+type Session = interp.Session
 
 // StepFuel is how much fuel, and so how many plain instructions, a step is worth.
 const StepFuel = 8
@@ -59,48 +59,48 @@ type call struct {
 	replies int   // that wait for each other
 }
 
-// Run implements engine.Program. The ledger has to be a Ledger.
-func (p *program) Run(l engine.Ledger, in engine.Invocation) (engine.Value, int, error) {
+// Run implements lang.Program. The ledger has to be a Ledger.
+func (p *program) Run(l lang.Ledger, in lang.Invocation) (lang.Value, int, error) {
 	c := &call{Ledger: l.(Ledger), program: p, fuel: int64(in.Steps) * StepFuel}
 	answer, err := c.run(in.Function, in.Args)
 	switch {
-	case errors.Is(err, machine.ErrFuel): // one more than it may take tells those who wait for it that nobody catches this
-		return answer, in.Steps + 1, engine.Refuse("%s %d steps", engine.TooManySteps, in.Steps)
-	case errors.Is(err, machine.ErrStack):
-		err = engine.Refuse("the module's functions call each other too deeply")
-	case errors.Is(err, machine.ErrTrap):
-		err = engine.Refuse("the module has trapped")
+	case errors.Is(err, interp.ErrFuel): // one more than it may take tells those who wait for it that nobody catches this
+		return answer, in.Steps + 1, lang.Refuse("%s %d steps", lang.TooManySteps, in.Steps)
+	case errors.Is(err, interp.ErrStack):
+		err = lang.Refuse("the module's functions call each other too deeply")
+	case errors.Is(err, interp.ErrTrap):
+		err = lang.Refuse("the module has trapped")
 	}
 	return answer, in.Steps - c.stepsLeft(), err
 }
 
 func (c *call) stepsLeft() int { return int(c.fuel / StepFuel) }
 
-// pay counts steps. The error is machine.ErrFuel.
+// pay counts steps. The error is interp.ErrFuel.
 func (c *call) pay(steps int) error {
 	if c.fuel -= int64(steps) * StepFuel; c.fuel < 0 {
-		return machine.ErrFuel
+		return interp.ErrFuel
 	}
 	return nil
 }
 
 // run runs a function of the contract.
-func (c *call) run(f *engine.Function, args []engine.Value) (engine.Value, error) {
+func (c *call) run(f *lang.Function, args []lang.Value) (lang.Value, error) {
 	switch {
 	case len(args) == len(f.Parameters):
 	case f.Name == pay:
-		return engine.Value{}, engine.Refuse("pay takes two arguments: a message in JSON, and funds such as 5gold")
+		return lang.Value{}, lang.Refuse("pay takes two arguments: a message in JSON, and funds such as 5gold")
 	default:
-		return engine.Value{}, engine.Refuse("%s takes one argument: a message in JSON", f.Name)
+		return lang.Value{}, lang.Refuse("%s takes one argument: a message in JSON", f.Name)
 	}
 	for i, a := range args {
 		if _, isText := a.AsText(); !isText {
-			return engine.Value{}, engine.Refuse("%s of %s must be a text, not %s", f.Parameters[i].Name, f.Name, a.Kind())
+			return lang.Value{}, lang.Refuse("%s of %s must be a text, not %s", f.Parameters[i].Name, f.Name, a.Kind())
 		}
 	}
 	inputs, err := c.inputs(f.Name, args)
 	if err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 
 	var data []byte
@@ -110,13 +110,13 @@ func (c *call) run(f *engine.Function, args []engine.Value) (engine.Value, error
 		data, err = c.act(entryOf(f.Name), inputs...)
 	}
 	if data == nil || err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 	return valueOf(data), nil
 }
 
 // inputs returns what the entry point of a function takes behind its environment.
-func (c *call) inputs(function string, args []engine.Value) ([][]byte, error) {
+func (c *call) inputs(function string, args []lang.Value) ([][]byte, error) {
 	caller, err := c.Caller()
 	if err != nil {
 		return nil, err
@@ -127,7 +127,7 @@ func (c *call) inputs(function string, args []engine.Value) ([][]byte, error) {
 	switch function {
 	case sudo:
 		if c.Member(sender).Permission.Text() != "admin" {
-			return nil, engine.Refuse("only an administrator can call sudo")
+			return nil, lang.Refuse("only an administrator can call sudo")
 		}
 		return [][]byte{message}, nil
 	case query:
@@ -172,9 +172,9 @@ func (c *call) enter(entry string, inputs [][]byte, answer any) error {
 	isJSON := json.Unmarshal(text, &result) == nil
 	switch {
 	case isJSON && result.Error != nil:
-		return engine.Refuse("%s", *result.Error)
+		return lang.Refuse("%s", *result.Error)
 	case !isJSON || json.Unmarshal(result.Ok, answer) != nil:
-		return engine.Refuse("%s does not return a valid CosmWasm result", entry)
+		return lang.Refuse("%s does not return a valid CosmWasm result", entry)
 	}
 	return nil
 }
@@ -189,16 +189,16 @@ func encode(v any) []byte {
 }
 
 // valueOf returns bytes as a text if they are one, so that people and SQL can read it.
-func valueOf(data []byte) engine.Value {
+func valueOf(data []byte) lang.Value {
 	s := string(data)
 	if utf8.ValidString(s) && !strings.Contains(s, "\x00") {
-		return engine.OfText(s)
+		return lang.OfText(s)
 	}
-	return engine.OfBytes(s)
+	return lang.OfBytes(s)
 }
 
 // refusalOf returns an error as a refusal, or nil if it is not one.
-func refusalOf(err error) *engine.Refusal {
-	refusal, _ := errors.AsType[*engine.Refusal](err)
+func refusalOf(err error) *lang.Refusal {
+	refusal, _ := errors.AsType[*lang.Refusal](err)
 	return refusal
 }

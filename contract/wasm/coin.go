@@ -4,8 +4,8 @@ import (
 	"math/big"
 	"strings"
 
-	"aergo/contract/engine"
-	"aergo/contract/exact"
+	"aergo/contract/lang"
+	"aergo/table/decimal"
 )
 
 // coin is some tokens. Its denomination is the name of a contract with the functions of ERC-20, which is its
@@ -18,16 +18,16 @@ type coin struct {
 const digits = "0123456789"
 
 // amount returns how many tokens a coin is, and refuses one that is no Uint128 of something with a name.
-func (k coin) amount() (engine.Value, error) {
+func (k coin) amount() (lang.Value, error) {
 	const bits, mostDigits = 128, 39
 	isWhole := k.Amount != "" && len(k.Amount) <= mostDigits && strings.Trim(k.Amount, digits) == ""
 	isNamed := k.Denom != "" && strings.TrimLeft(k.Denom, digits) == k.Denom && !strings.Contains(k.Denom, ",")
 	if isWhole && isNamed {
 		if n, _ := new(big.Int).SetString(k.Amount, 10); n.BitLen() <= bits {
-			return engine.OfExact(exact.OfBig(n, 0)), nil
+			return lang.OfExact(decimal.OfBig(n, 0)), nil
 		}
 	}
-	return engine.Value{}, engine.Refuse("a coin is a whole number below 2^128 and the name of a token's contract, such as 5gold")
+	return lang.Value{}, lang.Refuse("a coin is a whole number below 2^128 and the name of a token's contract, such as 5gold")
 }
 
 // formatCoins returns coins as people write them: 5gold,20silver.
@@ -64,7 +64,7 @@ func (c *call) move(coins []coin, function string, addresses ...string) error {
 			return err
 		}
 		if !answer.IsTrue() {
-			return engine.Refuse("%s.%s does not answer TRUE", k.Denom, function)
+			return lang.Refuse("%s.%s does not answer TRUE", k.Denom, function)
 		}
 	}
 	return nil
@@ -82,9 +82,9 @@ func (c *call) count(denom, function string, addresses ...string) ([]byte, error
 	return encode(object{"amount": k}), err
 }
 
-func textsOf(texts []string) (values []engine.Value) {
+func textsOf(texts []string) (values []lang.Value) {
 	for _, text := range texts {
-		values = append(values, engine.OfText(text))
+		values = append(values, lang.OfText(text))
 	}
 	return values
 }

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/wasm"
-	"aergo/contract/wasm/machine"
+	"aergo/contract/wasm/interp"
 	"aergo/internal/test/modules"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -92,7 +92,7 @@ func TestPacking(t *testing.T) {
 }
 
 func TestEntryPoints(t *testing.T) {
-	w := newWorld(t, machine.Interpreter)
+	w := newWorld(t, interp.Interpreter)
 	w.set("a", modules.Puppet)
 	w.refuses("a.instantiate has to run first", "a.execute", "")
 	w.caller = "ben"
@@ -121,7 +121,7 @@ func TestEntryPoints(t *testing.T) {
 
 // Steps are part of what blocks mean.
 func TestStepsAreFixed(t *testing.T) {
-	for _, engine := range []machine.Engine{machine.Interpreter, machine.Compiler} {
+	for _, engine := range []interp.Engine{interp.Interpreter, interp.Compiler} {
 		w := newWorld(t, engine)
 		m := bare("").String()
 		w.set("bare", m)
@@ -144,7 +144,7 @@ func TestStepsAreFixed(t *testing.T) {
 
 // An engine sets each element anew for each instance, which takes about a step's time.
 func TestElementsArePaid(t *testing.T) {
-	w, m := newWorld(t, machine.Interpreter), bare("")
+	w, m := newWorld(t, interp.Interpreter), bare("")
 	m.Table = "\x01" + modules.Number(2500) + modules.Number(2500)
 	m.Elements = slices.Repeat([]string{"\x00\x41\x00\x0b" + modules.Sized(strings.Repeat("\x00", 2500))}, 4)
 	w.set("a", m.String())
@@ -161,7 +161,7 @@ func TestStorage(t *testing.T) {
 	w.answers("\x01é%6", "a.query", "names")
 
 	var rows []string
-	must.Do(t, w.rt.Select(w, "a_store", []string{"key", "value"}, func(v []engine.Value) { rows = append(rows, v[0].String()+" "+v[1].String()) }))
+	must.Do(t, w.rt.Select(w, "a_store", []string{"key", "value"}, func(v []lang.Value) { rows = append(rows, v[0].String()+" "+v[1].String()) }))
 	if want := []string{`'%01~c3~a9%25' '{"n":1}'`, "'bb' '6'", "'c' '5'", "'~7e' '3'"}; !slices.Equal(rows, want) {
 		t.Errorf("the table has %q", rows)
 	}
@@ -218,7 +218,7 @@ func TestAHostileModuleIsRefused(t *testing.T) {
 		"a query has 131073":  bare(c(48)+"\x10\x00\x1a", modules.Function{Name: "query_chain", Parameters: i32, Results: i32}),
 		"BLS12-381":           bare(c(0)+c(0)+"\x10\x00\x1a", modules.Function{Name: "bls12_381_aggregate_g1", Parameters: i32 + i32, Results: i32}),
 	} {
-		w := newWorld(t, machine.Interpreter)
+		w := newWorld(t, interp.Interpreter)
 		w.set("a", m.String())
 		w.refuses(words, "a.execute", "")
 	}

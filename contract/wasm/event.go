@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/contract"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
+	"aergo/table/execution"
 )
 
 // event is an event of CosmWasm. The ledger has it under the name wasm, or wasm- and its type, with one value
@@ -34,7 +34,7 @@ func (c *call) emit(r *response) error {
 	}
 	for _, e := range r.Events {
 		if e.Type == "" || len(e.Type) > maxTypeBytes {
-			return engine.Refuse("the type of an event has 1 to %d bytes", maxTypeBytes)
+			return lang.Refuse("the type of an event has 1 to %d bytes", maxTypeBytes)
 		}
 		if err := c.emitOne(eventName+"-"+e.Type, e.Attributes); err != nil {
 			return err
@@ -44,13 +44,13 @@ func (c *call) emit(r *response) error {
 }
 
 func (c *call) emitOne(name string, attributes []attribute) (err error) {
-	values := make([]engine.Value, len(attributes))
+	values := make([]lang.Value, len(attributes))
 	for i, a := range attributes {
 		// Keys with _ in front are the chain's: a reply must be able to trust _contract_address.
 		if a.Key == "" || a.Key[0] == '_' {
-			return engine.Refuse("the key of an attribute is empty, or begins with _")
+			return lang.Refuse("the key of an attribute is empty, or begins with _")
 		}
-		if values[i], err = engine.OfList([]engine.Value{engine.OfText(a.Key), engine.OfText(a.Value)}); err != nil {
+		if values[i], err = lang.OfList([]lang.Value{lang.OfText(a.Key), lang.OfText(a.Value)}); err != nil {
 			return err
 		}
 	}
@@ -59,7 +59,7 @@ func (c *call) emitOne(name string, attributes []attribute) (err error) {
 
 // eventsOf returns events of the ledger as a reply gets them. The values of other languages have their places
 // as keys, from 1.
-func eventsOf(emitted []contract.Event) []event {
+func eventsOf(emitted []execution.Event) []event {
 	all := make([]event, len(emitted))
 	for i, e := range emitted {
 		isModules := e.Name == eventName || strings.HasPrefix(e.Name, eventName+"-")
@@ -69,7 +69,7 @@ func eventsOf(emitted []contract.Event) []event {
 		}
 
 		for place, enc := range e.Values {
-			v, _ := engine.OfAny(enc) // it was such a value
+			v, _ := lang.OfAny(enc) // it was such a value
 			a := attribute{strconv.Itoa(place + 1), v.Plain()}
 			if pair := elementsOf(v); isModules && len(pair) == 2 && !strings.HasPrefix(pair[0].Text(), "_") {
 				a = attribute{pair[0].Plain(), pair[1].Plain()}
@@ -81,9 +81,9 @@ func eventsOf(emitted []contract.Event) []event {
 }
 
 // elementsOf returns the elements of a list, as far as a program can look at them, and none of another value.
-func elementsOf(v engine.Value) (all []engine.Value) {
+func elementsOf(v lang.Value) (all []lang.Value) {
 	if v.HasElements() {
-		_ = v.Elements(0, func(element engine.Value) (bool, error) {
+		_ = v.Elements(0, func(element lang.Value) (bool, error) {
 			all = append(all, element)
 			return true, nil
 		})

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/wasm/meter"
 )
 
@@ -56,7 +56,7 @@ func importOf(name string) (imported, bool) {
 }
 
 func noBLS(*instance, []uint64) (uint64, error) {
-	return 0, engine.Refuse("BLS12-381 is not supported")
+	return 0, lang.Refuse("BLS12-381 is not supported")
 }
 
 // resolve returns the functions that a module imports.
@@ -86,7 +86,7 @@ func (in *instance) serve(place int, stack []uint64) error {
 		return err
 	}
 	if in.isAllocating && f.result != 0 { // which might allocate in turn, without end
-		return engine.Refuse("the module calls %s while it allocates", in.module.Imports[place].Name)
+		return lang.Refuse("the module calls %s while it allocates", in.module.Imports[place].Name)
 	}
 
 	result, err := f.run(in, stack[:f.pointers])
@@ -100,5 +100,5 @@ func (in *instance) abort(args []uint64) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return 0, engine.Refuse("%s", bytes.ToValidUTF8(words, []byte("?")))
+	return 0, lang.Refuse("%s", bytes.ToValidUTF8(words, []byte("?")))
 }

@@ -4,15 +4,15 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"aergo/contract/engine"
-	"aergo/contract/wasm/machine"
+	"aergo/contract/lang"
+	"aergo/contract/wasm/interp"
 )
 
 // instance is an entry point under way. Bytes pass between it and its module in regions: an offset, a
 // capacity and a length, of 32 bits each, in the module's memory.
 type instance struct {
 	*call
-	running      *machine.Instance
+	running      *interp.Instance
 	isQuery      bool
 	isAllocating bool
 	iterators    []iterator
@@ -58,7 +58,7 @@ func (in *instance) region(pointer uint64) (room, length []byte, err error) {
 }
 
 func badRegion() error {
-	return engine.Refuse("the module names a region that is not in its memory, or too small")
+	return lang.Refuse("the module names a region that is not in its memory, or too small")
 }
 
 // take returns a copy of what a region holds, and refuses more than so many bytes.
@@ -69,7 +69,7 @@ func (in *instance) take(pointer uint64, most int, what string) ([]byte, error) 
 	}
 	n := int(binary.LittleEndian.Uint32(length))
 	if n > most {
-		return nil, engine.Refuse("%s has %d bytes, and the limit is %d", what, n, most)
+		return nil, lang.Refuse("%s has %d bytes, and the limit is %d", what, n, most)
 	}
 	if err := in.pay(n / bytesPerStep); err != nil {
 		return nil, err

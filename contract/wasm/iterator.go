@@ -1,6 +1,6 @@
 package wasm
 
-import "aergo/contract/engine"
+import "aergo/contract/lang"
 
 // iterator is the keys that a scan has yet to come to: from the first bound on, and below the second.
 type iterator struct {
@@ -13,7 +13,7 @@ func (in *instance) scan(args []uint64) (uint64, error) {
 	const ascending, descending = 1, 2
 	order := args[2]
 	if order != ascending && order != descending {
-		return 0, engine.Refuse("%d is not a valid order for a scan", order)
+		return 0, lang.Refuse("%d is not a valid order for a scan", order)
 	}
 
 	it := iterator{[2]string{"", aboveAllKeys}, order == descending}
@@ -36,7 +36,7 @@ func (in *instance) scan(args []uint64) (uint64, error) {
 // advance returns the next place of an iterator, which has no row at the end.
 func (in *instance) advance(number uint64) (at place, err error) {
 	if number == 0 || number > uint64(len(in.iterators)) {
-		return at, engine.Refuse("there is no iterator %d", number)
+		return at, lang.Refuse("there is no iterator %d", number)
 	}
 	it := &in.iterators[number-1]
 	if at.table, err = in.open(in.program.Tables[0].Name); err != nil {

@@ -4,7 +4,7 @@
 // that is fixed for ever.
 //
 // The package refuses to know WebAssembly's instructions, which are package meter's, and its engines, which
-// are package machine's.
+// are package interp's.
 package wasm
 
 import (
@@ -14,8 +14,8 @@ import (
 	"io"
 	"strings"
 
-	"aergo/contract/engine"
-	"aergo/contract/wasm/machine"
+	"aergo/contract/lang"
+	"aergo/contract/wasm/interp"
 	"aergo/contract/wasm/meter"
 )
 
@@ -26,17 +26,17 @@ const (
 	maxRatio       = 8         // of the two: whoever has others validate a module has sent a good part of it
 )
 
-// Language implements engine.Language and engine.Packer. The zero Language is ready, and safe for concurrent
+// Language implements lang.Language and lang.Packer. The zero Language is ready, and safe for concurrent
 // use.
-type Language struct{ Machine machine.Machine }
+type Language struct{ Machine interp.Machine }
 
 // IsModule says whether a source is meant to be a module.
 func IsModule(source string) bool { return strings.HasPrefix(source, meter.Magic) }
 
-// Recognizes implements engine.Language.
+// Recognizes implements lang.Language.
 func (*Language) Recognizes(source string) bool { return IsModule(source) }
 
-// Pack implements engine.Packer, by DEFLATE.
+// Pack implements lang.Packer, by DEFLATE.
 func (*Language) Pack(source string) ([]byte, error) {
 	var out bytes.Buffer
 	for _, level := range [...]int{flate.DefaultCompression, flate.HuffmanOnly} { // the second takes a bit or more for a byte
@@ -48,12 +48,12 @@ func (*Language) Pack(source string) ([]byte, error) {
 		}
 	}
 	if out.Len() > MaxPackedBytes {
-		return nil, &engine.Error{Message: fmt.Sprintf("the module is compressed to %d bytes, and the limit is %d", out.Len(), MaxPackedBytes), Help: helpBuild}
+		return nil, &lang.Error{Message: fmt.Sprintf("the module is compressed to %d bytes, and the limit is %d", out.Len(), MaxPackedBytes), Help: helpBuild}
 	}
 	return out.Bytes(), nil
 }
 
-// Unpack implements engine.Packer.
+// Unpack implements lang.Packer.
 func (*Language) Unpack(packed []byte) (string, bool) {
 	var source strings.Builder
 	most := min(maxRatio*len(packed), MaxBytes)
@@ -63,8 +63,8 @@ func (*Language) Unpack(packed []byte) (string, bool) {
 
 const helpBuild = "build it with cosmwasm-std 1 to 3, by cargo build --release --lib --target wasm32-unknown-unknown or CosmWasm's optimizer"
 
-// Compile implements engine.Language. The program is an engine.Named.
-func (l *Language) Compile(source string) (engine.Program, error) {
+// Compile implements lang.Language. The program is an lang.Named.
+func (l *Language) Compile(source string) (lang.Program, error) {
 	m, err := meter.Rewrite([]byte(source))
 	if err == nil {
 		err = checkShape(m)
@@ -77,7 +77,7 @@ func (l *Language) Compile(source string) (engine.Program, error) {
 		p.imports, err = resolve(m.Imports)
 	}
 	if err != nil {
-		return nil, &engine.Error{Message: "the module is not accepted: " + err.Error(), Help: helpBuild}
+		return nil, &lang.Error{Message: "the module is not accepted: " + err.Error(), Help: helpBuild}
 	}
 	return p.As("contract"), nil
 }

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
 // response is what an entry point returns that may change something.
@@ -53,7 +53,7 @@ func (c *call) act(entry string, inputs ...[]byte) ([]byte, error) {
 // dispatch sends a message, and returns the data of the reply if there is one.
 func (c *call) dispatch(m *submessage) ([]byte, error) {
 	if !slices.Contains([]string{"never", "success", "error", "always"}, m.ReplyOn) {
-		return nil, engine.Refuse("%+.40q is not a valid reply_on", m.ReplyOn)
+		return nil, lang.Refuse("%+.40q is not a valid reply_on", m.ReplyOn)
 	}
 	if m.ReplyOn == "never" {
 		_, err := c.sendWithin(m)
@@ -82,7 +82,7 @@ func (c *call) dispatch(m *submessage) ([]byte, error) {
 }
 
 // keep ends a mark. What was done since is undone if it breaks a rule, or cannot be paid for.
-func (c *call) keep(mark engine.Mark) error {
+func (c *call) keep(mark lang.Mark) error {
 	steps, err := c.Keep(mark)
 	if err != nil {
 		c.Revert(mark)
@@ -114,10 +114,10 @@ func success(sent request, data []byte, events []event) object {
 // reply tells the module what a message has come to, which was sent when so many steps were left.
 func (c *call) reply(m *submessage, before int, result object) ([]byte, error) {
 	if _, has := c.module.Exports[reply]; !has {
-		return nil, engine.Refuse("a message asks for a reply, and the module does not export one")
+		return nil, lang.Refuse("a message asks for a reply, and the module does not export one")
 	}
 	if c.replies == maxReplies {
-		return nil, engine.Refuse("replies send messages more than %d deep", maxReplies)
+		return nil, lang.Refuse("replies send messages more than %d deep", maxReplies)
 	}
 	c.replies++
 	defer func() { c.replies-- }()
@@ -140,7 +140,7 @@ func (c *call) sendWithin(m *submessage) ([]byte, error) {
 	c.fuel -= spared
 	data, err := c.send(m.Message)
 	if c.fuel < 0 && isVerdict(err) {
-		c.fuel, err = 0, engine.Refuse("a message takes more than its gas limit of %d steps", *m.GasLimit)
+		c.fuel, err = 0, lang.Refuse("a message takes more than its gas limit of %d steps", *m.GasLimit)
 	}
 	c.fuel += spared
 	return data, err
@@ -155,7 +155,7 @@ func (c *call) send(r request) ([]byte, error) {
 	kind, f := r.read()
 	switch kind {
 	case malformed:
-		return nil, engine.Refuse("a message is not in CosmWasm's format")
+		return nil, lang.Refuse("a message is not in CosmWasm's format")
 	case "wasm.execute":
 		return c.execute(f)
 	case "bank.send":
@@ -163,7 +163,7 @@ func (c *call) send(r request) ([]byte, error) {
 	case "bank.burn":
 		return nil, c.move(f.Amount, "burn")
 	}
-	return nil, engine.Refuse("a message of the kind %+.40q is not supported: only wasm.execute, bank.send and bank.burn are", kind)
+	return nil, lang.Refuse("a message of the kind %+.40q is not supported: only wasm.execute, bank.send and bank.burn are", kind)
 }
 
 // execute sends a message to a contract. Funds are allowed to one that takes them as a module does, and else
@@ -174,7 +174,7 @@ func (c *call) execute(f fields) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case to.Interface == nil:
-		return nil, engine.Refuse("there is no contract at the address %+.80q", f.Contract)
+		return nil, lang.Refuse("there is no contract at the address %+.80q", f.Contract)
 	case len(f.Funds) == 0 || !to.takesMessages(execute):
 		if err := c.move(f.Funds, "transfer", f.Contract); err != nil {
 			return nil, err
@@ -185,5 +185,5 @@ func (c *call) execute(f fields) ([]byte, error) {
 	if err := c.move(f.Funds, "approve", f.Contract); err != nil {
 		return nil, err
 	}
-	return c.dataOf(c.invoke(to.name, pay, valueOf(f.Message), engine.OfText(formatCoins(f.Funds))))
+	return c.dataOf(c.invoke(to.name, pay, valueOf(f.Message), lang.OfText(formatCoins(f.Funds))))
 }

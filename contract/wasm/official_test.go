@@ -13,10 +13,10 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract"
-	"aergo/contract/wasm/machine"
+	"aergo/contract/wasm/interp"
 	"aergo/internal/test/modules"
 	"aergo/internal/test/must"
+	"aergo/table/execution"
 )
 
 // stored returns a contract from the folder AERGO_WASMVM, which is the testdata of CosmWasm's wasmvm.
@@ -30,9 +30,9 @@ func stored(t testing.TB, name string) string {
 // TestOfficial runs wasmvm's contracts on both engines.
 func TestOfficial(t *testing.T) {
 	var digests [2]string
-	for i, engine := range []machine.Engine{machine.Interpreter, machine.Compiler} {
+	for i, engine := range []interp.Engine{interp.Interpreter, interp.Compiler} {
 		w, all := newWorld(t, engine), sha256.New()
-		w.each = func(out *contract.Outcome) {
+		w.each = func(out *execution.Outcome) {
 			_, _ = fmt.Fprintln(all, told(out), out.CostUnits, eventsOf(out), len(out.Effects))
 		}
 		for _, name := range []string{"queue", "hackatom", "reflect", "cyberpunk", "ibc_reflect"} {
@@ -114,7 +114,7 @@ func useCyberpunk(w *world) {
 
 // TestOfficialFloats wants the hash that wasmvm's test wants of Wasmer.
 func TestOfficialFloats(t *testing.T) {
-	if got := useFloaty(newWorld(t, machine.Compiler), 150); got != "95f70fa6451176ab04a9594417a047a1e4d8e2ff809609b8f81099496bee2393" {
+	if got := useFloaty(newWorld(t, interp.Compiler), 150); got != "95f70fa6451176ab04a9594417a047a1e4d8e2ff809609b8f81099496bee2393" {
 		t.Errorf("floats come to %s", got)
 	}
 }
@@ -174,7 +174,7 @@ func wasmersTrap(t testing.TB, args string) string {
 // BenchmarkQueue sets the contract queue and makes its first call, and then calls it again and again.
 func BenchmarkQueue(b *testing.B) {
 	module := stored(b, "queue")
-	for name, engine := range map[string]machine.Engine{"interpreter": machine.Interpreter, "compiler": machine.Compiler} {
+	for name, engine := range map[string]interp.Engine{"interpreter": interp.Interpreter, "compiler": interp.Compiler} {
 		start := func(b *testing.B) *world {
 			b.StopTimer()
 			w := newWorld(b, engine)

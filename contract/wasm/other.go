@@ -5,14 +5,14 @@ import (
 	"errors"
 	"strings"
 
-	"aergo/contract/engine"
-	"aergo/contract/value"
-	"aergo/contract/wasm/machine"
+	"aergo/contract/lang"
+	"aergo/contract/wasm/interp"
+	"aergo/table/value"
 )
 
 // other is a contract that a module names. Its Interface is nil if there is none.
 type other struct {
-	*engine.Interface
+	*lang.Interface
 	name string
 }
 
@@ -31,20 +31,20 @@ func (o other) takesMessages(function string) bool {
 }
 
 // invoke calls a function of another contract, and pays its steps.
-func (c *call) invoke(contract, function string, args ...engine.Value) (engine.Value, error) {
+func (c *call) invoke(contract, function string, args ...lang.Value) (lang.Value, error) {
 	if err := c.pay(stepsMessage); err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 	answer, steps, err := c.Call(contract, function, args, c.stepsLeft())
 	if unpaid := c.pay(steps); unpaid != nil && isVerdict(err) {
-		return engine.Value{}, unpaid
+		return lang.Value{}, unpaid
 	}
 	return answer, err
 }
 
 // isVerdict says whether what a call has come to is the same for everybody, and no failure to execute.
 func isVerdict(err error) bool {
-	return err == nil || refusalOf(err) != nil || errors.Is(err, machine.ErrFuel)
+	return err == nil || refusalOf(err) != nil || errors.Is(err, interp.ErrFuel)
 }
 
 // deliver gives a message to a function of a contract that takes messages, and returns its data. For any
@@ -69,8 +69,8 @@ func (c *call) deliver(to other, function string, message []byte) ([]byte, error
 }
 
 // dataOf returns the answer of a function that takes messages, nil for none.
-func (c *call) dataOf(answer engine.Value, err error) ([]byte, error) {
-	if err != nil || answer.Kind() == engine.Null {
+func (c *call) dataOf(answer lang.Value, err error) ([]byte, error) {
+	if err != nil || answer.Kind() == lang.Null {
 		return nil, err
 	}
 	if text, ok := answer.AsText(); ok {
@@ -80,23 +80,23 @@ func (c *call) dataOf(answer engine.Value, err error) ([]byte, error) {
 }
 
 // written returns an answer as JSON, and pays for that: a number of a few bytes may have many digits.
-func (c *call) written(answer engine.Value) ([]byte, error) {
+func (c *call) written(answer lang.Value) ([]byte, error) {
 	text := encode(jsonOf(answer))
 	return text, c.pay(stepsPerJSON * len(text))
 }
 
 // jsonOf returns a value for encode. Bytes become base64, as CosmWasm's Binary is.
-func jsonOf(v engine.Value) any {
+func jsonOf(v lang.Value) any {
 	switch v.Kind() {
-	case engine.Null:
+	case lang.Null:
 		return nil
-	case engine.Bool:
+	case lang.Bool:
 		return v.IsTrue()
-	case engine.Number:
+	case lang.Number:
 		return json.Number(v.Plain())
-	case engine.Bytes:
+	case lang.Bytes:
 		return []byte(v.Text())
-	case engine.List:
+	case lang.List:
 		all := []any{}
 		for _, element := range elementsOf(v) {
 			all = append(all, jsonOf(element))
@@ -108,26 +108,26 @@ func jsonOf(v engine.Value) any {
 
 // read returns the call that a message is: {"transfer":{"receiver":"ben","amount":"5"}}, as an enum of Rust
 // is written. A parameter that it leaves out is NULL.
-func (o other) read(message []byte) (f *engine.Function, args []engine.Value, err error) {
+func (o other) read(message []byte) (f *lang.Function, args []lang.Value, err error) {
 	var calls map[string]map[string]json.RawMessage
 	if json.Unmarshal(message, &calls) != nil || len(calls) != 1 {
-		return nil, nil, engine.Refuse(`a message for contract %s has the form {"FUNCTION":{"PARAMETER":VALUE}}`, o.name)
+		return nil, nil, lang.Refuse(`a message for contract %s has the form {"FUNCTION":{"PARAMETER":VALUE}}`, o.name)
 	}
 
 	for name, given := range calls {
 		if f = o.Function(name); f == nil || f.Private {
-			return nil, nil, engine.Refuse("contract %s has no function %.80s that others may call", o.name, name)
+			return nil, nil, lang.Refuse("contract %s has no function %.80s that others may call", o.name, name)
 		}
 		for _, p := range f.Parameters {
 			v, ok := argumentOf(p.Type, given[p.Name])
 			if !ok {
-				return nil, nil, engine.Refuse("%s of %s.%s is not a value of type %s", p.Name, o.name, name, strings.ToUpper(p.Type))
+				return nil, nil, lang.Refuse("%s of %s.%s is not a value of type %s", p.Name, o.name, name, strings.ToUpper(p.Type))
 			}
 			args = append(args, v)
 			delete(given, p.Name)
 		}
 		if len(given) > 0 {
-			return nil, nil, engine.Refuse("the message names a parameter that %s.%s does not have", o.name, name)
+			return nil, nil, lang.Refuse("the message names a parameter that %s.%s does not have", o.name, name)
 		}
 	}
 	return f, args, nil
@@ -135,14 +135,14 @@ func (o other) read(message []byte) (f *engine.Function, args []engine.Value, er
 
 // argumentOf returns what JSON stands for as a parameter of a type, and false if nothing. A number may be in
 // quotes, as CosmWasm's Uint128 and Decimal are.
-func argumentOf(typ string, text json.RawMessage) (engine.Value, bool) {
+func argumentOf(typ string, text json.RawMessage) (lang.Value, bool) {
 	if text == nil {
-		return engine.Value{}, true
+		return lang.Value{}, true
 	}
 	if text[0] == '"' && typ == "bytes" {
 		var b []byte
 		ok := json.Unmarshal(text, &b) == nil
-		return engine.OfBytes(string(b)), ok
+		return lang.OfBytes(string(b)), ok
 	}
 	if text[0] == '"' && (typ == "integer" || typ == "decimal") {
 		text = text[1 : len(text)-1]
@@ -150,8 +150,8 @@ func argumentOf(typ string, text json.RawMessage) (engine.Value, bool) {
 
 	enc, err := value.ParseJSON(text)
 	if err != nil || value.Check(enc) != nil || value.KindOf(enc) == value.KindRecord {
-		return engine.Value{}, false
+		return lang.Value{}, false
 	}
-	v, err := engine.Of(enc)
+	v, err := lang.Of(enc)
 	return v, err == nil
 }

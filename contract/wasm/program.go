@@ -5,8 +5,8 @@ import (
 	"encoding/hex"
 	"slices"
 
-	"aergo/contract/engine"
-	"aergo/contract/wasm/machine"
+	"aergo/contract/lang"
+	"aergo/contract/wasm/interp"
 	"aergo/contract/wasm/meter"
 )
 
@@ -26,21 +26,21 @@ const (
 
 // program is a module that is accepted.
 type program struct {
-	engine.Interface
-	machine *machine.Machine
+	lang.Interface
+	machine *interp.Machine
 	module  *meter.Module
 	imports []imported // by their place in the module
 }
 
-// As implements engine.Named.
-func (p *program) As(name string) engine.Program {
+// As implements lang.Named.
+func (p *program) As(name string) lang.Program {
 	named, store := *p, storeOf(name)
 	checksum := hex.EncodeToString(p.module.Hash[:])
-	named.Interface = engine.Interface{Comment: "A WebAssembly module with CosmWasm's interface.", Tables: []*engine.Table{store}}
+	named.Interface = lang.Interface{Comment: "A WebAssembly module with CosmWasm's interface.", Tables: []*lang.Table{store}}
 	queries := slices.ContainsFunc(p.module.Imports, func(i meter.Import) bool { return i.Name == queryChain })
 
 	// Others may call a module that waits for them: its messages are sent when it has returned.
-	for _, f := range []engine.Function{
+	for _, f := range []lang.Function{
 		{Name: instantiate, Comment: "Runs once, when the contract is first set.", Upgrade: true},
 		{Name: migrate, Comment: "Runs once, when the module takes the place of another.", Upgrade: true, Version: checksum},
 		{Name: execute, Comment: "Acts on a message.", Reentrant: true},
@@ -51,9 +51,9 @@ func (p *program) As(name string) engine.Program {
 		if _, has := p.module.Exports[entryOf(f.Name)]; !has {
 			continue
 		}
-		f.Digest, f.Parameters = sha256.Sum256([]byte(checksum+"."+f.Name)), []engine.Column{{Name: messageParameter, Type: "text"}}
+		f.Digest, f.Parameters = sha256.Sum256([]byte(checksum+"."+f.Name)), []lang.Column{{Name: messageParameter, Type: "text"}}
 		if f.Name == pay {
-			f.Parameters = append(f.Parameters, engine.Column{Name: "funds", Type: "text"})
+			f.Parameters = append(f.Parameters, lang.Column{Name: "funds", Type: "text"})
 		}
 		if f.CallsAny = queries; f.Name != query {
 			f.Writes, f.Tells, f.CallsAny = []string{store.Name}, true, true

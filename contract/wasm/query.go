@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
 const maxQueryBytes = 64 << 10
@@ -74,7 +74,7 @@ func failed(kind string, details object) object { return object{"error": object{
 // stored returns the value of a key in the storage of a contract, and nothing if there is none.
 func (c *call) stored(of other, key []byte) ([]byte, error) {
 	name := storeOf(of.name).Name
-	if !slices.ContainsFunc(of.Tables, func(t *engine.Table) bool { return t.Name == name }) {
+	if !slices.ContainsFunc(of.Tables, func(t *lang.Table) bool { return t.Name == name }) {
 		return nil, nil
 	}
 	at, err := c.find(name, key)

@@ -9,7 +9,7 @@ import (
 	k1 "github.com/decred/dcrd/dcrec/secp256k1/v4/ecdsa"
 	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
 // What the imports for signatures answer, as CosmWasm numbers it. They take more signatures than AERGOSQL
@@ -194,7 +194,7 @@ func (in *instance) verifyBatch(args []uint64) (uint64, error) {
 	for i := range lists {
 		var ok bool
 		if lists[i], ok = sectionsOf(all[i], maxBatch); !ok {
-			return 0, engine.Refuse("a batch is not three lists of at most %d sections", maxBatch)
+			return 0, lang.Refuse("a batch is not three lists of at most %d sections", maxBatch)
 		}
 	}
 	return in.verifyEach(lists[0], lists[1], lists[2])

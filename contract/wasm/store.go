@@ -3,7 +3,7 @@ package wasm
 import (
 	"encoding/hex"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
 // The columns of a module's table.
@@ -19,10 +19,10 @@ const (
 )
 
 // storeOf returns the table that a contract keeps its storage in.
-func storeOf(contract string) *engine.Table {
-	return &engine.Table{
+func storeOf(contract string) *lang.Table {
+	return &lang.Table{
 		Name: contract + "_store", Key: []string{keyColumn}, Closed: true,
-		Columns: []engine.Column{{Name: keyColumn, Type: "text"}, {Name: valueColumn, Type: "any"}},
+		Columns: []lang.Column{{Name: keyColumn, Type: "text"}, {Name: valueColumn, Type: "any"}},
 	}
 }
 
@@ -65,10 +65,10 @@ func unescape(text string) []byte {
 }
 
 // open returns the table of a module, and refuses if an administrator has made something else of it.
-func (c *call) open(name string) (*engine.Table, error) {
+func (c *call) open(name string) (*lang.Table, error) {
 	t, err := c.Table(name)
 	if err == nil && (t == nil || len(t.Key) != 1 || t.Key[0] != keyColumn || t.Place(valueColumn) < 0) {
-		err = engine.Refuse("there is no table %s with the key %s and a column %s", name, keyColumn, valueColumn)
+		err = lang.Refuse("there is no table %s with the key %s and a column %s", name, keyColumn, valueColumn)
 	}
 	return t, err
 }
@@ -77,16 +77,16 @@ func (c *call) open(name string) (*engine.Table, error) {
 func (c *call) keyOf(key []byte) (string, error) {
 	text := escape(key)
 	if len(text) > maxKeyBytes {
-		return "", engine.Refuse("a key has %d bytes as stored in its table, and the limit is %d", len(text), maxKeyBytes)
+		return "", lang.Refuse("a key has %d bytes as stored in its table, and the limit is %d", len(text), maxKeyBytes)
 	}
 	return text, c.pay(len(text) / 4)
 }
 
 // place is where a key is in a table.
 type place struct {
-	table *engine.Table
-	key   engine.Value
-	row   engine.Row // nil if there is none
+	table *lang.Table
+	key   lang.Value
+	row   lang.Row // nil if there is none
 }
 
 // find looks for a key in a module's table.
@@ -98,8 +98,8 @@ func (c *call) find(table string, key []byte) (at place, err error) {
 	if at.table, err = c.open(table); err != nil {
 		return at, err
 	}
-	at.key = engine.OfText(text)
-	at.row, err = c.Row(at.table, []engine.Value{at.key})
+	at.key = lang.OfText(text)
+	at.row, err = c.Row(at.table, []lang.Value{at.key})
 	return at, err
 }
 
@@ -112,7 +112,7 @@ func (at place) value() ([]byte, error) {
 // own looks for the key that a region holds in the contract's own table.
 func (in *instance) own(pointer uint64, toChange bool) (place, error) {
 	if toChange && in.isQuery {
-		return place{}, engine.Refuse("a query cannot write")
+		return place{}, lang.Refuse("a query cannot write")
 	}
 	key, err := in.take(pointer, maxKeyBytes, "a key")
 	if err != nil {
@@ -148,9 +148,9 @@ func (in *instance) write(args []uint64) (uint64, error) {
 	}
 
 	if at.row == nil {
-		return 0, in.Insert(at.table, []string{keyColumn, valueColumn}, []engine.Value{at.key, valueOf(value)})
+		return 0, in.Insert(at.table, []string{keyColumn, valueColumn}, []lang.Value{at.key, valueOf(value)})
 	}
-	return 0, in.Update(at.table, at.row, []string{valueColumn}, []engine.Value{valueOf(value)})
+	return 0, in.Update(at.table, at.row, []string{valueColumn}, []lang.Value{valueOf(value)})
 }
 
 func (in *instance) remove(args []uint64) (uint64, error) {

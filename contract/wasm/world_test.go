@@ -8,31 +8,31 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract"
 	"aergo/contract/languages"
-	"aergo/contract/program"
-	"aergo/contract/table"
 	"aergo/contract/templates"
-	"aergo/contract/value"
+	"aergo/contract/vm"
 	"aergo/contract/wasm"
-	"aergo/contract/wasm/machine"
+	"aergo/contract/wasm/interp"
 	"aergo/internal/test/modules"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // world is rows by state key, on which calls run as those of blocks do. Ada administers it.
 type world struct {
 	t      testing.TB
-	rt     *program.Runtime
+	rt     *vm.Runtime
 	rows   map[string][]byte
 	caller string
 	steps  uint64 // that calls may take; 0 for the default
-	each   func(*contract.Outcome)
+	each   func(*execution.Outcome)
 }
 
-func newWorld(t testing.TB, engine machine.Engine) *world {
-	w := &world{t: t, rt: program.New(), rows: map[string][]byte{}, caller: "ada", each: func(*contract.Outcome) {}}
+func newWorld(t testing.TB, engine interp.Engine) *world {
+	w := &world{t: t, rt: vm.New(), rows: map[string][]byte{}, caller: "ada", each: func(*execution.Outcome) {}}
 	language, _ := w.rt.Languages().Numbered(languages.WebAssembly)
 	language.Language.(*wasm.Language).Machine.Engine = engine
 	return w
@@ -40,7 +40,7 @@ func newWorld(t testing.TB, engine machine.Engine) *world {
 
 // withPuppets returns a world with puppets that are instantiated.
 func withPuppets(t testing.TB, names ...string) *world {
-	w := newWorld(t, machine.Interpreter)
+	w := newWorld(t, interp.Interpreter)
 	for _, name := range names {
 		w.set(name, modules.Puppet)
 		w.answers("null", name+".instantiate", "")
@@ -63,7 +63,7 @@ func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error 
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(w.rows)), func(k string) bool { return !strings.HasPrefix(k, string(prefix)) })
 	for i := 0; i < len(keys); i++ {
 		more, err := fn([]byte(keys[i]), w.rows[keys[i]])
-		if seek, ok := errors.AsType[*contract.Seek](err); ok {
+		if seek, ok := errors.AsType[*execution.Seek](err); ok {
 			keys, i = slices.DeleteFunc(keys, func(k string) bool { return k < string(seek.Key) != seek.Back }), -1
 			if seek.Back {
 				slices.Reverse(keys)
@@ -80,12 +80,12 @@ func (w *world) Bearer([object.PublicSize]byte) (string, uint64)        { return
 func (w *world) Administers() bool                                      { return w.caller == "ada" }
 func (w *world) CallSteps() uint64                                      { return 0 }
 
-func (w *world) Block() contract.Block {
-	return contract.Block{Height: 12, TimeMillis: 1_700_000_000_123, Lineage: object.Hash{0xab}}
+func (w *world) Block() execution.Block {
+	return execution.Block{Height: 12, TimeMillis: 1_700_000_000_123, Lineage: object.Hash{0xab}}
 }
 
-func (w *world) Member(name string) (contract.Member, bool) {
-	return contract.Member{Permission: map[bool]string{true: "admin", false: "write"}[name == "ada"]}, true
+func (w *world) Member(name string) (execution.Member, bool) {
+	return execution.Member{Permission: map[bool]string{true: "admin", false: "write"}[name == "ada"]}, true
 }
 
 // set stores a closed contract of any language, and makes its tables.
@@ -106,7 +106,7 @@ func (w *world) mint(name string) {
 }
 
 // call makes a call with texts and numbers, and keeps what it does.
-func (w *world) call(name string, args ...any) *contract.Outcome {
+func (w *world) call(name string, args ...any) *execution.Outcome {
 	w.t.Helper()
 	c := &table.Call{Steps: w.steps}
 	c.Contract, c.Function, _ = strings.Cut(name, ".")
@@ -117,7 +117,7 @@ func (w *world) call(name string, args ...any) *contract.Outcome {
 			c.Args = append(c.Args, value.AppendText(nil, a.(string)))
 		}
 	}
-	names, out := object.NewChunkBuilder(), &contract.Outcome{}
+	names, out := object.NewChunkBuilder(), &execution.Outcome{}
 	tx, err := w.rt.Draft(w, c, [object.PublicSize]byte{}, 0, names)
 	must.Do(w.t, err)
 	must.Do(w.t, w.rt.Run(&tx, w.rt.Prepare(names.Names()), w, nil, out))
@@ -135,7 +135,7 @@ func (w *world) call(name string, args ...any) *contract.Outcome {
 }
 
 // told returns the answer of a call as plain text, or why it is refused.
-func told(out *contract.Outcome) string {
+func told(out *execution.Outcome) string {
 	switch {
 	case out.Exclusion != nil:
 		return "refused: " + string(out.Exclusion.Found)
@@ -145,7 +145,7 @@ func told(out *contract.Outcome) string {
 	return string(value.AppendPlain(nil, out.Result))
 }
 
-func (w *world) answers(want, name string, args ...any) *contract.Outcome {
+func (w *world) answers(want, name string, args ...any) *execution.Outcome {
 	w.t.Helper()
 	out := w.call(name, args...)
 	if got := told(out); got != want {
@@ -155,7 +155,7 @@ func (w *world) answers(want, name string, args ...any) *contract.Outcome {
 }
 
 // says makes a call whose answer, or else whose refusal, has to have some words in it.
-func (w *world) says(words, name string, args ...any) *contract.Outcome {
+func (w *world) says(words, name string, args ...any) *execution.Outcome {
 	w.t.Helper()
 	out := w.call(name, args...)
 	if got := told(out); !strings.Contains(got, words) {
@@ -165,7 +165,7 @@ func (w *world) says(words, name string, args ...any) *contract.Outcome {
 }
 
 // refuses makes a call that has to be refused with some words.
-func (w *world) refuses(words, name string, args ...any) *contract.Outcome {
+func (w *world) refuses(words, name string, args ...any) *execution.Outcome {
 	w.t.Helper()
 	out := w.says(words, name, args...)
 	if out.Exclusion == nil {
@@ -175,7 +175,7 @@ func (w *world) refuses(words, name string, args ...any) *contract.Outcome {
 }
 
 // eventsOf returns the events of a call, each as contract.name and its values.
-func eventsOf(out *contract.Outcome) (all string) {
+func eventsOf(out *execution.Outcome) (all string) {
 	for _, e := range out.Events {
 		all += e.Contract + "." + e.Name
 		for _, v := range e.Values {

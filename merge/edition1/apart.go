@@ -7,12 +7,12 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/ancestry"
-	"aergo/branch/dispute"
+	"aergo/branch/conflictsv1"
 	"aergo/branch/runset"
-	"aergo/contract"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
+	"aergo/table/execution"
 )
 
 func newApart() *apart { return &apart{without: [2]map[object.Hash]bool{{}, {}}} }
@@ -20,10 +20,10 @@ func newApart() *apart { return &apart{without: [2]map[object.Hash]bool{{}, {}}}
 // findDisputes finds the cells that are in open dispute on either side, and the transactions
 // that the target has left out and the source applies.
 func (r *reconciling) findDisputes(ctx context.Context) (err error) {
-	if r.open, err = dispute.List(ctx, r.common.state(r.target)); err != nil {
+	if r.open, err = conflictsv1.List(ctx, r.common.state(r.target)); err != nil {
 		return err
 	}
-	theirs, err := dispute.List(ctx, r.common.state(r.source))
+	theirs, err := conflictsv1.List(ctx, r.common.state(r.source))
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (r *reconciling) findDisputes(ctx context.Context) (err error) {
 				continue
 			}
 			c.open = true
-			r.passed = append(r.passed, dispute.At{Cell: d.Cell(), LeftOut: left})
+			r.passed = append(r.passed, conflictsv1.At{Cell: d.Cell(), LeftOut: left})
 		}
 	}
 	return r.reconsider(ctx)
@@ -92,7 +92,7 @@ func (r *reconciling) findDecisions(ctx context.Context) error {
 				return err
 			}
 			for _, side := range []branch.Block{r.target, r.source} {
-				cells, err := dispute.SaidSince(ctx, r.common.state(b), r.common.state(side))
+				cells, err := conflictsv1.SaidSince(ctx, r.common.state(b), r.common.state(side))
 				if err != nil {
 					return err
 				}
@@ -109,10 +109,10 @@ func (r *reconciling) findDecisions(ctx context.Context) error {
 	return nil
 }
 
-func (r *reconciling) cell(at dispute.Cell) *apart { return cellIn(r.apart, at) }
+func (r *reconciling) cell(at conflictsv1.Cell) *apart { return cellIn(r.apart, at) }
 
 // cellIn returns a cell of those by row and field, which may be new.
-func cellIn(rows map[string]map[string]*apart, at dispute.Cell) *apart {
+func cellIn(rows map[string]map[string]*apart, at conflictsv1.Cell) *apart {
 	if rows[at.Key] == nil {
 		rows[at.Key] = map[string]*apart{}
 	}
@@ -194,7 +194,7 @@ func joinCells(rows map[string]map[string]*apart) {
 }
 
 // setApart gives the cells that have a history of their own what they are compared with.
-func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []contract.Compared) error {
+func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []execution.Compared) error {
 	type place struct {
 		row   int
 		field string
@@ -224,12 +224,12 @@ func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []contra
 		for i, p := range group {
 			row, b, cells := &rows[p.row], base[at[i]], r.apart[string(keys[p.row])]
 			if row.Apart == nil {
-				row.Apart = map[string]contract.Apart{}
+				row.Apart = map[string]execution.Apart{}
 			}
 			if p.field == "" { // the other fields are compared with the same
-				maps.DeleteFunc(row.Apart, func(field string, _ contract.Apart) bool { return cells[field] == nil })
+				maps.DeleteFunc(row.Apart, func(field string, _ execution.Apart) bool { return cells[field] == nil })
 			}
-			if row.Apart[p.field], err = r.apartFrom(ctx, dispute.Cell{Key: string(keys[p.row]), Field: p.field}, p.cell, b); err != nil {
+			if row.Apart[p.field], err = r.apartFrom(ctx, conflictsv1.Cell{Key: string(keys[p.row]), Field: p.field}, p.cell, b); err != nil {
 				return err
 			}
 			for field, clash := range b.Apart {
@@ -243,9 +243,9 @@ func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []contra
 }
 
 // apartFrom returns what a cell is compared with, given the row of its common state.
-func (r *reconciling) apartFrom(ctx context.Context, at dispute.Cell, c *apart, base contract.Compared) (out contract.Apart, err error) {
+func (r *reconciling) apartFrom(ctx context.Context, at conflictsv1.Cell, c *apart, base execution.Compared) (out execution.Apart, err error) {
 	_, clashed := base.Apart[at.Field]
-	out = contract.Apart{Base: base.Base, Clashed: clashed, Open: c.open, Left: len(c.without[0]) > 0}
+	out = execution.Apart{Base: base.Base, Clashed: clashed, Open: c.open, Left: len(c.without[0]) > 0}
 	if !c.open {
 		field, heads := at.Field, c.ours
 		if row := r.apart[at.Key][""]; row != nil && len(row.ours) > 0 {
@@ -255,11 +255,11 @@ func (r *reconciling) apartFrom(ctx context.Context, at dispute.Cell, c *apart, 
 			return out, err
 		}
 	}
-	ours, err := dispute.Look(ctx, at, r.common.state(r.target))
+	ours, err := conflictsv1.Look(ctx, at, r.common.state(r.target))
 	if err != nil {
 		return out, err
 	}
-	theirs, err := dispute.Look(ctx, at, r.common.state(r.source))
+	theirs, err := conflictsv1.Look(ctx, at, r.common.state(r.source))
 	if err != nil || len(ours.Said)+len(theirs.Said) == 0 {
 		return out, err
 	}
@@ -307,7 +307,7 @@ func (r *reconciling) stands(ctx context.Context, row []byte, field string, head
 
 // keepOut notes what the source leaves out at a cell that the target goes on to dispute: the target does not
 // take that into account by the way of the source.
-func (r *reconciling) keepOut(ctx context.Context, c dispute.Cell, out *branch.Reconciled) error {
+func (r *reconciling) keepOut(ctx context.Context, c conflictsv1.Cell, out *branch.Reconciled) error {
 	for i := range r.theirs {
 		if at := r.theirs[i].Cell(); at != c && at != c.Row() {
 			continue
@@ -318,7 +318,7 @@ func (r *reconciling) keepOut(ctx context.Context, c dispute.Cell, out *branch.R
 				return err
 			}
 			if !known {
-				pass(out, left, []dispute.Cell{c})
+				pass(out, left, []conflictsv1.Cell{c})
 			}
 		}
 	}
@@ -329,7 +329,7 @@ func (r *reconciling) keepOut(ctx context.Context, c dispute.Cell, out *branch.R
 // come to its value without one, what the dispute has been about before. Where neither tells, as after picks
 // and reverts on both sides, the last transaction that the merge brings stands for it, if any on the same
 // row; false says that it brings none.
-func (r *reconciling) leftAt(c dispute.Cell, d contract.Disputed) (branch.LeftOut, bool) {
+func (r *reconciling) leftAt(c conflictsv1.Cell, d execution.Disputed) (branch.LeftOut, bool) {
 	left := branch.LeftOut{Head: r.source.ID}
 	name := func(number int) (branch.LeftOut, bool) {
 		left.Batch, left.Index = r.ids[number].Batch, r.ids[number].Index
@@ -358,11 +358,11 @@ func (r *reconciling) leftAt(c dispute.Cell, d contract.Disputed) (branch.LeftOu
 
 // leftOpen returns the cells in which something is left to decide between what the merge makes of a row and
 // what was left out at a cell of it.
-func (r *reconciling) leftOpen(ctx context.Context, p dispute.At, rowsAfter map[string][]byte) ([]dispute.Cell, error) {
+func (r *reconciling) leftOpen(ctx context.Context, p conflictsv1.At, rowsAfter map[string][]byte) ([]conflictsv1.Cell, error) {
 	if p.Head.IsZero() {
-		return []dispute.Cell{p.Cell}, nil
+		return []conflictsv1.Cell{p.Cell}, nil
 	}
-	id := dispute.At{Cell: p.Cell, LeftOut: branch.LeftOut{Head: p.Head}}
+	id := conflictsv1.At{Cell: p.Cell, LeftOut: branch.LeftOut{Head: p.Head}}
 	if open, found := r.wanted[id]; found {
 		return open, nil
 	}
@@ -380,20 +380,20 @@ type settling struct {
 	*reconciling
 	out   *branch.Reconciled
 	says  bool // the merge says which side is right
-	cells map[dispute.Cell]bool
+	cells map[conflictsv1.Cell]bool
 	rows  map[string]bool   // of the cells, in dispute between the sides
 	after map[string][]byte // rows as the merge makes them
 }
 
 // between settles a dispute between the two sides.
-func (s *settling) between(d contract.Disputed) {
-	c := dispute.Cell{Key: string(d.Key), Field: d.Field}
+func (s *settling) between(d execution.Disputed) {
+	c := conflictsv1.Cell{Key: string(d.Key), Field: d.Field}
 	left, named := s.leftAt(c, d)
 	if !named {
 		return
 	}
 	s.cells[c], s.rows[c.Key] = true, true
-	p, out := dispute.At{Cell: c, LeftOut: left}, s.out
+	p, out := conflictsv1.At{Cell: c, LeftOut: left}, s.out
 	switch {
 	case s.says:
 		out.Decided = append(out.Decided, p)
@@ -408,8 +408,8 @@ func (s *settling) between(d contract.Disputed) {
 func (s *settling) ofTarget(ctx context.Context, d *branch.Dispute) error {
 	goesOn := false
 	for _, left := range d.Left {
-		p := dispute.At{Cell: d.Cell(), LeftOut: left}
-		var open []dispute.Cell
+		p := conflictsv1.At{Cell: d.Cell(), LeftOut: left}
+		var open []conflictsv1.Cell
 		known, err := s.common.has(ctx, s.source, s.cell(p.Cell).without[1], left.Head)
 		if err == nil && !known {
 			open, err = s.leftOpen(ctx, p, s.after)
@@ -436,12 +436,12 @@ func (s *settling) ofTarget(ctx context.Context, d *branch.Dispute) error {
 }
 
 // ofSource settles a dispute that comes with the source.
-func (s *settling) ofSource(ctx context.Context, p dispute.At) error {
+func (s *settling) ofSource(ctx context.Context, p conflictsv1.At) error {
 	between := s.cells[p.Cell] || s.cells[p.Cell.Row()] || p.Cell.Field == "" && s.rows[p.Cell.Key]
 	if between && s.says {
 		return nil
 	}
-	open, err := []dispute.Cell{p.Cell}, error(nil)
+	open, err := []conflictsv1.Cell{p.Cell}, error(nil)
 	if !between {
 		open, err = s.leftOpen(ctx, p, s.after)
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"aergo/branch"
-	"aergo/contract"
 	"aergo/repo/object"
+	"aergo/table/execution"
 )
 
 // A call of a contract says what is to be done, and not what is to come of it: so a merge runs it again on
@@ -62,11 +62,11 @@ func (r *reconciling) gather(ctx context.Context, spans []branch.Span) error {
 		if t.apart = t.tx.Kind == object.TransactionCall; !t.apart {
 			continue
 		}
-		err := touches.Declare(t.tx, t.dict, nil, func(a contract.Access) {
+		err := touches.Declare(t.tx, t.dict, nil, func(a execution.Access) {
 			switch {
-			case a.Part == contract.PartAll:
+			case a.Part == execution.PartAll:
 				r.called.below = append(r.called.below, string(a.Key))
-			case a.Mode != contract.Read:
+			case a.Mode != execution.Read:
 				r.called.keys[string(a.Key)] = true
 			}
 		})
@@ -91,8 +91,8 @@ func (r *reconciling) gather(ctx context.Context, spans []branch.Span) error {
 func (r *reconciling) isOnCalled(t *broughtTx) bool {
 	var keys []string
 	on := false
-	r.Runtime.Declare(t.tx, t.dict, nil, func(a contract.Access) {
-		if k := string(a.Key); a.Mode != contract.Read && (len(keys) == 0 || keys[len(keys)-1] != k) {
+	r.Runtime.Declare(t.tx, t.dict, nil, func(a execution.Access) {
+		if k := string(a.Key); a.Mode != execution.Read && (len(keys) == 0 || keys[len(keys)-1] != k) {
 			keys, on = append(keys, k), on || r.called.has(k)
 		}
 	})

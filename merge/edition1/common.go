@@ -9,13 +9,13 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/ancestry"
-	"aergo/branch/dispute"
+	"aergo/branch/conflictsv1"
 	"aergo/branch/runset"
-	"aergo/contract"
-	"aergo/contract/table/roweffect"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
+	"aergo/table/execution"
+	"aergo/table/roweffect"
 )
 
 // common finds the rows that the two sides of a merge have in common.
@@ -112,7 +112,7 @@ func (c *common) walk(ctx context.Context, ours, theirs ancestry.Head) ([]ancest
 // row, nil for none, or has decided otherwise. What it is compared with is what either side has in common
 // with it. If that is about a row, and both have it, it is about fields of it. What the transactions left out
 // have added to a number counts also where the row has come to the same number.
-func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head object.Hash, left []branch.LeftOut, without [2]map[object.Hash]bool) ([]dispute.Cell, error) {
+func (c *common) wants(ctx context.Context, cell conflictsv1.Cell, row []byte, head object.Hash, left []branch.LeftOut, without [2]map[object.Hash]bool) ([]conflictsv1.Cell, error) {
 	b, err := c.Chain.Block(ctx, head)
 	if err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head 
 		return nil, err
 	}
 	joined, changed, clashes := roweffect.Join(base[0].Base, row, then[0])
-	sums, err := c.missingSums(ctx, left, key[0], contract.Compared{Base: base[0].Base, Ours: row, Theirs: then[0]})
+	sums, err := c.missingSums(ctx, left, key[0], execution.Compared{Base: base[0].Base, Ours: row, Theirs: then[0]})
 	if err != nil {
 		return nil, err
 	}
@@ -140,14 +140,14 @@ func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head 
 		if open, err := c.decided(ctx, cell, b, row, both); !open || err != nil {
 			return nil, err
 		}
-		return []dispute.Cell{cell}, nil
+		return []conflictsv1.Cell{cell}, nil
 	}
 	switch {
 	case row == nil || joined == nil || slices.Contains(clashes, ""):
 		if len(changed) == 0 || joined != nil && row != nil && cell.Field != "" {
 			return nil, nil
 		}
-		return []dispute.Cell{cell}, nil
+		return []conflictsv1.Cell{cell}, nil
 	case cell.Field != "":
 		if !slices.Contains(changed, cell.Field) {
 			if open, err := c.decided(ctx, cell, b, row, both); !open || err != nil {
@@ -156,16 +156,16 @@ func (c *common) wants(ctx context.Context, cell dispute.Cell, row []byte, head 
 		}
 		changed = []string{cell.Field}
 	}
-	cells := make([]dispute.Cell, len(changed))
+	cells := make([]conflictsv1.Cell, len(changed))
 	for i, field := range changed {
-		cells[i] = dispute.Cell{Key: cell.Key, Field: field}
+		cells[i] = conflictsv1.Cell{Key: cell.Key, Field: field}
 	}
 	return cells, nil
 }
 
 // missingSums returns the fields in which a row has by itself what transactions that were left out have made
 // by adding.
-func (c *common) missingSums(ctx context.Context, left []branch.LeftOut, key []byte, row contract.Compared) ([]string, error) {
+func (c *common) missingSums(ctx context.Context, left []branch.LeftOut, key []byte, row execution.Compared) ([]string, error) {
 	with := newReconciler(c.Runtime)
 	for _, l := range left {
 		batch, err := c.Batch(ctx, l.Batch)
@@ -174,7 +174,7 @@ func (c *common) missingSums(ctx context.Context, left []branch.LeftOut, key []b
 		}
 		span := branch.Span{Batch: batch, First: l.Index, Count: 1, Merged: true}
 		err = branch.EachMerged(ctx, c.Chain, c.Runtime, []branch.Span{span}, func(_ *branch.Span, _ uint64, tx *object.Transaction, dict any) {
-			with.Add(tx, dict, contract.BasisOther, true)
+			with.Add(tx, dict, execution.BasisOther, true)
 		})
 		if err != nil {
 			return nil, err
@@ -185,8 +185,8 @@ func (c *common) missingSums(ctx context.Context, left []branch.LeftOut, key []b
 
 // decided says whether somebody has decided a dispute about a field between some blocks and a later one, and
 // otherwise than a row has it.
-func (c *common) decided(ctx context.Context, cell dispute.Cell, b branch.Block, row []byte, before []ancestry.Block) (bool, error) {
-	then, err := dispute.Look(ctx, cell, c.state(b))
+func (c *common) decided(ctx context.Context, cell conflictsv1.Cell, b branch.Block, row []byte, before []ancestry.Block) (bool, error) {
+	then, err := conflictsv1.Look(ctx, cell, c.state(b))
 	if err != nil || len(then.Said) == 0 {
 		return false, err
 	}
@@ -199,20 +199,20 @@ func (c *common) decided(ctx context.Context, cell dispute.Cell, b branch.Block,
 }
 
 // known returns what some blocks record about a cell, together.
-func (c *common) known(ctx context.Context, cell dispute.Cell, blocks []ancestry.Block) (dispute.Known, error) {
+func (c *common) known(ctx context.Context, cell conflictsv1.Cell, blocks []ancestry.Block) (conflictsv1.Known, error) {
 	trees := make([]state.Tree, len(blocks))
 	for i := range blocks {
 		b, err := c.Chain.Block(ctx, blocks[i].ID)
 		if err != nil {
-			return dispute.Known{}, err
+			return conflictsv1.Known{}, err
 		}
 		trees[i] = c.state(b)
 	}
-	return dispute.Look(ctx, cell, trees...)
+	return conflictsv1.Look(ctx, cell, trees...)
 }
 
 // sharedWith returns the newest blocks that a cell has taken into account both at a head and on either side.
-func (c *common) sharedWith(ctx context.Context, cell dispute.Cell, head branch.Block, without [2]map[object.Hash]bool) ([]ancestry.Block, error) {
+func (c *common) sharedWith(ctx context.Context, cell conflictsv1.Cell, head branch.Block, without [2]map[object.Hash]bool) ([]ancestry.Block, error) {
 	theirs, err := c.headAt(ctx, head, cell)
 	if err != nil {
 		return nil, err
@@ -229,7 +229,7 @@ func (c *common) sharedWith(ctx context.Context, cell dispute.Cell, head branch.
 }
 
 // headAt returns a block as the head of what a cell has taken into account there.
-func (c *common) headAt(ctx context.Context, b branch.Block, cell dispute.Cell) (ancestry.Head, error) {
+func (c *common) headAt(ctx context.Context, b branch.Block, cell conflictsv1.Cell) (ancestry.Head, error) {
 	head := ancestry.Head{Block: b.Node(), Without: map[object.Hash]bool{}}
 	list, err := c.disputesAt(ctx, b)
 	for i := range list {
@@ -252,7 +252,7 @@ func (c *common) disputesAt(ctx context.Context, b branch.Block) (list []branch.
 
 // bases says on what the source has done its transactions, by the blocks that their authors saw. What is not
 // in it is of BasisOther.
-func (c *common) bases(ctx context.Context) (map[object.Hash]contract.Basis, error) {
+func (c *common) bases(ctx context.Context) (map[object.Hash]execution.Basis, error) {
 	base, err := c.single(ctx)
 	if err != nil || base == nil {
 		return nil, err
@@ -261,11 +261,11 @@ func (c *common) bases(ctx context.Context) (map[object.Hash]contract.Basis, err
 	if err != nil {
 		return nil, err
 	}
-	out := map[object.Hash]contract.Basis{base.ID: contract.BasisCommon}
+	out := map[object.Hash]execution.Basis{base.ID: execution.BasisCommon}
 	for _, b := range slices.SortedFunc(maps.Values(alone), func(a, b ancestry.Block) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }) {
 		_, after := out[b.Parent]
 		if _, took := out[b.Absorbed]; after || took {
-			out[b.ID] = contract.BasisCommon
+			out[b.ID] = execution.BasisCommon
 		}
 	}
 	// Where the source has given another verdict than the common block, the two have met in some row.
@@ -278,7 +278,7 @@ func (c *common) bases(ctx context.Context) (map[object.Hash]contract.Basis, err
 	})
 	for at := c.source.Node(); err == nil && !met; at, err = c.Chain.Node(ctx, at.Parent) {
 		if _, after := out[at.ID]; !after {
-			out[at.ID] = contract.BasisOlder
+			out[at.ID] = execution.BasisOlder
 		}
 		if _, only := alone[at.ID]; !only || at.Parent.IsZero() {
 			break
@@ -289,7 +289,7 @@ func (c *common) bases(ctx context.Context) (map[object.Hash]contract.Basis, err
 
 // rows returns the rows of the common state, with the cells on which several common blocks
 // disagree apart. The sides' values leave out the heads given.
-func (c *common) rows(ctx context.Context, keys [][]byte, without [2]map[object.Hash]bool) ([]contract.Compared, error) {
+func (c *common) rows(ctx context.Context, keys [][]byte, without [2]map[object.Hash]bool) ([]execution.Compared, error) {
 	blocks, _, err := c.blocks(ctx, without)
 	if err != nil {
 		return nil, err
@@ -303,8 +303,8 @@ const deepestBase = 8
 
 // rowsOf returns the rows of blocks merged with each other: what one of them has changed since
 // what they have in common counts, and what several have changed differently is a clash.
-func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Block, depth int) ([]contract.Compared, error) {
-	out := make([]contract.Compared, len(keys))
+func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Block, depth int) ([]execution.Compared, error) {
+	out := make([]execution.Compared, len(keys))
 	if len(keys) == 0 {
 		return out, nil
 	}
@@ -333,7 +333,7 @@ func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Bl
 }
 
 // join merges the rows of one more common block into those of the others.
-func (c *common) join(ctx context.Context, keys [][]byte, out []contract.Compared, rows [][]byte, pair [2]branch.Block, depth int) error {
+func (c *common) join(ctx context.Context, keys [][]byte, out []execution.Compared, rows [][]byte, pair [2]branch.Block, depth int) error {
 	first, next := pair[0], pair[1]
 	differ := map[string][]int{} // by what they have in common
 	before := map[string][]ancestry.Block{}
@@ -344,7 +344,7 @@ func (c *common) join(ctx context.Context, keys [][]byte, out []contract.Compare
 		var common []ancestry.Block
 		if depth < deepestBase {
 			var err error
-			if common, err = c.between(ctx, dispute.Cell{Key: string(keys[i])}, first, next); err != nil {
+			if common, err = c.between(ctx, conflictsv1.Cell{Key: string(keys[i])}, first, next); err != nil {
 				return err
 			}
 		}
@@ -402,7 +402,7 @@ func (c *common) withFields(ctx context.Context, row, base []byte, first, next b
 }
 
 // between returns the newest blocks that a cell has taken into account both in one block and in another.
-func (c *common) between(ctx context.Context, cell dispute.Cell, a, b branch.Block) ([]ancestry.Block, error) {
+func (c *common) between(ctx context.Context, cell conflictsv1.Cell, a, b branch.Block) ([]ancestry.Block, error) {
 	ours, err := c.headAt(ctx, a, cell)
 	if err != nil {
 		return nil, err

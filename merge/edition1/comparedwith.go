@@ -7,7 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/ancestry"
-	"aergo/branch/dispute"
+	"aergo/branch/conflictsv1"
 	"aergo/repo/object"
 )
 
@@ -34,7 +34,7 @@ func ComparedWith(ctx context.Context, chain branch.Chain, target, source branch
 	joinCells(rows)
 	for row, cells := range rows {
 		for field, cell := range cells {
-			id := dispute.Cell{Key: row, Field: field}
+			id := conflictsv1.Cell{Key: row, Field: field}
 			if _, _, err := c.blocks(ctx, cell.without); err != nil {
 				return nil, err
 			}
@@ -82,7 +82,7 @@ func (c *common) gather(ctx context.Context, blocks []ancestry.Block, to map[obj
 			first = b
 			continue
 		}
-		rows := []dispute.Cell{{}} // one that is in no dispute, and those that are
+		rows := []conflictsv1.Cell{{}} // one that is in no dispute, and those that are
 		for _, b := range []branch.Block{first, b} {
 			list, err := c.disputesAt(ctx, b)
 			if err != nil {

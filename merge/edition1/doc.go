@@ -8,7 +8,7 @@
 //
 // Merger is the way in. It finds the common state (common.go), the cells that have a history of their own
 // (apart.go) and the rows that calls change (called.go), and gives the rows to package
-// contract/table/reconcile, which knows no blocks and decides the cells.
+// table/reconcile, which knows no blocks and decides the cells.
 //
 // The package refuses to choose which transactions a merge takes (package merge), to run them (package
 // branch), and to know how schemas are written (package table).

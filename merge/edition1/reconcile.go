@@ -7,13 +7,13 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/branch/dispute"
+	"aergo/branch/conflictsv1"
 	"aergo/branch/runset"
-	"aergo/contract"
-	"aergo/contract/table"
-	"aergo/contract/table/reconcile"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/reconcile"
 )
 
 // A merge compares its two sides cell by cell with what they have in common, before any of the
@@ -33,11 +33,11 @@ type reconciling struct {
 	called         calledRows                   // that calls of contracts change
 	open           []branch.Dispute             // of the target
 	theirs         []branch.Dispute             // of the source
-	passed         []dispute.At                 // of the source's disputes, what the target gets to know
+	passed         []conflictsv1.At             // of the source's disputes, what the target gets to know
 	apart          map[string]map[string]*apart // by row and field
 	common         *common
-	wanted         map[dispute.At][]dispute.Cell // by a cell and a head that was left out there, what is left to decide
-	says           bool                          // the source has decided disputes since the common state
+	wanted         map[conflictsv1.At][]conflictsv1.Cell // by a cell and a head that was left out there, what is left to decide
+	says           bool                                  // the source has decided disputes since the common state
 }
 
 // apart is a cell with a history of its own.
@@ -58,7 +58,7 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 	nodes, target, source, mode, spans, resolving := m.Nodes, m.Target, m.Source, m.Mode, m.Spans, m.Resolving
 	r := &reconciling{
 		Ledger: l, target: target, source: source, with: newReconciler(l.RuntimeOf(1)),
-		apart: map[string]map[string]*apart{}, common: newCommon(l, nodes, target, source), wanted: map[dispute.At][]dispute.Cell{},
+		apart: map[string]map[string]*apart{}, common: newCommon(l, nodes, target, source), wanted: map[conflictsv1.At][]conflictsv1.Cell{},
 	}
 	blocks, alone, err := r.common.blocks(ctx, [2]map[object.Hash]bool{})
 	if err != nil {
@@ -84,9 +84,9 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 		basis, known := bases[s.Batch.Mark.Block]
 		switch {
 		case s.Again:
-			basis = contract.BasisLeft
+			basis = execution.BasisLeft
 		case s.Partly || !known:
-			basis = contract.BasisOther
+			basis = execution.BasisOther
 		}
 		r.with.Add(tx, dict, basis, s.Batch.ByMerge())
 	}
@@ -142,7 +142,7 @@ func (r *reconciling) decide(ctx context.Context, mode object.Mode, spans []bran
 	}
 	contested := r.with.Contest(theirs)
 	compared := chosen(keys, contested)
-	rows := make([]contract.Compared, len(contested))
+	rows := make([]execution.Compared, len(contested))
 	for i, row := range contested {
 		at, _ := slices.BinarySearch(doubtful, row)
 		rows[i] = base[at]
@@ -162,7 +162,7 @@ func (r *reconciling) decide(ctx context.Context, mode object.Mode, spans []bran
 	}
 	out := &branch.Reconciled{
 		Carried: r.with.Carried(mode == object.ModeTheirs), Source: r.source,
-		Rulings: map[branch.TxID]*contract.Ruling{}, Disputes: map[branch.TxID][]dispute.Cell{}, Said: map[dispute.Cell][]branch.LeftOut{},
+		Rulings: map[branch.TxID]*execution.Ruling{}, Disputes: map[branch.TxID][]conflictsv1.Cell{}, Said: map[conflictsv1.Cell][]branch.LeftOut{},
 	}
 	for i, ruling := range rulings {
 		if ruling != nil {
@@ -211,7 +211,7 @@ func chosen(keys [][]byte, places []int) [][]byte {
 }
 
 // asking returns how the target's merge logic is asked, nil if it has none.
-func (r *reconciling) asking(ctx context.Context, resolving *branch.Resolving, rows [][]byte) (func(int, *contract.Conflict) (contract.Resolution, bool, error), error) {
+func (r *reconciling) asking(ctx context.Context, resolving *branch.Resolving, rows [][]byte) (func(int, *execution.Conflict) (execution.Resolution, bool, error), error) {
 	if resolving == nil {
 		return nil, nil
 	}
@@ -226,15 +226,15 @@ func (r *reconciling) asking(ctx context.Context, resolving *branch.Resolving, r
 		}
 	}
 	schemas := map[string][]byte{}
-	return func(number int, c *contract.Conflict) (contract.Resolution, bool, error) {
+	return func(number int, c *execution.Conflict) (execution.Resolution, bool, error) {
 		schema, known := schemas[c.Table]
 		if !known {
 			k, err := key.Schema(c.Table)
 			if err != nil {
-				return contract.Resolution{}, false, err
+				return execution.Resolution{}, false, err
 			}
 			if schema, _, err = r.common.state(r.target).Get(ctx, k); err != nil {
-				return contract.Resolution{}, false, err
+				return execution.Resolution{}, false, err
 			}
 			schemas[c.Table] = schema
 		}
@@ -251,18 +251,18 @@ func (r *reconciling) asking(ctx context.Context, resolving *branch.Resolving, r
 // settle finds what the merge makes of disputes. Those between the two sides stay open, unless the merge says
 // which side is right. The target's others are over where it now takes into account what they are about, and
 // those of the source go on there, as far as anything is left to decide.
-func (r *reconciling) settle(ctx context.Context, keys, ours [][]byte, says bool, disputes []contract.Disputed, out *branch.Reconciled) error {
+func (r *reconciling) settle(ctx context.Context, keys, ours [][]byte, says bool, disputes []execution.Disputed, out *branch.Reconciled) error {
 	after, err := r.rowsAfter(keys, ours, out)
 	if err != nil {
 		return err
 	}
-	s := settling{r, out, says, map[dispute.Cell]bool{}, map[string]bool{}, after}
+	s := settling{r, out, says, map[conflictsv1.Cell]bool{}, map[string]bool{}, after}
 	for _, d := range disputes {
 		s.between(d)
 	}
 	for i := range r.open {
 		d := &r.open[i]
-		if s.cells[d.Cell()] || r.status(keys, d.Cell()) == contract.CellDisputed {
+		if s.cells[d.Cell()] || r.status(keys, d.Cell()) == execution.CellDisputed {
 			continue
 		}
 		if err := s.ofTarget(ctx, d); err != nil {
@@ -274,18 +274,18 @@ func (r *reconciling) settle(ctx context.Context, keys, ours [][]byte, says bool
 			return err
 		}
 	}
-	slices.SortFunc(out.Decided, dispute.At.Compare)
-	slices.SortFunc(out.Passed, dispute.At.Compare)
-	out.Decides = r.says || len(out.Decided)+len(out.Over) > 0 || slices.ContainsFunc(out.Passed, func(p dispute.At) bool {
+	slices.SortFunc(out.Decided, conflictsv1.At.Compare)
+	slices.SortFunc(out.Passed, conflictsv1.At.Compare)
+	out.Decides = r.says || len(out.Decided)+len(out.Over) > 0 || slices.ContainsFunc(out.Passed, func(p conflictsv1.At) bool {
 		return !slices.ContainsFunc(r.open, func(d branch.Dispute) bool { return d.Cell() == p.Cell })
 	})
 	return r.takeOver(ctx, keys, out)
 }
 
 // pass notes that a dispute goes on in some cells.
-func pass(out *branch.Reconciled, left branch.LeftOut, cells []dispute.Cell) {
+func pass(out *branch.Reconciled, left branch.LeftOut, cells []conflictsv1.Cell) {
 	for _, c := range cells {
-		out.Passed = append(out.Passed, dispute.At{Cell: c, LeftOut: left})
+		out.Passed = append(out.Passed, conflictsv1.At{Cell: c, LeftOut: left})
 	}
 }
 
@@ -313,7 +313,7 @@ func (r *reconciling) rowsAfter(keys, ours [][]byte, out *branch.Reconciled) (ma
 			continue
 		}
 		row, exists, err := r.Runtime.Apply(row, row != nil, e)
-		if err != nil && !errors.Is(err, contract.ErrEffect) {
+		if err != nil && !errors.Is(err, execution.ErrEffect) {
 			return nil, err
 		}
 		if !exists {
@@ -328,15 +328,15 @@ func (r *reconciling) rowsAfter(keys, ours [][]byte, out *branch.Reconciled) (ma
 func (r *reconciling) takeOver(ctx context.Context, keys [][]byte, out *branch.Reconciled) error {
 	for row, cells := range r.apart {
 		for field := range cells {
-			c := dispute.Cell{Key: row, Field: field}
-			if r.status(keys, c) == contract.CellDisputed {
+			c := conflictsv1.Cell{Key: row, Field: field}
+			if r.status(keys, c) == execution.CellDisputed {
 				continue
 			}
-			ours, err := dispute.Look(ctx, c, r.common.state(r.target))
+			ours, err := conflictsv1.Look(ctx, c, r.common.state(r.target))
 			if err != nil {
 				return err
 			}
-			all, err := dispute.Look(ctx, c, r.common.state(r.target), r.common.state(r.source))
+			all, err := conflictsv1.Look(ctx, c, r.common.state(r.target), r.common.state(r.source))
 			if err != nil {
 				return err
 			}
@@ -348,7 +348,7 @@ func (r *reconciling) takeOver(ctx context.Context, keys [][]byte, out *branch.R
 	return nil
 }
 
-func (r *reconciling) status(keys [][]byte, c dispute.Cell) contract.CellStatus {
+func (r *reconciling) status(keys [][]byte, c conflictsv1.Cell) execution.CellStatus {
 	row, _ := slices.BinarySearchFunc(keys, []byte(c.Key), bytes.Compare)
 	return r.with.Status(row, c.Field)
 }

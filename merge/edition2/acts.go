@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/branch/law"
 	"aergo/branch/runset"
-	"aergo/contract/table/operation"
-	"aergo/contract/value"
 	"aergo/repo/object"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+	"aergo/table/value"
 )
 
 // batchActs is what the transactions of a batch do to the rows that are wanted, and its calls.
@@ -16,9 +16,9 @@ type batchActs struct{ txs []txActs }
 
 // txActs is the acts of a transaction that has been done somewhere, by row; nil for a call.
 type txActs struct {
-	law.Tx
-	place law.Place
-	byRow map[string][]*law.Act
+	cellmerge.Tx
+	place cellmerge.Place
+	byRow map[string][]*cellmerge.Act
 }
 
 // within returns the transactions of a run.
@@ -31,17 +31,17 @@ func (b *batchActs) within(run object.Run) []txActs {
 }
 
 // eachTransaction calls fn for some transactions of a batch, with the dictionary of each.
-func (h *history) eachTransaction(chunks *branch.ChunkReader, b branch.Batch, first, count uint64, fn func(law.Tx, *object.Transaction, any)) {
+func (h *history) eachTransaction(chunks *branch.ChunkReader, b branch.Batch, first, count uint64, fn func(cellmerge.Tx, *object.Transaction, any)) {
 	h.fail(chunks.Transactions(h.ctx, b, first, count, branch.WithNames(h.ledger.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
-		fn(law.Tx{Batch: b.ID, Index: index}, tx, dict)
+		fn(cellmerge.Tx{Batch: b.ID, Index: index}, tx, dict)
 		return h.err
 	})))
 }
 
 // operations returns those of one transaction; none if it is a call, or malformed.
-func (h *history) operations(id law.Tx) (ops []operation.Op, isCall bool) {
+func (h *history) operations(id cellmerge.Tx) (ops []operation.Op, isCall bool) {
 	h.origin(id) // its batch has to be within the horizon
-	h.eachTransaction(&h.chunks, h.batch(id.Batch), id.Index, 1, func(_ law.Tx, tx *object.Transaction, dict any) {
+	h.eachTransaction(&h.chunks, h.batch(id.Batch), id.Index, 1, func(_ cellmerge.Tx, tx *object.Transaction, dict any) {
 		ops, isCall = h.decode(tx, dict), tx.Kind == object.TransactionCall
 	})
 	return ops, isCall
@@ -67,7 +67,7 @@ func (h *history) actsOf(id object.Hash) *batchActs {
 	h.read[id] = out
 	h.reach(h.header(batch.Mark.Block).TimeMillis)
 	isWanted := func(op operation.Op) bool { return h.wanted[string(op.Key)] }
-	h.eachTransaction(&branch.ChunkReader{Chain: h.ledger.Chain}, batch, 0, batch.Count, func(id law.Tx, tx *object.Transaction, dict any) {
+	h.eachTransaction(&branch.ChunkReader{Chain: h.ledger.Chain}, batch, 0, batch.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
 		h.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
 			if tx.Kind != object.TransactionCall && !slices.ContainsFunc(ops, isWanted) {
 				return
@@ -78,7 +78,7 @@ func (h *history) actsOf(id object.Hash) *batchActs {
 			}
 			t := txActs{Tx: id, place: place}
 			if ops != nil {
-				t.byRow = actsOf(law.Act{Tx: id, Place: place, Whole: signature(id, batch, ops), Chooses: batch.ByMerge() && h.origins.choosing[place.Block]}, ops, isWanted)
+				t.byRow = actsOf(cellmerge.Act{Tx: id, Place: place, Whole: signature(id, batch, ops), Chooses: batch.ByMerge() && h.origins.choosing[place.Block]}, ops, isWanted)
 			}
 			out.txs = append(out.txs, t)
 		})
@@ -87,23 +87,23 @@ func (h *history) actsOf(id object.Hash) *batchActs {
 }
 
 // actsOf returns the acts of some operations of a transaction, by row. like has what they have in common.
-func actsOf(like law.Act, ops []operation.Op, keep func(operation.Op) bool) map[string][]*law.Act {
-	kinds := [...]law.Kind{operation.Incr: law.Add, operation.Append: law.Append, operation.Remove: law.Remove, operation.Define: law.Write}
-	byRow := map[string][]*law.Act{}
+func actsOf(like cellmerge.Act, ops []operation.Op, keep func(operation.Op) bool) map[string][]*cellmerge.Act {
+	kinds := [...]cellmerge.Kind{operation.Incr: cellmerge.Add, operation.Append: cellmerge.Append, operation.Remove: cellmerge.Remove, operation.Define: cellmerge.Write}
+	byRow := map[string][]*cellmerge.Act{}
 	for _, op := range ops {
 		if !keep(op) {
 			continue
 		}
 		like.Exact, like.Replaces = op.Flags&operation.Exact != 0, op.Code == operation.Replace
 		like.Makes = op.Code != operation.Del && makesRow(&op)
-		acts := make([]law.Act, 1+len(op.Fields))
+		acts := make([]cellmerge.Act, 1+len(op.Fields))
 		for i := range acts {
 			like.Place.Number++
 			acts[i] = like
 			if i > 0 {
 				acts[i].Field, acts[i].Kind, acts[i].Value = op.Fields[i-1].Name, kinds[op.Code], present(op.Fields[i-1].Value)
 			} else if op.Code != operation.Del {
-				acts[i].Value = law.There()
+				acts[i].Value = cellmerge.There()
 			}
 			byRow[string(op.Key)] = append(byRow[string(op.Key)], &acts[i])
 		}
@@ -124,9 +124,9 @@ func present(v []byte) []byte {
 	return v
 }
 
-// signature returns law.Act.Whole of a transaction. Two that write the same agree; what adds, or is exact, is
+// signature returns cellmerge.Act.Whole of a transaction. Two that write the same agree; what adds, or is exact, is
 // meant to happen as often as it is said. A batch that a merge has made states cells, each by itself.
-func signature(id law.Tx, batch branch.Batch, ops []operation.Op) object.Hash {
+func signature(id cellmerge.Tx, batch branch.Batch, ops []operation.Op) object.Hash {
 	isExact := func(op operation.Op) bool { return op.Flags&operation.Exact != 0 }
 	if batch.ByMerge() || len(ops) == 1 && !isExact(ops[0]) {
 		return object.Hash{}

@@ -10,9 +10,6 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
-	"aergo/branch/law"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/book"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -22,6 +19,9 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/value"
 )
 
 var histories = flag.Int("histories", 67, "how many random histories of each kind")
@@ -54,7 +54,7 @@ type product struct {
 	t        *testing.T
 	r        *repo.Repo
 	ledger   *branch.Ledger
-	txs      map[law.Tx]int
+	txs      map[cellmerge.Tx]int
 	branches int
 	// call, if it is not empty, is a line that comes before each edit.
 	call string
@@ -67,7 +67,7 @@ var (
 
 func newProduct(t *testing.T) *product {
 	r := repotest.New(t)
-	return &product{t: t, r: r, ledger: repotest.Ledger(t, r, repotest.Chain(r).Objects), txs: map[law.Tx]int{}}
+	return &product{t: t, r: r, ledger: repotest.Ledger(t, r, repotest.Chain(r).Objects), txs: map[cellmerge.Tx]int{}}
 }
 
 func (p *product) must(err error) {
@@ -125,7 +125,7 @@ func (p *product) Do(on *book.View, tx int, acts []book.Act) *book.View {
 	p.must(err)
 	done, err := p.r.Commit(p.t.Context(), repo.CommitRequest{Message: "edit"})
 	p.must(err)
-	p.txs[law.Tx{Batch: done.Batch, Index: done.Transactions - 1}] = tx
+	p.txs[cellmerge.Tx{Batch: done.Batch, Index: done.Transactions - 1}] = tx
 	return p.view(done.Block)
 }
 
@@ -201,7 +201,7 @@ func (p *product) choices(block object.Hash, next int) (txs [][]book.Act) {
 		for _, f := range ops[0].Fields {
 			acts = append(acts, book.Act{Kind: book.Choose, Row: row, Field: slices.Index(fieldNames[:], f.Name), Value: number(f.Value)})
 		}
-		txs, p.txs[law.Tx{Batch: batch.ID, Index: index}] = append(txs, acts), next+int(index)
+		txs, p.txs[cellmerge.Tx{Batch: batch.ID, Index: index}] = append(txs, acts), next+int(index)
 		return err
 	}))
 	return txs
@@ -237,10 +237,10 @@ func (p *product) view(head object.Hash) *book.View {
 	for i, name := range rowNames {
 		row, err := conflicts.Row(ctx, chain.State(b), p.key(name))
 		p.must(err)
-		for j, field := range append([]string{law.Existence}, fieldNames[:]...) {
+		for j, field := range append([]string{cellmerge.Existence}, fieldNames[:]...) {
 			for _, a := range row.Cell(field) {
 				n := number(a.Value)
-				if field == law.Existence && a.Value != nil {
+				if field == cellmerge.Existence && a.Value != nil {
 					n = book.There
 				}
 				if !slices.Contains(v.Cells[i][j], n) && (j == 0 || row.Fields != nil) {

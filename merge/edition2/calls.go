@@ -4,9 +4,9 @@ import (
 	"strings"
 
 	"aergo/branch"
-	"aergo/branch/law"
-	"aergo/contract/table"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
 )
 
 // What a call has done is in no act, so the law is more careful with rows that one may have changed. Which
@@ -19,12 +19,12 @@ type callable struct {
 	isAll  bool
 }
 
-// Call implements law.History.
-func (p *planner) Call(in, notIn law.Block, row string) law.Tx {
-	if call := p.difference(in, notIn).call; call != (law.Tx{}) && p.mayBeCalled(row) {
+// Call implements cellmerge.History.
+func (p *planner) Call(in, notIn cellmerge.Block, row string) cellmerge.Tx {
+	if call := p.difference(in, notIn).call; call != (cellmerge.Tx{}) && p.mayBeCalled(row) {
 		return call
 	}
-	return law.Tx{}
+	return cellmerge.Tx{}
 }
 
 // mayBeCalled says whether calls may have changed a row, on either side.

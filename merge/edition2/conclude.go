@@ -7,16 +7,16 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
-	"aergo/branch/dispute"
-	"aergo/branch/law"
-	"aergo/contract"
-	"aergo/contract/table/operation"
-	"aergo/contract/table/rowcode"
-	"aergo/contract/table/roweffect"
-	"aergo/contract/value"
+	"aergo/branch/conflictsv1"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/operation"
+	"aergo/table/rowcodec"
+	"aergo/table/roweffect"
+	"aergo/table/value"
 )
 
 // conclude turns what the law and the trial have found into what an executor takes.
@@ -36,7 +36,7 @@ func (p *planner) conclude(t *trial) {
 	p.stand(t)
 	p.arrange(t)
 
-	earlier, err := dispute.Removal(p.ctx, p.ours.state)
+	earlier, err := conflictsv1.Removal(p.ctx, p.ours.state)
 	p.fail(err)
 	p.found.Edits = slices.Concat(p.book.Edits(), earlier, slices.Collect(maps.Values(t.rest)))
 	slices.SortFunc(p.found.Edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
@@ -47,10 +47,10 @@ func (p *planner) explain(t *trial, in *incoming) {
 	obstacle, waits := p.waiting[in.Tx]
 	switch {
 	case waits && obstacle == nil:
-		p.found.Rulings[in.Tx] = &contract.Ruling{Exclusion: t.refusals[in.Tx]}
+		p.found.Rulings[in.Tx] = &execution.Ruling{Exclusion: t.refusals[in.Tx]}
 		return
 	case waits:
-		p.found.Rulings[in.Tx] = &contract.Ruling{Exclusion: p.exclusion(in, obstacle.Row, obstacle.Field)}
+		p.found.Rulings[in.Tx] = &execution.Ruling{Exclusion: p.exclusion(in, obstacle.Row, obstacle.Field)}
 		return
 	}
 	ruling := p.found.Rulings[in.Tx]
@@ -60,7 +60,7 @@ func (p *planner) explain(t *trial, in *incoming) {
 	for _, row := range slices.Sorted(slices.Values(in.rowKeys())) {
 		merged := p.merge.Row(row)
 		for _, field := range slices.Sorted(maps.Keys(merged.Open)) { // an operation may write what it does not name
-			isListed := slices.ContainsFunc(merged.Open[field].Listed(), func(a law.Alternative) bool { return a.By == in.Tx })
+			isListed := slices.ContainsFunc(merged.Open[field].Listed(), func(a cellmerge.Alternative) bool { return a.By == in.Tx })
 			if isListed { // of the edits of a hidden row the newest stands for all
 				ruling.Exclusion = p.exclusion(in, row, field)
 				return
@@ -72,7 +72,7 @@ func (p *planner) explain(t *trial, in *incoming) {
 // exclusion says that a transaction is left out, or not shown, because of a cell.
 func (p *planner) exclusion(in *incoming, row, field string) *object.Exclusion {
 	shown := p.merge.Row(row).Shown()
-	if _, waits := p.waiting[in.Tx]; !waits && field != law.Existence { // its value is listed, if in a hidden row
+	if _, waits := p.waiting[in.Tx]; !waits && field != cellmerge.Existence { // its value is listed, if in a hidden row
 		shown = p.merge.Row(row).Fields
 	}
 	x := &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(row), Field: field}
@@ -80,11 +80,11 @@ func (p *planner) exclusion(in *incoming, row, field string) *object.Exclusion {
 	case said.Exclude && said.tx == in.Tx:
 		x.Reason, x.Found = object.ReasonResolver, []byte(said.Words())
 	case shown == nil:
-		x.Reason, x.Field = object.ReasonRowGone, law.Existence
-	case field == law.Existence:
-		x.Reason, x.Found = object.ReasonRowChanged, rowcode.VersionOf(shown)
+		x.Reason, x.Field = object.ReasonRowGone, cellmerge.Existence
+	case field == cellmerge.Existence:
+		x.Reason, x.Found = object.ReasonRowChanged, rowcodec.VersionOf(shown)
 	default:
-		v, _ := rowcode.Lookup(shown, field)
+		v, _ := rowcodec.Lookup(shown, field)
 		x.Found = operation.Found(v)
 	}
 	isOnRow := func(op operation.Op) bool { return string(op.Key) == row }
@@ -98,7 +98,7 @@ func (p *planner) exclusion(in *incoming, row, field string) *object.Exclusion {
 
 // choose adds the choices in a row that the merge's author has to sign: for what they have insisted on, and
 // for their side where the two sides show different values. What others dispute is not theirs to decide.
-func (p *planner) choose(row string, merged *law.Merged) {
+func (p *planner) choose(row string, merged *cellmerge.Merged) {
 	chosen := map[string][]byte{}
 	for field, cell := range merged.Open {
 		if slices.Contains(merged.Insisted, field) {
@@ -111,19 +111,19 @@ func (p *planner) choose(row string, merged *law.Merged) {
 			}
 		}
 	}
-	there, isChosen := chosen[law.Existence]
+	there, isChosen := chosen[cellmerge.Existence]
 	switch {
 	case isChosen && there == nil:
-		p.found.Carried = append(p.found.Carried, contract.Effect{Key: []byte(row), Kind: contract.EffectDelete})
+		p.found.Carried = append(p.found.Carried, execution.Effect{Key: []byte(row), Kind: execution.EffectDelete})
 		return
 	case isChosen && merged.IsHidden():
-		p.found.Carried = append(p.found.Carried, contract.Effect{Key: []byte(row), Kind: contract.EffectPut, Row: merged.Fields})
+		p.found.Carried = append(p.found.Carried, execution.Effect{Key: []byte(row), Kind: execution.EffectPut, Row: merged.Fields})
 	case merged.IsHidden():
 		return
 	}
-	e := contract.Effect{Key: []byte(row), Ensure: true}
+	e := execution.Effect{Key: []byte(row), Ensure: true}
 	for _, field := range slices.Sorted(maps.Keys(chosen)) {
-		if field != law.Existence {
+		if field != cellmerge.Existence {
 			roweffect.AddField(&e, field, chosen[field])
 		}
 	}
@@ -149,15 +149,15 @@ func (p *planner) stand(t *trial) {
 
 // withCell completes the standing of a transaction by what this merge has found in its way, and by what the
 // merge's author has said about it.
-func (p *planner) withCell(t *trial, tx law.Tx, s conflicts.Standing) conflicts.Standing {
+func (p *planner) withCell(t *trial, tx cellmerge.Tx, s conflicts.Standing) conflicts.Standing {
 	if _, waits := p.waiting[tx]; !waits {
 		if p.merge.Insisted[tx] {
-			s.Decision, s.IsAbsent = s.Next(law.Done), false
+			s.Decision, s.IsAbsent = s.Next(cellmerge.Done), false
 		}
 		return s
 	}
 	if p.Mode == object.ModeOurs && p.isInConflict(t, tx) {
-		s.Decision = s.Next(law.GivenUp)
+		s.Decision = s.Next(cellmerge.GivenUp)
 	}
 	if s.IsAbsent = true; p.ours.standings[tx].Waits() { // the block that has excluded it says why
 		return s
@@ -168,7 +168,7 @@ func (p *planner) withCell(t *trial, tx law.Tx, s conflicts.Standing) conflicts.
 	ops := t.byTx[tx].ops
 	isOnRow := func(op operation.Op) bool { return string(op.Key) == s.Row }
 	if at := slices.IndexFunc(ops, func(op operation.Op) bool { return key.Kind(op.Key[0]) == key.KindSchema }); at >= 0 && !slices.ContainsFunc(ops, isOnRow) {
-		s.Row, s.Field = string(ops[at].Key), append(ops[at].Names(), law.Existence)[0]
+		s.Row, s.Field = string(ops[at].Key), append(ops[at].Names(), cellmerge.Existence)[0]
 	}
 	return s
 }
@@ -197,9 +197,9 @@ func (p *planner) arrange(t *trial) {
 	}
 }
 
-func (p *planner) isGivenUp(tx law.Tx) bool {
+func (p *planner) isGivenUp(tx cellmerge.Tx) bool {
 	s := p.book.Standing(tx)
-	return s.IsAbsent && s.Said == law.GivenUp
+	return s.IsAbsent && s.Said == cellmerge.GivenUp
 }
 
 // take adds a transaction to the block, unless it goes on waiting as it has.

@@ -1,4 +1,4 @@
-// Package edition2 puts the law of merges (package branch/law) to work on blocks. It finds what a merge
+// Package edition2 puts the law of merges (package table/cellmerge) to work on blocks. It finds what a merge
 // brings, answers what the law asks about the past, and turns the rows that come out into what an executor
 // takes: the transactions in their order, a ruling for each that needs one, and the records of what is open.
 //

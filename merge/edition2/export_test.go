@@ -4,11 +4,11 @@ import (
 	"context"
 
 	"aergo/branch"
-	"aergo/branch/law"
+	"aergo/table/cellmerge"
 )
 
 // PlainRows returns what the law makes of the rows that a merge takes for plain, and does not ask it about.
-func PlainRows(ctx context.Context, l *branch.Ledger, target, source branch.Block) (map[string]law.Row, error) {
+func PlainRows(ctx context.Context, l *branch.Ledger, target, source branch.Block) (map[string]cellmerge.Row, error) {
 	p, err := newPlanner(ctx, l, branch.Sides{Target: target, Source: source, Nodes: l.Objects, Directory: l.Directory})
 	if err != nil {
 		return nil, err
@@ -17,10 +17,10 @@ func PlainRows(ctx context.Context, l *branch.Ledger, target, source branch.Bloc
 	p.findContested()
 	p.findDecided()
 	p.spread()
-	plain := map[string]law.Row{}
+	plain := map[string]cellmerge.Row{}
 	for row := range p.touched {
 		if !p.contested[row] {
-			plain[row], p.contested[row] = law.Row{}, true
+			plain[row], p.contested[row] = cellmerge.Row{}, true
 		}
 	}
 	if len(plain) == 0 {

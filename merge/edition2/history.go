@@ -8,13 +8,13 @@ import (
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
-	"aergo/branch/law"
 	"aergo/branch/runset"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/cellmerge"
 )
 
-// history reads the past of two heads, and keeps what it has read. With a planner it implements law.History:
+// history reads the past of two heads, and keeps what it has read. With a planner it implements cellmerge.History:
 // its first error sticks, and the answers after it mean nothing.
 type history struct {
 	ctx    context.Context
@@ -26,13 +26,13 @@ type history struct {
 
 	blocks  map[object.Hash]*blockView
 	batches map[object.Hash]branch.Batch
-	bases   map[[2]law.Block][]law.Block
+	bases   map[[2]cellmerge.Block][]cellmerge.Block
 	chunks  branch.ChunkReader
 	origins origins
 	// wanted are the rows whose acts are kept. What follows from them is forgotten when they change.
 	wanted map[string]bool
 	read   map[object.Hash]*batchActs
-	diffs  map[[2]law.Block]*difference
+	diffs  map[[2]cellmerge.Block]*difference
 }
 
 // blockView is a block with what has been read of its state and its account.
@@ -42,21 +42,21 @@ type blockView struct {
 	account   branch.Account
 	verdicts  map[object.Hash][]object.Run
 	rows      map[string][]byte // as their tables have them
-	standings map[law.Tx]conflicts.Standing
+	standings map[cellmerge.Tx]conflicts.Standing
 	anyOpen   bool
-	earlier   map[string]law.Row // what edition 1 has left open, as edition 2 has it
+	earlier   map[string]cellmerge.Row // what edition 1 has left open, as edition 2 has it
 }
 
 // difference is what one block has and another has not.
 type difference struct {
-	acts map[string][]*law.Act
-	call law.Tx
+	acts map[string][]*cellmerge.Act
+	call cellmerge.Tx
 }
 
 func newHistory(ctx context.Context, l *branch.Ledger, nodes state.NodeReader, heads ...branch.Block) *history {
 	h := &history{
 		ctx: ctx, ledger: l, nodes: nodes, chunks: branch.ChunkReader{Chain: l.Chain},
-		blocks: map[object.Hash]*blockView{}, batches: map[object.Hash]branch.Batch{}, bases: map[[2]law.Block][]law.Block{},
+		blocks: map[object.Hash]*blockView{}, batches: map[object.Hash]branch.Batch{}, bases: map[[2]cellmerge.Block][]cellmerge.Block{},
 	}
 	h.want(nil)
 	h.origins.begin(heads)
@@ -65,7 +65,7 @@ func newHistory(ctx context.Context, l *branch.Ledger, nodes state.NodeReader, h
 
 // want says which rows the law is going to ask about.
 func (h *history) want(rows map[string]bool) {
-	h.wanted, h.read, h.diffs = rows, map[object.Hash]*batchActs{}, map[[2]law.Block]*difference{}
+	h.wanted, h.read, h.diffs = rows, map[object.Hash]*batchActs{}, map[[2]cellmerge.Block]*difference{}
 }
 
 // fail keeps the first error, and says whether there has been any.
@@ -130,7 +130,7 @@ func (h *history) batch(id object.Hash) branch.Batch {
 }
 
 // verdict returns what a block's account says of a transaction, and false if it says nothing.
-func (h *history) verdict(b *blockView, tx law.Tx) (object.Verdict, bool) {
+func (h *history) verdict(b *blockView, tx cellmerge.Tx) (object.Verdict, bool) {
 	runs, known := b.verdicts[tx.Batch]
 	if !known {
 		var err error
@@ -142,7 +142,7 @@ func (h *history) verdict(b *blockView, tx law.Tx) (object.Verdict, bool) {
 }
 
 // prefetch reads rows of a block in one pass. They ascend.
-func (h *history) prefetch(at law.Block, rows []string) {
+func (h *history) prefetch(at cellmerge.Block, rows []string) {
 	b := h.at(at)
 	var keys [][]byte
 	for _, row := range rows {
@@ -171,8 +171,8 @@ func (h *history) shown(b *blockView, row string) []byte {
 	return v
 }
 
-// Row implements law.History.
-func (h *history) Row(at law.Block, row string) law.Row {
+// Row implements cellmerge.History.
+func (h *history) Row(at cellmerge.Block, row string) cellmerge.Row {
 	b := h.at(at)
 	if r, is := b.earlier[row]; is {
 		return r
@@ -182,8 +182,8 @@ func (h *history) Row(at law.Block, row string) law.Row {
 	return r
 }
 
-// Open implements law.History.
-func (h *history) Open(at law.Block, row string) map[string]law.Cell {
+// Open implements cellmerge.History.
+func (h *history) Open(at cellmerge.Block, row string) map[string]cellmerge.Cell {
 	b := h.at(at)
 	if r, is := b.earlier[row]; is || !b.anyOpen {
 		return r.Open
@@ -193,9 +193,9 @@ func (h *history) Open(at law.Block, row string) map[string]law.Cell {
 	return open
 }
 
-// Has implements law.History.
-func (h *history) Has(at law.Block, tx law.Tx) bool {
-	if tx == (law.Tx{}) {
+// Has implements cellmerge.History.
+func (h *history) Has(at cellmerge.Block, tx cellmerge.Tx) bool {
+	if tx == (cellmerge.Tx{}) {
 		return true
 	}
 	b := h.at(at)
@@ -203,12 +203,14 @@ func (h *history) Has(at law.Block, tx law.Tx) bool {
 	return decided && !b.standings[tx].IsAbsent
 }
 
-// Lacks implements law.History.
-func (h *history) Lacks(at law.Block, tx law.Tx) bool { return h.at(at).standings[tx].IsAbsent }
+// Lacks implements cellmerge.History.
+func (h *history) Lacks(at cellmerge.Block, tx cellmerge.Tx) bool {
+	return h.at(at).standings[tx].IsAbsent
+}
 
-// Bases implements law.History.
-func (h *history) Bases(a, b law.Block) []law.Block {
-	bases, known := h.bases[[2]law.Block{a, b}]
+// Bases implements cellmerge.History.
+func (h *history) Bases(a, b cellmerge.Block) []cellmerge.Block {
+	bases, known := h.bases[[2]cellmerge.Block{a, b}]
 	if known {
 		return bases
 	}
@@ -218,25 +220,25 @@ func (h *history) Bases(a, b law.Block) []law.Block {
 		bases = append(bases, base.ID)
 		h.reach(base.TimeMillis)
 	}
-	h.bases[[2]law.Block{a, b}] = bases
+	h.bases[[2]cellmerge.Block{a, b}] = bases
 	return bases
 }
 
-// Only implements law.History.
-func (h *history) Only(in, notIn law.Block, row string) []*law.Act {
+// Only implements cellmerge.History.
+func (h *history) Only(in, notIn cellmerge.Block, row string) []*cellmerge.Act {
 	return h.difference(in, notIn).acts[row]
 }
 
 // difference reads the transactions that one block has and another has not. It costs as much as they differ.
 // What edition 1 has dropped was seen, and has done nothing.
-func (h *history) difference(in, notIn law.Block) *difference {
-	if d := h.diffs[[2]law.Block{in, notIn}]; d != nil {
+func (h *history) difference(in, notIn cellmerge.Block) *difference {
+	if d := h.diffs[[2]cellmerge.Block{in, notIn}]; d != nil {
 		return d
 	}
-	d := &difference{acts: map[string][]*law.Act{}}
-	h.diffs[[2]law.Block{in, notIn}] = d
+	d := &difference{acts: map[string][]*cellmerge.Act{}}
+	h.diffs[[2]cellmerge.Block{in, notIn}] = d
 	a, b := h.at(in), h.at(notIn)
-	var last law.Place
+	var last cellmerge.Place
 	add := func(batch object.Hash, run object.Run) {
 		for _, t := range h.actsOf(batch).within(run) {
 			if a.standings[t.Tx].IsAbsent {
@@ -266,6 +268,6 @@ func (h *history) difference(in, notIn law.Block) *difference {
 	return d
 }
 
-func sortedTxs[T any](set map[law.Tx]T) []law.Tx {
-	return slices.SortedFunc(maps.Keys(set), law.Tx.Compare)
+func sortedTxs[T any](set map[cellmerge.Tx]T) []cellmerge.Tx {
+	return slices.SortedFunc(maps.Keys(set), cellmerge.Tx.Compare)
 }

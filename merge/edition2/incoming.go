@@ -5,16 +5,16 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/branch/law"
 	"aergo/branch/runset"
 	"aergo/consensus/directory"
-	"aergo/contract/table/operation"
 	"aergo/repo/object"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
 )
 
 // incoming is a transaction that the source has decided, and that the target has not or lets wait.
 type incoming struct {
-	law.Tx
+	cellmerge.Tx
 	span *branch.Span // that it is in, with the source's verdict and the block that has excluded it there
 	tx   *object.Transaction
 	dict any
@@ -130,7 +130,7 @@ func (p *planner) readIncoming(spans []branch.Span) {
 	for i := range spans {
 		s := &spans[i]
 		isRevoked := p.Directory.KeyState(s.Batch.Author.Key) == directory.Revoked
-		p.eachTransaction(chunks, s.Batch, s.First, s.Count, func(id law.Tx, tx *object.Transaction, dict any) {
+		p.eachTransaction(chunks, s.Batch, s.First, s.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
 			t := incoming{Tx: id, span: s, tx: tx, dict: dict}
 			t.isOut = isRevoked || s.Merged && (s.Verdict == object.VerdictDropped || p.theirs.standings[id].IsAbsent)
 			p.hasCalls = p.hasCalls || t.isCall() && !t.isOut

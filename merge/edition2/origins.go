@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/branch/law"
 	"aergo/branch/runset"
 	"aergo/repo/object"
+	"aergo/table/cellmerge"
 )
 
 // origins finds where transactions were first done, by no merge. Its author there had all that the block
@@ -27,7 +27,7 @@ type origins struct {
 // doneRun is transactions of a batch that a block has done by no merge.
 type doneRun struct {
 	object.Run
-	place law.Place // of the first; its Number counts transactions
+	place cellmerge.Place // of the first; its Number counts transactions
 }
 
 // actBits is how many bits of the number of a place count the acts of one transaction.
@@ -83,7 +83,7 @@ func (h *history) noteDone(b branch.Block) error {
 			h.origins.choosing[b.ID] = true
 		}
 	}
-	place := law.Place{TimeMillis: b.TimeMillis, Block: b.ID}
+	place := cellmerge.Place{TimeMillis: b.TimeMillis, Block: b.ID}
 	for _, e := range body.Entries {
 		for _, run := range e.Runs {
 			if !merges[e.Order] && run.Verdict.Applied() {
@@ -96,34 +96,34 @@ func (h *history) noteDone(b branch.Block) error {
 }
 
 // placeIn returns the place of a transaction in a run, and false if it is not in it.
-func (r *doneRun) placeIn(index uint64) (law.Place, bool) {
+func (r *doneRun) placeIn(index uint64) (cellmerge.Place, bool) {
 	place := r.place
 	place.Number = (place.Number + index - r.First) << actBits
 	return place, index >= r.First && index < runset.End(r.Run)
 }
 
 // origin returns where a transaction was first done, and false if it has never been.
-func (h *history) origin(tx law.Tx) (first law.Place, is bool) {
+func (h *history) origin(tx cellmerge.Tx) (first cellmerge.Place, is bool) {
 	h.walkTo(h.header(h.batch(tx.Batch).Mark.Block).TimeMillis)
 	for _, run := range slices.Backward(h.origins.done[tx.Batch]) {
 		if place, in := run.placeIn(tx.Index); in {
 			return place, true
 		}
 	}
-	return law.Place{}, false
+	return cellmerge.Place{}, false
 }
 
-// Before implements law.History.
-func (h *history) Before(tx law.Tx) law.Block {
+// Before implements cellmerge.History.
+func (h *history) Before(tx cellmerge.Tx) cellmerge.Block {
 	if place, is := h.origin(tx); is && !h.header(place.Block).Parent.IsZero() {
 		return h.header(place.Block).Parent
 	}
 	return h.batch(tx.Batch).Mark.Block
 }
 
-// Saw implements law.History.
-func (h *history) Saw(by, tx law.Tx) bool {
-	if by == (law.Tx{}) || by == tx {
+// Saw implements cellmerge.History.
+func (h *history) Saw(by, tx cellmerge.Tx) bool {
+	if by == (cellmerge.Tx{}) || by == tx {
 		return false
 	}
 	at, is := h.origin(by)

@@ -10,17 +10,17 @@ import (
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
-	"aergo/branch/law"
 	"aergo/branch/runset"
-	"aergo/contract"
-	"aergo/contract/table"
-	"aergo/contract/table/fieldeffect"
-	"aergo/contract/table/operation"
-	"aergo/contract/table/rowcode"
-	"aergo/contract/table/roweffect"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/fieldeffect"
+	"aergo/table/operation"
+	"aergo/table/rowcodec"
+	"aergo/table/roweffect"
 )
 
 // A row is plain if running its transactions gives the law's result. They were all made in sight of the one
@@ -106,7 +106,7 @@ func (p *planner) findSetBack() {
 		return
 	}
 	for _, batch := range p.opaqueBatches() {
-		p.eachTransaction(&p.chunks, batch, 0, batch.Count, func(id law.Tx, tx *object.Transaction, dict any) {
+		p.eachTransaction(&p.chunks, batch, 0, batch.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
 			p.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
 				for i := range ops {
 					op, row := &ops[i], p.touched[string(ops[i].Key)]
@@ -198,7 +198,7 @@ func (row *touched) takes(op *operation.Op) bool {
 		return false
 	}
 	row.isWritten = row.isWritten || !op.Code.IsDelta()
-	var fields rowcode.Finder
+	var fields rowcodec.Finder
 	for i := range op.Fields {
 		f := &op.Fields[i]
 		switch now, _ := fields.Lookup(row.now, f.Name); {
@@ -213,7 +213,7 @@ func (row *touched) takes(op *operation.Op) bool {
 	if row.ops--; row.ops == 0 && !row.isOlder {
 		return true
 	}
-	e := contract.Effect{Ensure: true}
+	e := execution.Effect{Ensure: true}
 	for _, f := range op.Fields {
 		e.Fields = append(e.Fields, fieldEffect(op, &f))
 	}
@@ -268,7 +268,7 @@ func (p *planner) findUnaccounted() {
 			if p.hasCalls && p.mayBeCalled(string(k)) {
 				return p.err
 			}
-			_, isClosed := rowcode.Lookup(p.schemaRow(p.ours, name), table.RuleField(table.ClosedRule))
+			_, isClosed := rowcodec.Lookup(p.schemaRow(p.ours, name), table.RuleField(table.ClosedRule))
 			if ours := p.shown(p.ours, string(k)); !bytes.Equal(ours, theirs) && (!isClosed || kind == key.KindSchema) {
 				p.contested[string(k)] = true
 			}

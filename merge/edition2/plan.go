@@ -8,10 +8,10 @@ import (
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
-	"aergo/branch/law"
-	"aergo/contract"
-	"aergo/contract/table/operation"
 	"aergo/repo/object"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/operation"
 )
 
 // Merger makes merges and replays of edition 2.
@@ -35,14 +35,14 @@ type planner struct {
 	order     []*touched
 	contested map[string]bool
 
-	decided   []law.Decided
-	decisions map[law.Tx]law.Decision
-	undone    map[law.Tx][]string // given up, and the target has them: with their rows
-	kept      map[law.Tx]bool     // given up, and cannot be taken back
+	decided   []cellmerge.Decided
+	decisions map[cellmerge.Tx]cellmerge.Decision
+	undone    map[cellmerge.Tx][]string // given up, and the target has them: with their rows
+	kept      map[cellmerge.Tx]bool     // given up, and cannot be taken back
 
-	merge    *law.Merge
+	merge    *cellmerge.Merge
 	resolver *resolver
-	waiting  map[law.Tx]*law.Obstacle
+	waiting  map[cellmerge.Tx]*cellmerge.Obstacle
 }
 
 // Reconcile implements branch.Merger.
@@ -79,8 +79,8 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 
 func newPlanner(ctx context.Context, l *branch.Ledger, m branch.Sides) (*planner, error) {
 	p := &planner{
-		history: newHistory(ctx, l, m.Nodes, m.Target, m.Source), Sides: m, contested: map[string]bool{}, kept: map[law.Tx]bool{},
-		found: &branch.Reconciled{Source: m.Source, Rulings: map[branch.TxID]*contract.Ruling{}},
+		history: newHistory(ctx, l, m.Nodes, m.Target, m.Source), Sides: m, contested: map[string]bool{}, kept: map[cellmerge.Tx]bool{},
+		found: &branch.Reconciled{Source: m.Source, Rulings: map[branch.TxID]*execution.Ruling{}},
 	}
 	p.ours, p.theirs = p.at(m.Target.ID), p.at(m.Source.ID)
 	var err error
@@ -129,7 +129,7 @@ func (p *planner) findDecided() {
 		if ours.Round+theirs.Round == 0 || ours.Decision == theirs.Decision && ours.IsAbsent == theirs.IsAbsent {
 			continue
 		}
-		d := law.Decided{Incoming: law.Incoming{Tx: tx}, Ours: ours.Decision, Theirs: theirs.Decision}
+		d := cellmerge.Decided{Incoming: cellmerge.Incoming{Tx: tx}, Ours: ours.Decision, Theirs: theirs.Decision}
 		if has := p.Has(p.ours.ID, tx); has != p.Has(p.theirs.ID, tx) {
 			ops, isCall := p.operations(tx)
 			p.kept[tx] = isCall && has // nothing says how a call is taken back
@@ -143,10 +143,10 @@ func (p *planner) findDecided() {
 
 // follow merges the contested rows by the law, and finds what waits.
 func (p *planner) follow(t *trial) {
-	t.isVoid, t.late, t.refusals = false, nil, map[law.Tx]*object.Exclusion{}
-	t.byRow, t.byTx = p.spread(), map[law.Tx]*incoming{}
+	t.isVoid, t.late, t.refusals = false, nil, map[cellmerge.Tx]*object.Exclusion{}
+	t.byRow, t.byTx = p.spread(), map[cellmerge.Tx]*incoming{}
 	p.begin()
-	var all []law.Incoming
+	var all []cellmerge.Incoming
 	for i := range p.txs {
 		in := &p.txs[i]
 		switch {
@@ -156,7 +156,7 @@ func (p *planner) follow(t *trial) {
 		case p.merge.Left[in.Tx] || p.isInherited(in) || p.hasOriginal(in):
 		case in.ops != nil || t.isAll:
 			t.byTx[in.Tx] = in
-			all = append(all, law.Incoming{Tx: in.Tx})
+			all = append(all, cellmerge.Incoming{Tx: in.Tx})
 			if p.isRuled(in) {
 				all[len(all)-1].Rows = in.rowKeys()
 			}
@@ -188,8 +188,8 @@ func (p *planner) isInherited(t *incoming) bool {
 func (p *planner) begin() {
 	p.want(maps.Clone(p.contested))
 	p.resolver = &resolver{planner: p, answers: map[[2]string]answer{}, resolved: map[string][]string{}}
-	p.merge = &law.Merge{
-		History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Join: p.resolver.join, Left: map[law.Tx]bool{}, Insisted: map[law.Tx]bool{},
+	p.merge = &cellmerge.Merge{
+		History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Join: p.resolver.join, Left: map[cellmerge.Tx]bool{}, Insisted: map[cellmerge.Tx]bool{},
 		OnListJoin: p.OnListJoin,
 	}
 	if rows := slices.Sorted(maps.Keys(p.contested)); len(rows) > 0 {
@@ -198,7 +198,7 @@ func (p *planner) begin() {
 		}
 	}
 
-	p.decisions, p.undone = p.merge.Agree(p.decided), map[law.Tx][]string{}
+	p.decisions, p.undone = p.merge.Agree(p.decided), map[cellmerge.Tx][]string{}
 	for _, d := range p.decided {
 		if p.kept[d.Tx] {
 			p.merge.Leave(d.Tx, d.Rows, false)
@@ -209,7 +209,7 @@ func (p *planner) begin() {
 	if !p.isReplay() {
 		return
 	}
-	p.merge.Done = map[string][]*law.Act{}
+	p.merge.Done = map[string][]*cellmerge.Act{}
 	for i := range p.txs {
 		if t := &p.txs[i]; t.ops != nil && p.hasWaited(t) {
 			p.merge.Insisted[t.Tx] = true
@@ -239,7 +239,7 @@ func (p *planner) insist(t *trial) (more bool) {
 }
 
 // isInConflict says whether a transaction waits for what others have done to its cells, and not for a rule.
-func (p *planner) isInConflict(t *trial, tx law.Tx) bool {
+func (p *planner) isInConflict(t *trial, tx cellmerge.Tx) bool {
 	isDefine := func(op operation.Op) bool { return op.Code == operation.Define }
 	return p.waiting[tx] != nil || t.refusals[tx].Reason.Conflict() && slices.ContainsFunc(t.byTx[tx].ops, isDefine)
 }

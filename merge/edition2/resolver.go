@@ -6,13 +6,13 @@ import (
 	"maps"
 	"slices"
 
-	"aergo/branch/law"
-	"aergo/contract"
-	"aergo/contract/table"
-	"aergo/contract/table/operation"
-	"aergo/contract/table/rowcode"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/operation"
+	"aergo/table/rowcodec"
 )
 
 // resolver answers the law where both sides have changed a field: a column of a schema is merged by its
@@ -26,18 +26,18 @@ type resolver struct {
 
 // answer is what merge logic has said about the value of a transaction.
 type answer struct {
-	tx law.Tx
-	contract.Resolution
+	tx cellmerge.Tx
+	execution.Resolution
 }
 
-// join is law.Merge.Join.
-func (r *resolver) join(c law.Clash) ([]byte, bool) {
+// join is cellmerge.Merge.Join.
+func (r *resolver) join(c cellmerge.Clash) ([]byte, bool) {
 	kind, name, tuple, err := key.Split([]byte(c.Row))
 	if r.fail(err) {
 		return nil, false
 	}
 	if kind == key.KindSchema {
-		value := func(row []byte) []byte { v, _ := rowcode.Lookup(row, c.Field); return v }
+		value := func(row []byte) []byte { v, _ := rowcodec.Lookup(row, c.Field); return v }
 		return table.MergeColumn(c.Field, value(c.Base), value(c.Ours), value(c.Theirs))
 	}
 	if r.Resolving == nil || c.Writer == nil || r.meansIt(c.Writer.Tx) {
@@ -46,11 +46,11 @@ func (r *resolver) join(c law.Clash) ([]byte, bool) {
 
 	batch, changed := r.batch(c.Writer.Batch), r.lastChanges()[c.Row]
 	schema := r.schemaRow(r.ours, name)
-	said, err := r.Resolving.Logic.Resolve(&contract.Conflict{
+	said, err := r.Resolving.Logic.Resolve(&execution.Conflict{
 		Table: name, Tuple: tuple, Field: c.Field, Base: c.Base, Ours: c.Ours, Theirs: c.Theirs, Schema: schema,
 		Author: r.Resolving.Author(&batch), TimeMillis: batch.TimeMillis, OursMillis: max(changed[c.Field], changed[""]),
 	})
-	if errors.Is(err, contract.ErrResolver) && hasException(schema, c) { // rules count on values of the column's type
+	if errors.Is(err, execution.ErrResolver) && hasException(schema, c) { // rules count on values of the column's type
 		return nil, false
 	}
 	if r.fail(err) || said.Unruled {
@@ -62,27 +62,27 @@ func (r *resolver) join(c law.Clash) ([]byte, bool) {
 	}
 	if parsed, err := table.ParseSchema(schema); schema != nil && err == nil {
 		if reason := parsed.FitsIn(table.TypesEdition, c.Field, said.Value); reason != object.ReasonNone {
-			r.fail(fmt.Errorf("%w: %s.%s: the answer does not fit: %v", contract.ErrResolver, name, c.Field, reason))
+			r.fail(fmt.Errorf("%w: %s.%s: the answer does not fit: %v", execution.ErrResolver, name, c.Field, reason))
 		}
 	}
 	return present(said.Value), true
 }
 
 // hasException says whether a side of a clash, or their base, holds an exception.
-func hasException(schemaRow []byte, c law.Clash) bool {
+func hasException(schemaRow []byte, c cellmerge.Clash) bool {
 	schema, err := table.ParseSchema(schemaRow)
 	if err != nil {
 		return false
 	}
 	at := slices.IndexFunc(schema.Columns, func(column table.Column) bool { return column.Field() == c.Field })
 	return at >= 0 && slices.ContainsFunc([][]byte{c.Base, c.Ours, c.Theirs}, func(row []byte) bool {
-		v, _ := rowcode.Lookup(row, c.Field)
+		v, _ := rowcodec.Lookup(row, c.Field)
 		return schema.Columns[at].Type.IsException(v)
 	})
 }
 
 // meansIt says whether a transaction is exact or forced, which no logic changes.
-func (r *resolver) meansIt(tx law.Tx) bool {
+func (r *resolver) meansIt(tx cellmerge.Tx) bool {
 	ops, _ := r.operations(tx)
 	for _, op := range ops {
 		if op.Flags&(operation.Exact|operation.Force) != 0 {
@@ -102,7 +102,7 @@ func (r *resolver) lastChanges() map[string]map[string]uint64 {
 }
 
 // hasResolved says whether merge logic has given a field of a row its value in place of a transaction's.
-func (r *resolver) hasResolved(row string, tx law.Tx) bool {
+func (r *resolver) hasResolved(row string, tx cellmerge.Tx) bool {
 	for _, field := range r.resolved[row] {
 		if a := r.answers[[2]string{row, field}]; a.tx == tx && !a.Exclude {
 			return true

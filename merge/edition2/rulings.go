@@ -4,13 +4,13 @@ import (
 	"maps"
 	"slices"
 
-	"aergo/branch/law"
-	"aergo/contract"
-	"aergo/contract/table/fieldeffect"
-	"aergo/contract/table/operation"
-	"aergo/contract/table/rowcode"
-	"aergo/contract/table/roweffect"
-	"aergo/contract/value"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/fieldeffect"
+	"aergo/table/operation"
+	"aergo/table/rowcodec"
+	"aergo/table/roweffect"
+	"aergo/table/value"
 )
 
 // The law says what a row comes to. A block says what each transaction does, and rules, calls, blame and
@@ -21,11 +21,11 @@ import (
 type sharing struct {
 	key      string
 	from, to []byte // the row before the merge and after it, nil for none
-	merged   *law.Merged
+	merged   *cellmerge.Merged
 	txs      []*incoming // that the merge takes, in their order
-	shares   map[*incoming]*contract.Effect
+	shares   map[*incoming]*execution.Effect
 	// rest is what none of them accounts for, and comes before them; nil for nothing.
-	rest *contract.Effect
+	rest *execution.Effect
 	// carrier makes what none of them accounts for; nil if that is the rest.
 	carrier *incoming
 }
@@ -33,35 +33,35 @@ type sharing struct {
 // step is what an operation says about one field.
 type step struct {
 	tx     *incoming
-	effect contract.FieldEffect
+	effect execution.FieldEffect
 	op     *operation.Op
 	seen   []byte // the hash of what its author saw
 }
 
-func (s *step) adds() bool { return s.effect.Kind > contract.FieldUnset }
+func (s *step) adds() bool { return s.effect.Kind > execution.FieldUnset }
 
 // fieldEffect returns what an operation does to a field that it names.
-func fieldEffect(op *operation.Op, f *operation.Arg) contract.FieldEffect {
+func fieldEffect(op *operation.Op, f *operation.Arg) execution.FieldEffect {
 	switch op.Code {
 	case operation.Incr:
-		return contract.FieldEffect{Name: f.Name, Kind: contract.FieldIncr, Value: f.Value}
+		return execution.FieldEffect{Name: f.Name, Kind: execution.FieldIncr, Value: f.Value}
 	case operation.Append:
-		return contract.FieldEffect{Name: f.Name, Kind: contract.FieldAdd, Value: f.Value}
+		return execution.FieldEffect{Name: f.Name, Kind: execution.FieldAdd, Value: f.Value}
 	case operation.Remove:
-		return contract.FieldEffect{Name: f.Name, Kind: contract.FieldRemove, Value: f.Value}
+		return execution.FieldEffect{Name: f.Name, Kind: execution.FieldRemove, Value: f.Value}
 	}
 	return setting(f.Name, f.Value)
 }
 
-func setting(field string, v []byte) contract.FieldEffect {
-	var e contract.Effect
+func setting(field string, v []byte) execution.FieldEffect {
+	var e execution.Effect
 	roweffect.AddField(&e, field, v)
 	return e.Fields[0]
 }
 
 func valuesOf(row []byte) map[string][]byte {
 	out := map[string][]byte{}
-	for name, v := range rowcode.Fields(row) {
+	for name, v := range rowcodec.Fields(row) {
 		out[string(name)] = v
 	}
 	return out
@@ -70,7 +70,7 @@ func valuesOf(row []byte) map[string][]byte {
 // shareOut fills in the shares and the rest. mayMake says that the row can be made by an operation which
 // expects it to be there.
 func (s *sharing) shareOut(mayMake bool) {
-	s.shares = map[*incoming]*contract.Effect{}
+	s.shares = map[*incoming]*execution.Effect{}
 	if s.to == nil {
 		s.shareDeletion()
 		return
@@ -100,16 +100,16 @@ func (s *sharing) shareOut(mayMake bool) {
 }
 
 // share returns the effect of a transaction on the row; for nil that is the rest.
-func (s *sharing) share(t *incoming) *contract.Effect {
+func (s *sharing) share(t *incoming) *execution.Effect {
 	if t == nil {
 		if s.rest == nil {
-			s.rest = &contract.Effect{Key: []byte(s.key)}
+			s.rest = &execution.Effect{Key: []byte(s.key)}
 		}
 		return s.rest
 	}
 	if s.shares[t] == nil {
 		at := slices.IndexFunc(t.ops, func(op operation.Op) bool { return string(op.Key) == s.key })
-		s.shares[t] = &contract.Effect{Key: []byte(s.key), Op: uint64(at)}
+		s.shares[t] = &execution.Effect{Key: []byte(s.key), Op: uint64(at)}
 	}
 	return s.shares[t]
 }
@@ -125,7 +125,7 @@ func (s *sharing) shareDeletion() {
 			by = t
 		}
 	}
-	s.share(by).Kind = contract.EffectDelete
+	s.share(by).Kind = execution.EffectDelete
 }
 
 // steps returns what the operations say about each of some fields. One that makes the row as a whole says
@@ -163,7 +163,7 @@ func added(v []byte, steps []step) ([]byte, bool) {
 			continue
 		}
 		var fits bool
-		if v, fits = law.Plus(v, steps[i].effect); !fits {
+		if v, fits = cellmerge.Plus(v, steps[i].effect); !fits {
 			return nil, false
 		}
 	}
@@ -178,14 +178,14 @@ func without(v, guess []byte, steps []step) ([]byte, bool) {
 	}
 	before := v
 	for i := range steps {
-		if steps[i].effect.Kind != contract.FieldIncr {
+		if steps[i].effect.Kind != execution.FieldIncr {
 			continue
 		}
 		negated, err := value.AppendNegated(nil, steps[i].effect.Value)
 		if err != nil {
 			return nil, false
 		}
-		before, _ = law.Plus(before, contract.FieldEffect{Kind: contract.FieldIncr, Value: negated})
+		before, _ = cellmerge.Plus(before, execution.FieldEffect{Kind: execution.FieldIncr, Value: negated})
 	}
 	sum, fits := added(before, steps)
 	return before, fits && value.Same(sum, v)
@@ -224,7 +224,7 @@ func (s *sharing) shareField(name string, from, to []byte, steps []step) {
 func (s *sharing) lastWrite(name string, steps []step) int {
 	cell, found := s.merged.Cells[name], -1
 	for i, x := range slices.Backward(steps) {
-		at := slices.IndexFunc(cell, func(a law.Alternative) bool { return a.By == x.tx.Tx })
+		at := slices.IndexFunc(cell, func(a cellmerge.Alternative) bool { return a.By == x.tx.Tx })
 		switch {
 		case x.adds():
 		case at >= 0 && value.Equal(cell[at].Value, cell.Shown()):
@@ -240,11 +240,11 @@ func (s *sharing) lastWrite(name string, steps []step) int {
 // replaces them, but rules and calls may need them on the way.
 func (s *sharing) leadingTo(name string, now []byte, steps []step) (out []step) {
 	for _, x := range steps {
-		isListed := slices.ContainsFunc(s.merged.Cells[name], func(a law.Alternative) bool { return a.By == x.tx.Tx })
+		isListed := slices.ContainsFunc(s.merged.Cells[name], func(a cellmerge.Alternative) bool { return a.By == x.tx.Tx })
 		if !x.adds() && !isListed && operation.SeenMatches(x.seen, now) {
 			now, out = present(x.effect.Value), append(out, x)
 		} else if x.adds() {
-			if sum, fits := law.Plus(now, x.effect); fits {
+			if sum, fits := cellmerge.Plus(now, x.effect); fits {
 				now, out = sum, append(out, x)
 			}
 		}
@@ -256,10 +256,10 @@ func (s *sharing) leadingTo(name string, now []byte, steps []step) (out []step) 
 func (s *sharing) give(now []byte, steps []step) {
 	for len(steps) > 0 {
 		t, onlyAdds := steps[0].tx, true
-		var effects []contract.FieldEffect
+		var effects []execution.FieldEffect
 		for ; len(steps) > 0 && steps[0].tx == t; steps = steps[1:] {
 			if effects = append(effects, steps[0].effect); steps[0].adds() {
-				now, _ = law.Plus(now, steps[0].effect)
+				now, _ = cellmerge.Plus(now, steps[0].effect)
 			} else {
 				now, onlyAdds = present(steps[0].effect.Value), false
 			}

@@ -1,9 +1,9 @@
 package edition2
 
 import (
-	"aergo/branch/law"
 	"aergo/branch/runset"
 	"aergo/repo/object"
+	"aergo/table/cellmerge"
 )
 
 // A call that was signed again stands in for its original, which is given up with it. Nothing takes a call
@@ -17,7 +17,7 @@ const settledOtherwise = "the call that it stands in for has been given up or si
 func (p *planner) hasOriginal(in *incoming) bool {
 	for _, o := range originalsOf(in) {
 		verdict, isDecided := p.verdictOf(o)
-		if isDecided && verdict.Applied() && !p.Lacks(p.ours.ID, law.Tx{Batch: o.Batch, Index: o.Index}) {
+		if isDecided && verdict.Applied() && !p.Lacks(p.ours.ID, cellmerge.Tx{Batch: o.Batch, Index: o.Index}) {
 			return true
 		}
 	}

@@ -7,37 +7,37 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/branch/law"
-	"aergo/contract"
-	"aergo/contract/table"
-	"aergo/contract/table/operation"
-	"aergo/contract/table/rowcode"
-	"aergo/contract/value"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/operation"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
 )
 
 // trial runs what the law has come to on an overlay of the target, as the block will. It implements
-// law.Trial.
+// cellmerge.Trial.
 type trial struct {
 	*planner
-	byRow map[string][]*incoming // of contested rows
-	byTx  map[law.Tx]*incoming   // that are tried
-	isAll bool                   // plain transactions are tried, too
+	byRow map[string][]*incoming     // of contested rows
+	byTx  map[cellmerge.Tx]*incoming // that are tried
+	isAll bool                       // plain transactions are tried, too
 
 	overlay  *branch.Overlay
 	rest     map[string]state.Edit // what no transaction accounts for, with what rules keep beside it
 	frozen   map[string]bool       // rows that stay as the target has them, since rules refuse their rest
-	refusals map[law.Tx]*object.Exclusion
+	refusals map[cellmerge.Tx]*object.Exclusion
 	late     []*incoming // that run behind all others
 	// isVoid says that the trial has found more contested rows, or a transaction that cannot be taken back:
 	// the law has to begin again.
 	isVoid bool
 }
 
-// All implements law.Trial.
-func (t *trial) All() (refused []law.Tx) {
+// All implements cellmerge.Trial.
+func (t *trial) All() (refused []cellmerge.Tx) {
 	if t.isVoid || t.err != nil {
 		return nil
 	}
@@ -65,7 +65,7 @@ func (t *trial) All() (refused []law.Tx) {
 }
 
 // rule gives each transaction on contested rows its ruling, and returns what none of them accounts for.
-func (t *trial) rule() (rest []contract.Effect) {
+func (t *trial) rule() (rest []execution.Effect) {
 	for _, row := range slices.Sorted(maps.Keys(t.contested)) {
 		merged := t.merge.Row(row)
 		txs := slices.DeleteFunc(slices.Clone(t.byRow[row]), func(in *incoming) bool { return t.merge.Left[in.Tx] || t.byTx[in.Tx] == nil || !t.isRuled(in) })
@@ -83,12 +83,12 @@ func (t *trial) rule() (rest []contract.Effect) {
 // share shares out the change of a row, and adds the shares to the rulings.
 func (t *trial) share(s *sharing) {
 	// A row that a call has made comes by that call, or not at all.
-	isKnown := func(b law.Block) bool { return t.Row(b, s.key).Fields != nil }
+	isKnown := func(b cellmerge.Block) bool { return t.Row(b, s.key).Fields != nil }
 	s.shareOut(s.from != nil || !t.hasCalls || !t.mayBeCalled(s.key) || isKnown(t.ours.ID) || slices.ContainsFunc(t.Bases(t.ours.ID, t.theirs.ID), isKnown))
 	for _, in := range s.txs {
 		ruling := t.found.Rulings[in.Tx]
 		if ruling == nil {
-			ruling = &contract.Ruling{Wide: true}
+			ruling = &execution.Ruling{Wide: true}
 			t.found.Rulings[in.Tx] = ruling
 		}
 		if e := s.shares[in]; e != nil {
@@ -102,7 +102,7 @@ func (t *trial) share(s *sharing) {
 const restRows = 64
 
 // runRest makes the changes that no transaction accounts for, by the rules of their tables.
-func (t *trial) runRest(effects []contract.Effect) {
+func (t *trial) runRest(effects []execution.Effect) {
 	t.rest = map[string]state.Edit{}
 	t.overlay.By([object.PublicSize]byte{}, t.Directory)
 	for queue := slices.Collect(slices.Chunk(effects, restRows)); len(queue) > 0 && t.err == nil && !t.isVoid; queue = queue[1:] {
@@ -189,13 +189,13 @@ func (t *trial) dropsEdited(in *incoming) *object.Exclusion {
 			}
 			prefix := key.TablePrefix(op.Table)
 			err := state.DiffWithin(t.ctx, t.at(t.common[0].ID).state, t.ours.state, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(_, was, is []byte) error {
-				before, _ := rowcode.Lookup(was, field)
-				if now, has := rowcode.Lookup(is, field); has && !value.Equal(before, now) {
+				before, _ := rowcodec.Lookup(was, field)
+				if now, has := rowcodec.Lookup(is, field); has && !value.Equal(before, now) {
 					return errEdited
 				}
 				return nil
 			})
-			ours, _ := rowcode.Lookup(t.shown(t.ours, string(op.Key)), f.Name)
+			ours, _ := rowcodec.Lookup(t.shown(t.ours, string(op.Key)), f.Name)
 			if _, isToo := table.DroppedColumn(f.Name, ours); errors.Is(err, errEdited) && !isToo {
 				return &object.Exclusion{Reason: object.ReasonFieldChanged, Op: uint64(i), Key: op.Key, Field: f.Name, Found: operation.Found(ours)}
 			}
@@ -207,9 +207,9 @@ func (t *trial) dropsEdited(in *incoming) *object.Exclusion {
 	return nil
 }
 
-// Might implements law.Trial. What only adds can be tried as it is, without the law: a thousand overdrafts of
+// Might implements cellmerge.Trial. What only adds can be tried as it is, without the law: a thousand overdrafts of
 // one account would else merge it a thousand times.
-func (t *trial) Might(id law.Incoming) bool {
+func (t *trial) Might(id cellmerge.Incoming) bool {
 	in := t.byTx[id.Tx]
 	if t.isVoid || t.err != nil {
 		return false
@@ -224,8 +224,8 @@ func (t *trial) Might(id law.Incoming) bool {
 	return might
 }
 
-// Late implements law.Trial.
-func (t *trial) Late(id law.Incoming, before []*law.Merged) bool {
+// Late implements cellmerge.Trial.
+func (t *trial) Late(id cellmerge.Incoming, before []*cellmerge.Merged) bool {
 	in := t.byTx[id.Tx]
 	if t.isVoid || t.err != nil {
 		return false

@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"slices"
 
-	"aergo/repo/health"
+	"aergo/ops/health"
 )
 
 // journal writes to the log what changes from one verdict to the next: each trouble once when it begins, and

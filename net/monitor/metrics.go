@@ -3,7 +3,7 @@ package monitor
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"aergo/repo/health"
+	"aergo/ops/health"
 )
 
 // Collector returns the metrics of networks. samples returns their latest samples, by the names of their

@@ -1,4 +1,4 @@
-// Package monitor watches a daemon's node of a network. It gathers the facts that package repo/health judges,
+// Package monitor watches a daemon's node of a network. It gathers the facts that package ops/health judges,
 // writes each change of the verdict to the log, tells the mempool how much to accept, and has the figures for
 // Prometheus.
 //
@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"aergo/net/replica"
+	"aergo/ops/health"
+	"aergo/ops/mempool"
+	"aergo/ops/pipeline"
 	"aergo/repo"
-	"aergo/repo/health"
-	"aergo/repo/mempool"
-	"aergo/repo/stages"
 )
 
 // Node is a running node with its repository and peers.
@@ -39,7 +39,7 @@ type Monitor struct {
 type Sample struct {
 	Info          repo.NetworkInfo
 	Flow          mempool.Flow
-	Stages        []stages.Reading
+	Stages        []pipeline.Reading
 	Inputs, Tasks int // that wait for the node's loop, and for its worker
 }
 

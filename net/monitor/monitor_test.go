@@ -17,10 +17,10 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/net/replica"
+	"aergo/ops/health"
+	"aergo/ops/pipeline"
 	"aergo/repo"
-	"aergo/repo/health"
 	"aergo/repo/key"
-	"aergo/repo/stages"
 )
 
 // network returns four delegates, a to d, as a sees them. there has the names of the others that are there.
@@ -166,7 +166,7 @@ func TestANodeThatFailsIsRed(t *testing.T) {
 // The manual has every metric, and the alerts name none that is not there.
 func TestMetricsAreThoseOfManualAndAlerts(t *testing.T) {
 	registry := prometheus.NewRegistry()
-	sample := Sample{Info: network("b"), Stages: new(stages.Meter).Read()}
+	sample := Sample{Info: network("b"), Stages: new(pipeline.Meter).Read()}
 	registry.MustRegister(Collector(func() map[string]Sample { return map[string]Sample{"one": sample, "other": sample} }))
 	families, err := registry.Gather()
 	must.Do(t, err)

@@ -11,11 +11,11 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/net/replica"
+	"aergo/ops/mempool"
+	"aergo/ops/pipeline"
 	"aergo/repo"
 	"aergo/repo/key"
-	"aergo/repo/mempool"
 	"aergo/repo/object"
-	"aergo/repo/stages"
 )
 
 // watch gathers the facts about one node.
@@ -76,7 +76,7 @@ func (w *watch) sample(ctx context.Context, status replica.Status, answered bool
 		}
 	}
 
-	out := Sample{Flow: w.gate.Flow(), Stages: stages.Of(w.node.Repo.Inside()).Read(), Inputs: w.status.Inputs, Tasks: w.status.Tasks}
+	out := Sample{Flow: w.gate.Flow(), Stages: pipeline.Of(w.node.Repo.Inside()).Read(), Inputs: w.status.Inputs, Tasks: w.status.Tasks}
 	n, s := &out.Info, &w.status
 	if !w.running {
 		n.Joining = true

@@ -10,7 +10,7 @@ import (
 
 	"github.com/multiformats/go-multiaddr"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/ref"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/sec"
 	"github.com/multiformats/go-multiaddr"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 var (

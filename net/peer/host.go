@@ -20,7 +20,7 @@ import (
 	"github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // Stream is a two-way stream of bytes to a peer. Close ends it in order, Reset at once.

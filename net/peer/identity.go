@@ -16,7 +16,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 	libp2p "github.com/libp2p/go-libp2p/core/peer"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/durable"
 )
 

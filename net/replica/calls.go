@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"aergo/net/statemachine"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/replicated"
 )
 
 // callQueue holds calls of Do until they are final. They are executed in this node's turn, and
@@ -198,7 +198,7 @@ func (v *callQueue) settled() []*call {
 // run executes calls in a sandbox and returns those that may have changed it. After a time limit it
 // leaves the rest for later turns; at least one call is executed. Calls that fail are answered at
 // once, since they change nothing.
-func (v *callQueue) run(ctx context.Context, sandbox *replicated.Sandbox, all []*call, within time.Duration) (did []*call, err error) {
+func (v *callQueue) run(ctx context.Context, sandbox *statemachine.Sandbox, all []*call, within time.Duration) (did []*call, err error) {
 	began := time.Now()
 	for i, x := range all {
 		if i > 0 && time.Since(began) > within || len(did) > 0 && (x.alone || did[len(did)-1].alone) {

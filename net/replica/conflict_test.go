@@ -5,12 +5,12 @@ import (
 	"slices"
 	"testing"
 
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/table/value"
 )
 
 // TestConflictsOfTwoForks has each half of a split network merge and accept other values for the same cells.

@@ -11,7 +11,7 @@ import (
 	"aergo/consensus/epoch"
 	"aergo/consensus/lightclient"
 	"aergo/net/peer"
-	"aergo/repo/charter"
+	"aergo/ops/governance"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -73,7 +73,7 @@ func (m *position) unknownChange() error {
 }
 
 // electorates returns the change of the electorate between two trees, and the charter of the second.
-func (n *Node) electorates(ctx context.Context, before, after *directorytree.Tree) (consensus.Change, *charter.Charter, error) {
+func (n *Node) electorates(ctx context.Context, before, after *directorytree.Tree) (consensus.Change, *governance.Charter, error) {
 	old, err := n.opts.Repo.CharterOf(ctx, before)
 	if err != nil {
 		return consensus.Change{}, nil, err

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
-	"aergo/contract/program"
-	"aergo/contract/table"
+	"aergo/contract/vm"
 	"aergo/internal/test/must"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
 )
 
 // tour returns engines in an order in which each follows each, itself included.
@@ -117,7 +117,7 @@ func TestLongGovernorWithoutAnswer(t *testing.T) {
 		w.setGovernor("CREATE TABLE seats (name TEXT PRIMARY KEY) CLOSED; " + sits + "RETURN true; END;")
 		w.amend("governor=council")
 		must.Do(t, w.member("d0").commit(func(r *repo.Repo) error {
-			drop := table.Spec{Code: table.Del, Table: program.ContractTable, Key: []rowkey.Component{rowkey.Text("council")}}
+			drop := table.Spec{Code: table.Del, Table: vm.ContractTable, Key: []rowkey.Component{rowkey.Text("council")}}
 			_, err := r.Apply(t.Context(), "drop", [][]table.Spec{{drop}})
 			return err
 		}))

@@ -11,7 +11,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
-	"aergo/contract/evm/pipe"
+	"aergo/contract/evm/ipc"
 	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -136,7 +136,7 @@ func (n *Node) examine(ctx context.Context, b *consensus.Block, parent *position
 	began := n.opts.Clock()
 	v, err = n.examineAny(ctx, b, parent, from, fetchWait<<min(attempt, 6))
 	n.log.Debug("block", "id", b.ID.Short(), "height", b.Height, "slot", b.Slot, "elapsed", n.opts.Clock().Sub(began), "valid", err == nil)
-	if attempt == 0 && (errors.Is(err, pipe.ErrMissing) || errors.Is(err, pipe.ErrVersion) || errors.Is(err, pipe.ErrEnded)) {
+	if attempt == 0 && (errors.Is(err, ipc.ErrMissing) || errors.Is(err, ipc.ErrVersion) || errors.Is(err, ipc.ErrEnded)) {
 		n.log.Error("block cannot be executed", "block", b.ID.Short(), "error", err.Error(), "hint", "put the aergo-evm of this release beside aergo")
 	}
 	return v, err

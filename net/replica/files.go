@@ -10,10 +10,10 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/net/peer"
+	"aergo/net/statemachine"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
-	"aergo/repo/replicated"
 )
 
 // The contents of files travel apart from blocks, so that a slow transfer delays only its sender:
@@ -66,7 +66,7 @@ func (n *Node) spreadFiles(ctx context.Context, files []object.FileRef) error {
 		}
 	}
 	if need > 0 {
-		return fmt.Errorf("%w: %d more delegates have to run a version that supports files", replicated.ErrNetworkFiles, need)
+		return fmt.Errorf("%w: %d more delegates have to run a version that supports files", statemachine.ErrNetworkFiles, need)
 	}
 	return nil
 }
@@ -114,14 +114,14 @@ func (n *Node) takeFiles(ctx context.Context, from peer.ID, files []object.FileR
 }
 
 // processor is ProcessProposal or ProcessFinal.
-type processor func(s *replicated.Sandbox, ctx context.Context, next *directorytree.Tree, producer key.Public, from repo.Source) error
+type processor func(s *statemachine.Sandbox, ctx context.Context, next *directorytree.Tree, producer key.Public, from repo.Source) error
 
 // withFiles calls a function that checks a block. If files are missing that the block names, they are fetched
 // from a node, and the function is called again. A block that lies ahead of the clock fails, and is looked at
 // again later. Neither holds up one that others have made final already.
 func (n *Node) withFiles(ctx context.Context, b *consensus.Block, from peer.ID, wait time.Duration, check func(processor) error) error {
-	err := check((*replicated.Sandbox).ProcessProposal)
-	var absent *replicated.AbsentFilesError
+	err := check((*statemachine.Sandbox).ProcessProposal)
+	var absent *statemachine.AbsentFilesError
 	if !errors.As(err, &absent) && !errors.Is(err, repo.ErrAhead) {
 		return err
 	}
@@ -130,7 +130,7 @@ func (n *Node) withFiles(ctx context.Context, b *consensus.Block, from peer.ID, 
 		return err
 	}
 	if final {
-		return check((*replicated.Sandbox).ProcessFinal)
+		return check((*statemachine.Sandbox).ProcessFinal)
 	}
 	if absent == nil {
 		n.log.Warn("block waits for its time", "block", b.ID.Short(), "error", err.Error())
@@ -139,7 +139,7 @@ func (n *Node) withFiles(ctx context.Context, b *consensus.Block, from peer.ID, 
 	if err := n.takeFiles(ctx, from, absent.Files, wait); err != nil {
 		return err
 	}
-	return check((*replicated.Sandbox).ProcessProposal)
+	return check((*statemachine.Sandbox).ProcessProposal)
 }
 
 // isFinalElsewhere says whether so many delegates say that a height is final that one of them is honest.

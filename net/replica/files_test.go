@@ -14,12 +14,12 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
+	"aergo/net/statemachine"
+	stored "aergo/ops/blobstore"
+	"aergo/ops/filetable"
 	"aergo/repo"
-	stored "aergo/repo/contents"
-	"aergo/repo/filetable"
 	"aergo/repo/lock"
 	"aergo/repo/object"
-	"aergo/repo/replicated"
 	"aergo/repo/store"
 )
 
@@ -111,7 +111,7 @@ func (m *member) clone(who string) *repo.Repo {
 func (m *member) push(from *repo.Repo) error {
 	head, err := from.Resolve(m.w.t.Context(), "master")
 	must.Do(m.w.t, err)
-	if err := (replicated.Machine{Repo: m.repo}).PrefetchPush(m.w.t.Context(), repo.AsRemote(from).Objects(), head.ID); err != nil {
+	if err := (statemachine.Machine{Repo: m.repo}).PrefetchPush(m.w.t.Context(), repo.AsRemote(from).Objects(), head.ID); err != nil {
 		return err
 	}
 	return m.merge(m.w.t.Context(), from)
@@ -184,7 +184,7 @@ func TestFilesOfAMerge(t *testing.T) {
 		must.Do(t, err)
 		_, err = here.Fetch(t.Context(), "author", "")
 		must.Do(t, err)
-		must.Do(t, (replicated.Machine{Repo: here}).SpreadMerged(t.Context(), head.ID))
+		must.Do(t, (statemachine.Machine{Repo: here}).SpreadMerged(t.Context(), head.ID))
 		holders := 0
 		for _, name := range w.names {
 			lacking, err := stored.Lacking(t.Context(), w.member(name).repo.Inside(), stored.SetOf(f))
@@ -230,7 +230,7 @@ func TestFilesNobodyElseHas(t *testing.T) {
 		w.begin()
 		author, liar := w.member("d0").clone("d0"), w.member("d3")
 		f := commitFile(t, author, "a.png", picture(1))
-		must.Do(t, (replicated.Machine{Repo: liar.repo}).TakeFiles(t.Context(), repo.AsRemote(author).Objects(), []object.FileRef{f}))
+		must.Do(t, (statemachine.Machine{Repo: liar.repo}).TakeFiles(t.Context(), repo.AsRemote(author).Objects(), []object.FileRef{f}))
 		liar.lies.tell(nil, func(_ string, from repo.Source) repo.Source { return withholding{from, f.Hash} })
 		pushed := make(chan error, 1)
 		go func() { pushed <- liar.merge(t.Context(), author) }()
@@ -277,7 +277,7 @@ func TestFilesNeedAQuorumThatTakesThem(t *testing.T) {
 		w.begin()
 		author := w.member("d0").clone("d0")
 		commitFile(t, author, "a.png", picture(1))
-		if err := w.member("d0").push(author); !errors.Is(err, replicated.ErrNetworkFiles) {
+		if err := w.member("d0").push(author); !errors.Is(err, statemachine.ErrNetworkFiles) {
 			t.Errorf("the push ends with %v", err)
 		}
 	})

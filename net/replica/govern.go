@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"aergo/ops/governance"
 	"aergo/repo"
-	"aergo/repo/charter"
 )
 
 // Govern changes the Directory as the identity of by, and returns when the change is final. This node need
@@ -35,7 +35,7 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 				return repo.DirectoryChanged{}, err
 			}
 			// Other failures of the check are races with another change, after which the loop signs again.
-			if err := n.opts.Repo.CheckDirectoryChange(ctx, s); errors.Is(err, charter.ErrOpenGovernor) {
+			if err := n.opts.Repo.CheckDirectoryChange(ctx, s); errors.Is(err, governance.ErrOpenGovernor) {
 				return repo.DirectoryChanged{}, err
 			}
 			signed = append(signed, s)

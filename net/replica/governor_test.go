@@ -13,9 +13,9 @@ import (
 	"aergo/contract/templates"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/net/statemachine"
+	"aergo/ops/governance"
 	"aergo/repo"
-	"aergo/repo/charter"
-	"aergo/repo/replicated"
 )
 
 // commit commits what fn makes pending as d0, in the turn of a member.
@@ -92,7 +92,7 @@ func TestGovernorNamesProducers(t *testing.T) {
 					must.Do(t, first.chair("assign", fmt.Sprint(int(height)+len(turns)+1+i), name))
 				}
 
-				if err := first.chair("prefer", "d0", "1"); !errors.Is(err, charter.ErrDenied) {
+				if err := first.chair("prefer", "d0", "1"); !errors.Is(err, governance.ErrDenied) {
 					t.Errorf("in the turn of another: %v", err)
 				}
 				if s, err := first.node.Status(t.Context()); err != nil || !slices.Equal(s.Producers, turns[:1]) {
@@ -144,7 +144,7 @@ func (m *member) refusedByAll() {
 		sandbox, err := other.Sandbox(t.Context(), before)
 		must.Do(t, err)
 		err = sandbox.ProcessProposal(t.Context(), next, m.key.Public(), repo.AsRemote(m.repo).Objects())
-		if !errors.Is(err, directorytree.ErrInvalid) || !errors.Is(err, charter.ErrDenied) {
+		if !errors.Is(err, directorytree.ErrInvalid) || !errors.Is(err, governance.ErrDenied) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -161,7 +161,7 @@ func TestGovernorOrders(t *testing.T) {
 		leader.stop()
 		stopped, err := repo.Open(leader.disk, leader.options())
 		must.Do(t, err)
-		rest := (replicated.Machine{Repo: stopped}).LeaveSealing()
+		rest := (statemachine.Machine{Repo: stopped}).LeaveSealing()
 		for n, author := range []string{"d1", "d2"} {
 			_, err := stopped.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine(author, n)), repo.SubmitRequest{As: author, Branch: "master"})
 			must.Do(t, err)
@@ -197,7 +197,7 @@ func TestAnOpenGovernorIsNotProposed(t *testing.T) {
 		w := newGoverned(t, directory.Solo, 1)
 		settings := []directory.Setting{{Name: directory.SettingGovernor, Value: "council"}}
 		err := w.member("d0").govern(directory.Change{Propose: &directory.Amendment{Settings: settings, Until: math.MaxInt64}})
-		if !errors.Is(err, charter.ErrOpenGovernor) {
+		if !errors.Is(err, governance.ErrOpenGovernor) {
 			t.Errorf("got %v, want ErrOpenGovernor", err)
 		}
 	})

@@ -15,13 +15,13 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
+	"aergo/internal/problem"
 	"aergo/net/peer"
-	"aergo/net/problem"
+	"aergo/net/statemachine"
+	"aergo/ops/governance"
 	"aergo/repo"
-	"aergo/repo/charter"
 	"aergo/repo/key"
 	"aergo/repo/object"
-	"aergo/repo/replicated"
 )
 
 // Peers sends messages to other nodes. *gossip.Net implements it.
@@ -37,7 +37,7 @@ type Peers interface {
 // Options configure a Node.
 type Options struct {
 	// Repo is the repository, opened with the keys of this node's identity.
-	Repo replicated.Machine
+	Repo statemachine.Machine
 	// Folder is the folder for the node's own files.
 	Folder billy.Filesystem
 	// Protocol is the consensus protocol with which the network was founded. The node finds later ones
@@ -119,7 +119,7 @@ type Node struct {
 	reorganisations uint64 // times at which the head has left accepted blocks with content
 
 	// The following fields belong to the worker.
-	sandbox  *replicated.Sandbox
+	sandbox  *statemachine.Sandbox
 	followed [2]*directorytree.Tree // accepted and final tree of the refs
 	trust    lightclient.Trust      // trust for the next finality; zero for the founding delegates
 
@@ -144,7 +144,7 @@ type position struct {
 	content []byte    // content of the block; nil if it is idle
 	before  *snapshot // snapshot after the parent; nil if the block is idle
 
-	charter *charter.Charter // governs the next block; nil for blocks that were final at the start
+	charter *governance.Charter // governs the next block; nil for blocks that were final at the start
 }
 
 var (

@@ -13,9 +13,9 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
 	"aergo/net/peer"
+	"aergo/net/statemachine"
 	"aergo/repo/durable"
 	"aergo/repo/object"
-	"aergo/repo/replicated"
 )
 
 // snapshot is the data from which a node joins a network: the engine's state, the tree and the
@@ -108,7 +108,7 @@ func (s *snapshot) check(g consensus.Genesis) error {
 func (n *Node) followTo(ctx context.Context, accepted, final *directorytree.Tree) error {
 	for attempt := 0; ; attempt++ {
 		err := n.opts.Repo.FinalizeBlock(ctx, accepted, final)
-		if !errors.Is(err, replicated.ErrAbsent) {
+		if !errors.Is(err, statemachine.ErrAbsent) {
 			return err
 		}
 		n.log.Warn("blocks are missing", "error", err.Error())

@@ -8,11 +8,11 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
+	"aergo/net/statemachine"
+	"aergo/ops/governance"
 	"aergo/repo"
-	"aergo/repo/charter"
 	"aergo/repo/key"
 	"aergo/repo/object"
-	"aergo/repo/replicated"
 )
 
 // turnResult is the change of the repository by this node's delegate in its turn.
@@ -21,7 +21,7 @@ type turnResult struct {
 	turns consensus.Change // of the electorate
 	calls []*call
 
-	charter *charter.Charter // of the tree; nil if that is the parent's
+	charter *governance.Charter // of the tree; nil if that is the parent's
 }
 
 // produce answers a Produce with a block of all waiting work, with an idle block, or not at all.
@@ -128,9 +128,9 @@ func (n *Node) openSubmissions(ctx context.Context) ([]repo.Submission, error) {
 }
 
 // sandboxAt returns the sandbox at a tree. It fetches missing blocks.
-func (n *Node) sandboxAt(ctx context.Context, tree *directorytree.Tree) (*replicated.Sandbox, error) {
+func (n *Node) sandboxAt(ctx context.Context, tree *directorytree.Tree) (*statemachine.Sandbox, error) {
 	err := n.moveSandbox(ctx, tree)
-	if errors.Is(err, replicated.ErrAbsent) {
+	if errors.Is(err, statemachine.ErrAbsent) {
 		if err = n.fetchMissing(ctx, tree); err == nil {
 			err = n.moveSandbox(ctx, tree)
 		}

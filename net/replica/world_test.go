@@ -22,11 +22,11 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/peer"
+	"aergo/net/statemachine"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/lock"
 	"aergo/repo/object"
-	"aergo/repo/replicated"
 )
 
 // inOwnTime runs a test with simulated time, which only passes while all goroutines wait. So slots and
@@ -145,7 +145,7 @@ func (w *world) found(r *repo.Repo, engine string, more []directory.Change) {
 	}
 	_, err = r.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: append(changes, more...), Message: "Found"})
 	must.Do(t, err)
-	w.first, err = (replicated.Machine{Repo: r}).FirstTree(t.Context())
+	w.first, err = (statemachine.Machine{Repo: r}).FirstTree(t.Context())
 	must.Do(t, err)
 	w.protocol, err = r.Protocol(t.Context())
 	must.Do(t, err)
@@ -173,7 +173,7 @@ func (m *member) start() {
 		level = slog.LevelDebug
 	}
 	node, err := New(Options{
-		Repo: replicated.Machine{Repo: r}, Folder: folder, Protocol: w.protocol, First: m.first(), Signer: m.key, Peers: m, Where: w.where, Others: m.others, Remote: m.remote, Renew: m.renew, Governed: m.governed,
+		Repo: statemachine.Machine{Repo: r}, Folder: folder, Protocol: w.protocol, First: m.first(), Signer: m.key, Peers: m, Where: w.where, Others: m.others, Remote: m.remote, Renew: m.renew, Governed: m.governed,
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: level})).With("node", m.name),
 	})
 	must.Do(t, err)
@@ -183,7 +183,7 @@ func (m *member) start() {
 	w.mu.Lock()
 	m.repo, m.node, m.end, m.ended = r, node, cancel, make(chan error, 1)
 	w.mu.Unlock()
-	rest := (replicated.Machine{Repo: r}).LeaveSealing() // so that callers can submit at once
+	rest := (statemachine.Machine{Repo: r}).LeaveSealing() // so that callers can submit at once
 	go func() {
 		defer rest()
 		m.ended <- node.Run(ctx)

@@ -12,12 +12,12 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/ops/archive"
 	"aergo/repo"
-	"aergo/repo/archive"
 	"aergo/repo/durable"
-	"aergo/repo/folder"
 	"aergo/repo/key"
 	"aergo/repo/lock"
+	"aergo/repo/store/backend"
 )
 
 // Names in a repository's folder, and in the folder around it.
@@ -137,7 +137,7 @@ func openAt(path string, opts repo.Options) (*repo.Repo, error) {
 		return nil, err
 	}
 	if held == nil {
-		files, err := folder.Open(path, nil)
+		files, err := backend.Open(path, nil)
 		if err != nil {
 			return nil, err
 		}

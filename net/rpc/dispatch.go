@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"time"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo"
 )
 

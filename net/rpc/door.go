@@ -7,12 +7,12 @@ import (
 	"iter"
 
 	"aergo/branch"
-	"aergo/contract/table"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
 )
 
 // ask makes a call with one result.

@@ -7,18 +7,18 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/contract/table"
-	"aergo/contract/table/format"
-	"aergo/contract/value"
-	"aergo/net/problem"
+	"aergo/format"
+	"aergo/internal/problem"
 	"aergo/net/transfer"
+	"aergo/ops/mempool"
 	"aergo/repo"
-	"aergo/repo/mempool"
 	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // fault is an error in transit. The error rebuilt from it has the same text and hint, wraps the same
-// sentinels of net/problem, and holds the same typed errors.
+// sentinels of internal/problem, and holds the same typed errors.
 type fault struct {
 	Code    string `json:"code,omitempty"` // a word as with --json; of the outermost only
 	Message string `json:"message"`

@@ -7,14 +7,14 @@ import (
 	"testing"
 
 	"aergo/branch"
-	"aergo/contract/table"
-	"aergo/contract/table/format"
+	"aergo/format"
+	"aergo/internal/problem"
 	"aergo/internal/test/must"
-	"aergo/net/problem"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/lock"
 	"aergo/repo/object"
+	"aergo/table"
 )
 
 // travel sends an error there and back.

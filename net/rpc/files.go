@@ -4,10 +4,10 @@ import (
 	"context"
 	"io"
 
-	"aergo/repo/contents"
-	"aergo/repo/filetable"
+	"aergo/ops/blobstore"
+	"aergo/ops/filetable"
+	"aergo/ops/remote"
 	"aergo/repo/object"
-	"aergo/repo/remote"
 )
 
 // PutFiles implements repo.Door.
@@ -46,8 +46,8 @@ func (c *Client) FetchFiles(ctx context.Context, req remote.FilesRequest) (remot
 }
 
 // Volumes implements repo.Door.
-func (c *Client) Volumes(ctx context.Context) ([]contents.Volume, error) {
-	return ask[[]contents.Volume](ctx, c, "Volumes")
+func (c *Client) Volumes(ctx context.Context) ([]blobstore.Volume, error) {
+	return ask[[]blobstore.Volume](ctx, c, "Volumes")
 }
 
 // AddVolume implements repo.Door.

@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"aergo/contract/table"
 	"aergo/internal/test/random"
 	"aergo/repo"
 	signing "aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
 	"aergo/repo/state/key"
+	"aergo/table"
 )
 
 // filler fills values of any type with what may stand there.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"aergo/consensus/directory"
-	"aergo/repo/proposal"
+	"aergo/ops/proposal"
 )
 
 // Proposals implements repo.Door.

@@ -162,8 +162,8 @@ func doorName(t reflect.Type) string {
 		return "repo.RemoteInfo"
 	}
 	switch t.PkgPath() {
-	case "aergo/repo/edit", "aergo/repo/exchange", "aergo/repo/explain", "aergo/repo/govern", "aergo/repo/maintain", "aergo/repo/mempool",
-		"aergo/repo/plumbing", "aergo/repo/query", "aergo/repo/remote", "aergo/repo/walk":
+	case "aergo/ops/edit", "aergo/ops/exchange", "aergo/ops/explain", "aergo/ops/admin", "aergo/ops/maintenance", "aergo/ops/mempool",
+		"aergo/ops/plumbing", "aergo/ops/query", "aergo/ops/remote", "aergo/ops/walk":
 		return "repo." + t.Name()
 	}
 	return t.String()

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo"
 )
 

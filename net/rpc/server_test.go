@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"aergo/internal/problem"
 	"aergo/internal/test/must"
-	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/lock"
 	"aergo/repo/oplog"

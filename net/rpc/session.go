@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo"
 )
 

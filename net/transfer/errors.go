@@ -6,24 +6,24 @@ import (
 	"syscall"
 
 	"aergo/branch"
-	"aergo/contract"
+	"aergo/internal/problem"
 	merges "aergo/merge"
-	"aergo/net/problem"
+	"aergo/ops/blobstore"
+	"aergo/ops/edit"
+	"aergo/ops/erase"
+	"aergo/ops/governance"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/ops/proposal"
+	"aergo/ops/remote"
 	"aergo/repo"
-	"aergo/repo/charter"
-	"aergo/repo/contents"
-	"aergo/repo/edit"
 	"aergo/repo/key"
 	"aergo/repo/lock"
-	"aergo/repo/mempool"
 	"aergo/repo/object"
-	"aergo/repo/plumbing"
-	"aergo/repo/proposal"
-	"aergo/repo/redact"
 	"aergo/repo/ref"
-	"aergo/repo/remote"
 	"aergo/repo/state"
 	"aergo/repo/store"
+	"aergo/table/execution"
 )
 
 // Code says what kind of refusal a RemoteError is. Codes are part of the protocol.
@@ -95,13 +95,13 @@ type meaning struct {
 // meanings lists the more specific errors first, since the first match decides.
 func meanings() []meaning {
 	return []meaning{
-		{CodeNoTurn, charter.ErrDenied, "push to the node of that delegate: aergo network status says where it is"},
+		{CodeNoTurn, governance.ErrDenied, "push to the node of that delegate: aergo network status says where it is"},
 		{CodeLacking, repo.ErrRemotePartial, "go to the repository that it was cloned from"},
 		{CodeLacking, repo.ErrBeyond, ""},
 		{CodeLacking, repo.ErrLeftOut, ""},
-		{CodeNoContent, contents.ErrNotHere, "aergo file get fetches the contents of the files, if a remote has them; then push again"},
+		{CodeNoContent, blobstore.ErrNotHere, "aergo file get fetches the contents of the files, if a remote has them; then push again"},
 		{CodeNoFiles, remote.ErrNetworkFiles, "try again when more of its delegates run aergo 0.2 or later"},
-		{CodeErased, redact.ErrErased, "aergo pull erases it here, too; then push again"},
+		{CodeErased, erase.ErrErased, "aergo pull erases it here, too; then push again"},
 		{CodeUpgrade, branch.ErrUpgrade, "its owner, or each of its delegates, types aergo upgrade there"},
 		{CodeAhead, branch.ErrAhead, "date -u shows the clock of a machine: set the wrong one; then wait for that time, or sign it again (aergo reset takes a block back)"},
 		{CodeVersion, ErrVersion, "use the same version of aergo on both sides"},
@@ -123,7 +123,7 @@ func meanings() []meaning {
 		{CodeConflict, repo.ErrConflict, "push without --strict to leave out the conflicting transactions"},
 		{CodeUnmergeable, edit.ErrKeyChanged, "merge it here first: aergo pull; then push again"},
 		{CodeUnmergeable, merges.ErrSchemaConflict, "merge it here first: aergo pull; then push again"},
-		{CodeUnmergeable, contract.ErrResolver, "merge it here first: aergo pull; then push again"},
+		{CodeUnmergeable, execution.ErrResolver, "merge it here first: aergo pull; then push again"},
 		{CodeForeign, branch.ErrForeign, "only clones of one repository share transactions"},
 		{CodeSignature, key.ErrBadSignature, "aergo verify says which block is not sound"},
 		{CodeInvalid, branch.ErrInvalid, "aergo verify says which block is not sound"},
@@ -200,11 +200,11 @@ func (e *RemoteError) Hint() string {
 	if e.Code == CodeDenied && strings.HasSuffix(e.Text, noSeat) {
 		return "push to the node of a delegate: aergo network status, typed at any node, says where they are"
 	}
-	if e.Code == CodeDenied && strings.HasSuffix(e.Text, charter.ErrOpenGovernor.Error()) {
-		return charter.HintOpenGovernor
+	if e.Code == CodeDenied && strings.HasSuffix(e.Text, governance.ErrOpenGovernor.Error()) {
+		return governance.HintOpenGovernor
 	}
-	if e.Code == CodeDenied && strings.HasSuffix(e.Text, charter.ErrGovernorInput.Error()) {
-		return charter.HintGovernorInput
+	if e.Code == CodeDenied && strings.HasSuffix(e.Text, governance.ErrGovernorInput.Error()) {
+		return governance.HintGovernorInput
 	}
 
 	for _, m := range meanings() {

@@ -12,9 +12,9 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/blobstore"
+	"aergo/ops/filetable"
 	"aergo/repo"
-	"aergo/repo/contents"
-	"aergo/repo/filetable"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -101,7 +101,7 @@ func TestFilesComeWithSubmissions(t *testing.T) {
 		t.Errorf("%d bytes came", got.Len())
 	}
 	line = strings.Replace(line, f.Hash.String(), object.Sum([]byte("nowhere")).String(), 1)
-	if err := submit(); !errors.Is(err, contents.ErrNotHere) {
+	if err := submit(); !errors.Is(err, blobstore.ErrNotHere) {
 		t.Errorf("a file that nobody has: %v", err)
 	}
 	repotest.Sound(t, up)

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"aergo/repo/exchange"
+	"aergo/ops/exchange"
 	"aergo/repo/object"
 )
 

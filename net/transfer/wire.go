@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // Protocol is the name of this package's streams, where streams are opened by name. Its number is the version

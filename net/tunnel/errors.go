@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 var (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/table/format"
+	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/words"
 )

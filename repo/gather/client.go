@@ -7,9 +7,9 @@ import (
 	"io"
 	"sync/atomic"
 
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/table/value"
 )
 
 // Client submits single lines through a door. It is safe for concurrent use.

@@ -11,9 +11,9 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/gather"
-	"aergo/repo/mempool"
 )
 
 // A refused line leaves nothing in the batch, though its first transaction has applied or a column has grown

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"aergo/branch"
-	"aergo/repo/mempool"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
 	"aergo/repo/object"
-	"aergo/repo/plumbing"
 )
 
 // Target is one author at one branch. Lines are gathered for targets that are equal, so its type must be

@@ -13,9 +13,9 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/test/must"
-	"aergo/repo/mempool"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
 	"aergo/repo/object"
-	"aergo/repo/plumbing"
 )
 
 // script is a target that takes a millisecond for a batch, and notes them. A line is one transaction.

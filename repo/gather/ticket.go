@@ -8,8 +8,8 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
-	"aergo/repo/exchange"
-	"aergo/repo/mempool"
+	"aergo/ops/exchange"
+	"aergo/ops/mempool"
 	"aergo/repo/object"
 )
 

@@ -9,7 +9,7 @@ import (
 	"io"
 	"strings"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 
 	"github.com/oasisprotocol/curve25519-voi/curve"

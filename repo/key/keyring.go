@@ -11,7 +11,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/durable"
 )
 

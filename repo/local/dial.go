@@ -11,8 +11,8 @@ import (
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/durable"
-	"aergo/repo/folder"
 	"aergo/repo/key"
+	"aergo/repo/store/backend"
 	"aergo/repo/store/bucket"
 )
 
@@ -26,7 +26,7 @@ type connector struct {
 // dial opens a repository that a daemon serves. The program's network is started here, so
 // that commands that stay on this machine do without.
 func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error) {
-	if strings.HasPrefix(typed, folder.StoreScheme) {
+	if strings.HasPrefix(typed, backend.StoreScheme) {
 		return c.store(typed)
 	}
 	way, err := c.wayTo(ctx, typed)
@@ -48,11 +48,11 @@ func (c *connector) store(typed string) (repo.Remote, error) {
 	if err != nil {
 		return nil, err
 	}
-	cache := folder.CacheIn(filepath.Join(c.user.Home, storesFolder), at)
+	cache := backend.CacheIn(filepath.Join(c.user.Home, storesFolder), at)
 	if err := os.MkdirAll(cache, 0o700); err != nil {
 		return nil, err
 	}
-	files := folder.In(at, cache, c.user.Detail)
+	files := backend.In(at, cache, c.user.Detail)
 	other := c.user
 	other.Progress = nil // which is about this repository
 	r, err := repo.Open(files, other.options(cache))

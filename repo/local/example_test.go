@@ -7,11 +7,11 @@ import (
 	"path/filepath"
 	"strings"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // pay moves an amount from one account to another: one transaction, signed by the user.

@@ -11,7 +11,7 @@ import (
 	"aergo/net/rpc"
 	"aergo/repo"
 	"aergo/repo/durable"
-	"aergo/repo/folder"
+	"aergo/repo/store/backend"
 	"aergo/repo/store/bucket"
 )
 
@@ -33,7 +33,7 @@ func Open(ctx context.Context, dir string, by User) (repo.Door, error) {
 	if !errors.Is(err, rpc.ErrNoServer) {
 		return nil, err
 	}
-	files, err := folder.Open(path, by.Detail)
+	files, err := backend.Open(path, by.Detail)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func InitIn(ctx context.Context, at bucket.Address, dir string, by User) (r repo
 
 func join(ctx context.Context, at bucket.Address, dir string, by User, mayMake bool) (r repo.Door, made bool, err error) {
 	_, err = Make(ctx, dir, by, func(path string, opts repo.Options) error {
-		there, err := folder.StoreOf(path)
+		there, err := backend.StoreOf(path)
 		if err != nil {
 			return err
 		}
@@ -102,13 +102,13 @@ func join(ctx context.Context, at bucket.Address, dir string, by User, mayMake b
 		} else if there != nil || !errors.Is(err, repo.ErrNoRepository) {
 			return repo.ErrExists
 		}
-		if err := folder.Try(ctx, at); err != nil {
+		if err := backend.Try(ctx, at); err != nil {
 			return err
 		}
-		if err := folder.SetStore(path, at); err != nil {
+		if err := backend.SetStore(path, at); err != nil {
 			return err
 		}
-		files, err := folder.Open(path, by.Detail)
+		files, err := backend.Open(path, by.Detail)
 		if err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func join(ctx context.Context, at bucket.Address, dir string, by User, mayMake b
 			opened, err = repo.Init(ctx, files, opts)
 		}
 		if err != nil {
-			return errors.Join(err, folder.UnsetStore(path))
+			return errors.Join(err, backend.UnsetStore(path))
 		}
 		r = opened
 		return nil

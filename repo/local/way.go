@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"aergo/internal/problem"
 	"aergo/net/peer"
-	"aergo/net/problem"
 	"aergo/net/transfer"
 	"aergo/net/tunnel"
 	"aergo/repo/durable"

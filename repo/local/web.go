@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/net/transfer"
 	"aergo/net/tunnel"
 	"aergo/repo/key"

@@ -15,7 +15,7 @@ import (
 	"fmt"
 	"sync"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // ErrBusy is wrapped when a wait ends with its context; the context's error is wrapped

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // The encoding is the subset of deterministic CBOR (RFC 8949, section 4.2.1) that has

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // HashSize is the length of a Hash in bytes.

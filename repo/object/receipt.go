@@ -6,7 +6,7 @@ type Receipt struct {
 	Verdict Verdict
 	Cost    uint64 // in cost units
 	Events  Hash   // zero: what is emitted counts with the result
-	Result  Hash   // of what a call has answered and emitted (contract.Told); zero if nothing
+	Result  Hash   // of what a call has answered and emitted (execution.Told); zero if nothing
 }
 
 // ReceiptRun is the receipt of consecutive transactions in block order that have it alike.

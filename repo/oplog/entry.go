@@ -35,7 +35,7 @@ import (
 	"strings"
 	"time"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/go-git/go-billy/v5/util"
 
-	"aergo/repo/bitrot"
+	"aergo/internal/bitrot"
 	"aergo/repo/durable"
 )
 

@@ -6,7 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // ErrBadName is wrapped by a *NameError.

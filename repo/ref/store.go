@@ -13,8 +13,8 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/net/problem"
-	"aergo/repo/hint"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 )
 

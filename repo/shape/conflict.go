@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"time"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Exclusion is a transaction that was left out.

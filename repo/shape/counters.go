@@ -3,8 +3,8 @@ package shape
 import (
 	"encoding/json"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Counter says what edits have done to the cells of a column that counts.

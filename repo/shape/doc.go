@@ -11,11 +11,11 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"aergo/contract/table/format"
-	"aergo/contract/value"
+	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/table/value"
 )
 
 // Key is the JSON of a row's key, null for none.

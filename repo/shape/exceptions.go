@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/table"
-	"aergo/contract/table/format"
+	"aergo/format"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
 )
 
 // Exceptions are cells of one column that hold a text which does not fit its type.

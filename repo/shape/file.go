@@ -1,7 +1,7 @@
 package shape
 
 import (
-	"aergo/repo/filetable"
+	"aergo/ops/filetable"
 	"aergo/repo/object"
 )
 

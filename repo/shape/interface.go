@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -102,11 +102,11 @@ func (i Interface) Function(name string) (Function, bool) {
 	return i.Functions[at], true
 }
 
-func ofDeclaredTable(t *engine.Table) DeclaredTable {
+func ofDeclaredTable(t *lang.Table) DeclaredTable {
 	out := DeclaredTable{Table: t.Name, Key: t.Key, Columns: all(t.Columns, ofTyped), Rules: []DeclaredRule{}, Closed: t.Closed}
 	for _, r := range t.Rules {
 		rule := DeclaredRule{Kind: string(r.Kind), Name: r.Name, Columns: r.Columns, Check: r.Check, Table: r.Table}
-		if enc, err := r.Default.Append(nil); err == nil && r.Kind == engine.RuleDefault {
+		if enc, err := r.Default.Append(nil); err == nil && r.Kind == lang.RuleDefault {
 			rule.Default = Value(enc)
 		}
 		out.Rules = append(out.Rules, rule)
@@ -114,7 +114,7 @@ func ofDeclaredTable(t *engine.Table) DeclaredTable {
 	return out
 }
 
-func ofFunction(f *engine.Function) Function {
+func ofFunction(f *lang.Function) Function {
 	out := Function{
 		Name: f.Name, Comment: f.Comment, Parameters: all(f.Parameters, ofTyped), Returns: f.Returns, Digest: hex.EncodeToString(f.Digest[:]),
 		OnlyAnswers: len(f.Writes)+len(f.Calls) == 0 && !f.Tells && !f.CallsAny && !f.Upgrade,
@@ -126,4 +126,4 @@ func ofFunction(f *engine.Function) Function {
 	return out
 }
 
-func ofTyped(c engine.Column) Typed { return Typed(c) }
+func ofTyped(c lang.Column) Typed { return Typed(c) }

@@ -5,8 +5,8 @@ import (
 
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
+	"aergo/ops/proposal"
 	"aergo/repo/object"
-	"aergo/repo/proposal"
 	"aergo/repo/ref"
 )
 

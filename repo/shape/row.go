@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"aergo/contract/rule"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Table is a table and how many rows it has.

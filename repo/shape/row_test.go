@@ -3,8 +3,8 @@ package shape_test
 import (
 	"testing"
 
-	"aergo/contract/table"
 	"aergo/repo/shape"
+	"aergo/table"
 )
 
 func TestIndexWithoutItsColumnIsNotShown(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/ops/health"
 	"aergo/repo"
-	"aergo/repo/health"
 	"aergo/repo/object"
 )
 

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"aergo/contract/table"
-	"aergo/contract/table/format"
+	"aergo/format"
 	"aergo/repo"
+	"aergo/table"
 )
 
 // Prepared is what a command that changes rows has made pending.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"runtime"
 
-	"aergo/repo/inorder"
+	"aergo/internal/inorder"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"sort"
 	"sync/atomic"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 )
 

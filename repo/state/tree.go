@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 )
 

@@ -11,8 +11,7 @@ import (
 
 	"aergo/repo/durable"
 	"aergo/repo/object"
-	"aergo/repo/store/files"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // growth is what a writer adds to one pack. Until it is published, the pack itself does
@@ -25,11 +24,11 @@ type growth struct {
 	end    int64           // length with all that was appended
 	slots  []*slot         // those of the pack, then the new ones
 	frames []*pendingFrame // of the new slots; none once the table is complete
-	table  *layout.Table   // of the whole pack, once it is complete
+	table  *packfile.Table // of the whole pack, once it is complete
 }
 
 // objects calls fn for each new object.
-func (g *growth) objects(fn func(h object.Hash, e layout.Entry)) {
+func (g *growth) objects(fn func(h object.Hash, e packfile.Entry)) {
 	for _, f := range g.frames {
 		for i := range f.entries {
 			fn(f.entries[i].Hash, f.entry(i))
@@ -46,20 +45,20 @@ func (g *growth) complete() {
 	if !g.fresh {
 		count += g.pack.index.Count()
 	}
-	all := make([]layout.Indexed, 0, count)
+	all := make([]packfile.Indexed, 0, count)
 	if !g.fresh {
-		g.pack.each(func(h object.Hash, e layout.Entry) bool {
-			all = append(all, layout.Indexed{Hash: h, Entry: e})
+		g.pack.each(func(h object.Hash, e packfile.Entry) bool {
+			all = append(all, packfile.Indexed{Hash: h, Entry: e})
 			return true
 		})
 	}
-	g.objects(func(h object.Hash, e layout.Entry) { all = append(all, layout.Indexed{Hash: h, Entry: e}) })
-	g.table = layout.NewTable(g.pack.number, g.pack.salt, g.end, extentsOf(g.slots), all)
+	g.objects(func(h object.Hash, e packfile.Entry) { all = append(all, packfile.Indexed{Hash: h, Entry: e}) })
+	g.table = packfile.NewTable(g.pack.number, g.pack.salt, g.end, extentsOf(g.slots), all)
 	g.frames = nil
 }
 
 // remove removes the files of a pack that the writer has made or linked.
-func (g *growth) remove(dir *files.Folder) error {
+func (g *growth) remove(dir *Folder) error {
 	err := g.pack.close()
 	if g.shared {
 		err = errors.Join(err, dir.Remove(indexName(g.pack.number)))
@@ -102,9 +101,9 @@ type appender struct {
 	file   billy.File
 	buf    []byte // behind what has been written to file
 	offset int64  // of the next record: behind file and buf
-	group  layout.CommitRecord
-	last   [layout.CommitBytes]byte // the commit record written last
-	failed error                    // of a write: how much of it is in the file is not known
+	group  packfile.CommitRecord
+	last   [packfile.CommitBytes]byte // the commit record written last
+	failed error                      // of a write: how much of it is in the file is not known
 
 	ahead   chan error // of the sync under way, nil if there is none
 	unasked int        // bytes written since it began
@@ -154,10 +153,10 @@ func (w *diskWriter) append(f *pendingFrame, how byte, stored []byte) error {
 		}
 	}
 	before := len(o.buf)
-	o.buf = layout.AppendFrame(o.buf, how, f.entries, max(len(f.plain), f.packedBytes), stored)
+	o.buf = packfile.AppendFrame(o.buf, how, f.entries, max(len(f.plain), f.packedBytes), stored)
 	size := len(o.buf) - before
 	o.group.Frames++
-	o.group.Sums = crc32.Update(o.group.Sums, layout.Castagnoli(), o.buf[len(o.buf)-layout.ChecksumBytes:])
+	o.group.Sums = crc32.Update(o.group.Sums, packfile.Castagnoli(), o.buf[len(o.buf)-packfile.ChecksumBytes:])
 	w.appended(f, &slot{offset: o.offset, bytes: size})
 	o.offset += int64(size)
 	if len(o.buf) >= w.d.opt.bufferBytes {
@@ -206,13 +205,13 @@ func (w *diskWriter) openPack() error {
 	*o = appender{file: file, buf: o.buf[:0], offset: g.start}
 	if g.fresh {
 		// The header is durable before anything follows it, so a bad one is never torn.
-		o.buf = layout.AppendPackHeader(o.buf, g.pack.number, layout.PackHeader{Version: g.pack.version, Salt: g.pack.salt})
-		o.offset = layout.PackHeaderBytes
+		o.buf = packfile.AppendPackHeader(o.buf, g.pack.number, packfile.PackHeader{Version: g.pack.version, Salt: g.pack.salt})
+		o.offset = packfile.PackHeaderBytes
 		if err := errors.Join(w.writeOut(), durable.File(file)); err != nil {
 			return err
 		}
 	}
-	o.group = layout.CommitRecord{GroupStart: o.offset}
+	o.group = packfile.CommitRecord{GroupStart: o.offset}
 	return nil
 }
 
@@ -231,7 +230,7 @@ func (w *diskWriter) continued(last *pack) *growth {
 	if n := len(w.grown); n > 0 {
 		number = w.grown[n-1].pack.number + 1
 	}
-	p := &pack{number: number, name: packName(number), version: w.d.opt.packVersion(), index: &layout.Scanned{}}
+	p := &pack{number: number, name: packName(number), version: w.d.opt.packVersion(), index: &packfile.Scanned{}}
 	_, _ = rand.Read(p.salt[:]) // never fails
 	w.grown = append(w.grown, &growth{pack: p, fresh: true})
 	return w.grown[len(w.grown)-1]
@@ -276,10 +275,10 @@ func (w *diskWriter) endGroup() error {
 	g := w.grown[len(w.grown)-1]
 	w.mu.Unlock()
 	before := len(o.buf)
-	o.buf = layout.AppendCommit(o.buf, o.group, g.pack.salt)
+	o.buf = packfile.AppendCommit(o.buf, o.group, g.pack.salt)
 	copy(o.last[:], o.buf[before:])
-	o.offset += layout.CommitBytes
-	if o.offset > layout.MaxPackBytes {
+	o.offset += packfile.CommitBytes
+	if o.offset > packfile.MaxPackBytes {
 		return fmt.Errorf("%s: pack of %d bytes is too large", g.pack.name, o.offset)
 	}
 	if err := w.writeOut(); err != nil {
@@ -305,7 +304,7 @@ func (w *diskWriter) nextPack() error {
 	defer w.mu.Unlock()
 	g := w.grown[len(w.grown)-1]
 	// From now on the table finds its objects, in less memory.
-	g.objects(func(h object.Hash, _ layout.Entry) { delete(w.pending, h) })
+	g.objects(func(h object.Hash, _ packfile.Entry) { delete(w.pending, h) })
 	for _, f := range g.frames {
 		w.frames[f.id] = nil
 	}
@@ -360,9 +359,9 @@ func (w *diskWriter) publish() {
 		if g.table != nil {
 			p.index, p.sealed, p.wantsIndex = g.table, true, true
 		} else {
-			objects := p.index.(*layout.Scanned)
+			objects := p.index.(*packfile.Scanned)
 			for _, f := range g.frames {
-				objects.Add(int(f.number), layout.AppendDirectory(nil, f.entries))
+				objects.Add(int(f.number), packfile.AppendDirectory(nil, f.entries))
 			}
 		}
 		p.slots, p.size, p.end, p.last = slots{made: g.slots}, g.end, g.end, w.out.last

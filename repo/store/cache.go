@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // slot is the place of one frame of a pack, and of its decompressed form while that is
@@ -13,12 +13,12 @@ import (
 type slot struct {
 	offset int64
 	bytes  int
-	frame  atomic.Pointer[layout.Frame]
+	frame  atomic.Pointer[packfile.Frame]
 	used   atomic.Bool
 }
 
 // cached returns the frame if it is in the cache.
-func (s *slot) cached() *layout.Frame {
+func (s *slot) cached() *packfile.Frame {
 	f := s.frame.Load()
 	if f != nil && !s.used.Load() {
 		s.used.Store(true)
@@ -45,7 +45,7 @@ type cache struct {
 const idleTime = 30 * time.Second
 
 // add puts f in s, unless another goroutine was faster, and returns the frame of s.
-func (c *cache) add(s *slot, f *layout.Frame) *layout.Frame {
+func (c *cache) add(s *slot, f *packfile.Frame) *packfile.Frame {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if first := s.frame.Load(); first != nil {

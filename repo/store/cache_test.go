@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // TestIdleFramesGo reads frames at different times: those that nobody uses any more go, though there is room.
@@ -12,19 +12,19 @@ func TestIdleFramesGo(t *testing.T) {
 	now := time.Unix(0, 0)
 	c := cache{maxBytes: 1 << 20, now: func() time.Time { return now }}
 	used, idle := &slot{}, &slot{}
-	c.add(used, &layout.Frame{})
-	c.add(idle, &layout.Frame{})
+	c.add(used, &packfile.Frame{})
+	c.add(idle, &packfile.Frame{})
 	for range 5 {
 		if used.cached() == nil {
 			t.Fatal("a frame that is used is gone")
 		}
 		now = now.Add(idleTime)
-		c.add(&slot{}, &layout.Frame{})
+		c.add(&slot{}, &packfile.Frame{})
 	}
 	if idle.cached() != nil {
 		t.Error("a frame that nobody uses stays")
 	}
-	if n := len(c.queue) - c.first; n != 2 || c.bytes != 2*(&layout.Frame{}).MemoryBytes() {
+	if n := len(c.queue) - c.first; n != 2 || c.bytes != 2*(&packfile.Frame{}).MemoryBytes() {
 		t.Errorf("%d frames with %d bytes are left", n, c.bytes)
 	}
 }

@@ -6,28 +6,28 @@ import (
 	"slices"
 
 	"aergo/repo/store/compress"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // codec reads the frames of packs.
 type codec struct{ compress.Codec }
 
 func newCodec(o Options) codec {
-	return codec{compress.New(o.Quick, o.Columns, layout.MaxFramePlainBytes)}
+	return codec{compress.New(o.Quick, o.Columns, packfile.MaxFramePlainBytes)}
 }
 
 // decodeFrame checks and decompresses the bytes of a whole frame.
-func (c codec) decodeFrame(b []byte) (*layout.Frame, error) { return c.decodeFrameInto(b, nil) }
+func (c codec) decodeFrame(b []byte) (*packfile.Frame, error) { return c.decodeFrameInto(b, nil) }
 
 // decodeFrameOver is decodeFrame that leaves an uncompressed payload inside b, and decompresses any other
 // into memory that grows if it has to.
-func (c codec) decodeFrameOver(b []byte, memory *[]byte) (*layout.Frame, error) {
+func (c codec) decodeFrameOver(b []byte, memory *[]byte) (*packfile.Frame, error) {
 	head, entries, err := checkFrame(b)
 	if err != nil {
 		return nil, err
 	}
-	if head.Codec == layout.CodecRaw {
-		return layout.NewFrame(entries, slices.Clip(payloadOf(head, b))), nil
+	if head.Codec == packfile.CodecRaw {
+		return packfile.NewFrame(entries, slices.Clip(payloadOf(head, b))), nil
 	}
 
 	plain, err := c.Decompress(*memory, head.Codec, head.PlainBytes, payloadOf(head, b))
@@ -37,32 +37,32 @@ func (c codec) decodeFrameOver(b []byte, memory *[]byte) (*layout.Frame, error) 
 	if cap(plain) > cap(*memory) {
 		*memory = plain
 	}
-	return layout.NewFrame(entries, plain), nil
+	return packfile.NewFrame(entries, plain), nil
 }
 
 // payloadOf returns the stored payload inside the bytes of a whole frame.
-func payloadOf(head layout.FrameHeader, b []byte) []byte {
-	return b[head.HeadBytes() : len(b)-layout.ChecksumBytes]
+func payloadOf(head packfile.FrameHeader, b []byte) []byte {
+	return b[head.HeadBytes() : len(b)-packfile.ChecksumBytes]
 }
 
 // checkFrame checks the bytes of a whole frame, and returns its header and its directory.
-func checkFrame(b []byte) (layout.FrameHeader, []layout.DirEntry, error) {
-	f, err := layout.DecodeFrameHeader(b)
+func checkFrame(b []byte) (packfile.FrameHeader, []packfile.DirEntry, error) {
+	f, err := packfile.DecodeFrameHeader(b)
 	if err != nil {
 		return f, nil, err
 	}
 	if len(b) != f.FrameBytes() {
 		return f, nil, fmt.Errorf("frame of %d bytes, its header says %d", len(b), f.FrameBytes())
 	}
-	if !layout.FrameChecksumMatches(b) {
+	if !packfile.FrameChecksumMatches(b) {
 		return f, nil, errors.New("checksum of the frame does not match")
 	}
-	entries, err := layout.DecodeDirectory(f, b[:f.HeadBytes()])
+	entries, err := packfile.DecodeDirectory(f, b[:f.HeadBytes()])
 	return f, entries, err
 }
 
 // decodeFrameInto is decodeFrame with memory for the payload, if that is enough.
-func (c codec) decodeFrameInto(b, memory []byte) (*layout.Frame, error) {
+func (c codec) decodeFrameInto(b, memory []byte) (*packfile.Frame, error) {
 	f, entries, err := checkFrame(b)
 	if err != nil {
 		return nil, err
@@ -71,5 +71,5 @@ func (c codec) decodeFrameInto(b, memory []byte) (*layout.Frame, error) {
 	if err != nil {
 		return nil, err
 	}
-	return layout.NewFrame(entries, plain), nil
+	return packfile.NewFrame(entries, plain), nil
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Compact removes the objects that keep rejects, and frees their space. It copies the remaining objects of
@@ -103,7 +103,7 @@ func (d *Disk) isSmall(p *pack) bool { return p.size < d.opt.SealPackBytes/2 }
 
 func allLive(p *pack, others []*pack, keep func(object.Hash) bool) bool {
 	live := true
-	p.each(func(h object.Hash, _ layout.Entry) bool {
+	p.each(func(h object.Hash, _ packfile.Entry) bool {
 		live = keep(h) && !holds(others, h)
 		return live
 	})
@@ -113,7 +113,7 @@ func allLive(p *pack, others []*pack, keep func(object.Hash) bool) bool {
 // copyLive puts the live objects of p, in the order in which they lie there.
 func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Hash) bool, asTheyLie bool) error {
 	frames := make([][]uint16, p.slots.len()) // positions of live objects
-	p.each(func(h object.Hash, e layout.Entry) bool {
+	p.each(func(h object.Hash, e packfile.Entry) bool {
 		if int(e.Frame) < len(frames) && live(h) {
 			frames[e.Frame] = append(frames[e.Frame], e.Pos)
 		}
@@ -164,7 +164,7 @@ func (w *diskWriter) copyFrame(p *pack, s *slot, live int) (copied bool, err err
 		return false, p.corrupt(s.offset, err.Error())
 	}
 
-	hurried := head.Codec == layout.CodecS2 && !w.d.opt.Quick
+	hurried := head.Codec == packfile.CodecS2 && !w.d.opt.Quick
 	if len(entries) != live || hurried || head.PlainBytes < w.d.opt.FrameBytes/4 {
 		return false, nil
 	}
@@ -178,7 +178,7 @@ func (w *diskWriter) copyFrame(p *pack, s *slot, live int) (copied bool, err err
 	return true, nil
 }
 
-func (w *diskWriter) copyObject(p *pack, s *slot, f *layout.Frame, pos int) error {
+func (w *diskWriter) copyObject(p *pack, s *slot, f *packfile.Frame, pos int) error {
 	if pos >= len(f.Objects) {
 		return p.corrupt(s.offset, "frame does not hold what its index says")
 	}

@@ -13,7 +13,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // contents reads all files of fs.
@@ -214,7 +214,7 @@ func TestOlderDamageIsNotHealed(t *testing.T) {
 	}
 	must.Do(t, d.Close())
 	data := contents(t, fs)[packName(1)]
-	for _, at := range []int64{2, layout.PackHeaderBytes + 5, layout.PackHeaderBytes + 30, ends[0] - 20, ends[1] + 9, ends[2] - 1} {
+	for _, at := range []int64{2, packfile.PackHeaderBytes + 5, packfile.PackHeaderBytes + 30, ends[0] - 20, ends[1] + 9, ends[2] - 1} {
 		clone := fs.Clone()
 		bad := bytes.Clone(data)
 		bad[at] ^= 0x10

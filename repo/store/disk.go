@@ -13,14 +13,13 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/repo/object"
-	"aergo/repo/store/files"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Disk is a Store in pack files. Several processes may read while one writes: a reader
 // takes what was committed when it first looked, and looks again when it misses an object.
 type Disk struct {
-	dir   files.Folder
+	dir   Folder
 	opt   Options
 	codec codec
 	cache cache
@@ -49,7 +48,7 @@ func Open(fs billy.Filesystem, opt Options) (*Disk, error) {
 		return nil, errors.New("open store: no filesystem")
 	}
 	opt = opt.withDefaults()
-	d := &Disk{dir: files.Folder{FS: fs}, opt: opt, codec: newCodec(opt), cache: cache{maxBytes: opt.CacheBytes}}
+	d := &Disk{dir: Folder{FS: fs}, opt: opt, codec: newCodec(opt), cache: cache{maxBytes: opt.CacheBytes}}
 	d.raw.New = func() any { return new([]byte) }
 	return d, nil
 }
@@ -178,11 +177,11 @@ func (d *Disk) sameLast(last *pack, file billy.File) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	head := make([]byte, layout.PackHeaderBytes)
+	head := make([]byte, packfile.PackHeaderBytes)
 	if err := d.dir.ReadAt(file, head, 0); err != nil {
 		return size == last.size, nil
 	}
-	h, err := layout.DecodePackHeader(head, last.number)
+	h, err := packfile.DecodePackHeader(head, last.number)
 	switch {
 	case err != nil:
 		return size == last.size, nil
@@ -310,7 +309,7 @@ func (d *Disk) findLocked(h object.Hash) (place, bool) {
 }
 
 // frame returns the frame that holds at, and has checked that h is where it should be.
-func (d *Disk) frame(at place, h object.Hash) (*layout.Frame, error) {
+func (d *Disk) frame(at place, h object.Hash) (*packfile.Frame, error) {
 	f := at.slot.cached()
 	if f == nil {
 		var err error
@@ -326,7 +325,7 @@ func (d *Disk) frame(at place, h object.Hash) (*layout.Frame, error) {
 }
 
 // checkPlace fails if a frame does not have an object where it should be.
-func (at place) checkPlace(f *layout.Frame, h object.Hash) error {
+func (at place) checkPlace(f *packfile.Frame, h object.Hash) error {
 	if int(at.Pos) >= len(f.Objects) || f.Objects[at.Pos].Hash != h {
 		damage := at.pack.corrupt(at.slot.offset, "frame does not hold what its index says")
 		damage.Object = h
@@ -336,7 +335,7 @@ func (at place) checkPlace(f *layout.Frame, h object.Hash) error {
 }
 
 // check fails if a frame does not have an object where it should be, or other bytes.
-func (at place) check(f *layout.Frame, h object.Hash) error {
+func (at place) check(f *packfile.Frame, h object.Hash) error {
 	if err := at.checkPlace(f, h); err != nil {
 		return err
 	}
@@ -347,8 +346,8 @@ func (at place) check(f *layout.Frame, h object.Hash) error {
 }
 
 // readFrame reads and checks a frame, and decompresses it.
-func (d *Disk) readFrame(p *pack, s *slot) (*layout.Frame, error) {
-	var f *layout.Frame
+func (d *Disk) readFrame(p *pack, s *slot) (*packfile.Frame, error) {
+	var f *packfile.Frame
 	err := d.readStored(p, s, func(b []byte) (err error) {
 		if f, err = d.codec.decodeFrame(b); err != nil {
 			err = p.corrupt(s.offset, err.Error())
@@ -359,7 +358,7 @@ func (d *Disk) readFrame(p *pack, s *slot) (*layout.Frame, error) {
 }
 
 // verified is frame, and has checked the bytes of the object.
-func (d *Disk) verified(at place, h object.Hash) (*layout.Frame, error) {
+func (d *Disk) verified(at place, h object.Hash) (*packfile.Frame, error) {
 	f, err := d.frame(at, h)
 	if err != nil {
 		return nil, err
@@ -372,7 +371,7 @@ func (d *Disk) verified(at place, h object.Hash) (*layout.Frame, error) {
 
 // fetch finds h and reads it with the given function. If that fails it looks again, and
 // tries a second time if the object now lies elsewhere.
-func (d *Disk) fetch(ctx context.Context, h object.Hash, read func(place, object.Hash) (*layout.Frame, error)) (*layout.Frame, int, error) {
+func (d *Disk) fetch(ctx context.Context, h object.Hash, read func(place, object.Hash) (*packfile.Frame, error)) (*packfile.Frame, int, error) {
 	at, err := d.lookup(ctx, h)
 	if err != nil {
 		return nil, 0, err

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // FrameReader is a Reader that returns whole frames as they are stored in its packs, for copying a large part
@@ -98,7 +98,7 @@ func (d *Disk) wantedFrames(p *pack, before []*pack, wanted func(object.Hash) bo
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	found := make([]wantedFrame, p.slots.len())
-	p.each(func(h object.Hash, e layout.Entry) bool {
+	p.each(func(h object.Hash, e packfile.Entry) bool {
 		switch {
 		case int(e.Frame) >= len(found):
 		case wanted(h) && !holds(before, h):
@@ -118,7 +118,7 @@ func (d *Disk) partOf(p *pack, s *slot, positions []uint16) ([]byte, error) {
 		return nil, err
 	}
 	slices.Sort(positions)
-	var entries []layout.DirEntry
+	var entries []packfile.DirEntry
 	var plain, seals []byte
 	for _, pos := range positions {
 		if int(pos) >= len(f.Objects) {
@@ -132,22 +132,22 @@ func (d *Disk) partOf(p *pack, s *slot, positions []uint16) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return layout.AppendFrame(nil, how, entries, len(plain), stored), nil
+	return packfile.AppendFrame(nil, how, entries, len(plain), stored), nil
 }
 
 // WithoutColumns returns a function that converts a frame for readers that know only packs of version 1.
 func WithoutColumns() func(frame []byte) ([]byte, error) {
 	c := newCodec(Options{})
 	return func(frame []byte) ([]byte, error) {
-		head, err := layout.DecodeFrameHeader(frame)
-		if err != nil || head.Codec != layout.CodecColumns {
+		head, err := packfile.DecodeFrameHeader(frame)
+		if err != nil || head.Codec != packfile.CodecColumns {
 			return frame, err
 		}
 		f, err := c.decodeFrame(frame)
 		if err != nil {
 			return nil, err
 		}
-		entries := make([]layout.DirEntry, len(f.Objects))
+		entries := make([]packfile.DirEntry, len(f.Objects))
 		for i := range f.Objects {
 			entries[i] = f.Objects[i].DirEntry
 		}
@@ -155,7 +155,7 @@ func WithoutColumns() func(frame []byte) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		return layout.AppendFrame(nil, how, entries, len(f.Plain), stored), nil
+		return packfile.AppendFrame(nil, how, entries, len(f.Plain), stored), nil
 	}
 }
 
@@ -184,7 +184,7 @@ func (w *diskWriter) PutFrame(b []byte) (objects, sizeBytes int, err error) {
 			return 0, 0, fmt.Errorf("%w: %s is a %s, not a %s", ErrRefused, o.Hash.Short(), actual, o.Kind)
 		}
 	}
-	head, _ := layout.DecodeFrameHeader(b) // it has been decoded above
+	head, _ := packfile.DecodeFrameHeader(b) // it has been decoded above
 	full, err := w.addFrame(f, head, b)
 	if err != nil {
 		return 0, 0, err
@@ -204,8 +204,8 @@ func (w *diskWriter) PutFrame(b []byte) (objects, sizeBytes int, err error) {
 }
 
 // addFrame is addWhole for a frame that has been unpacked.
-func (w *diskWriter) addFrame(f *layout.Frame, head layout.FrameHeader, b []byte) (*pendingFrame, error) {
-	entries := make([]layout.DirEntry, len(f.Objects))
+func (w *diskWriter) addFrame(f *packfile.Frame, head packfile.FrameHeader, b []byte) (*pendingFrame, error) {
+	entries := make([]packfile.DirEntry, len(f.Objects))
 	sealsAt := 0
 	for i := range f.Objects {
 		entries[i] = f.Objects[i].DirEntry
@@ -213,7 +213,7 @@ func (w *diskWriter) addFrame(f *layout.Frame, head layout.FrameHeader, b []byte
 	}
 
 	out := &pendingFrame{plain: f.Plain, seals: f.Plain[sealsAt:], entries: entries}
-	if head.Codec != layout.CodecRaw {
+	if head.Codec != packfile.CodecRaw {
 		out.codec, out.stored = head.Codec, payloadOf(head, b)
 	}
 	return w.addWhole(out)
@@ -222,7 +222,7 @@ func (w *diskWriter) addFrame(f *layout.Frame, head layout.FrameHeader, b []byte
 // addWhole adds a frame as it is, unless this store has none like it, or the writer or the store hold any of
 // its objects: then it returns nil. The caller sends the frame to jobs, and has been counted in sending.
 func (w *diskWriter) addWhole(out *pendingFrame) (*pendingFrame, error) {
-	if out.codec == layout.CodecColumns && !w.d.opt.Columns {
+	if out.codec == packfile.CodecColumns && !w.d.opt.Columns {
 		return nil, nil
 	}
 	w.mu.Lock()

@@ -9,7 +9,7 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 
 	"github.com/go-git/go-billy/v5/util"
 )
@@ -69,7 +69,7 @@ func TestFramesGoFromStoreToStore(t *testing.T) {
 		t.Errorf("%d objects are here, %d came", here, objects)
 	}
 	for _, p := range to.packs {
-		if _, ok := p.index.(*layout.Scanned); ok && p.sealed {
+		if _, ok := p.index.(*packfile.Scanned); ok && p.sealed {
 			t.Errorf("%s has no good index", p.name)
 		}
 	}
@@ -79,13 +79,13 @@ func TestFramesGoFromStoreToStore(t *testing.T) {
 func TestForgedFramesAreRefused(t *testing.T) {
 	h, data := large(1)
 	other, _ := large(2)
-	entry := layout.DirEntry{Hash: h, Kind: object.KindChunk, Size: uint32(len(data))}
+	entry := packfile.DirEntry{Hash: h, Kind: object.KindChunk, Size: uint32(len(data))}
 	for name, frame := range map[string][]byte{
-		"hash": layout.AppendFrame(nil, layout.CodecRaw, []layout.DirEntry{{Hash: other, Kind: entry.Kind, Size: entry.Size}}, len(data), data),
-		"kind": layout.AppendFrame(nil, layout.CodecRaw, []layout.DirEntry{{Hash: h, Kind: object.KindBlob, Size: entry.Size}}, len(data), data),
-		"size": layout.AppendFrame(nil, layout.CodecRaw, []layout.DirEntry{{Hash: h, Kind: entry.Kind, Size: entry.Size - 1}}, len(data), data),
-		"cut":  layout.AppendFrame(nil, layout.CodecRaw, []layout.DirEntry{entry}, len(data), data)[:100],
-		"zstd": layout.AppendFrame(nil, layout.CodecZstd, []layout.DirEntry{entry}, len(data), data[:100]),
+		"hash": packfile.AppendFrame(nil, packfile.CodecRaw, []packfile.DirEntry{{Hash: other, Kind: entry.Kind, Size: entry.Size}}, len(data), data),
+		"kind": packfile.AppendFrame(nil, packfile.CodecRaw, []packfile.DirEntry{{Hash: h, Kind: object.KindBlob, Size: entry.Size}}, len(data), data),
+		"size": packfile.AppendFrame(nil, packfile.CodecRaw, []packfile.DirEntry{{Hash: h, Kind: entry.Kind, Size: entry.Size - 1}}, len(data), data),
+		"cut":  packfile.AppendFrame(nil, packfile.CodecRaw, []packfile.DirEntry{entry}, len(data), data)[:100],
+		"zstd": packfile.AppendFrame(nil, packfile.CodecZstd, []packfile.DirEntry{entry}, len(data), data[:100]),
 		"none": nil,
 	} {
 		s := mustOpen(t, faultfs.New(), small())
@@ -117,7 +117,7 @@ func TestColumnsAreForStoresThatWantThem(t *testing.T) {
 		frames = append(frames, frame)
 		return nil
 	}))
-	if got := codecs(t, from); got[layout.CodecColumns] != len(hashes) {
+	if got := codecs(t, from); got[packfile.CodecColumns] != len(hashes) {
 		t.Fatalf("codecs are %v, want %d of columns", got, len(hashes))
 	}
 	if packed, _ := from.Stored(t.Context(), hashes[0]); packed == nil {
@@ -132,9 +132,9 @@ func TestColumnsAreForStoresThatWantThem(t *testing.T) {
 		each func(frame []byte) ([]byte, error)
 		want byte
 	}{
-		"as they are":         {columns, func(frame []byte) ([]byte, error) { return frame, nil }, layout.CodecColumns},
-		"for who has none":    {Options{}, func(frame []byte) ([]byte, error) { return frame, nil }, layout.CodecZstd},
-		"made plainer before": {columns, plainer, layout.CodecZstd},
+		"as they are":         {columns, func(frame []byte) ([]byte, error) { return frame, nil }, packfile.CodecColumns},
+		"for who has none":    {Options{}, func(frame []byte) ([]byte, error) { return frame, nil }, packfile.CodecZstd},
+		"made plainer before": {columns, plainer, packfile.CodecZstd},
 	} {
 		fs := faultfs.New()
 		to := mustOpen(t, fs, c.opt)
@@ -157,7 +157,7 @@ func TestColumnsAreForStoresThatWantThem(t *testing.T) {
 				t.Errorf("%s: %v", name, err)
 			}
 			packed, _ := to.Packed(t.Context(), h)
-			if (packed == nil) != (c.want == layout.CodecColumns) {
+			if (packed == nil) != (c.want == packfile.CodecColumns) {
 				t.Errorf("%s: a store without columns gives %d packed bytes", name, len(packed))
 			}
 		}
@@ -191,10 +191,10 @@ func TestPacksOfTheFirstVersionStayThat(t *testing.T) {
 		must.Do(t, w.Commit(t.Context()))
 		must.Do(t, d.Close())
 	}
-	for number, version := range map[uint32]byte{1: layout.PackVersion, 2: layout.PackVersionColumns} {
+	for number, version := range map[uint32]byte{1: packfile.PackVersion, 2: packfile.PackVersionColumns} {
 		head, err := util.ReadFile(fs, packName(number))
 		must.Do(t, err)
-		if got, err := layout.DecodePackHeader(head, number); err != nil || got.Version != version {
+		if got, err := packfile.DecodePackHeader(head, number); err != nil || got.Version != version {
 			t.Errorf("pack %d has version %d, want %d; %v", number, got.Version, version, err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Stats counts what Fsck has read.
@@ -189,7 +189,7 @@ func (c *checker) frame(p *pack, s *slot) error {
 
 // index checks the index file of p against a scan of the pack, and returns it if it can
 // be read. A missing one is no damage.
-func (c *checker) index(p *pack, s *scanner) (*layout.Table, error) {
+func (c *checker) index(p *pack, s *scanner) (*packfile.Table, error) {
 	name := indexName(p.number)
 	raw, err := c.d.dir.ReadAll(name, maxIndexBytes)
 	if errors.Is(err, os.ErrNotExist) {
@@ -200,16 +200,16 @@ func (c *checker) index(p *pack, s *scanner) (*layout.Table, error) {
 	}
 	c.Indexes++
 	c.IndexBytes += int64(len(raw))
-	t, err := layout.DecodeTable(raw)
+	t, err := packfile.DecodeTable(raw)
 	if err != nil {
 		return nil, c.problem(&CorruptError{File: name, Reason: err.Error()})
 	}
 	if len(s.damage) > 0 {
 		return t, nil
 	}
-	p.index, p.salt = &layout.Scanned{}, s.salt
+	p.index, p.salt = &packfile.Scanned{}, s.salt
 	p.take(s)
-	if built := layout.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), p.index.(*layout.Scanned).Whole().All()); !bytes.Equal(built.Raw, raw) {
+	if built := packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), p.index.(*packfile.Scanned).Whole().All()); !bytes.Equal(built.Raw, raw) {
 		return t, c.problem(&CorruptError{File: name, Reason: "index does not describe its pack"})
 	}
 	return t, nil

@@ -8,30 +8,30 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // FuzzFrameHead: a header and directory that are accepted encode to the same bytes.
 func FuzzFrameHead(f *testing.F) {
-	entries := []layout.DirEntry{{Hash: object.Sum([]byte("a")), Kind: object.KindBlob, Size: 1, SealBytes: 3}, {Hash: object.Sum([]byte("b")), Kind: object.KindTag, Size: 7}}
-	frame := layout.AppendFrame(nil, layout.CodecRaw, entries, 11, make([]byte, 11))
-	f.Add(frame[:layout.FrameHeaderBytes+2*layout.DirEntryBytes])
+	entries := []packfile.DirEntry{{Hash: object.Sum([]byte("a")), Kind: object.KindBlob, Size: 1, SealBytes: 3}, {Hash: object.Sum([]byte("b")), Kind: object.KindTag, Size: 7}}
+	frame := packfile.AppendFrame(nil, packfile.CodecRaw, entries, 11, make([]byte, 11))
+	f.Add(frame[:packfile.FrameHeaderBytes+2*packfile.DirEntryBytes])
 	f.Add(frame)
-	f.Add([]byte(layout.FrameMagic))
+	f.Add([]byte(packfile.FrameMagic))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		head, err := layout.DecodeFrameHeader(b)
+		head, err := packfile.DecodeFrameHeader(b)
 		if err != nil || len(b) < head.HeadBytes() {
 			return
 		}
 		b = b[:head.HeadBytes()]
 		// Make the checksum right, so that what it covers is tested.
-		binary.BigEndian.PutUint32(b[16:], layout.HeadChecksum(b))
-		head.Sum = layout.HeadChecksum(b)
-		entries, err := layout.DecodeDirectory(head, b)
+		binary.BigEndian.PutUint32(b[16:], packfile.HeadChecksum(b))
+		head.Sum = packfile.HeadChecksum(b)
+		entries, err := packfile.DecodeDirectory(head, b)
 		if err != nil {
 			return
 		}
-		again := layout.AppendFrame(nil, head.Codec, entries, head.PlainBytes, make([]byte, head.StoredBytes))
+		again := packfile.AppendFrame(nil, head.Codec, entries, head.PlainBytes, make([]byte, head.StoredBytes))
 		if !bytes.Equal(again[:len(b)], b) {
 			t.Fatalf("%x decodes, but encodes to %x", b, again[:len(b)])
 		}
@@ -42,20 +42,20 @@ func FuzzFrameHead(f *testing.F) {
 func FuzzFrame(f *testing.F) {
 	c := newCodec(Options{})
 	plain := bytes.Repeat([]byte("row "), 300)
-	entries := []layout.DirEntry{{Hash: object.Sum(plain[:1000]), Kind: object.KindStateNode, Size: 1000}, {Hash: object.Sum(plain[1000:]), Kind: object.KindTag, Size: 150, SealBytes: 50}}
+	entries := []packfile.DirEntry{{Hash: object.Sum(plain[:1000]), Kind: object.KindStateNode, Size: 1000}, {Hash: object.Sum(plain[1000:]), Kind: object.KindTag, Size: 150, SealBytes: 50}}
 	for _, quick := range []bool{false, true} {
 		how, stored, err := newCodec(Options{Quick: quick}).Compress(plain, nil)
 		must.Do(f, err)
-		f.Add(layout.AppendFrame(nil, how, entries, len(plain), stored))
+		f.Add(packfile.AppendFrame(nil, how, entries, len(plain), stored))
 	}
 	h, rows := rowsOf(f, 0)
 	how, stored, err := newCodec(Options{Columns: true}).Compress(rows, nil)
 	must.Do(f, err)
-	f.Add(layout.AppendFrame(nil, how, []layout.DirEntry{{Hash: h, Kind: object.KindChunk, Size: uint32(len(rows))}}, len(rows), stored))
+	f.Add(packfile.AppendFrame(nil, how, []packfile.DirEntry{{Hash: h, Kind: object.KindChunk, Size: uint32(len(rows))}}, len(rows), stored))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if head, err := layout.DecodeFrameHeader(b); err == nil && len(b) == head.FrameBytes() {
-			binary.BigEndian.PutUint32(b[16:], layout.HeadChecksum(b[:head.HeadBytes()]))
-			binary.BigEndian.PutUint32(b[len(b)-4:], layout.Checksum(b[:len(b)-4]))
+		if head, err := packfile.DecodeFrameHeader(b); err == nil && len(b) == head.FrameBytes() {
+			binary.BigEndian.PutUint32(b[16:], packfile.HeadChecksum(b[:head.HeadBytes()]))
+			binary.BigEndian.PutUint32(b[len(b)-4:], packfile.Checksum(b[:len(b)-4]))
 		}
 		frame, err := c.decodeFrame(b)
 		if err != nil {
@@ -74,34 +74,34 @@ func FuzzFrame(f *testing.F) {
 
 // FuzzIndex: an index that is accepted is what newTable makes of its contents.
 func FuzzIndex(f *testing.F) {
-	objects := layout.Growing{}
+	objects := packfile.Growing{}
 	for i := range 9 {
-		objects[object.Sum([]byte{byte(i)})] = layout.Entry{Frame: uint32(i % 2), Pos: uint16(i), Kind: object.KindBlob, Size: 5, SealBytes: 64}
+		objects[object.Sum([]byte{byte(i)})] = packfile.Entry{Frame: uint32(i % 2), Pos: uint16(i), Kind: object.KindBlob, Size: 5, SealBytes: 64}
 	}
-	f.Add(layout.NewTable(3, layout.Salt{1}, 5000, []layout.Extent{{Offset: 24, Bytes: 300}, {Offset: 400, Bytes: 500}}, objects.All()).Raw)
-	f.Add(layout.NewTable(1, layout.Salt{}, layout.PackHeaderBytes, nil, nil).Raw)
+	f.Add(packfile.NewTable(3, packfile.Salt{1}, 5000, []packfile.Extent{{Offset: 24, Bytes: 300}, {Offset: 400, Bytes: 500}}, objects.All()).Raw)
+	f.Add(packfile.NewTable(1, packfile.Salt{}, packfile.PackHeaderBytes, nil, nil).Raw)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if len(b) > 4 {
-			binary.BigEndian.PutUint32(b[len(b)-4:], layout.Checksum(b[:len(b)-4]))
+			binary.BigEndian.PutUint32(b[len(b)-4:], packfile.Checksum(b[:len(b)-4]))
 		}
-		table, err := layout.DecodeTable(b)
+		table, err := packfile.DecodeTable(b)
 		if err != nil {
 			return
 		}
-		var extents []layout.Extent
+		var extents []packfile.Extent
 		for i := range table.Frames() {
 			extents = append(extents, table.Extent(i))
 		}
-		objects := layout.Growing{}
-		low, high, _ := layout.PrefixRange("")
-		table.Scan(low, high, func(h object.Hash, e layout.Entry) bool {
+		objects := packfile.Growing{}
+		low, high, _ := packfile.PrefixRange("")
+		table.Scan(low, high, func(h object.Hash, e packfile.Entry) bool {
 			objects[h] = e
 			if found, ok := table.Find(h); !ok || found != e {
 				t.Fatalf("find(%s) = %+v, %v", h, found, ok)
 			}
 			return true
 		})
-		if again := layout.NewTable(table.Number, table.Salt, table.PackSize, extents, objects.All()); !bytes.Equal(again.Raw, b) {
+		if again := packfile.NewTable(table.Number, table.Salt, table.PackSize, extents, objects.All()); !bytes.Equal(again.Raw, b) {
 			t.Fatalf("%x decodes, but encodes to %x", b, again.Raw)
 		}
 	})
@@ -109,18 +109,18 @@ func FuzzIndex(f *testing.F) {
 
 // FuzzCommitRecord: a record that is accepted encodes to the same bytes.
 func FuzzCommitRecord(f *testing.F) {
-	f.Add(layout.AppendCommit(nil, layout.CommitRecord{Frames: 3, GroupStart: 24, Offset: 500, Sums: 77}, layout.Salt{}), int64(500))
+	f.Add(packfile.AppendCommit(nil, packfile.CommitRecord{Frames: 3, GroupStart: 24, Offset: 500, Sums: 77}, packfile.Salt{}), int64(500))
 	f.Fuzz(func(t *testing.T, b []byte, offset int64) {
-		if len(b) < layout.CommitBytes {
+		if len(b) < packfile.CommitBytes {
 			return
 		}
-		b = b[:layout.CommitBytes]
-		binary.BigEndian.PutUint32(b[28:], layout.SaltedChecksum(b[:28], layout.Salt{9}))
-		c, err := layout.DecodeCommit(b, offset, layout.Salt{9})
+		b = b[:packfile.CommitBytes]
+		binary.BigEndian.PutUint32(b[28:], packfile.SaltedChecksum(b[:28], packfile.Salt{9}))
+		c, err := packfile.DecodeCommit(b, offset, packfile.Salt{9})
 		if err != nil {
 			return
 		}
-		if again := layout.AppendCommit(nil, c, layout.Salt{9}); !bytes.Equal(again, b) {
+		if again := packfile.AppendCommit(nil, c, packfile.Salt{9}); !bytes.Equal(again, b) {
 			t.Fatalf("%x decodes, but encodes to %x", b, again)
 		}
 	})
@@ -142,7 +142,7 @@ func FuzzPack(f *testing.F) {
 	pack := contents(f, fs)[packName(1)]
 	f.Add(pack)
 	f.Add(pack[:len(pack)-40])
-	f.Add(append(bytes.Clone(pack), pack[layout.PackHeaderBytes:]...))
+	f.Add(append(bytes.Clone(pack), pack[packfile.PackHeaderBytes:]...))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		fs := faultfs.New()
 		writeFile(t, fs, packName(1), b)

@@ -1,6 +1,6 @@
 package store
 
-import "aergo/repo/store/layout"
+import "aergo/repo/store/packfile"
 
 // patientFrames is how many frames a writer compresses well before it hurries: what most changes write stays
 // small.
@@ -38,7 +38,7 @@ func (d *Disk) wasHurried(p *pack) bool {
 		if err != nil {
 			return false
 		}
-		if frame.Codec == layout.CodecS2 {
+		if frame.Codec == packfile.CodecS2 {
 			quickly++
 		}
 	}
@@ -46,18 +46,18 @@ func (d *Disk) wasHurried(p *pack) bool {
 }
 
 // header reads the header of a pack's frame i.
-func (d *Disk) header(p *pack, i int) (layout.FrameHeader, error) {
+func (d *Disk) header(p *pack, i int) (packfile.FrameHeader, error) {
 	at := p.slots.at(i)
 	if at == nil {
-		return layout.FrameHeader{}, p.noFrame(i)
+		return packfile.FrameHeader{}, p.noFrame(i)
 	}
 	f, err := p.open(&d.dir)
 	if err != nil {
-		return layout.FrameHeader{}, err
+		return packfile.FrameHeader{}, err
 	}
-	head := make([]byte, layout.FrameHeaderBytes)
+	head := make([]byte, packfile.FrameHeaderBytes)
 	if err := d.dir.ReadAt(f, head, at.offset); err != nil {
-		return layout.FrameHeader{}, err
+		return packfile.FrameHeader{}, err
 	}
-	return layout.DecodeFrameHeader(head)
+	return packfile.DecodeFrameHeader(head)
 }

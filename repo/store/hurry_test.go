@@ -8,7 +8,7 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // many returns distinct objects that can be compressed, enough for so many frames.
@@ -53,12 +53,12 @@ func TestHurryIsMadeUpForByCompaction(t *testing.T) {
 	}
 	must.Do(t, w.Commit(t.Context()))
 	all.check(t, d)
-	if got := codecs(t, d); got[layout.CodecZstd] < patientFrames+5 || got[layout.CodecS2] < patientFrames {
+	if got := codecs(t, d); got[packfile.CodecZstd] < patientFrames+5 || got[packfile.CodecS2] < patientFrames {
 		t.Errorf("frames by codec: %v", got)
 	}
 	must.Do(t, d.Compact(t.Context(), func(object.Hash) bool { return true }))
 	all.check(t, d)
-	if got := codecs(t, d); got[layout.CodecS2] > 0 {
+	if got := codecs(t, d); got[packfile.CodecS2] > 0 {
 		t.Errorf("frames by codec after a compaction: %v", got)
 	}
 }

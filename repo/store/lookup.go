@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 func kindIn(k object.Kind, kinds []object.Kind) bool {
@@ -20,6 +20,6 @@ func found(err error) (bool, error) {
 	return err == nil, err
 }
 
-func infoOf(h object.Hash, e layout.Entry) Info {
+func infoOf(h object.Hash, e packfile.Entry) Info {
 	return Info{Hash: h, Kind: e.Kind, SizeBytes: int(e.Size), SealSizeBytes: int(e.SealBytes)}
 }

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Memory is a Store without files, for tests and for trial runs that are thrown away.
@@ -94,7 +94,7 @@ func (m *Memory) infos(keep func(Info) bool) ([]Info, error) {
 
 // Prefix implements Store.
 func (m *Memory) Prefix(ctx context.Context, hexPrefix string, limit int, kinds ...object.Kind) ([]object.Hash, error) {
-	low, high, err := layout.PrefixRange(hexPrefix)
+	low, high, err := packfile.PrefixRange(hexPrefix)
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Options of a Disk. The zero value is good.
@@ -46,9 +46,9 @@ func (o Options) tailBytes() int64 { return min(o.SealPackBytes, sealTailBytes) 
 // packVersion is that of the packs to which a writer appends.
 func (o Options) packVersion() byte {
 	if o.Columns {
-		return layout.PackVersionColumns
+		return packfile.PackVersionColumns
 	}
-	return layout.PackVersion
+	return packfile.PackVersion
 }
 
 func (o Options) withDefaults() Options {

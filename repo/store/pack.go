@@ -13,8 +13,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/repo/object"
-	"aergo/repo/store/files"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // pack is one pack file as a store knows it. Its fields are guarded by the lock of the
@@ -22,8 +21,8 @@ import (
 type pack struct {
 	number uint32
 	name   string
-	salt   layout.Salt
-	index  layout.Index
+	salt   packfile.Salt
+	index  packfile.Index
 	slots  slots
 	damage *CorruptError // of the pack's structure: objects may be missing from the index
 
@@ -32,7 +31,7 @@ type pack struct {
 	version byte  // of its format, if it is not sealed
 	size    int64 // of the file when last looked at
 	end     int64 // behind the last commit record; what follows is torn or not committed yet
-	last    [layout.CommitBytes]byte
+	last    [packfile.CommitBytes]byte
 	tail    *Tail // what lies behind end, nil if there is nothing
 	// A sealed pack wants its index file written if that is missing or bad.
 	wantsIndex bool
@@ -74,7 +73,7 @@ func packNumbers(sizes map[string]int64) []uint32 {
 }
 
 // open returns the file of the pack, for reading.
-func (p *pack) open(dir *files.Folder) (billy.File, error) {
+func (p *pack) open(dir *Folder) (billy.File, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.file == nil {
@@ -85,11 +84,11 @@ func (p *pack) open(dir *files.Folder) (billy.File, error) {
 		p.file = f
 	}
 	if !p.checked {
-		head := make([]byte, layout.PackHeaderBytes)
+		head := make([]byte, packfile.PackHeaderBytes)
 		if err := dir.ReadAt(p.file, head, 0); err != nil {
 			return nil, p.corrupt(0, "pack ends inside its header")
 		}
-		h, err := layout.DecodePackHeader(head, p.number)
+		h, err := packfile.DecodePackHeader(head, p.number)
 		if errors.Is(err, object.ErrLater) {
 			return nil, fmt.Errorf("%s: %w", p.name, err)
 		}
@@ -141,7 +140,7 @@ const maxIndexBytes = 1 << 30
 
 // load finds out what is in the pack: from its index file if it has a good one, by a scan
 // if not. size is that of the file; last says that no later pack exists.
-func (p *pack) load(dir *files.Folder, size int64, hasIndex, last bool) error {
+func (p *pack) load(dir *Folder, size int64, hasIndex, last bool) error {
 	p.size, p.sealed = size, hasIndex || !last
 	if hasIndex {
 		s, err := openSparse(dir, p.number)
@@ -152,7 +151,7 @@ func (p *pack) load(dir *files.Folder, size int64, hasIndex, last bool) error {
 			p.index, p.slots, p.salt, p.end = s, slotsOf(s), s.Salt, s.PackSize
 			return nil
 		}
-		var t *layout.Table
+		var t *packfile.Table
 		if err == nil {
 			t = s.all()
 			_ = s.close() // nothing was written
@@ -167,7 +166,7 @@ func (p *pack) load(dir *files.Folder, size int64, hasIndex, last bool) error {
 }
 
 // scan reads the pack from its start.
-func (p *pack) scan(dir *files.Folder) error {
+func (p *pack) scan(dir *Folder) error {
 	file, err := dir.Open(p.name)
 	if err != nil {
 		return err
@@ -179,7 +178,7 @@ func (p *pack) scan(dir *files.Folder) error {
 	p.mu.Lock()
 	p.file, p.checked = file, true
 	p.mu.Unlock()
-	p.index, p.slots = &layout.Scanned{}, slots{}
+	p.index, p.slots = &packfile.Scanned{}, slots{}
 	p.take(s)
 	p.salt, p.version = s.salt, s.version
 	if p.sealed && p.damage == nil {
@@ -190,12 +189,12 @@ func (p *pack) scan(dir *files.Folder) error {
 
 // sameEnd says whether the last commit record of an unsealed pack is still the one it was:
 // if so, all before it is too.
-func (p *pack) sameEnd(dir *files.Folder, file billy.File) (bool, error) {
-	if p.end <= layout.PackHeaderBytes {
-		return p.end == layout.PackHeaderBytes, nil
+func (p *pack) sameEnd(dir *Folder, file billy.File) (bool, error) {
+	if p.end <= packfile.PackHeaderBytes {
+		return p.end == packfile.PackHeaderBytes, nil
 	}
-	var last [layout.CommitBytes]byte
-	err := dir.ReadAt(file, last[:], p.end-layout.CommitBytes)
+	var last [packfile.CommitBytes]byte
+	err := dir.ReadAt(file, last[:], p.end-packfile.CommitBytes)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return false, nil
 	}
@@ -204,7 +203,7 @@ func (p *pack) sameEnd(dir *files.Folder, file billy.File) (bool, error) {
 
 // scanTail takes in what was appended to an unsealed pack whose end is the same. It says
 // false if only a full scan can tell what is there.
-func (p *pack) scanTail(dir *files.Folder, file billy.File, size int64) (bool, error) {
+func (p *pack) scanTail(dir *Folder, file billy.File, size int64) (bool, error) {
 	s := newScan(dir, file, p, size, false)
 	s.salt = p.salt
 	if err := s.runFrom(p.end); err != nil || len(s.damage) > 0 {
@@ -224,11 +223,11 @@ func (p *pack) take(s *scanner) {
 	if len(s.damage) > 0 {
 		p.damage = s.damage[0]
 	}
-	addFrames(p.index.(*layout.Scanned), &p.slots.made, s.frames)
+	addFrames(p.index.(*packfile.Scanned), &p.slots.made, s.frames)
 }
 
 // addFrames adds frames to the index of an unsealed pack.
-func addFrames(objects *layout.Scanned, slots *[]*slot, frames []scannedFrame) {
+func addFrames(objects *packfile.Scanned, slots *[]*slot, frames []scannedFrame) {
 	made := make([]slot, len(frames))
 	*slots = slices.Grow(*slots, len(frames))
 	for i, f := range frames {
@@ -240,31 +239,31 @@ func addFrames(objects *layout.Scanned, slots *[]*slot, frames []scannedFrame) {
 
 // seal turns the index of a complete pack into its final form, and keeps cached frames.
 func (p *pack) seal() {
-	if objects, ok := p.index.(*layout.Scanned); ok {
-		p.index = layout.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), objects.Whole().All())
+	if objects, ok := p.index.(*packfile.Scanned); ok {
+		p.index = packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), objects.Whole().All())
 		p.wantsIndex = true
 	}
 	p.sealed = true
 }
 
 // extentsOf returns where frames lie, as an index says it.
-func extentsOf(slots []*slot) []layout.Extent {
-	extents := make([]layout.Extent, len(slots))
+func extentsOf(slots []*slot) []packfile.Extent {
+	extents := make([]packfile.Extent, len(slots))
 	for i, s := range slots {
-		extents[i] = layout.Extent{Offset: uint32(s.offset), Bytes: uint32(s.bytes)}
+		extents[i] = packfile.Extent{Offset: uint32(s.offset), Bytes: uint32(s.bytes)}
 	}
 	return extents
 }
 
 // each calls fn for the objects of the pack, in no defined order, until it returns false.
-func (p *pack) each(fn func(object.Hash, layout.Entry) bool) {
-	low, high, _ := layout.PrefixRange("")
+func (p *pack) each(fn func(object.Hash, packfile.Entry) bool) {
+	low, high, _ := packfile.PrefixRange("")
 	p.index.Scan(low, high, fn)
 }
 
 // writeIndex writes the index file of a sealed pack that wants one.
-func (p *pack) writeIndex(dir *files.Folder) error {
-	t, ok := p.index.(*layout.Table)
+func (p *pack) writeIndex(dir *Folder) error {
+	t, ok := p.index.(*packfile.Table)
 	if !p.wantsIndex || !ok {
 		return nil
 	}
@@ -279,7 +278,7 @@ func (p *pack) writeIndex(dir *files.Folder) error {
 type place struct {
 	pack *pack
 	slot *slot
-	layout.Entry
+	packfile.Entry
 }
 
 func (p *pack) find(h object.Hash) (place, bool) {

@@ -10,7 +10,7 @@ import (
 
 	"aergo/repo/object"
 	"aergo/repo/store/compress"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // PackedReader is a Reader that can give large objects as they are stored, so that they can be passed to
@@ -68,11 +68,11 @@ func (d *Disk) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBy
 		return nil, 0
 	}
 	err = d.readStored(at.pack, at.slot, func(b []byte) error {
-		f, err := layout.DecodeFrameHeader(b)
-		if err != nil || !d.takes(f.Codec) || f.Count != 1 || len(b) != f.FrameBytes() || !layout.FrameChecksumMatches(b) {
+		f, err := packfile.DecodeFrameHeader(b)
+		if err != nil || !d.takes(f.Codec) || f.Count != 1 || len(b) != f.FrameBytes() || !packfile.FrameChecksumMatches(b) {
 			return err
 		}
-		entries, err := layout.DecodeDirectory(f, b[:f.HeadBytes()])
+		entries, err := packfile.DecodeDirectory(f, b[:f.HeadBytes()])
 		if err == nil && entries[0].Hash == h && entries[0].SealBytes == 0 {
 			packed = bytes.Clone(payloadOf(f, b))
 		}
@@ -86,7 +86,7 @@ func (d *Disk) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBy
 
 // takes says whether a large object that is compressed so can go from store to store as it is.
 func (d *Disk) takes(how byte) bool {
-	return how == layout.CodecZstd || how == layout.CodecColumns && d.opt.Columns
+	return how == packfile.CodecZstd || how == packfile.CodecColumns && d.opt.Columns
 }
 
 // readStored calls fn with the bytes of a frame as they lie in its pack. They are good until
@@ -136,5 +136,5 @@ func (w *diskWriter) PutPacked(kind object.Kind, h object.Hash, packed []byte, s
 	if sizeBytes < w.d.opt.FrameBytes || !w.d.takes(how) {
 		return w.Put(kind, h, plain) // it shares a frame with others, or is compressed again
 	}
-	return w.put(layout.DirEntry{Hash: h, Kind: kind, Size: uint32(sizeBytes)}, plain, nil, packed)
+	return w.put(packfile.DirEntry{Hash: h, Kind: kind, Size: uint32(sizeBytes)}, plain, nil, packed)
 }

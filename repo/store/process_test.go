@@ -16,7 +16,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Two Disks over one folder stand for two processes.
@@ -202,8 +202,8 @@ func TestWriterMissesWhatIsGone(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			if _, err = pack.Seek(layout.PackHeaderBytes, io.SeekStart); err == nil {
-				_, err = pack.Write(make([]byte, info.Size()-layout.PackHeaderBytes))
+			if _, err = pack.Seek(packfile.PackHeaderBytes, io.SeekStart); err == nil {
+				_, err = pack.Write(make([]byte, info.Size()-packfile.PackHeaderBytes))
 			}
 			if err = errors.Join(err, pack.Close()); err == nil {
 				_, err = other.Repair(bg)

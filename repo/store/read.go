@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Get implements Reader.
@@ -25,7 +25,7 @@ type Passage struct{ stored, plain []byte }
 // GetOnce is Get for a caller that reads much and nothing twice: large objects do not stay in the cache. The
 // bytes are good until the next call with the same memory.
 func (d *Disk) GetOnce(ctx context.Context, h object.Hash, memory *Passage) ([]byte, error) {
-	f, i, err := d.fetch(ctx, d.inPlaceOf(h), func(at place, h object.Hash) (*layout.Frame, error) {
+	f, i, err := d.fetch(ctx, d.inPlaceOf(h), func(at place, h object.Hash) (*packfile.Frame, error) {
 		if at.slot.cached() != nil || int(at.Size) < d.opt.FrameBytes {
 			return d.verified(at, h)
 		}
@@ -83,7 +83,7 @@ func (d *Disk) Stat(ctx context.Context, h object.Hash) (Info, error) {
 
 // Prefix implements Store.
 func (d *Disk) Prefix(ctx context.Context, hexPrefix string, limit int, kinds ...object.Kind) ([]object.Hash, error) {
-	low, high, err := layout.PrefixRange(hexPrefix)
+	low, high, err := packfile.PrefixRange(hexPrefix)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func (d *Disk) Prefix(ctx context.Context, hexPrefix string, limit int, kinds ..
 	var hashes []object.Hash
 	d.mu.RLock()
 	for _, p := range d.packs {
-		p.index.Scan(low, high, func(h object.Hash, e layout.Entry) bool {
+		p.index.Scan(low, high, func(h object.Hash, e packfile.Entry) bool {
 			if kindIn(e.Kind, kinds) {
 				hashes = append(hashes, h)
 			}
@@ -140,7 +140,7 @@ func (d *Disk) infos(p *pack, before []*pack) []Info {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	infos := make([]Info, 0, p.index.Count())
-	p.each(func(h object.Hash, e layout.Entry) bool {
+	p.each(func(h object.Hash, e packfile.Entry) bool {
 		if !holds(before, h) {
 			infos = append(infos, infoOf(h, e))
 		}

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/repo/bitrot"
+	"aergo/internal/bitrot"
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Repaired counts what Repair has done.
@@ -116,7 +116,7 @@ func (w *diskWriter) salvage(ctx context.Context, p *pack, out *Repaired) (whole
 	defer file.Close()
 	in := window{dir: &w.d.dir, file: file, size: p.size}
 	whole = true
-	for at := int64(layout.PackHeaderBytes); at < p.size; {
+	for at := int64(packfile.PackHeaderBytes); at < p.size; {
 		if err := ctx.Err(); err != nil {
 			return false, err
 		}
@@ -171,11 +171,11 @@ func (w *diskWriter) putFrame(stored []byte, out *Repaired) (bool, error) {
 // frame returns the frame at an offset, nil if there is none that can be read. mended says that one of its
 // bits had changed.
 func (w *window) frame(at int64) (frame []byte, mended bool, err error) {
-	b, err := w.at(at, layout.FrameHeaderBytes)
+	b, err := w.at(at, packfile.FrameHeaderBytes)
 	if err != nil {
 		return nil, false, err
 	}
-	if f, bad := layout.DecodeFrameHeader(b); bad == nil {
+	if f, bad := packfile.DecodeFrameHeader(b); bad == nil {
 		if b, err = w.at(at, f.FrameBytes()); err != nil {
 			return nil, false, err
 		}
@@ -183,7 +183,7 @@ func (w *window) frame(at int64) (frame []byte, mended bool, err error) {
 			return bytes.Clone(b), false, nil
 		}
 	}
-	if bytes.HasPrefix(b, []byte(layout.CommitMagic)) {
+	if bytes.HasPrefix(b, []byte(packfile.CommitMagic)) {
 		return nil, false, nil
 	}
 	if b, err = w.at(at, maxFrameBytes); err != nil {
@@ -196,25 +196,25 @@ func (w *window) frame(at int64) (frame []byte, mended bool, err error) {
 // nextFrame returns where the next frame may begin, behind an offset. skipped says that more than a commit
 // record lies between.
 func (w *window) nextFrame(at int64) (next int64, skipped bool, err error) {
-	if b, err := w.at(at, len(layout.CommitMagic)); err != nil || string(b) == layout.CommitMagic {
-		return at + layout.CommitBytes, false, err // the frame there may have a changed bit in its first bytes
+	if b, err := w.at(at, len(packfile.CommitMagic)); err != nil || string(b) == packfile.CommitMagic {
+		return at + packfile.CommitBytes, false, err // the frame there may have a changed bit in its first bytes
 	}
 	for next = at + 1; next < w.size; {
 		b, err := w.rest(next)
 		if err != nil {
 			return 0, false, err
 		}
-		if i := bytes.Index(b, []byte(layout.FrameMagic)); i >= 0 {
+		if i := bytes.Index(b, []byte(packfile.FrameMagic)); i >= 0 {
 			next += int64(i)
-			return next, next-at != layout.CommitBytes, nil
+			return next, next-at != packfile.CommitBytes, nil
 		}
-		next += int64(max(1, len(b)-len(layout.FrameMagic)+1))
+		next += int64(max(1, len(b)-len(packfile.FrameMagic)+1))
 	}
-	return w.size, w.size-at != layout.CommitBytes, nil
+	return w.size, w.size-at != packfile.CommitBytes, nil
 }
 
 // maxFrameBytes is the size of the largest frame.
-const maxFrameBytes = layout.FrameHeaderBytes + layout.MaxFrameObjects*layout.DirEntryBytes + layout.MaxFramePlainBytes + layout.ChecksumBytes
+const maxFrameBytes = packfile.FrameHeaderBytes + packfile.MaxFrameObjects*packfile.DirEntryBytes + packfile.MaxFramePlainBytes + packfile.ChecksumBytes
 
 // isFrame says whether a frame is whole, and all of its checksums match.
 func isFrame(b []byte) bool {
@@ -225,31 +225,31 @@ func isFrame(b []byte) bool {
 // mendFrame returns the frame with which b begins with one bit changed so that its checksums match, nil if
 // there is no such bit. It changes b.
 func mendFrame(b []byte) []byte {
-	if len(b) < layout.FrameHeaderBytes {
+	if len(b) < packfile.FrameHeaderBytes {
 		return nil
 	}
 	try := func(flip bitrot.Flip) []byte {
 		flip.Undo(b)
-		if f, err := layout.DecodeFrameHeader(b); err == nil && f.FrameBytes() <= len(b) && isFrame(b[:f.FrameBytes()]) {
+		if f, err := packfile.DecodeFrameHeader(b); err == nil && f.FrameBytes() <= len(b) && isFrame(b[:f.FrameBytes()]) {
 			return b[:f.FrameBytes()]
 		}
 		flip.Undo(b)
 		return nil
 	}
-	for bit := range layout.FrameHeaderBytes * 8 { // among them the sizes, on which the rest depends
+	for bit := range packfile.FrameHeaderBytes * 8 { // among them the sizes, on which the rest depends
 		if frame := try(bitrot.Flip{At: bit / 8, Mask: 1 << (bit % 8)}); frame != nil {
 			return frame
 		}
 	}
-	f, err := layout.DecodeFrameHeader(b)
+	f, err := packfile.DecodeFrameHeader(b)
 	if err != nil || f.FrameBytes() > len(b) {
 		return nil
 	}
-	body := f.FrameBytes() - layout.ChecksumBytes
+	body := f.FrameBytes() - packfile.ChecksumBytes
 	if flip, ok := bitrot.Find(b[:body], binary.BigEndian.Uint32(b[body:])); ok {
 		return try(flip)
 	}
-	for bit := range layout.ChecksumBytes * 8 {
+	for bit := range packfile.ChecksumBytes * 8 {
 		if frame := try(bitrot.Flip{At: body + bit/8, Mask: 1 << (bit % 8)}); frame != nil {
 			return frame
 		}

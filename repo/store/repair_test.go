@@ -12,7 +12,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // TestRepairSetsBitsRight changes one bit anywhere in a store, and finds all objects again after a repair.
@@ -31,8 +31,8 @@ func TestRepairSetsBitsRight(t *testing.T) {
 			places = append(places, rng.IntN(len(data)))
 		}
 		for at := range data {
-			if bytes.HasPrefix(data[at:], []byte(layout.FrameMagic)) { // by which a damaged pack is read
-				places = append(places, at+rng.IntN(len(layout.FrameMagic)))
+			if bytes.HasPrefix(data[at:], []byte(packfile.FrameMagic)) { // by which a damaged pack is read
+				places = append(places, at+rng.IntN(len(packfile.FrameMagic)))
 			}
 		}
 		for _, at := range places {
@@ -159,13 +159,13 @@ func TestRepairSurvivesCrashes(t *testing.T) {
 	for h := range all {
 		at, err := d.lookup(bg, h)
 		must.Do(t, err)
-		if at.pack.name == name && at.slot.offset == layout.PackHeaderBytes {
+		if at.pack.name == name && at.slot.offset == packfile.PackHeaderBytes {
 			lost[h] = true
 		}
 	}
 	must.Do(t, d.Close())
 	for i := range 3 {
-		bad[layout.PackHeaderBytes+layout.FrameHeaderBytes+40+i*9] ^= 0x55
+		bad[packfile.PackHeaderBytes+packfile.FrameHeaderBytes+40+i*9] ^= 0x55
 	}
 	writeFile(t, fs, name, bad)
 	rng := random.New(t)

@@ -13,8 +13,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/repo/object"
-	"aergo/repo/store/files"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Scanning reads a pack that has no index: the headers and directories of its frames, and
@@ -30,19 +29,19 @@ import (
 type scannedFrame struct {
 	offset    int64
 	bytes     int
-	directory layout.Directory
+	directory packfile.Directory
 	torn      bool // its checksum does not match; false in a sealed pack
 }
 
 // scanned is what a scan found.
 type scanned struct {
-	salt    layout.Salt
+	salt    packfile.Salt
 	version byte
 	frames  []scannedFrame
-	end     int64                    // offset behind the last group that counts; 0 if the header is bad
-	last    [layout.CommitBytes]byte // the commit record before end, if there is one
-	damage  []*CorruptError          // of the structure, in order
-	sums    []*CorruptError          // commit records that do not match the checksums before them
+	end     int64                      // offset behind the last group that counts; 0 if the header is bad
+	last    [packfile.CommitBytes]byte // the commit record before end, if there is one
+	damage  []*CorruptError            // of the structure, in order
+	sums    []*CorruptError            // commit records that do not match the checksums before them
 
 	// Of an unsealed pack, behind end: see Tail.
 	behind []scannedFrame
@@ -52,7 +51,7 @@ type scanned struct {
 
 // window reads a file forwards in pieces.
 type window struct {
-	dir   *files.Folder
+	dir   *Folder
 	file  billy.File
 	size  int64
 	start int64
@@ -97,7 +96,7 @@ func (w *window) checksum(from, to int64) (sum uint32, err error) {
 			return 0, cmp.Or(err, io.ErrUnexpectedEOF)
 		}
 		b = b[:min(int64(len(b)), to-from)]
-		sum = crc32.Update(sum, layout.Castagnoli(), b)
+		sum = crc32.Update(sum, packfile.Castagnoli(), b)
 		from += int64(len(b))
 	}
 	return sum, nil
@@ -106,7 +105,7 @@ func (w *window) checksum(from, to int64) (sum uint32, err error) {
 // rest returns what the window holds from offset on: at least a commit record's length,
 // unless the file ends before.
 func (w *window) rest(offset int64) ([]byte, error) {
-	if b, err := w.at(offset, layout.CommitBytes); err != nil || len(b) < layout.CommitBytes {
+	if b, err := w.at(offset, packfile.CommitBytes); err != nil || len(b) < packfile.CommitBytes {
 		return b, err
 	}
 	return w.buf[offset-w.start:], nil
@@ -132,30 +131,30 @@ type group struct {
 }
 
 // newScan begins a scan at the start of a pack.
-func newScan(dir *files.Folder, file billy.File, p *pack, size int64, sealed bool) *scanner {
+func newScan(dir *Folder, file billy.File, p *pack, size int64, sealed bool) *scanner {
 	return &scanner{window: window{dir: dir, file: file, size: size}, name: p.name, sealed: sealed}
 }
 
 // run scans the whole pack. Its error is one of reading; damage is in the result.
 func (s *scanner) run(number uint32) error {
-	head, err := s.at(0, layout.PackHeaderBytes)
+	head, err := s.at(0, packfile.PackHeaderBytes)
 	if err != nil {
 		return err
 	}
-	h, err := layout.DecodePackHeader(head, number)
+	h, err := packfile.DecodePackHeader(head, number)
 	if s.salt, s.version = h.Salt, h.Version; errors.Is(err, object.ErrLater) {
 		return fmt.Errorf("%s: %w", s.name, err)
 	}
 	if err != nil {
 		// The header is durable before anything follows it.
-		if s.sealed || s.size > layout.PackHeaderBytes {
+		if s.sealed || s.size > packfile.PackHeaderBytes {
 			s.blame(0, err.Error())
 		} else {
 			s.breakOff(0, err.Error(), true)
 		}
 		return nil
 	}
-	return s.runFrom(layout.PackHeaderBytes)
+	return s.runFrom(packfile.PackHeaderBytes)
 }
 
 // runFrom scans from the boundary of a group.
@@ -197,21 +196,21 @@ func (s *scanner) runFrom(start int64) error {
 // record reads the frame or the commit record at pos. The first error is what is wrong
 // with it, the second one of reading.
 func (s *scanner) record() (bad, err error) {
-	b, err := s.at(s.pos, layout.CommitBytes)
+	b, err := s.at(s.pos, packfile.CommitBytes)
 	if err != nil {
 		return nil, err
 	}
-	if len(b) >= 4 && string(b[:4]) == layout.CommitMagic {
+	if len(b) >= 4 && string(b[:4]) == packfile.CommitMagic {
 		return s.commit(b), nil
 	}
-	f, bad := layout.DecodeFrameHeader(b)
+	f, bad := packfile.DecodeFrameHeader(b)
 	if bad != nil {
 		return bad, nil
 	}
 	if b, err = s.at(s.pos, f.HeadBytes()); err != nil {
 		return nil, err
 	}
-	directory, bad := layout.DirectoryOf(f, b)
+	directory, bad := packfile.DirectoryOf(f, b)
 	if bad != nil {
 		return bad, nil
 	}
@@ -222,23 +221,23 @@ func (s *scanner) record() (bad, err error) {
 	found := scannedFrame{offset: s.pos, bytes: f.FrameBytes(), directory: s.keep(directory)}
 	actual := uint32(0)
 	if !s.sealed { // its last group may be torn, and what is read once need not be read again
-		if actual, err = s.checksum(s.pos, end-layout.ChecksumBytes); err != nil {
+		if actual, err = s.checksum(s.pos, end-packfile.ChecksumBytes); err != nil {
 			return nil, err
 		}
 	}
-	stated, err := s.at(end-layout.ChecksumBytes, layout.ChecksumBytes)
+	stated, err := s.at(end-packfile.ChecksumBytes, packfile.ChecksumBytes)
 	if err != nil {
 		return nil, err
 	}
 	found.torn = !s.sealed && actual != binary.BigEndian.Uint32(stated)
-	s.group.sums = crc32.Update(s.group.sums, layout.Castagnoli(), stated)
+	s.group.sums = crc32.Update(s.group.sums, packfile.Castagnoli(), stated)
 	s.frames = append(s.frames, found)
 	s.pos = end
 	return nil, nil
 }
 
 // keep copies a directory to memory that many share.
-func (s *scanner) keep(d layout.Directory) layout.Directory {
+func (s *scanner) keep(d packfile.Directory) packfile.Directory {
 	if cap(s.kept)-len(s.kept) < len(d) {
 		s.kept = make([]byte, 0, max(min(2*cap(s.kept), windowBytes), 4<<10, len(d)))
 	}
@@ -248,7 +247,7 @@ func (s *scanner) keep(d layout.Directory) layout.Directory {
 }
 
 func (s *scanner) commit(b []byte) error {
-	c, err := layout.DecodeCommit(b, s.pos, s.salt)
+	c, err := packfile.DecodeCommit(b, s.pos, s.salt)
 	if err != nil {
 		return err
 	}
@@ -261,7 +260,7 @@ func (s *scanner) commit(b []byte) error {
 		s.sums = append(s.sums, &CorruptError{File: s.name, Offset: s.pos, Reason: "commit record does not match the checksums of its frames"})
 	}
 	copy(s.last[:], b)
-	s.pos += layout.CommitBytes
+	s.pos += packfile.CommitBytes
 	s.end = s.pos
 	s.group = group{start: s.pos, first: len(s.frames)}
 	return nil
@@ -289,21 +288,21 @@ func (s *scanner) blame(offset int64, reason string) {
 // laterGroup looks behind offset for a commit record of a group that begins behind it,
 // and returns where the group begins, or 0.
 func (s *scanner) laterGroup(offset int64) (int64, error) {
-	for at := offset; at+layout.CommitBytes <= s.size; {
+	for at := offset; at+packfile.CommitBytes <= s.size; {
 		b, err := s.rest(at)
 		if err != nil {
 			return 0, err
 		}
-		i := bytes.Index(b, []byte(layout.CommitMagic))
+		i := bytes.Index(b, []byte(packfile.CommitMagic))
 		if i < 0 {
-			at += int64(len(b) - len(layout.CommitMagic) + 1)
+			at += int64(len(b) - len(packfile.CommitMagic) + 1)
 			continue
 		}
 		at += int64(i)
-		if b, err = s.at(at, layout.CommitBytes); err != nil {
+		if b, err = s.at(at, packfile.CommitBytes); err != nil {
 			return 0, err
 		}
-		if c, err := layout.DecodeCommit(b, at, s.salt); err == nil && c.GroupStart > max(offset, s.group.start) {
+		if c, err := packfile.DecodeCommit(b, at, s.salt); err == nil && c.GroupStart > max(offset, s.group.start) {
 			return c.GroupStart, nil
 		}
 		at++
@@ -331,7 +330,7 @@ func (s *scanner) finish(last group) error {
 	}
 	if last.sums != binary.BigEndian.Uint32(s.last[24:]) {
 		s.broken = nil
-		s.breakOff(s.end-layout.CommitBytes, "commit record does not match the checksums of its frames", false)
+		s.breakOff(s.end-packfile.CommitBytes, "commit record does not match the checksums of its frames", false)
 		return s.drop(last)
 	}
 	return nil
@@ -343,11 +342,11 @@ func (s *scanner) drop(last group) error {
 	s.frames = s.frames[:last.first]
 	s.sums = slices.DeleteFunc(s.sums, func(e *CorruptError) bool { return e.Offset > last.start })
 	s.end = last.start
-	s.last = [layout.CommitBytes]byte{}
-	if last.start == layout.PackHeaderBytes {
+	s.last = [packfile.CommitBytes]byte{}
+	if last.start == packfile.PackHeaderBytes {
 		return nil
 	}
-	b, err := s.at(last.start-layout.CommitBytes, layout.CommitBytes)
+	b, err := s.at(last.start-packfile.CommitBytes, packfile.CommitBytes)
 	copy(s.last[:], b)
 	return err
 }

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Shared is a snapshot of a store, for another store on the same file system that is to hold all of it.
@@ -164,15 +164,15 @@ func (p *pack) check(ctx context.Context, d *Disk, objects, sizeBytes *uint64) e
 	if extents == nil {
 		return p.noFrame(0)
 	}
-	end := int64(layout.PackHeaderBytes)
+	end := int64(packfile.PackHeaderBytes)
 	for i := range n { // nothing but commit records lies between them
-		x := layout.ExtentAt(extents, i)
-		if at := int64(x.Offset); at != end && at != end+layout.CommitBytes {
+		x := packfile.ExtentAt(extents, i)
+		if at := int64(x.Offset); at != end && at != end+packfile.CommitBytes {
 			return p.noFrame(i)
 		}
 		end = int64(x.Offset) + int64(x.Bytes)
 	}
-	if end+layout.CommitBytes != p.size {
+	if end+packfile.CommitBytes != p.size {
 		return p.noFrame(n)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -186,7 +186,7 @@ func (p *pack) check(ctx context.Context, d *Disk, objects, sizeBytes *uint64) e
 				if to-checkedAtOnce >= n {
 					return
 				}
-				some := extents[(to-checkedAtOnce)*layout.ExtentBytes : min(to, n)*layout.ExtentBytes]
+				some := extents[(to-checkedAtOnce)*packfile.ExtentBytes : min(to, n)*packfile.ExtentBytes]
 				if err := p.checkFrames(d, some, objects, sizeBytes); err != nil {
 					cancel(err)
 				}
@@ -199,15 +199,15 @@ func (p *pack) check(ctx context.Context, d *Disk, objects, sizeBytes *uint64) e
 
 // checkFrames compares the checksums of neighbouring frames.
 func (p *pack) checkFrames(d *Disk, extents []byte, objects, sizeBytes *uint64) error {
-	n := len(extents) / layout.ExtentBytes
-	first, last := layout.ExtentAt(extents, 0), layout.ExtentAt(extents, n-1)
+	n := len(extents) / packfile.ExtentBytes
+	first, last := packfile.ExtentAt(extents, 0), packfile.ExtentAt(extents, n-1)
 	all := slot{offset: int64(first.Offset), bytes: int(last.Offset + last.Bytes - first.Offset)}
 	return d.readStored(p, &all, func(b []byte) error {
 		for i := range n {
-			x := layout.ExtentAt(extents, i)
+			x := packfile.ExtentAt(extents, i)
 			frame := b[x.Offset-first.Offset:][:x.Bytes]
-			head, err := layout.DecodeFrameHeader(frame)
-			if err != nil || !layout.FrameChecksumMatches(frame) {
+			head, err := packfile.DecodeFrameHeader(frame)
+			if err != nil || !packfile.FrameChecksumMatches(frame) {
 				return p.corrupt(int64(x.Offset), "checksum of the frame does not match")
 			}
 			atomic.AddUint64(objects, uint64(head.Count))

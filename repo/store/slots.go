@@ -3,7 +3,7 @@ package store
 import (
 	"sync/atomic"
 
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // slots are the places of a pack's frames. Those of a pack with an index file are made when they are first
@@ -20,7 +20,7 @@ type extents interface {
 	// ExtentsOf returns n of them as they stand in an index file, nil if they cannot be read.
 	ExtentsOf(from, n int) []byte
 	// Fits says whether there can be such a frame.
-	Fits(x layout.Extent) bool
+	Fits(x packfile.Extent) bool
 }
 
 // slotPage is the slots that are made together.
@@ -54,8 +54,8 @@ func (s *slots) at(i int) *slot {
 			return nil
 		}
 		page = &slotPage{}
-		for k := range len(b) / layout.ExtentBytes {
-			x := layout.ExtentAt(b, k)
+		for k := range len(b) / packfile.ExtentBytes {
+			x := packfile.ExtentAt(b, k)
 			page[k].offset, page[k].bytes = int64(x.Offset), int(x.Bytes)
 		}
 		if !s.pages[i/n].CompareAndSwap(nil, page) {
@@ -63,7 +63,7 @@ func (s *slots) at(i int) *slot {
 		}
 	}
 	found := &page[i%n]
-	if !s.index.Fits(layout.Extent{Offset: uint32(found.offset), Bytes: uint32(found.bytes)}) {
+	if !s.index.Fits(packfile.Extent{Offset: uint32(found.offset), Bytes: uint32(found.bytes)}) {
 		return nil
 	}
 	return found

@@ -15,8 +15,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/repo/object"
-	"aergo/repo/store/files"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // sparse is an index file of which no more is read than a process asks for, so that a command costs the same
@@ -24,16 +23,16 @@ import (
 // checksum has not been compared: see Disk.checkIndexes, which every answer that an object is missing waits
 // for.
 type sparse struct {
-	*layout.Table // its header, fan-out and first extents; the rest is missing
-	dir           *files.Folder
-	file          billy.File // nil once the index is whole, or its pack closed
+	*packfile.Table // its header, fan-out and first extents; the rest is missing
+	dir             *Folder
+	file            billy.File // nil once the index is whole, or its pack closed
 
 	reading sync.Mutex // guards memory
 	memory  []byte
 
 	reads atomic.Int32
 	once  sync.Once
-	whole atomic.Pointer[layout.Table] // once it has been read and checked; nil before, and if it is bad
+	whole atomic.Pointer[packfile.Table] // once it has been read and checked; nil before, and if it is bad
 }
 
 const (
@@ -45,7 +44,7 @@ const (
 
 // openSparse reads the head of an index file of the pack with this number. It fails if that is not as it
 // should be.
-func openSparse(dir *files.Folder, number uint32) (_ *sparse, err error) {
+func openSparse(dir *Folder, number uint32) (_ *sparse, err error) {
 	file, err := dir.Open(indexName(number))
 	if err != nil {
 		return nil, err
@@ -60,21 +59,21 @@ func openSparse(dir *files.Folder, number uint32) (_ *sparse, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if head = head[:n]; n < layout.IndexHeaderBytes+layout.FanoutBytes {
+	if head = head[:n]; n < packfile.IndexHeaderBytes+packfile.FanoutBytes {
 		return nil, io.ErrUnexpectedEOF
 	}
 	size, err := dir.Size(file)
 	if err != nil {
 		return nil, err
 	}
-	t, err := layout.SplitHead(head, size)
+	t, err := packfile.SplitHead(head, size)
 	if err != nil {
 		return nil, err
 	}
 	if t.Number != number {
 		return nil, errors.New("index of another pack")
 	}
-	if t.PackSize < layout.PackHeaderBytes || t.PackSize > layout.MaxPackBytes {
+	if t.PackSize < packfile.PackHeaderBytes || t.PackSize > packfile.MaxPackBytes {
 		return nil, fmt.Errorf("index is of a pack of %d bytes", t.PackSize)
 	}
 	return &sparse{Table: t, dir: dir, file: file}, nil
@@ -95,7 +94,7 @@ func (s *sparse) ExtentsOf(from, n int) []byte {
 	if t := s.whole.Load(); t != nil {
 		return t.ExtentsOf(from, n)
 	}
-	if (from+n)*layout.ExtentBytes <= len(s.Extents) {
+	if (from+n)*packfile.ExtentBytes <= len(s.Extents) {
 		return s.Table.ExtentsOf(from, n)
 	}
 	file, err := s.dir.Open(indexName(s.Number))
@@ -103,28 +102,28 @@ func (s *sparse) ExtentsOf(from, n int) []byte {
 		return nil
 	}
 	defer file.Close()
-	b := make([]byte, n*layout.ExtentBytes)
-	if s.dir.ReadAt(file, b, layout.IndexHeaderBytes+layout.FanoutBytes+int64(from)*layout.ExtentBytes) != nil {
+	b := make([]byte, n*packfile.ExtentBytes)
+	if s.dir.ReadAt(file, b, packfile.IndexHeaderBytes+packfile.FanoutBytes+int64(from)*packfile.ExtentBytes) != nil {
 		return nil
 	}
 	return b
 }
 
 // all returns the whole index, nil if it cannot be read or is damaged.
-func (s *sparse) all() *layout.Table {
+func (s *sparse) all() *packfile.Table {
 	s.once.Do(func() {
 		raw, err := s.dir.ReadAll(indexName(s.Number), maxIndexBytes)
 		if err != nil {
 			return
 		}
-		if t, err := layout.DecodeTable(raw); err == nil && t.Number == s.Number && t.Salt == s.Salt && t.PackSize == s.PackSize {
+		if t, err := packfile.DecodeTable(raw); err == nil && t.Number == s.Number && t.Salt == s.Salt && t.PackSize == s.PackSize {
 			s.whole.Store(t)
 		}
 	})
 	return s.whole.Load()
 }
 
-func (s *sparse) Find(h object.Hash) (layout.Entry, bool) {
+func (s *sparse) Find(h object.Hash) (packfile.Entry, bool) {
 	t := s.whole.Load()
 	if t == nil && s.reads.Add(1) > sparseReads {
 		t = s.all()
@@ -134,7 +133,7 @@ func (s *sparse) Find(h object.Hash) (layout.Entry, bool) {
 	}
 	low, high := s.Bounds(h[0])
 	if low >= high || high > s.N || s.file == nil {
-		return layout.Entry{}, false
+		return packfile.Entry{}, false
 	}
 	s.reading.Lock()
 	defer s.reading.Unlock()
@@ -154,8 +153,8 @@ func (s *sparse) Find(h object.Hash) (layout.Entry, bool) {
 
 // findIn looks for a hash between two positions. Of one that is not there the entry is zero, and side is
 // below 0 if it belongs before them, and above 0 if it belongs behind them.
-func (s *sparse) findIn(h object.Hash, low, high int) (e layout.Entry, side int) {
-	hashesAt := int64(layout.IndexHeaderBytes + layout.FanoutBytes + s.Frames()*layout.ExtentBytes)
+func (s *sparse) findIn(h object.Hash, low, high int) (e packfile.Entry, side int) {
+	hashesAt := int64(packfile.IndexHeaderBytes + packfile.FanoutBytes + s.Frames()*packfile.ExtentBytes)
 	size := (high - low) * object.HashSize
 	s.memory = slices.Grow(s.memory[:0], size)[:size]
 	if s.dir.ReadAt(s.file, s.memory, hashesAt+int64(low)*object.HashSize) != nil {
@@ -169,16 +168,16 @@ func (s *sparse) findIn(h object.Hash, low, high int) (e layout.Entry, side int)
 		if order > 0 {
 			return e, min(i, 1) - 1
 		}
-		b := s.memory[:layout.EntryBytes]
-		if s.dir.ReadAt(s.file, b, hashesAt+int64(s.N)*object.HashSize+int64(low+i)*layout.EntryBytes) == nil {
-			e = layout.DecodeEntry(b)
+		b := s.memory[:packfile.EntryBytes]
+		if s.dir.ReadAt(s.file, b, hashesAt+int64(s.N)*object.HashSize+int64(low+i)*packfile.EntryBytes) == nil {
+			e = packfile.DecodeEntry(b)
 		}
 		return e, 0
 	}
 	return e, 1
 }
 
-func (s *sparse) Scan(low, high object.Hash, fn func(object.Hash, layout.Entry) bool) {
+func (s *sparse) Scan(low, high object.Hash, fn func(object.Hash, packfile.Entry) bool) {
 	if t := s.all(); t != nil {
 		t.Scan(low, high, fn)
 	}

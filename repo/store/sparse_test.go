@@ -10,8 +10,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
-	"aergo/repo/store/files"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Of an index file only parts are read and compared with nothing. Whichever byte is wrong, every object is
@@ -78,20 +77,20 @@ func TestFewLookupsReadLittle(t *testing.T) {
 
 // A look-up reads the hashes around the place where one belongs, and finds each one all the same.
 func TestEachHashIsFoundInPartsOfAnIndex(t *testing.T) {
-	var objects []layout.Indexed
+	var objects []packfile.Indexed
 	for i := range 1 << 15 {
-		objects = append(objects, layout.Indexed{
-			Hash: object.Sum(binary.BigEndian.AppendUint32(nil, uint32(i))), Entry: layout.Entry{Kind: object.KindBlob, Size: uint32(i + 1)},
+		objects = append(objects, packfile.Indexed{
+			Hash: object.Sum(binary.BigEndian.AppendUint32(nil, uint32(i))), Entry: packfile.Entry{Kind: object.KindBlob, Size: uint32(i + 1)},
 		})
 	}
 	for i := range 300 { // the worst that an author can do: many that are not where they belong
 		h := object.Hash{0x80, byte(i / 100), byte(i)}
-		objects = append(objects, layout.Indexed{Hash: h, Entry: layout.Entry{Kind: object.KindBlob, Size: uint32(i + 1)}})
+		objects = append(objects, packfile.Indexed{Hash: h, Entry: packfile.Entry{Kind: object.KindBlob, Size: uint32(i + 1)}})
 	}
-	table := layout.NewTable(1, layout.Salt{}, 1<<20, []layout.Extent{{Offset: 24, Bytes: 1 << 10}}, objects)
+	table := packfile.NewTable(1, packfile.Salt{}, 1<<20, []packfile.Extent{{Offset: 24, Bytes: 1 << 10}}, objects)
 	fs := faultfs.New()
 	writeFile(t, fs, indexName(1), table.Raw)
-	dir := files.Folder{FS: fs}
+	dir := Folder{FS: fs}
 	var s *sparse
 	for i, o := range objects {
 		if i%(sparseReads/2) == 0 { // before it is read whole

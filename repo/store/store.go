@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Limits of what a store takes.
@@ -15,7 +15,7 @@ const (
 	// MaxObjectBytes is the size of the largest object.
 	MaxObjectBytes = object.MaxSizeBytes
 	// MaxSealBytes is the size of the largest seal.
-	MaxSealBytes = layout.MaxSealBytes
+	MaxSealBytes = packfile.MaxSealBytes
 )
 
 // Errors that callers branch on. They are wrapped: use errors.Is.

@@ -6,14 +6,14 @@ import (
 	"fmt"
 
 	"aergo/repo/object"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // Tail is what follows the last commit of the last pack: the remains of an interrupted commit, the work of a
 // writer at this moment, or a damaged commit. The packs alone cannot tell which; the code that names objects
 // can.
 type Tail struct {
-	index  *layout.Scanned
+	index  *packfile.Scanned
 	slots  []*slot
 	broken *CorruptError // where it stops being a commit
 	hidden bool          // part of it cannot be read, and may hold more objects
@@ -34,7 +34,7 @@ func (s *scanner) tail() *Tail {
 	if s.broken == nil {
 		return nil
 	}
-	t := &Tail{index: &layout.Scanned{}, broken: s.broken, hidden: s.hidden}
+	t := &Tail{index: &packfile.Scanned{}, broken: s.broken, hidden: s.hidden}
 	addFrames(t.index, &t.slots, s.behind)
 	return t
 }
@@ -49,14 +49,14 @@ func (s *scanner) breakOff(offset int64, reason string, hidden bool) {
 
 // laterFrames reads the frames behind a bad record that no later commit follows.
 func (s *scanner) laterFrames() error {
-	for at := s.pos + 1; at+layout.FrameHeaderBytes <= s.size; {
+	for at := s.pos + 1; at+packfile.FrameHeaderBytes <= s.size; {
 		b, err := s.rest(at)
 		if err != nil {
 			return err
 		}
-		i := bytes.Index(b, []byte(layout.FrameMagic))
+		i := bytes.Index(b, []byte(packfile.FrameMagic))
 		if i < 0 {
-			at += int64(max(1, len(b)-len(layout.FrameMagic)+1))
+			at += int64(max(1, len(b)-len(packfile.FrameMagic)+1))
 			continue
 		}
 		s.pos = at + int64(i)

@@ -8,7 +8,7 @@ import (
 
 	"aergo/repo/object"
 	"aergo/repo/store/compress"
-	"aergo/repo/store/layout"
+	"aergo/repo/store/packfile"
 )
 
 // compressors is how many frames are compressed at the same time.
@@ -56,7 +56,7 @@ type pendingFrame struct {
 	seals   []byte
 	stored  []byte // plain as it is stored, if it came so
 	codec   byte   // of stored
-	entries []layout.DirEntry
+	entries []packfile.DirEntry
 	id      uint32  // among the frames of the writer
 	grown   *growth // where it was appended; then plain and seals are gone
 	number  uint32  // among the frames there
@@ -67,9 +67,9 @@ type pendingFrame struct {
 }
 
 // entry returns how an index describes object i of a frame that has been appended.
-func (f *pendingFrame) entry(i int) layout.Entry {
+func (f *pendingFrame) entry(i int) packfile.Entry {
 	e := &f.entries[i]
-	return layout.Entry{Frame: f.number, Pos: uint16(i), Kind: e.Kind, Size: e.Size, SealBytes: e.SealBytes}
+	return packfile.Entry{Frame: f.number, Pos: uint16(i), Kind: e.Kind, Size: e.Size, SealBytes: e.SealBytes}
 }
 
 // pendingPlace is the number of a frame of the writer and a position in it. There are many,
@@ -144,7 +144,7 @@ func (d *Disk) prepare(ctx context.Context) error {
 	if damage != nil {
 		return damage
 	}
-	if last.end == 0 || last.end == layout.PackHeaderBytes && last.version < d.opt.packVersion() {
+	if last.end == 0 || last.end == packfile.PackHeaderBytes && last.version < d.opt.packVersion() {
 		// The pack never held anything: perhaps not even the header is whole.
 		d.retire([]*pack{last})
 		d.packs = d.packs[:len(d.packs)-1]
@@ -180,11 +180,11 @@ func (w *diskWriter) PutSealed(kind object.Kind, h object.Hash, data, seal []byt
 	if err := checkPut(kind, h, data, seal, w.d.opt.Verify); err != nil {
 		return err
 	}
-	return w.put(layout.DirEntry{Hash: h, Kind: kind, Size: uint32(len(data)), SealBytes: uint16(len(seal))}, data, seal, nil)
+	return w.put(packfile.DirEntry{Hash: h, Kind: kind, Size: uint32(len(data)), SealBytes: uint16(len(seal))}, data, seal, nil)
 }
 
 // put adds an object. packed is what Packed returns of a large one, if that is at hand.
-func (w *diskWriter) put(e layout.DirEntry, data, seal, packed []byte) error {
+func (w *diskWriter) put(e packfile.DirEntry, data, seal, packed []byte) error {
 	full, err := w.add(e, data, seal, packed)
 	if full != nil {
 		defer w.sending.Done()
@@ -195,7 +195,7 @@ func (w *diskWriter) put(e layout.DirEntry, data, seal, packed []byte) error {
 
 // add puts an object in the frame being filled. If that makes a frame full, the caller
 // sends it to jobs, and has been counted in sending.
-func (w *diskWriter) add(e layout.DirEntry, data, seal, packed []byte) (full *pendingFrame, err error) {
+func (w *diskWriter) add(e packfile.DirEntry, data, seal, packed []byte) (full *pendingFrame, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := w.usable(); err != nil {
@@ -212,7 +212,7 @@ func (w *diskWriter) add(e layout.DirEntry, data, seal, packed []byte) (full *pe
 		w.place(alone, e, data, seal)
 		return w.full(alone), nil
 	}
-	if f := w.filling; f != nil && (len(f.plain)+len(f.seals)+size > w.d.opt.FrameBytes || len(f.entries) == layout.MaxFrameObjects) {
+	if f := w.filling; f != nil && (len(f.plain)+len(f.seals)+size > w.d.opt.FrameBytes || len(f.entries) == packfile.MaxFrameObjects) {
 		full, w.filling = w.full(f), nil
 	}
 	if w.filling == nil {
@@ -240,7 +240,7 @@ func (w *diskWriter) holds(h object.Hash) (bool, error) {
 	return ok, err
 }
 
-func (w *diskWriter) place(f *pendingFrame, e layout.DirEntry, data, seal []byte) {
+func (w *diskWriter) place(f *pendingFrame, e packfile.DirEntry, data, seal []byte) {
 	w.pending[e.Hash] = pendingPlace{f.id, uint32(len(f.entries))}
 	f.plain = append(f.plain, data...)
 	f.seals = append(f.seals, seal...)
@@ -306,7 +306,7 @@ func (w *diskWriter) store(f *pendingFrame, scratch []byte, turn <-chan struct{}
 		} else {
 			how, stored, err = w.d.codec.Compress(f.plain, scratch)
 		}
-		if how != layout.CodecRaw {
+		if how != packfile.CodecRaw {
 			scratch = stored
 		}
 	}

@@ -9,10 +9,10 @@ import (
 	"context"
 	"strconv"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Client works with the contract in a repository.

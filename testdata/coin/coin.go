@@ -15,12 +15,12 @@ import (
 	"math/big"
 	"strconv"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/gather"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 const contract = "coin"

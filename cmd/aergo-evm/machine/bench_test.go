@@ -26,11 +26,11 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/ethereum/go-ethereum/rlp"
 
-	"aergo/contract/table"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 const benchRuns = 3

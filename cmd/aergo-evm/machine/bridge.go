@@ -8,7 +8,7 @@ import (
 	"github.com/ethereum/go-ethereum/core/vm/program"
 	"github.com/holiman/uint256"
 
-	"aergo/contract/evm/pipe"
+	"aergo/contract/evm/ipc"
 )
 
 // Contracts of other languages are reached through two accounts. A precompiled contract learns neither who
@@ -36,7 +36,7 @@ func bridgeCode() []byte {
 
 	p.Op(vm.CALLVALUE, vm.ISZERO)
 	unless(vm.PUSH0, vm.PUSH0, vm.REVERT)
-	p.Op(vm.PUSH0, vm.CALLDATALOAD).Push(224).Op(vm.SHR).Push([]byte(pipe.ReadSelector)).Op(vm.EQ)
+	p.Op(vm.PUSH0, vm.CALLDATALOAD).Push(224).Op(vm.SHR).Push([]byte(ipc.ReadSelector)).Op(vm.EQ)
 	unless(vm.PUSH0, vm.PUSH0, vm.TSTORE) // which changes nothing, and fails in a static call
 
 	p.Op(vm.CALLDATASIZE, vm.PUSH0).Push(64).Op(vm.CALLDATACOPY)
@@ -53,7 +53,7 @@ func bridgeCode() []byte {
 type gate struct {
 	state    *state
 	isOpen   bool // the bridge has just called it
-	returned pipe.Returned
+	returned ipc.Returned
 }
 
 func (*gate) Name() string { return "AERGO" }
@@ -62,7 +62,7 @@ func (*gate) Name() string { return "AERGO" }
 // it back.
 func (g *gate) RequiredGas(input []byte) uint64 {
 	if !g.isOpen {
-		g.returned = pipe.Returned{Failure: pipe.Reverted}
+		g.returned = ipc.Returned{Failure: ipc.Reverted}
 		return 0
 	}
 	g.isOpen = false
@@ -74,7 +74,7 @@ func (g *gate) RequiredGas(input []byte) uint64 {
 		return math.MaxUint64
 	}
 
-	g.returned = s.callOut(&pipe.Outcall{Caller: common.BytesToAddress(input[32:64]), Input: input[64:], Gas: gas - own - passingGas})
+	g.returned = s.callOut(&ipc.Outcall{Caller: common.BytesToAddress(input[32:64]), Input: input[64:], Gas: gas - own - passingGas})
 	return own + g.returned.Gas
 }
 
@@ -87,10 +87,10 @@ func (g *gate) Run([]byte) ([]byte, error) {
 
 // callOut hands the host what the job has done so far, and has it make a call. That may change any account,
 // so the job goes on as if it had read none.
-func (s *state) callOut(c *pipe.Outcall) pipe.Returned {
+func (s *state) callOut(c *ipc.Outcall) ipc.Returned {
 	c.Changes = s.changes(false)
 	for p, value := range s.transient {
-		c.Transient = append(c.Transient, pipe.Slot{Address: p.address, Key: p.key, Value: value})
+		c.Transient = append(c.Transient, ipc.Slot{Address: p.address, Key: p.key, Value: value})
 	}
 
 	returned := must(s.host.Call(c))

@@ -1,4 +1,4 @@
-// Package machine runs Ethereum's messages with go-ethereum's interpreter. No other package imports
+// Package machine runs Ethereum's messages with go-ethereum's interpreter. No other package importer
 // go-ethereum, whose interfaces change from release to release.
 //
 // What a job comes to is stored in blocks, words included: it follows from the job and from the host's
@@ -19,13 +19,13 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/holiman/uint256"
 
-	"aergo/contract/evm/pipe"
+	"aergo/contract/evm/ipc"
 )
 
 // Serve runs the jobs that come in, until there are no more.
 func Serve(in io.Reader, out io.Writer) error {
 	known := newLibrary()
-	return pipe.Serve(in, out, func(job *pipe.Job, host pipe.Host) (*pipe.Result, error) {
+	return ipc.Serve(in, out, func(job *ipc.Job, host ipc.Host) (*ipc.Result, error) {
 		return run(job, newState(host, known))
 	})
 }
@@ -48,7 +48,7 @@ func (r refusal) Error() string { return string(r) }
 
 func refuse(format string, args ...any) error { return refusal(fmt.Sprintf(format, args...)) }
 
-func run(job *pipe.Job, s *state) (result *pipe.Result, err error) {
+func run(job *ipc.Job, s *state) (result *ipc.Result, err error) {
 	defer func() {
 		switch p := recover().(type) {
 		case nil:
@@ -72,13 +72,13 @@ func run(job *pipe.Job, s *state) (result *pipe.Result, err error) {
 
 	result, err = transact(evm, s, job)
 	if words, ok := errors.AsType[refusal](err); ok {
-		return &pipe.Result{Refusal: string(words)}, nil
+		return &ipc.Result{Refusal: string(words)}, nil
 	}
 	return result, err
 }
 
 // configOf returns the rules of a chain that has begun with its fork.
-func configOf(chain *pipe.Chain) (*params.ChainConfig, error) {
+func configOf(chain *ipc.Chain) (*params.ChainConfig, error) {
 	first, start := new(big.Int), new(uint64)
 	c := &params.ChainConfig{
 		ChainID: new(big.Int).SetUint64(chain.ID), TerminalTotalDifficulty: first,
@@ -100,7 +100,7 @@ func configOf(chain *pipe.Chain) (*params.ChainConfig, error) {
 }
 
 // blockOf returns what instructions see of their block.
-func blockOf(chain *pipe.Chain, g *gate) vm.BlockContext {
+func blockOf(chain *ipc.Chain, g *gate) vm.BlockContext {
 	parent := common.Hash(chain.Parent)
 	return vm.BlockContext{
 		Coinbase: chain.Coinbase, GasLimit: chain.GasLimit, Time: chain.Seconds, Random: &parent,
@@ -130,11 +130,11 @@ func failureOf(err error) string {
 	case err == nil:
 		return ""
 	case errors.Is(err, vm.ErrExecutionReverted):
-		return pipe.Reverted
+		return ipc.Reverted
 	case errors.Is(err, vm.ErrOutOfGas), errors.Is(err, vm.ErrCodeStoreOutOfGas), errors.Is(err, vm.ErrGasUintOverflow):
-		return pipe.OutOfGas
+		return ipc.OutOfGas
 	case errors.Is(err, vm.ErrContractAddressCollision):
-		return pipe.Collision
+		return ipc.Collision
 	case errors.Is(err, vm.ErrMaxCodeSizeExceeded):
 		return "max code size exceeded"
 	}

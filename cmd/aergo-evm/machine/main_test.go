@@ -17,15 +17,15 @@ import (
 
 	"aergo/cmd/aergo-evm/evmtest"
 	"aergo/cmd/aergo-evm/machine"
-	"aergo/contract/engine"
 	"aergo/contract/evm"
 	"aergo/contract/evm/abi"
+	"aergo/contract/lang"
 	"aergo/contract/languages"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // The tests of aergo.evm that need the machine are here too, so that go-ethereum is linked once.
@@ -185,9 +185,9 @@ func (c *chain) send(raw []byte) receipt {
 	return receipt{v[4].Plain(), v[5].Plain(), v[6].Text(), abi.Reason([]byte(v[7].Text())), v[8].Text(), called}
 }
 
-func elements(t testing.TB, enc []byte) []engine.Value {
+func elements(t testing.TB, enc []byte) []lang.Value {
 	t.Helper()
-	v, err := engine.Of(enc)
+	v, err := lang.Of(enc)
 	must.Do(t, err)
 	all, err := abi.Elements(v)
 	must.Do(t, err)

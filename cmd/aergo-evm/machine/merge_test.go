@@ -10,13 +10,13 @@ import (
 	"testing"
 
 	"aergo/branch"
-	"aergo/contract/evm/pipe"
-	"aergo/contract/table"
+	"aergo/contract/evm/ipc"
+	"aergo/internal/problem"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/table"
 )
 
 // excludes checks why a merge has left transactions out.
@@ -164,12 +164,12 @@ func TestWithoutTheMachineThereIsNoVerdict(t *testing.T) {
 		},
 	}
 	for program, want := range map[string]error{
-		"": pipe.ErrMissing, "echo aergo-evm 0": pipe.ErrVersion, "echo aergo-evm 1": pipe.ErrEnded, "exit 1": pipe.ErrEnded,
+		"": ipc.ErrMissing, "echo aergo-evm 0": ipc.ErrVersion, "echo aergo-evm 1": ipc.ErrEnded, "exit 1": ipc.ErrEnded,
 	} {
 		t.Run(want.Error(), func(t *testing.T) {
 			folder := t.TempDir()
 			if t.Setenv("PATH", folder); program != "" {
-				must.Do(t, os.WriteFile(filepath.Join(folder, pipe.Program), []byte("#!/bin/sh\n"+program), 0o755))
+				must.Do(t, os.WriteFile(filepath.Join(folder, ipc.Program), []byte("#!/bin/sh\n"+program), 0o755))
 			}
 
 			for name, verb := range verbs {

@@ -10,12 +10,12 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/holiman/uint256"
 
-	"aergo/contract/evm/pipe"
+	"aergo/contract/evm/ipc"
 )
 
 // message is a message with what a signed transaction adds to it.
 type message struct {
-	pipe.Message
+	ipc.Message
 	nonce          uint64
 	accesses       types.AccessList
 	authorizations []types.SetCodeAuthorization
@@ -24,7 +24,7 @@ type message struct {
 
 // messageOf returns the message of a job. It refuses a transaction that is invalid whatever the accounts
 // hold.
-func messageOf(evm *vm.EVM, job *pipe.Job) (*message, error) {
+func messageOf(evm *vm.EVM, job *ipc.Job) (*message, error) {
 	if job.Signed == nil {
 		return &message{Message: job.Message}, nil
 	}

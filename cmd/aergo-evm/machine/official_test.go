@@ -26,9 +26,9 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/ethereum/go-ethereum/rlp"
 
-	"aergo/contract"
-	"aergo/contract/program"
+	program "aergo/contract/vm"
 	"aergo/internal/test/must"
+	"aergo/table/execution"
 )
 
 var (
@@ -93,7 +93,7 @@ func (s *stateTest) gasLimit() uint64 { return min(uint64(s.Env.CurrentGasLimit)
 
 // fill gives a world the block and the accounts that the test begins with.
 func (s *stateTest) fill(w *world) *world {
-	w.block = contract.Block{
+	w.block = execution.Block{
 		Height: uint64(s.Env.CurrentNumber), TimeMillis: 1000 * uint64(s.Env.CurrentTimestamp), Parent: [32]byte(s.Env.CurrentRandom),
 	}
 	for name, v := range map[string]any{

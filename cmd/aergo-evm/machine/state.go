@@ -14,12 +14,12 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/holiman/uint256"
 
-	"aergo/contract/evm/pipe"
+	"aergo/contract/evm/ipc"
 )
 
 // state is the accounts as one job sees them. It implements vm.StateDB. An empty account is the same as none.
 type state struct {
-	host  pipe.Host
+	host  ipc.Host
 	known *library
 	*layer
 
@@ -61,9 +61,9 @@ type place struct {
 
 // layer is what has been read of the host, and what has become of it.
 type layer struct {
-	accounts cells[common.Address, pipe.Account]
+	accounts cells[common.Address, ipc.Account]
 	slots    cells[place, common.Hash]
-	logs     []pipe.Log
+	logs     []ipc.Log
 }
 
 // cells is values in the order in which they were first needed.
@@ -83,7 +83,7 @@ func (c *cells[K, V]) add(k K, v V) *cell[V] {
 	return added
 }
 
-func newState(host pipe.Host, known *library) *state {
+func newState(host ipc.Host, known *library) *state {
 	return &state{
 		host: host, known: known, layer: &layer{}, newCode: codes{},
 		created: map[common.Address]bool{}, destroyed: map[common.Address]bool{}, transient: map[place]common.Hash{},
@@ -121,28 +121,28 @@ func (s *state) RevertToSnapshot(n int) {
 
 // changes returns what differs from the host's. At the end of a job, accounts that have destroyed themselves
 // go.
-func (s *state) changes(isEnd bool) pipe.Changes {
-	c := pipe.Changes{Logs: s.logs}
+func (s *state) changes(isEnd bool) ipc.Changes {
+	c := ipc.Changes{Logs: s.logs}
 	for _, a := range s.accounts.order {
 		switch account := s.accounts.byKey[a]; {
 		case isEnd && s.destroyed[a]:
-			c.Accounts = append(c.Accounts, pipe.Changed{Address: a, IsDestroyed: true})
+			c.Accounts = append(c.Accounts, ipc.Changed{Address: a, IsDestroyed: true})
 		case account.now.CodeHash != account.was.CodeHash:
-			c.Accounts = append(c.Accounts, pipe.Changed{Address: a, Account: account.now, Code: s.GetCode(a)})
+			c.Accounts = append(c.Accounts, ipc.Changed{Address: a, Account: account.now, Code: s.GetCode(a)})
 		case account.now != account.was:
-			c.Accounts = append(c.Accounts, pipe.Changed{Address: a, Account: account.now})
+			c.Accounts = append(c.Accounts, ipc.Changed{Address: a, Account: account.now})
 		}
 	}
 
 	for _, p := range s.slots.order {
 		if slot := s.slots.byKey[p]; slot.now != slot.was && (!isEnd || !s.destroyed[p.address]) {
-			c.Slots = append(c.Slots, pipe.Slot{Address: p.address, Key: p.key, Value: slot.now})
+			c.Slots = append(c.Slots, ipc.Slot{Address: p.address, Key: p.key, Value: slot.now})
 		}
 	}
 	return c
 }
 
-func (s *state) account(a common.Address) *pipe.Account {
+func (s *state) account(a common.Address) *ipc.Account {
 	c := s.accounts.byKey[a]
 	if c == nil {
 		c = s.accounts.add(a, must(s.host.Account(a)))
@@ -151,7 +151,7 @@ func (s *state) account(a common.Address) *pipe.Account {
 }
 
 func (s *state) Empty(a common.Address) bool {
-	return a != bridgeAddress && *s.account(a) == pipe.Account{}
+	return a != bridgeAddress && *s.account(a) == ipc.Account{}
 }
 func (s *state) Exist(a common.Address) bool { return !s.Empty(a) }
 
@@ -185,7 +185,7 @@ func (s *state) GetCodeHash(a common.Address) common.Hash {
 		return s.known.bridgeHash
 	case s.Empty(a):
 		return common.Hash{}
-	case s.account(a).CodeHash == pipe.Word{}:
+	case s.account(a).CodeHash == ipc.Word{}:
 		return types.EmptyCodeHash
 	}
 	return s.account(a).CodeHash
@@ -214,7 +214,7 @@ func (s *state) GetCode(a common.Address) []byte {
 }
 
 func (s *state) SetCode(a common.Address, code []byte, _ tracing.CodeChangeReason) (unused []byte) {
-	var hash pipe.Word
+	var hash ipc.Word
 	if len(code) > 0 {
 		hash = crypto.Keccak256Hash(code)
 		s.newCode[hash] = slices.Clone(code)
@@ -291,7 +291,7 @@ func (s *state) Prepare(_ params.Rules, sender, coinbase common.Address, to *com
 }
 
 func (s *state) AddLog(l *types.Log) {
-	added := pipe.Log{Address: l.Address, Data: l.Data}
+	added := ipc.Log{Address: l.Address, Data: l.Data}
 	for _, topic := range l.Topics {
 		added.Topics = append(added.Topics, topic)
 	}

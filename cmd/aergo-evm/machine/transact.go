@@ -12,7 +12,7 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/holiman/uint256"
 
-	"aergo/contract/evm/pipe"
+	"aergo/contract/evm/ipc"
 )
 
 // transition is a message under way.
@@ -20,13 +20,13 @@ type transition struct {
 	*message
 	evm   *vm.EVM
 	state *state
-	job   *pipe.Job
+	job   *ipc.Job
 	value *uint256.Int
 }
 
 // transact runs the message of a job as Ethereum runs a transaction, but leaves it to the host which nonce
 // may run.
-func transact(evm *vm.EVM, s *state, job *pipe.Job) (*pipe.Result, error) {
+func transact(evm *vm.EVM, s *state, job *ipc.Job) (*ipc.Result, error) {
 	m, err := messageOf(evm, job)
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func costOf(gas uint64, price *uint256.Int) *uint256.Int {
 // admit refuses a message that cannot begin.
 func (t *transition) admit(leastGas uint64) error {
 	s := t.state
-	both := must(s.host.Admit(&pipe.Admission{Route: t.Route, Gas: t.Gas, Nonce: t.nonce}))
+	both := must(s.host.Admit(&ipc.Admission{Route: t.Route, Gas: t.Gas, Nonce: t.nonce}))
 	if s.accounts.add(t.Sender, both[0]); !t.Creates && t.To != t.Sender {
 		s.accounts.add(t.To, both[1])
 	}
@@ -97,14 +97,14 @@ func (t *transition) hasOwnCode(a common.Address) bool {
 
 // execute runs the message. It does so by the nonce that it was signed with, from which the address of a new
 // contract follows, and leaves the account the greatest that it has had.
-func (t *transition) execute(gas uint64) *pipe.Result {
+func (t *transition) execute(gas uint64) *ipc.Result {
 	s, rules := t.state, t.evm.GetRules()
 	s.Prepare(rules, t.Sender, t.job.Coinbase, t.recipient(), vm.ActivePrecompiles(rules), t.accesses)
 	t.evm.SetTxContext(vm.TxContext{Origin: t.Sender, GasPrice: &t.price})
 	had := s.GetNonce(t.Sender)
 	s.SetNonce(t.Sender, t.nonce, tracing.NonceChangeEoACall)
 
-	var r pipe.Result
+	var r ipc.Result
 	var err error
 	left := vm.NewGasBudget(gas, 0)
 	switch {
@@ -163,7 +163,7 @@ func (t *transition) authorize(a *types.SetCodeAuthorization) {
 }
 
 // settle works out the refund, gives the sender back what is not used, and pays the tip.
-func (t *transition) settle(r *pipe.Result, floor uint64) {
+func (t *transition) settle(r *ipc.Result, floor uint64) {
 	used := max(r.Gas-min(t.state.refund, r.Gas/params.RefundQuotientEIP3529), floor)
 	r.Gas = max(r.Gas, floor)
 	r.Refund = r.Gas - used

@@ -16,25 +16,25 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/holiman/uint256"
 
-	"aergo/contract"
-	"aergo/contract/engine"
 	"aergo/contract/evm"
-	"aergo/contract/program"
-	"aergo/contract/table"
+	"aergo/contract/lang"
+	"aergo/contract/vm"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
 )
 
 // world is rows in a map, on which the runtime of blocks decides calls. Unlike a repository it lets a test
-// say what block they run in. It implements contract.View.
+// say what block they run in. It implements execution.View.
 type world struct {
-	contract.View // what no call here asks
+	execution.View // what no call here asks
 
 	t       *testing.T
-	runtime *program.Runtime
+	runtime *vm.Runtime
 	rows    map[string][]byte
-	block   contract.Block
+	block   execution.Block
 }
 
 func (w *world) copy() *world {
@@ -44,8 +44,8 @@ func (w *world) copy() *world {
 func (w *world) Identity([object.PublicSize]byte) (string, bool, error) { return "ada", true, nil }
 func (w *world) Bearer([object.PublicSize]byte) (string, uint64)        { return "ada", math.MaxUint64 }
 func (w *world) Administers() bool                                      { return true }
-func (w *world) Block() contract.Block                                  { return w.block }
-func (w *world) CallSteps() uint64                                      { return engine.MaxSteps }
+func (w *world) Block() execution.Block                                 { return w.block }
+func (w *world) CallSteps() uint64                                      { return lang.MaxSteps }
 func (w *world) Exists(k []byte) (bool, error)                          { return w.rows[string(k)] != nil, nil }
 
 func (w *world) Row(k []byte) ([]byte, bool, error) {
@@ -65,8 +65,8 @@ func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error 
 }
 
 // call calls a function of aergo.evm, and keeps what it does.
-func (w *world) call(function string, args ...any) *contract.Outcome {
-	c, names, out := callOf(w.t, evm.Name+"."+function, args...), object.NewChunkBuilder(), &contract.Outcome{}
+func (w *world) call(function string, args ...any) *execution.Outcome {
+	c, names, out := callOf(w.t, evm.Name+"."+function, args...), object.NewChunkBuilder(), &execution.Outcome{}
 	tx, err := w.runtime.Draft(w, &c, [object.PublicSize]byte{}, 0, names)
 	must.Do(w.t, err)
 	must.Do(w.t, w.runtime.Run(&tx, w.runtime.Prepare(names.Names()), w, nil, out))
@@ -88,13 +88,13 @@ func (w *world) do(function string, args ...any) {
 	}
 }
 
-func (w *world) value(enc []byte) engine.Value {
-	v, err := engine.Of(enc)
+func (w *world) value(enc []byte) lang.Value {
+	v, err := lang.Of(enc)
 	must.Do(w.t, err)
 	return v
 }
 
-func (w *world) logs(out *contract.Outcome) (logs []*types.Log) {
+func (w *world) logs(out *execution.Outcome) (logs []*types.Log) {
 	for _, e := range out.Events {
 		if e.Name != evm.LogEvent {
 			continue
@@ -109,12 +109,12 @@ func (w *world) logs(out *contract.Outcome) (logs []*types.Log) {
 }
 
 // each calls fn for the rows of a table.
-func (w *world) each(name string, fn func(key []key.Component, field func(string) engine.Value)) {
+func (w *world) each(name string, fn func(key []key.Component, field func(string) lang.Value)) {
 	must.Do(w.t, w.Rows(key.TablePrefix(name), func(k, row []byte) (bool, error) {
 		_, _, tuple, err := key.Split(k)
 		must.Do(w.t, err)
 		components, err := key.Decode(tuple)
-		fn(components, func(field string) (v engine.Value) {
+		fn(components, func(field string) (v lang.Value) {
 			if enc, ok := table.Lookup(row, field); ok {
 				v = w.value(enc)
 			}
@@ -127,14 +127,14 @@ func (w *world) each(name string, fn func(key []key.Component, field func(string
 // accounts returns what the tables hold.
 func (w *world) accounts() types.GenesisAlloc {
 	all, code := types.GenesisAlloc{}, map[string]string{}
-	w.each(evm.CodeTable, func(k []key.Component, field func(string) engine.Value) { code[k[0].String()] = field("code").Text() })
-	w.each(evm.AccountTable, func(k []key.Component, field func(string) engine.Value) {
+	w.each(evm.CodeTable, func(k []key.Component, field func(string) lang.Value) { code[k[0].String()] = field("code").Text() })
+	w.each(evm.AccountTable, func(k []key.Component, field func(string) lang.Value) {
 		all[common.HexToAddress(k[0].String())] = types.Account{
 			Balance: field("balance").Number().Coefficient(), Nonce: field("nonce").Number().Coefficient().Uint64(),
 			Code: []byte(code[field("code_hash").Text()]), Storage: map[common.Hash]common.Hash{},
 		}
 	})
-	w.each(evm.StorageTable, func(k []key.Component, field func(string) engine.Value) {
+	w.each(evm.StorageTable, func(k []key.Component, field func(string) lang.Value) {
 		address := common.HexToAddress(k[0].String())
 		if _, ok := all[address]; !ok {
 			all[address] = types.Account{Balance: new(big.Int), Storage: map[common.Hash]common.Hash{}}

@@ -1,7 +1,7 @@
 // Package agents has aergo agent, which runs the jobs of a file of settings, and puts their reports into
 // words.
 //
-// It does none of the work: package aergo/net/agent does.
+// It does none of the work: package aergo/server/agent does.
 package agents
 
 import (
@@ -16,9 +16,9 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/net/agent"
 	"aergo/repo"
 	"aergo/repo/lock"
+	"aergo/server/agent"
 )
 
 const help = `Follow the final events of contracts, act on them, and write back by signed calls. FILE has the

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"aergo/cmd/aergo/habit"
+	"aergo/cmd/aergo/suggest"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 )
@@ -102,7 +102,7 @@ func FlagError(c *cobra.Command, err error) error {
 	if strings.HasPrefix(err.Error(), "unknown shorthand flag") {
 		hint = "put -- before arguments that begin with a dash; " + hint
 	}
-	if known := habit.OfOption(c.Name(), unknownOption(err)); known != "" {
+	if known := suggest.OfOption(c.Name(), unknownOption(err)); known != "" {
 		hint = known
 	}
 	return Usagef(hint, "%v", err)

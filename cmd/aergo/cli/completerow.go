@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"aergo/contract/table/format"
+	"aergo/format"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
 )

@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table"
-	"aergo/contract/value"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // CounterLines returns the lines of an answer that say whether edits of counters have added or written

@@ -15,9 +15,9 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/net/rpc"
 	"aergo/repo"
-	"aergo/repo/folder"
 	"aergo/repo/key"
 	"aergo/repo/local"
+	"aergo/repo/store/backend"
 )
 
 // RepositoryFolder is the name of a repository's folder beside the files that show its tables.
@@ -97,7 +97,7 @@ func (a *App) WithFolder(ctx context.Context, fn func(r *repo.Repo) error) error
 
 // RepositoryFiles returns the files of the repository whose folder is at a path.
 func (a *App) RepositoryFiles(path string) (billy.Filesystem, error) {
-	return folder.Open(path, func(line string) { a.UI.Detail("%s", line) })
+	return backend.Open(path, func(line string) { a.UI.Detail("%s", line) })
 }
 
 // Stat looks for a file or a folder that was named.
@@ -254,8 +254,8 @@ type Environment struct {
 
 // Address returns a repository's location as it is stored: an absolute path, or a URL as it is.
 func (a *App) Address(typed string) (string, error) {
-	if strings.HasPrefix(typed, folder.StoreScheme) {
-		at, err := folder.Store(typed, a.Env.Getenv)
+	if strings.HasPrefix(typed, backend.StoreScheme) {
+		at, err := backend.Store(typed, a.Env.Getenv)
 		return at.String(), err
 	}
 	if strings.Contains(typed, "://") {

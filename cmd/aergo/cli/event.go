@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/value"
 	"aergo/repo"
+	"aergo/table/value"
 )
 
 // EventLine returns an event as a program writes it.

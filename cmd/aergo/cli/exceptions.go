@@ -2,9 +2,9 @@ package cli
 
 import (
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/table"
 )
 
 // namedExceptions is how many exceptions of a column a note names.

@@ -7,9 +7,9 @@ import (
 
 	"aergo/branch"
 	"aergo/cmd/aergo/ui"
-	"aergo/net/problem"
+	"aergo/internal/problem"
+	"aergo/ops/mempool"
 	"aergo/repo/key"
-	"aergo/repo/mempool"
 )
 
 // verdict is what an error means to the user.
@@ -40,7 +40,7 @@ func HintedAtLeast(hint string, err error) error {
 func LacksKey(err error) bool { return errors.Is(err, key.ErrNoKey) }
 
 // Classify turns an error into an exit code, a word for scripts and a hint, by the table of
-// net/problem.
+// internal/problem.
 func Classify(ctx context.Context, err error) verdict {
 	if errors.Is(err, ErrNo) {
 		return verdict{Exit: problem.ExitNo, Silent: true}

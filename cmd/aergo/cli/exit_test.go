@@ -9,9 +9,8 @@ import (
 	"testing"
 
 	"aergo/branch"
-	"aergo/contract/table"
-	"aergo/contract/table/format"
-	"aergo/net/problem"
+	"aergo/format"
+	"aergo/internal/problem"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -19,6 +18,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // A user who interrupts a command reads "interrupted", not "context canceled".

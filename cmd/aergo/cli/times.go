@@ -3,7 +3,7 @@ package cli
 import (
 	"time"
 
-	"aergo/repo/dates"
+	"aergo/internal/dates"
 )
 
 // Now is the time by the clock of the process.

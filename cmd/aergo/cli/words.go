@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table/format"
-	"aergo/contract/value"
+	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/words"
+	"aergo/table/value"
 )
 
 // Count returns a number with its noun: Count(2, "batch", "batches") is "2 batches". An empty plural is the

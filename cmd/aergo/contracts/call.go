@@ -10,11 +10,11 @@ import (
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/languages"
-	"aergo/contract/table"
-	"aergo/contract/value"
+	"aergo/ops/contracts"
 	"aergo/repo"
-	"aergo/repo/contracts"
 	"aergo/repo/shape"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 func (a Commands) Call() *cobra.Command {

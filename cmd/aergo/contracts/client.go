@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/contract/clients"
+	"aergo/contract/codegen"
 	"aergo/repo"
 )
 
@@ -29,9 +29,9 @@ another version of a function is told so.`,
 			if err != nil {
 				return cli.Usagef("aergo contract list shows the contracts and their kinds", "contract %s has rules for merges, and no functions to call", args[0])
 			}
-			text, ok := clients.Write(clients.Contract{Name: found.Name, Hash: found.Hash.String(), Program: p}, language)
+			text, ok := codegen.Write(codegen.Contract{Name: found.Name, Hash: found.Hash.String(), Program: p}, language)
 			if !ok {
-				return cli.Usagef("write --lang "+strings.Join(clients.Languages(), " or --lang "), "no client is written in %q", language)
+				return cli.Usagef("write --lang "+strings.Join(codegen.Languages(), " or --lang "), "no client is written in %q", language)
 			}
 			a.UI.Printf("%s", text)
 			return nil
@@ -39,6 +39,6 @@ another version of a function is told so.`,
 	}
 	c.Flags().StringVar(&language, "lang", "", "`LANGUAGE` of the client: go or ts")
 	a.RevisionFlag(c, &at, "as of `REV`")
-	_ = c.RegisterFlagCompletionFunc("lang", cobra.FixedCompletions(clients.Languages(), cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("lang", cobra.FixedCompletions(codegen.Languages(), cobra.ShellCompDirectiveNoFileComp))
 	return c
 }

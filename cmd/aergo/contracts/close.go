@@ -9,9 +9,9 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/languages"
-	"aergo/contract/table"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/table"
 )
 
 // closing returns the command that closes a contract, or the one that opens it again.

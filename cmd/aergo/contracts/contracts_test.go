@@ -11,11 +11,11 @@ import (
 
 	"aergo/branch"
 	"aergo/cmd/aergo/cli"
-	"aergo/contract"
-	"aergo/contract/value"
+	"aergo/internal/problem"
 	"aergo/internal/test/terminal"
-	"aergo/net/problem"
 	"aergo/repo"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // door answers every call alike, and has one event.
@@ -41,7 +41,7 @@ func (d *door) Resolve(context.Context, string) (branch.Block, error) {
 }
 
 func (d *door) Events(_ context.Context, _ repo.EventsRequest, fn func(repo.TracedEvent) error) error {
-	return fn(repo.TracedEvent{Event: contract.Event{Contract: "bank", Name: "paid"}})
+	return fn(repo.TracedEvent{Event: execution.Event{Contract: "bank", Name: "paid"}})
 }
 
 func open(t *testing.T, d repo.Door) *terminal.Terminal {
@@ -60,7 +60,7 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 }
 
 func TestCall(t *testing.T) {
-	d := &door{called: repo.Called{Result: value.AppendInt(nil, 95), Events: []contract.Event{{Contract: "bank", Name: "paid"}}}}
+	d := &door{called: repo.Called{Result: value.AppendInt(nil, 95), Events: []execution.Event{{Contract: "bank", Name: "paid"}}}}
 	d.called.Branch, d.called.Pending = "master", 2
 	m := open(t, d)
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/table/value"
 )
 
 // storeFiles stores the file of each argument @PATH for a parameter of type file, and replaces the argument

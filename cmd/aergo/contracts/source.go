@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/contract/script/include"
-	"aergo/contract/sql"
+	"aergo/contract/aergosql/include"
+	"aergo/contract/resolver"
 	"aergo/contract/wasm"
 	"aergo/repo"
 )
@@ -47,7 +47,7 @@ func (a Commands) readSource(file string) (include.Source, error) {
 type unsound struct{ error }
 
 func (e unsound) Error() string   { return "contract: " + e.error.Error() }
-func (e unsound) Unwrap() []error { return []error{e.error, sql.ErrProgram} }
+func (e unsound) Unwrap() []error { return []error{e.error, resolver.ErrProgram} }
 
 // moduleHint says how to get a binary module from a file whose name suggests WebAssembly. It is empty for
 // other names.

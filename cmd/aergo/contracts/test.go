@@ -11,11 +11,11 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/contract/aergosql/include"
 	"aergo/contract/cases"
-	"aergo/contract/script/include"
 	"aergo/contract/wasm"
+	"aergo/ops/contracts"
 	"aergo/repo"
-	"aergo/repo/contracts"
 )
 
 // TriedJSON is one line of a case of a contract.

@@ -7,7 +7,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/program"
+	"aergo/contract/vm"
 	"aergo/repo"
 )
 
@@ -26,15 +26,15 @@ func (a Commands) printTrace(done repo.Called) {
 	for _, s := range done.Trace {
 		depth, text := s.Depth+1, string(s.Kind)+" "+s.Text
 		switch s.Kind {
-		case program.StepCall:
+		case vm.StepCall:
 			depth, text, lines[s.Depth] = s.Depth, "call "+s.Contract+"."+s.Text, 0
-		case program.StepLine:
+		case vm.StepLine:
 			if lines[s.Depth], text = s.Line, "after "+cli.Count(s.Steps, "step", ""); !a.UI.Verbose {
 				continue
 			}
-		case program.StepUndo:
+		case vm.StepUndo:
 			text = "catch a refusal, and undo what led to it"
-		case program.StepReturn, program.StepRefuse:
+		case vm.StepReturn, vm.StepRefuse:
 			text += ", after " + cli.Count(s.Steps, "step", "")
 		}
 		if line := lines[depth-1]; line > 0 {

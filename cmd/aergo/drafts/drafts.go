@@ -15,11 +15,11 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/plumbing"
+	"aergo/ops/sheet"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/plumbing"
 	"aergo/repo/ref"
-	"aergo/repo/sheet"
 )
 
 // DroppedJSON is a draft that is forgotten.

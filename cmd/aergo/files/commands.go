@@ -11,8 +11,8 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/filetable"
 	"aergo/repo"
-	"aergo/repo/filetable"
 	"aergo/repo/shape"
 )
 

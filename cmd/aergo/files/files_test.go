@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/internal/problem"
 	"aergo/internal/test/must"
 	"aergo/internal/test/terminal"
-	"aergo/net/problem"
-	"aergo/repo/filetable"
+	"aergo/ops/filetable"
 	"aergo/repo/object"
 )
 

@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/ops/blobstore"
+	"aergo/ops/filetable"
+	"aergo/ops/remote"
 	"aergo/repo"
-	"aergo/repo/contents"
-	"aergo/repo/filetable"
 	"aergo/repo/object"
-	"aergo/repo/remote"
 )
 
 type getOptions struct {
@@ -106,7 +106,7 @@ func (a Commands) bring(ctx context.Context, r repo.Door, all []target) error {
 	}
 	got, err := r.FetchFiles(ctx, req)
 	if err == nil && got.Missing > 0 {
-		err = fmt.Errorf("%s of %d: %w, and no remote has it", cli.Count(got.Missing, "file", "files"), len(all), contents.ErrNotHere)
+		err = fmt.Errorf("%s of %d: %w, and no remote has it", cli.Count(got.Missing, "file", "files"), len(all), blobstore.ErrNotHere)
 	}
 	return err
 }

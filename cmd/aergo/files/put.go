@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/ops/filetable"
 	"aergo/repo"
-	"aergo/repo/filetable"
 )
 
 type putOptions struct {

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/cmd/aergo/habit"
+	"aergo/cmd/aergo/suggest"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
@@ -39,7 +39,7 @@ that only one remote has is made here, too.`,
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 1 {
-				return cli.Usagef(habit.OldFile, "%s: too many arguments, beginning with %q", c.CommandPath(), args[1])
+				return cli.Usagef(suggest.OldFile, "%s: too many arguments, beginning with %q", c.CommandPath(), args[1])
 			}
 
 			target := cli.Arg(args, 0)

@@ -13,8 +13,8 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
-	"aergo/repo/fromgit"
-	"aergo/repo/worktree"
+	"aergo/worktree"
+	"aergo/worktree/gitimport"
 )
 
 func (a Commands) ImportGit() *cobra.Command {
@@ -33,7 +33,7 @@ names the files that were left out, and says if the history in git is shallow.`,
 		Example: "  aergo init prices && cd prices\n  aergo import-git ../prices-in-git\n  aergo import-git ../codes table.csv --key table.csv=name",
 		Args:    cli.Wants(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
-			req := fromgit.Request{Folder: args[0], Files: args[1:], Keys: map[string][]string{}, Environment: os.Environ()}
+			req := gitimport.Request{Folder: args[0], Files: args[1:], Keys: map[string][]string{}, Environment: os.Environ()}
 			for _, k := range keys {
 				file, columns, found := strings.Cut(k, "=")
 				if !found {
@@ -51,11 +51,11 @@ names the files that were left out, and says if the history in git is shallow.`,
 	return c
 }
 
-func (a Commands) importGit(ctx context.Context, req fromgit.Request) error {
+func (a Commands) importGit(ctx context.Context, req gitimport.Request) error {
 	return a.WithRepository(ctx, func(r repo.Door) error {
 		bars := a.UI.Bars()
 		req.Progress = func(done, total int) { bars.Show("taking in commits", uint64(done), uint64(total)) }
-		done, err := fromgit.Import(ctx, r, req)
+		done, err := gitimport.Import(ctx, r, req)
 		bars.Done()
 		if errors.Is(err, worktree.ErrKey) {
 			return cli.Hinted("name the column whose values name the rows: "+keyOption, err)
@@ -78,7 +78,7 @@ func (a Commands) importGit(ctx context.Context, req fromgit.Request) error {
 const leftOutLines = 20
 
 // noteLeftOut says what git has that was not imported.
-func (a Commands) noteLeftOut(done *fromgit.Done) {
+func (a Commands) noteLeftOut(done *gitimport.Done) {
 	for _, s := range done.Skipped {
 		a.UI.Note("%s: left as it was by %s that cannot be read; the first is commit %.8s: %s",
 			ui.Clean(s.File), cli.Count(s.Revisions, "revision", ""), s.Commit, ui.Clean(s.Reason))
@@ -106,7 +106,7 @@ func (a Commands) noteLeftOut(done *fromgit.Done) {
 
 // otherNames returns the lines about tables that are not called like their files, and files that were
 // renamed.
-func otherNames(done *fromgit.Done) string {
+func otherNames(done *gitimport.Done) string {
 	var lines strings.Builder
 	for _, k := range done.Keys {
 		if strings.TrimSuffix(path.Base(k.File), path.Ext(k.File)) != k.Table {
@@ -122,7 +122,7 @@ func otherNames(done *fromgit.Done) string {
 const keyOption = "aergo import-git PATH --key FILE=COLUMN"
 
 // foundKeys returns the lines that name the keys that were detected, not given.
-func foundKeys(all []fromgit.Key) string {
+func foundKeys(all []gitimport.Key) string {
 	var lines strings.Builder
 	for _, k := range all {
 		if k.Found {

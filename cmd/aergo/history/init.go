@@ -10,8 +10,8 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/repo"
-	"aergo/repo/folder"
 	"aergo/repo/local"
+	"aergo/repo/store/backend"
 )
 
 func (a Commands) Init() *cobra.Command {
@@ -54,7 +54,7 @@ func (a Commands) init(ctx context.Context, dir, store string) error {
 		return errors.Join(a.initialised(ctx, r, dir, true, ""), r.Close())
 	}
 
-	at, err := folder.Store(store, a.Env.Getenv)
+	at, err := backend.Store(store, a.Env.Getenv)
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
-	"aergo/repo/worktree"
+	"aergo/worktree"
 )
 
 func (a Commands) Status() *cobra.Command {

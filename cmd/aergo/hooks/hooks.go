@@ -12,13 +12,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/cmd/aergo/staff"
-	"aergo/net/daemon"
-	"aergo/net/news"
-	"aergo/net/news/outbox"
-	"aergo/net/people"
+	"aergo/cmd/aergo/peoplecmd"
 	"aergo/net/transfer"
 	"aergo/repo"
+	"aergo/server/daemon"
+	"aergo/server/notify"
+	"aergo/server/notify/outbox"
+	"aergo/server/people"
 )
 
 // WatchJSON is how much mail a person gets about a repository.
@@ -30,12 +30,12 @@ type WatchJSON struct {
 // commands are those below aergo hooks, for one process.
 type commands struct {
 	*cli.App
-	findRoot     staff.RootFinder
+	findRoot     peoplecmd.RootFinder
 	config, root string
 }
 
 // Command returns aergo hooks.
-func Command(app *cli.App, findRoot staff.RootFinder) *cobra.Command {
+func Command(app *cli.App, findRoot peoplecmd.RootFinder) *cobra.Command {
 	a := &commands{App: app, findRoot: findRoot}
 	c := &cobra.Command{
 		Use:   "hooks REPOSITORY",
@@ -133,7 +133,7 @@ func (a *commands) find(ctx context.Context, name string) (*place, error) {
 	if err != nil {
 		return nil, err
 	}
-	heads, err := news.HeadsOf(ctx, r)
+	heads, err := notify.HeadsOf(ctx, r)
 	return &place{root, name, outbox.Open(daemon.FolderOf(root, outbox.Folder)), func(s *outbox.State) { s.Follow(d.Genesis, heads) }}, err
 }
 
@@ -155,7 +155,7 @@ func (a *commands) do(ctx context.Context, repository string, req outbox.Request
 	if err != nil {
 		return err
 	}
-	_, by, err := staff.Open(a.App, at.root)
+	_, by, err := peoplecmd.Open(a.App, at.root)
 	if err != nil {
 		return err
 	}
@@ -187,7 +187,7 @@ func (a *commands) watch(ctx context.Context, repository, name string, level out
 	if err != nil {
 		return err
 	}
-	book, _, err := staff.Open(a.App, at.root)
+	book, _, err := peoplecmd.Open(a.App, at.root)
 	if err != nil {
 		return err
 	}

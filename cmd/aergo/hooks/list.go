@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"aergo/cmd/aergo/ui"
-	"aergo/net/news/outbox"
+	"aergo/server/notify/outbox"
 )
 
 func (a *commands) list(ctx context.Context, repository string) error {

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/bridge/links"
 	"aergo/cmd/aergo/cli"
 	"aergo/consensus/lightclient"
 	"aergo/contract/link"
 	"aergo/repo/key"
-	"aergo/repo/links"
 	"aergo/repo/object"
 )
 

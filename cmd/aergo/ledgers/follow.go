@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/bridge/links"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/link"
 	"aergo/contract/link/witness"
-	"aergo/repo/links"
 )
 
 func (a Commands) follow() *cobra.Command {

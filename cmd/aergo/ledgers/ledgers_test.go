@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/bridge/links"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/link/message"
 	"aergo/internal/test/must"
 	"aergo/internal/test/terminal"
-	"aergo/repo/links"
 )
 
 func TestUsageErrorsNeedNoRepository(t *testing.T) {

@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/bridge/fetchers"
+	"aergo/bridge/links"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/link"
 	"aergo/repo"
-	"aergo/repo/links"
-	"aergo/repo/links/kinds"
 	"aergo/repo/object"
 	"aergo/repo/shape"
 )
@@ -73,7 +73,7 @@ func (a Commands) withClientOf(r repo.Door, fn func(*links.Client) error) error 
 	}
 	defer done()
 
-	c := kinds.Client(r, opts)
+	c := fetchers.Client(r, opts)
 	c.Getenv = a.Env.Getenv
 	return errors.Join(fn(c), c.Close())
 }

@@ -11,12 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/bridge/links"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link/message"
-	"aergo/contract/value"
-	"aergo/repo/links"
+	"aergo/table/value"
 )
 
 // MessageJSON is a message, as one ledger on its way has it.
@@ -66,7 +66,7 @@ func messageShape(link string, r message.Row, isIncoming bool) MessageJSON {
 	return m
 }
 
-func jsonOf(v engine.Value) json.RawMessage {
+func jsonOf(v lang.Value) json.RawMessage {
 	enc, _ := v.Append(nil) // which a row has held
 	return value.AppendJSON(nil, enc)
 }

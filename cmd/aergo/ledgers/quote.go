@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/bridge/links"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/repo"
-	"aergo/repo/links"
 	"aergo/repo/object"
 )
 
@@ -98,7 +98,7 @@ func (a Commands) quote(ctx context.Context, c *links.Client, req quoting) (all 
 		one, err := c.QuoteProof(ctx, req.link, p)
 		return []links.Quoted{one}, err
 	case req.sql != "":
-		return c.QuoteChosen(ctx, req.link, func(s links.Source) (keys map[string][][]engine.Value, err error) {
+		return c.QuoteChosen(ctx, req.link, func(s links.Source) (keys map[string][][]lang.Value, err error) {
 			err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
 				r.Inside().Opts.DerivedPath = "" // nothing of the other ledger is to stay here
 				keys, err = links.Selected(ctx, r, req.table, req.sql)(s)
@@ -107,8 +107,8 @@ func (a Commands) quote(ctx context.Context, c *links.Client, req quoting) (all 
 			return keys, err
 		})
 	case req.noRows:
-		return c.QuoteChosen(ctx, req.link, func(links.Source) (map[string][][]engine.Value, error) {
-			return map[string][][]engine.Value{req.table: nil}, nil
+		return c.QuoteChosen(ctx, req.link, func(links.Source) (map[string][][]lang.Value, error) {
+			return map[string][][]lang.Value{req.table: nil}, nil
 		})
 	case req.table == "":
 		return c.QuoteChosen(ctx, req.link, c.Again(ctx, req.link))

@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/bridge/fetchers"
+	"aergo/bridge/links"
+	"aergo/bridge/relay"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/link"
-	"aergo/repo/links"
-	"aergo/repo/links/kinds"
-	"aergo/repo/links/relay"
 )
 
 // RelayedJSON is what a relay says of a message, or of a link that carries none.
@@ -183,7 +183,7 @@ func (a Commands) keepRelaying(ctx context.Context, own *links.Client, name stri
 	loop := links.Loop{
 		Chores: []links.Chore{relay.Chore(tell)},
 		Client: func() *links.Client {
-			c := kinds.Client(own.Door, own.Options)
+			c := fetchers.Client(own.Door, own.Options)
 			c.Getenv = own.Getenv
 			return c
 		},

@@ -10,15 +10,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/bridge/fetchers"
+	"aergo/bridge/links"
+	"aergo/bridge/split"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/link"
 	"aergo/contract/link/handover"
 	"aergo/repo"
-	"aergo/repo/links"
-	"aergo/repo/links/kinds"
 	"aergo/repo/local"
-	"aergo/repo/split"
 )
 
 // Split returns aergo split.
@@ -105,7 +105,7 @@ func (a Commands) split(ctx context.Context, old *links.Client, req split.Reques
 		if err != nil {
 			return nil, err
 		}
-		opened = append(opened, kinds.Client(door, old.Options))
+		opened = append(opened, fetchers.Client(door, old.Options))
 		return opened[len(opened)-1], nil
 	}
 

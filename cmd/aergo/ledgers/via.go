@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/bridge/links"
 	"aergo/contract/link"
-	"aergo/repo/links"
 )
 
 // treeFlags say where a new link stands among other ledgers.

@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/bridge/attestor"
+	"aergo/bridge/links"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/link/witness"
-	"aergo/net/witnessing"
 	"aergo/repo"
-	"aergo/repo/links"
 	"aergo/repo/object"
 )
 
@@ -49,14 +49,14 @@ func (f *witnessFlags) trust() (*witness.Trust, error) {
 // address returns an address that is typed as a link holds it, with a whole path. It refuses one with a
 // password.
 func (a Commands) address(typed string) (string, error) {
-	if path, ok := strings.CutPrefix(typed, witnessing.SQLite); ok {
+	if path, ok := strings.CutPrefix(typed, attestor.SQLite); ok {
 		whole, err := a.Path(path)
-		return witnessing.SQLite + whole, err
+		return attestor.SQLite + whole, err
 	}
-	if witnessing.HasPassword(typed) {
+	if attestor.HasPassword(typed) {
 		return "", cli.Usagef("leave it out here, and give the whole address in AERGO_LINK_NAME", "the address has a password, which everybody could read in the ledger")
 	}
-	if witnessing.IsAddress(typed) {
+	if attestor.IsAddress(typed) {
 		return typed, nil
 	}
 	return a.Address(typed)
@@ -66,7 +66,7 @@ func (a Commands) address(typed string) (string, error) {
 // is.
 func (a Commands) meetWitnessed(ctx context.Context, c *links.Client, req *adding) (bool, error) {
 	t, err := req.witnesses.trust()
-	switch isWitnessed := witnessing.IsAddress(req.Address); {
+	switch isWitnessed := attestor.IsAddress(req.Address); {
 	case err != nil:
 		return false, err
 	case !isWitnessed && t.NeedsWitnesses():
@@ -76,14 +76,14 @@ func (a Commands) meetWitnessed(ctx context.Context, c *links.Client, req *addin
 		return false, nil
 	case req.trust != trustFlags{} || req.proof != "" || req.Branch != "":
 		return false, cli.Usagef("--witness says whom to trust", "--key, --delegates, --proof and --branch are for repositories")
-	case witnessing.IsDatabase(req.Address) && !t.NeedsWitnesses():
+	case attestor.IsDatabase(req.Address) && !t.NeedsWitnesses():
 		return false, cli.Usagef("add --witness NAME for each witness who may state what it holds", "a database proves nothing, so its link needs witnesses")
 	}
-	return true, witnessing.Meet(ctx, c.Address(&req.Link), &req.Link, t)
+	return true, attestor.Meet(ctx, c.Address(&req.Link), &req.Link, t)
 }
 
 func (a Commands) witness() *cobra.Command {
-	var req witnessing.Request
+	var req attestor.Request
 	c := &cobra.Command{
 		Use:   "witness NAME [TABLE [KEY...]]",
 		Short: "Look at a database or at Bitcoin, sign what is there, and hand it in",
@@ -98,7 +98,7 @@ link's address or that in AERGO_LINK_NAME.`,
 				req.Table, req.Keys = args[1], args[2:]
 			}
 			return a.WithClient(c.Context(), func(client *links.Client) error {
-				reports, err := witnessing.Witness(c.Context(), client, req)
+				reports, err := attestor.Witness(c.Context(), client, req)
 				if len(reports) == 0 && err == nil {
 					a.UI.Note("there is nothing new to witness about %s", req.Link)
 				}
@@ -130,7 +130,7 @@ type StatementJSON struct {
 	Ripe   time.Time   `json:"ripe,omitzero"`
 }
 
-func (a Commands) printStatements(reports []*witnessing.Report) error {
+func (a Commands) printStatements(reports []*attestor.Report) error {
 	for _, r := range reports {
 		s := StatementJSON{
 			Link: r.Link, Number: r.Number, ID: r.ID(), About: r.About, State: r.State,

@@ -8,10 +8,10 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/table"
+	"aergo/table/value"
 
 	rowkey "aergo/repo/state/key"
 )

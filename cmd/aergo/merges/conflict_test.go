@@ -9,11 +9,11 @@ import (
 	rowkey "aergo/repo/state/key"
 
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // TestLeftOutIsCut writes the table of a merge where nobody is known, and hostile names.

@@ -10,9 +10,9 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/table/value"
 )
 
 // ReplayedJSON is the account of a replay.

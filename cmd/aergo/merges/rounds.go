@@ -17,7 +17,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
-	"aergo/repo/worktree"
+	"aergo/worktree"
 )
 
 // SyncedJSON is what one round of aergo sync did.

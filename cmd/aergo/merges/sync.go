@@ -13,9 +13,9 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/remote"
 	"aergo/repo/shape"
 )
 

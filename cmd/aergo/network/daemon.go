@@ -15,13 +15,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/cmd/aergo/operator"
-	"aergo/net/daemon"
-	"aergo/net/daemon/setting"
-	"aergo/net/hostbackup"
+	"aergo/cmd/aergo/hostcmd"
 	"aergo/repo"
-	"aergo/repo/folder"
 	"aergo/repo/local"
+	"aergo/repo/store/backend"
+	"aergo/server/daemon"
+	"aergo/server/daemon/setting"
+	"aergo/server/hostbackup"
 )
 
 // daemonFile, in the home, is the daemon's configuration unless another one is named.
@@ -101,7 +101,7 @@ folder unless it is given.`,
 		}
 	}
 	c.AddCommand(newDaemonToken(a), newDaemonSchedules(a))
-	c.AddCommand(operator.Commands(a.App, a.daemonPlace)...)
+	c.AddCommand(hostcmd.Commands(a.App, a.daemonPlace)...)
 	c.Flags().StringVar(&config, "config", "", "read the settings in `FILE`")
 	c.Flags().BoolVar(&show, "show-config", false, "print the settings, and where each comes from, then exit")
 	c.Flags().BoolVar(&showPeer, "show-peer", false, "print PEER, the name of the daemon's key, then exit; the key is made if there is none")
@@ -164,18 +164,18 @@ func (a Commands) settingsFile(config string) (path string, stated bool, err err
 	return filepath.Join(home, daemonFile), false, err
 }
 
-// daemonPlace is an operator.Finder.
-func (a Commands) daemonPlace(config, root string) (operator.Place, error) {
+// daemonPlace is an hostcmd.Finder.
+func (a Commands) daemonPlace(config, root string) (hostcmd.Place, error) {
 	options := map[string][]string{}
 	if root != "" {
 		options["root"] = []string{root}
 	}
 	settings, _, err := a.daemonSettings(config, options)
 	if err != nil {
-		return operator.Place{}, err
+		return hostcmd.Place{}, err
 	}
 
-	out := operator.Place{Root: settings.Root, Settings: namedFiles(settings)}
+	out := hostcmd.Place{Root: settings.Root, Settings: namedFiles(settings)}
 	if file, stated, _ := a.settingsFile(config); stated { // else it is among the files of the home
 		out.Settings = slices.Insert(out.Settings, 0, file)
 	}
@@ -256,12 +256,12 @@ func (a Commands) serve(ctx context.Context, settings daemon.Settings, config st
 // joinStore connects a folder below the root to a repository in an object store, unless it is connected
 // already.
 func (a Commands) joinStore(ctx context.Context, typed, root string) error {
-	at, err := folder.Store(typed, a.Env.Getenv)
+	at, err := backend.Store(typed, a.Env.Getenv)
 	if err != nil {
 		return err
 	}
 	dir := filepath.Join(root, path.Base(at.Path))
-	there, err := folder.StoreOf(filepath.Join(dir, cli.RepositoryFolder))
+	there, err := backend.StoreOf(filepath.Join(dir, cli.RepositoryFolder))
 	if err != nil || there != nil && *there == at {
 		return err
 	}

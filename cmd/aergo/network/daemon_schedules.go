@@ -8,8 +8,8 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/net/daemon"
-	"aergo/net/schedule"
+	"aergo/server/daemon"
+	"aergo/server/mirror"
 )
 
 func newDaemonSchedules(a Commands) *cobra.Command {
@@ -27,7 +27,7 @@ has failed or has left conflicts, when it was last done, and when it runs next.`
 				return err
 			}
 
-			all, err := schedule.Read(daemon.FolderOf(at, schedule.Folder))
+			all, err := mirror.Read(daemon.FolderOf(at, mirror.Folder))
 			if err != nil {
 				return err
 			}
@@ -46,7 +46,7 @@ has failed or has left conflicts, when it was last done, and when it runs next.`
 	return c
 }
 
-func (a Commands) printSchedule(s schedule.State) error {
+func (a Commands) printSchedule(s mirror.State) error {
 	target, done := s.Repository, "never"
 	if s.Into != "" {
 		target += ":" + string(s.Into)

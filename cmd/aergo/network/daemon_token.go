@@ -6,10 +6,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/cmd/aergo/staff"
-	"aergo/net/daemon"
+	"aergo/cmd/aergo/peoplecmd"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/server/daemon"
 )
 
 // TokenJSON is a token that was made, or how many were revoked.
@@ -61,7 +61,7 @@ func (a Commands) DaemonRoot(config, root string) (string, error) {
 
 // record notes among the changes of a host's people what has happened to an identity.
 func (a Commands) record(ctx context.Context, root, name, words string) error {
-	book, by, err := staff.Open(a.App, root)
+	book, by, err := peoplecmd.Open(a.App, root)
 	if err != nil {
 		return err
 	}

@@ -13,8 +13,8 @@ import (
 	"aergo/consensus/directory"
 	"aergo/net/peer"
 	"aergo/repo"
-	"aergo/repo/folder"
 	"aergo/repo/object"
+	"aergo/repo/store/backend"
 )
 
 // NetworkFoundedJSON is a network that has just been founded.
@@ -75,7 +75,7 @@ func (a Commands) foundNetwork(ctx context.Context, req founding) error {
 	if err != nil {
 		return err
 	}
-	store, err := folder.StoreOf(path)
+	store, err := backend.StoreOf(path)
 	if err != nil {
 		return err
 	}

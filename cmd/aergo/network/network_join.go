@@ -13,10 +13,10 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/consensus/directory"
-	"aergo/net/daemon"
 	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/server/daemon"
 )
 
 func newNetworkJoin(a Commands) *cobra.Command {

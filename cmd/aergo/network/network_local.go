@@ -12,10 +12,10 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/consensus/directory"
-	"aergo/net/localnet"
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/object"
+	"aergo/server/localnet"
 )
 
 // What a local network is founded with: rounds are short, so that elections are soon.

@@ -13,8 +13,8 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/ops/health"
 	"aergo/repo"
-	"aergo/repo/health"
 	"aergo/repo/shape"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/ops/health"
 	"aergo/repo"
-	"aergo/repo/health"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )

@@ -15,11 +15,11 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
-	"aergo/net/daemon"
-	"aergo/net/daemon/setting"
 	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/server/daemon"
+	"aergo/server/daemon/setting"
 )
 
 // TicketJSON is what a newcomer sends to an administrator.

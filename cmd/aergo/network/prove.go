@@ -13,7 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/lightclient"
-	"aergo/contract/table/format"
+	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"

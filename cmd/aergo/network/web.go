@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/net/localweb"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/server/localweb"
 )
 
 // WebJSON is what aergo web says when it is ready.

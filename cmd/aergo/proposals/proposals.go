@@ -13,8 +13,8 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/proposal"
 	"aergo/repo"
-	"aergo/repo/proposal"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
 )

@@ -9,11 +9,11 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/consensus/directory"
+	"aergo/internal/problem"
 	"aergo/internal/test/terminal"
-	"aergo/net/problem"
+	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/proposal"
 	"aergo/repo/ref"
 )
 

@@ -8,8 +8,8 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/ops/proposal"
 	"aergo/repo"
-	"aergo/repo/proposal"
 	"aergo/repo/shape"
 )
 

@@ -10,9 +10,9 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table/format"
+	"aergo/format"
+	"aergo/ops/proposal"
 	"aergo/repo"
-	"aergo/repo/proposal"
 	"aergo/repo/shape"
 )
 

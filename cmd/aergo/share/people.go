@@ -14,11 +14,11 @@ import (
 	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/ops/sharedfolder"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
-	"aergo/repo/sharing"
 )
 
 func (a Commands) addPerson(remote *string) *cobra.Command {
@@ -46,7 +46,7 @@ to branches of their own, NAME and NAME+..., where the push waits for somebody w
 			}
 
 			done := "Let " + args[0] + " in, who may " + may.String()
-			return a.changePeople(c.Context(), *remote, done, func(p *sharing.People) (repo.DirectoryChanged, error) {
+			return a.changePeople(c.Context(), *remote, done, func(p *sharedfolder.People) (repo.DirectoryChanged, error) {
 				return p.Add(c.Context(), args[0], k, may)
 			})
 		},
@@ -65,7 +65,7 @@ in. They can read the folder, and damage it, as long as they are in its Unix gro
 		Args: cli.Wants(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			done := "Revoked the key of " + args[0] + ", who can read the folder until they leave its Unix group"
-			return a.changePeople(c.Context(), *remote, done, func(p *sharing.People) (repo.DirectoryChanged, error) {
+			return a.changePeople(c.Context(), *remote, done, func(p *sharedfolder.People) (repo.DirectoryChanged, error) {
 				return p.Remove(c.Context(), args[0])
 			})
 		},
@@ -73,9 +73,9 @@ in. They can read the folder, and damage it, as long as they are in its Unix gro
 }
 
 // withPeople runs fn on those who may use the place that a remote names, or the usual one.
-func (a Commands) withPeople(ctx context.Context, remote ref.Name, fn func(p *sharing.People) error) error {
+func (a Commands) withPeople(ctx context.Context, remote ref.Name, fn func(p *sharedfolder.People) error) error {
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
-		p, err := sharing.Open(ctx, r.Inside(), remote)
+		p, err := sharedfolder.Open(ctx, r.Inside(), remote)
 		if err != nil {
 			return err
 		}
@@ -84,8 +84,8 @@ func (a Commands) withPeople(ctx context.Context, remote ref.Name, fn func(p *sh
 }
 
 // changePeople makes a change, and says that it is done.
-func (a Commands) changePeople(ctx context.Context, remote, done string, change func(p *sharing.People) (repo.DirectoryChanged, error)) error {
-	return a.withPeople(ctx, ref.Name(remote), func(p *sharing.People) error {
+func (a Commands) changePeople(ctx context.Context, remote, done string, change func(p *sharedfolder.People) (repo.DirectoryChanged, error)) error {
+	return a.withPeople(ctx, ref.Name(remote), func(p *sharedfolder.People) error {
 		out, err := change(p)
 		if err != nil {
 			return err
@@ -95,7 +95,7 @@ func (a Commands) changePeople(ctx context.Context, remote, done string, change 
 }
 
 func (a Commands) showPeople(ctx context.Context, remote ref.Name) error {
-	return a.withPeople(ctx, remote, func(p *sharing.People) error {
+	return a.withPeople(ctx, remote, func(p *sharedfolder.People) error {
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfDirectory(p.DirectoryInfo))
 		}

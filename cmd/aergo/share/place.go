@@ -17,11 +17,11 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/sharedfolder"
 	"aergo/repo"
 	"aergo/repo/durable"
-	"aergo/repo/folder"
 	"aergo/repo/ref"
-	"aergo/repo/sharing"
+	"aergo/repo/store/backend"
 	"aergo/repo/store/bucket"
 )
 
@@ -91,7 +91,7 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 		return err
 	}
 
-	made, to := PlaceJSON{Place: address, Remote: string(name)}, sharing.Place{Address: address, Remote: name}
+	made, to := PlaceJSON{Place: address, Remote: string(name)}, sharedfolder.Place{Address: address, Remote: name}
 	err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
 		if isSame(own, filepath.Join(address, cli.RepositoryFolder)) {
 			made, err = stay(ctx, r, own, group)
@@ -118,7 +118,7 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 // checkPlace refuses an argument that is unlikely to mean a place.
 func (a Commands) checkPlace(typed, groupName string) error {
 	_, missing := a.Stat(typed)
-	switch isStore := folder.IsStore(typed); {
+	switch isStore := backend.IsStore(typed); {
 	case isStore && groupName != "":
 		return cli.Usagef("leave out --group", "share: files in an object store have no group")
 	case !isStore && strings.Contains(typed, "://"):
@@ -132,11 +132,11 @@ func (a Commands) checkPlace(typed, groupName string) error {
 
 // stay shares a repository, whose own folder is at a path, where its files are.
 func stay(ctx context.Context, r *repo.Repo, own string, group int) (PlaceJSON, error) {
-	if err := sharing.InPlace(ctx, r.Inside()); err != nil {
+	if err := sharedfolder.InPlace(ctx, r.Inside()); err != nil {
 		return PlaceJSON{}, err
 	}
 
-	switch at, err := folder.StoreOf(own); {
+	switch at, err := backend.StoreOf(own); {
 	case err != nil:
 		return PlaceJSON{}, err
 	case at != nil:
@@ -146,23 +146,23 @@ func stay(ctx context.Context, r *repo.Repo, own string, group int) (PlaceJSON, 
 }
 
 // moveToStore checks an object store, and moves the repository there.
-func moveToStore(ctx context.Context, r *repo.Repo, to sharing.Place) error {
+func moveToStore(ctx context.Context, r *repo.Repo, to sharedfolder.Place) error {
 	at, err := bucket.ParseAddress(to.Address)
 	if err != nil {
 		return err
 	}
-	if err := folder.Try(ctx, at); err != nil {
+	if err := backend.Try(ctx, at); err != nil {
 		return err
 	}
 
-	files := folder.In(at, "", nil)
+	files := backend.In(at, "", nil)
 	to.Files = files
-	return errors.Join(sharing.Move(ctx, r.Inside(), to), files.Close())
+	return errors.Join(sharedfolder.Move(ctx, r.Inside(), to), files.Close())
 }
 
 // move moves the repository to a place.
-func (a Commands) move(ctx context.Context, r *repo.Repo, to sharing.Place, group int) error {
-	if err := sharing.CheckMove(ctx, r.Inside(), to.Remote); err != nil {
+func (a Commands) move(ctx context.Context, r *repo.Repo, to sharedfolder.Place, group int) error {
+	if err := sharedfolder.CheckMove(ctx, r.Inside(), to.Remote); err != nil {
 		return err
 	}
 	before, err := r.Directory(ctx)
@@ -170,7 +170,7 @@ func (a Commands) move(ctx context.Context, r *repo.Repo, to sharing.Place, grou
 		return err
 	}
 
-	if folder.IsStore(to.Address) {
+	if backend.IsStore(to.Address) {
 		err = moveToStore(ctx, r, to)
 	} else {
 		err = a.moveToFolder(ctx, r, to, group)
@@ -184,7 +184,7 @@ func (a Commands) move(ctx context.Context, r *repo.Repo, to sharing.Place, grou
 
 // moveToFolder makes the folder of a place, and moves the repository there. If that fails, the new folder is
 // removed.
-func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharing.Place, group int) error {
+func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharedfolder.Place, group int) error {
 	_, err := os.Stat(to.Address)
 	isNew := errors.Is(err, fs.ErrNotExist)
 	files, err := a.InNewRepository(ctx, to.Address, func(files string, opts repo.Options) error {
@@ -192,7 +192,7 @@ func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharing.Pla
 			return err
 		}
 		to.Files, to.Lock = cli.OpenFolder(files), opts.Lock
-		return sharing.Move(ctx, r.Inside(), to)
+		return sharedfolder.Move(ctx, r.Inside(), to)
 	})
 	if err != nil {
 		return err

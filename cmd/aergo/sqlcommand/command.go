@@ -7,7 +7,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/repo"
-	"aergo/repo/sqlquery/param"
+	"aergo/sql/param"
 )
 
 // Command returns aergo sql.

@@ -8,10 +8,10 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // run runs a script and prints its results as table, csv or jsonl; an empty format is what suits the streams.

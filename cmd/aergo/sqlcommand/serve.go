@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/net/postgres"
 	"aergo/repo"
 	"aergo/repo/ref"
+	"aergo/server/postgres"
 )
 
 // ServeJSON is what aergo sql --serve says when it is ready.

@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/contract/value"
+	"aergo/internal/problem"
 	"aergo/internal/test/terminal"
-	"aergo/net/problem"
 	"aergo/repo"
+	"aergo/table/value"
 )
 
 // door answers every query with one row, and every other script with some effects.

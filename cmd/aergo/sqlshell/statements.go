@@ -3,13 +3,13 @@ package sqlshell
 import (
 	"strings"
 
-	"aergo/repo/sqlquery/lexeme"
+	"aergo/sql/lexer"
 )
 
 // split cuts a text into the statements that a semicolon has ended, and the rest.
 func split(text string) (statements []string, rest string) {
 	from, isEmpty := 0, true
-	for t := range lexeme.SQLite.Tokens(text) {
+	for t := range lexer.SQLite.Tokens(text) {
 		if t.Word != ";" {
 			isEmpty = false
 			continue
@@ -29,7 +29,7 @@ func split(text string) (statements []string, rest string) {
 func oneLine(statement string) string {
 	var out strings.Builder
 	after := 0
-	for t := range lexeme.SQLite.Tokens(statement) {
+	for t := range lexer.SQLite.Tokens(statement) {
 		if out.Len() > 0 && t.At > after {
 			out.WriteByte(' ')
 		}
@@ -40,4 +40,4 @@ func oneLine(statement string) string {
 }
 
 // firstWord returns the word that a statement begins with, in lower case.
-func firstWord(statement string) string { return lexeme.SQLite.Scan(statement, 0).Word }
+func firstWord(statement string) string { return lexer.SQLite.Scan(statement, 0).Word }

@@ -5,7 +5,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/repo/worktree"
+	"aergo/worktree"
 )
 
 // explainFile adds a hint to an error about a working file.

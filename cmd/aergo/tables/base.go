@@ -7,9 +7,9 @@ import (
 	"os"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/ops/importer"
 	"aergo/repo"
-	"aergo/repo/imports"
-	"aergo/repo/worktree"
+	"aergo/worktree"
 )
 
 // exported remembers the block from which a file was written, so that importing it later does not undo what
@@ -55,7 +55,7 @@ func (a Commands) importSince(ctx context.Context, r repo.Door, in io.Reader, o 
 		if err != nil {
 			return err
 		}
-		done, err = imports.RunSince(ctx, r, file, data, base, o.ImportRequest)
+		done, err = importer.RunSince(ctx, r, file, data, base, o.ImportRequest)
 		return err
 	})
 	return done, known, err

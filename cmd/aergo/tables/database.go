@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/contract/table/format"
-	"aergo/contract/table/formats"
+	"aergo/format"
+	"aergo/format/formats"
 	"aergo/repo"
 )
 

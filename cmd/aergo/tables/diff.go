@@ -12,7 +12,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table/format"
+	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/shape"
 )

@@ -11,7 +11,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
-	"aergo/repo/worktree"
+	"aergo/worktree"
 )
 
 // filesAt returns the working file at an absolute path, or what there is to take in of a folder.

@@ -11,9 +11,9 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table/format"
-	"aergo/contract/table/formats"
-	"aergo/contract/table/keyless"
+	"aergo/format"
+	"aergo/format/formats"
+	"aergo/format/keyless"
 	"aergo/repo"
 	"aergo/repo/shape"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/contract/table/formats"
+	"aergo/format/formats"
 	"aergo/repo"
 )
 

@@ -8,13 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/branch/erasure"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table/format"
+	"aergo/format"
 	"aergo/repo"
-	"aergo/repo/erasure"
 	"aergo/repo/state/key"
-	"aergo/repo/worktree"
+	"aergo/worktree"
 )
 
 func (a Commands) Add() *cobra.Command {

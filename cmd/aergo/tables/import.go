@@ -14,12 +14,12 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table/format"
-	"aergo/contract/value"
+	"aergo/format"
+	"aergo/ops/importer"
 	"aergo/repo"
-	"aergo/repo/imports"
 	"aergo/repo/shape"
-	"aergo/repo/worktree"
+	"aergo/table/value"
+	"aergo/worktree"
 )
 
 type importOptions struct {
@@ -162,7 +162,7 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 // holds unless that changes something.
 func settleDates(ctx context.Context, r repo.Door, o importOptions, done *repo.Imported, unchanged error) error {
 	before := done.Changed
-	err := imports.SettleDates(ctx, r, o.ImportRequest, done)
+	err := importer.SettleDates(ctx, r, o.ImportRequest, done)
 	if err == nil && done.Changed == before {
 		return unchanged
 	}

@@ -9,12 +9,12 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table"
-	"aergo/contract/table/format"
-	"aergo/contract/value"
+	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 func (a Commands) Ls() *cobra.Command {

@@ -12,12 +12,12 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table"
-	"aergo/contract/table/format"
-	"aergo/contract/table/format/argument"
-	"aergo/contract/value"
+	"aergo/format"
+	"aergo/format/fieldargs"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 type putOptions struct {
@@ -150,7 +150,7 @@ func (a Commands) ReadFields(ctx context.Context, r repo.Door, tableName string,
 				in.Close()
 			}
 		} else {
-			fields, err = argument.ParseField(arg, typeOf)
+			fields, err = fieldargs.ParseField(arg, typeOf)
 		}
 		if err != nil {
 			return nil, err
@@ -169,7 +169,7 @@ func (a Commands) ReadFields(ctx context.Context, r repo.Door, tableName string,
 // readField returns the field that holds what was read. For a column of type file it is stored by itself.
 func readField(ctx context.Context, r repo.Door, name string, in io.Reader, typeOf func(string) (value.Type, bool)) ([]value.Field, error) {
 	if t, _ := typeOf(name); t != value.TypeFile {
-		return argument.ReadField(name, in, typeOf)
+		return fieldargs.ReadField(name, in, typeOf)
 	}
 	ref, err := r.StoreFile(ctx, in)
 	return []value.Field{{Name: name, Enc: value.AppendFile(nil, ref)}}, err
@@ -181,7 +181,7 @@ func (a Commands) fieldsFrom(name string) ([]value.Field, error) {
 	if err != nil {
 		return nil, err
 	}
-	fields, err := argument.ParseFields(text)
+	fields, err := fieldargs.ParseFields(text)
 	if err != nil {
 		return nil, cli.InFile(name, err)
 	}

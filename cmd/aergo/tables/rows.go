@@ -7,8 +7,8 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table"
 	"aergo/repo"
+	"aergo/table"
 
 	rowkey "aergo/repo/state/key"
 )

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/contract/value"
 	"aergo/repo"
+	"aergo/table/value"
 )
 
 // ruleOptions are rules to add to a table, and to take away.

@@ -11,10 +11,10 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 type schemaOptions struct {

@@ -9,10 +9,10 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/value"
+	"aergo/ops/fulltext"
+	"aergo/ops/grep"
 	"aergo/repo"
-	"aergo/repo/fulltext"
-	"aergo/repo/grep"
+	"aergo/table/value"
 )
 
 // FoundJSON is a cell that has the text which is searched for.

@@ -11,13 +11,13 @@ import (
 
 	"aergo/branch"
 	"aergo/cmd/aergo/cli"
-	"aergo/contract/table"
-	"aergo/contract/value"
+	"aergo/internal/problem"
 	"aergo/internal/test/terminal"
-	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // door has the table accounts with the row ada, and the revisions HEAD, v1 and v2. It notes what it is asked

@@ -5,9 +5,9 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/table/keyless"
+	"aergo/format/keyless"
 	"aergo/repo/shape"
-	"aergo/repo/worktree"
+	"aergo/worktree"
 )
 
 // TakenJSON is what has become of a file.

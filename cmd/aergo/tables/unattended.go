@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"aergo/repo"
-	"aergo/repo/worktree"
+	"aergo/worktree"
 )
 
 // What aergo sync does with working files. A problem with one file does not hold up the others.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"aergo/repo"
-	"aergo/repo/worktree"
+	"aergo/worktree"
 )
 
 // UntrackedJSON names a file that the clone no longer uses.

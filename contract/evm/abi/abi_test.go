@@ -7,16 +7,16 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/engine"
-	"aergo/contract/value"
+	"aergo/contract/lang"
 	"aergo/internal/test/must"
+	"aergo/table/value"
 )
 
-func valuesOf(t *testing.T, json string) []engine.Value {
+func valuesOf(t *testing.T, json string) []lang.Value {
 	t.Helper()
 	enc, err := value.ParseJSON([]byte(json))
 	must.Do(t, err)
-	list, err := engine.Of(enc)
+	list, err := lang.Of(enc)
 	must.Do(t, err)
 	values, err := Elements(list)
 	must.Do(t, err)
@@ -114,18 +114,18 @@ func FuzzDecode(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, signature string, data []byte) {
 		s, err := Parse(signature)
-		var values []engine.Value
+		var values []lang.Value
 		if err == nil {
 			values, err = s.Takes.Decode(data)
 		}
-		if _, isRefused := errors.AsType[*engine.Refusal](err); isRefused {
+		if _, isRefused := errors.AsType[*lang.Refusal](err); isRefused {
 			return
 		}
 		must.Do(t, err)
 
 		written, err := s.Takes.Encode(values)
 		must.Do(t, err)
-		if again, err := s.Takes.Decode(written); err != nil || engine.CompareAll(again, values) != 0 {
+		if again, err := s.Takes.Decode(written); err != nil || lang.CompareAll(again, values) != 0 {
 			t.Errorf("%v is read again as %v: %v", values, again, err)
 		}
 	})

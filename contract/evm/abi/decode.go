@@ -7,17 +7,17 @@ import (
 	"math/big"
 	"unicode/utf8"
 
-	"aergo/contract/engine"
-	"aergo/contract/exact"
+	"aergo/contract/lang"
+	"aergo/table/decimal"
 )
 
 // Decode returns the values of a tuple. Addresses become texts in lower case, tuples and arrays inside it
 // lists. Bytes behind the values are passed over, as Solidity does.
-func (t *Type) Decode(data []byte) ([]engine.Value, error) {
+func (t *Type) Decode(data []byte) ([]lang.Value, error) {
 	d := decoder{left: len(data)}
 	values := d.all(t, t.count(), data)
 	if d.isWrong {
-		return nil, engine.Refuse("%d bytes cannot be decoded as %s", len(data), t.name)
+		return nil, lang.Refuse("%d bytes cannot be decoded as %s", len(data), t.name)
 	}
 	return values, nil
 }
@@ -46,7 +46,7 @@ func (d *decoder) number(data []byte, most int) (int, []byte) {
 }
 
 // all reads n parts of a type.
-func (d *decoder) all(t *Type, n int, data []byte) (values []engine.Value) {
+func (d *decoder) all(t *Type, n int, data []byte) (values []lang.Value) {
 	head := data
 	for i := 0; i < n && !d.isWrong; i++ {
 		part, at := t.part(i), head
@@ -59,7 +59,7 @@ func (d *decoder) all(t *Type, n int, data []byte) (values []engine.Value) {
 	return values
 }
 
-func (d *decoder) one(t *Type, data []byte) engine.Value {
+func (d *decoder) one(t *Type, data []byte) lang.Value {
 	n := t.count()
 	if t.kind == anyBytes || t.kind == text || t.kind == slice {
 		n, data = d.number(data, len(data))
@@ -67,13 +67,13 @@ func (d *decoder) one(t *Type, data []byte) engine.Value {
 
 	switch t.kind {
 	case anyBytes:
-		return engine.OfBytes(string(d.take(data, n)))
+		return lang.OfBytes(string(d.take(data, n)))
 	case text:
 		b := d.take(data, n)
 		d.isWrong = d.isWrong || !utf8.Valid(b)
-		return engine.OfText(string(b))
+		return lang.OfText(string(b))
 	case tuple, array, slice:
-		list, err := engine.OfList(d.all(t, n, data))
+		list, err := lang.OfList(d.all(t, n, data))
 		d.isWrong = d.isWrong || err != nil
 		return list
 	}
@@ -83,20 +83,20 @@ func (d *decoder) one(t *Type, data []byte) engine.Value {
 }
 
 // valueOf returns the value in a word, and whether the type has it.
-func (t *Type) valueOf(word []byte) (engine.Value, bool) {
+func (t *Type) valueOf(word []byte) (lang.Value, bool) {
 	n := new(big.Int).SetBytes(word)
 	switch t.kind {
 	case boolean:
-		return engine.OfBool(n.Sign() != 0), n.BitLen() <= 1
+		return lang.OfBool(n.Sign() != 0), n.BitLen() <= 1
 	case address:
-		return engine.OfText("0x" + hex.EncodeToString(word[wordBytes-addressBytes:])), n.BitLen() <= 8*addressBytes
+		return lang.OfText("0x" + hex.EncodeToString(word[wordBytes-addressBytes:])), n.BitLen() <= 8*addressBytes
 	case fixedBytes:
-		return engine.OfBytes(string(word[:t.size])), len(bytes.TrimRight(word, "\x00")) <= t.size
+		return lang.OfBytes(string(word[:t.size])), len(bytes.TrimRight(word, "\x00")) <= t.size
 	}
 	if t.kind == signed && word[0] >= 0x80 {
 		n.Sub(n, modulus())
 	}
-	return engine.OfExact(exact.OfBig(n, 0)), t.holds(n)
+	return lang.OfExact(decimal.OfBig(n, 0)), t.holds(n)
 }
 
 // Selectors of Error(string) and Panic(uint256), with which Solidity reverts.
@@ -109,7 +109,7 @@ func tupleOf(name string) *Type { return &Type{kind: tuple, parts: []Type{simple
 
 // Revert returns what a contract reverts with to give a reason.
 func Revert(reason string) []byte {
-	encoded, _ := tupleOf("string").Encode([]engine.Value{engine.OfText(reason)}) // which takes every text
+	encoded, _ := tupleOf("string").Encode([]lang.Value{lang.OfText(reason)}) // which takes every text
 	return append([]byte(errorSelector), encoded...)
 }
 

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
 // Encode returns values as a tuple has them.
-func (t *Type) Encode(values []engine.Value) ([]byte, error) {
+func (t *Type) Encode(values []lang.Value) ([]byte, error) {
 	if t.kind != slice && len(values) != t.count() {
-		return nil, engine.Refuse("%s takes %d values, not %d", t.name, t.count(), len(values))
+		return nil, lang.Refuse("%s takes %d values, not %d", t.name, t.count(), len(values))
 	}
 
 	headBytes := 0
@@ -50,14 +50,14 @@ func (t *Type) part(i int) *Type {
 	return &t.parts[0]
 }
 
-func (t *Type) encode(v engine.Value) ([]byte, error) {
+func (t *Type) encode(v lang.Value) ([]byte, error) {
 	b, isBytes := Bytes(v)
 	switch {
 	case t.kind == unsigned || t.kind == signed:
 		if n, ok := Integer(v); ok && t.holds(n) {
 			return new(big.Int).Mod(n, modulus()).FillBytes(make([]byte, wordBytes)), nil
 		}
-	case t.kind == boolean && v.Kind() == engine.Bool:
+	case t.kind == boolean && v.Kind() == lang.Bool:
 		if v.IsTrue() {
 			return wordOf(1), nil
 		}
@@ -68,15 +68,15 @@ func (t *Type) encode(v engine.Value) ([]byte, error) {
 		return padded(b), nil
 	case t.kind == anyBytes && isBytes:
 		return append(wordOf(len(b)), padded(b)...), nil
-	case t.kind == text && (v.Kind() == engine.Text || v.Kind() == engine.Number):
+	case t.kind == text && (v.Kind() == lang.Text || v.Kind() == lang.Number):
 		return append(wordOf(len(v.Plain())), padded([]byte(v.Plain()))...), nil
 	case t.kind >= tuple && v.HasElements():
 		return t.encodeList(v)
 	}
-	return nil, engine.Refuse("%.80s is not a valid %s", v, t.name)
+	return nil, lang.Refuse("%.80s is not a valid %s", v, t.name)
 }
 
-func (t *Type) encodeList(list engine.Value) ([]byte, error) {
+func (t *Type) encodeList(list lang.Value) ([]byte, error) {
 	values, err := Elements(list)
 	if err != nil {
 		return nil, err
@@ -113,12 +113,12 @@ func padded(b []byte) []byte {
 
 // Bytes returns the content of bytes, or of a text of 0x and hexadecimal digits, and whether v is one of the
 // two.
-func Bytes(v engine.Value) ([]byte, bool) {
-	if v.Kind() == engine.Bytes {
+func Bytes(v lang.Value) ([]byte, bool) {
+	if v.Kind() == lang.Bytes {
 		return []byte(v.Text()), true
 	}
 	digits, ok := strings.CutPrefix(v.Text(), "0x")
-	if !ok || v.Kind() != engine.Text {
+	if !ok || v.Kind() != lang.Text {
 		return nil, false
 	}
 	b, err := hex.DecodeString(digits)
@@ -126,7 +126,7 @@ func Bytes(v engine.Value) ([]byte, bool) {
 }
 
 // Integer returns a whole number, which the caller must not change, and whether v is one.
-func Integer(v engine.Value) (*big.Int, bool) {
+func Integer(v lang.Value) (*big.Int, bool) {
 	whole, ok := v.Whole()
 	if !ok {
 		return nil, false
@@ -135,14 +135,14 @@ func Integer(v engine.Value) (*big.Int, bool) {
 }
 
 // Elements returns those of a list. NULL has none.
-func Elements(list engine.Value) (all []engine.Value, err error) {
-	if list.Kind() == engine.Null {
+func Elements(list lang.Value) (all []lang.Value, err error) {
+	if list.Kind() == lang.Null {
 		return nil, nil
 	}
 	if !list.HasElements() {
-		return nil, engine.Refuse("%.80s is not a list", list)
+		return nil, lang.Refuse("%.80s is not a list", list)
 	}
-	err = list.Elements(0, func(v engine.Value) (bool, error) {
+	err = list.Elements(0, func(v lang.Value) (bool, error) {
 		all = append(all, v)
 		return true, nil
 	})

@@ -1,7 +1,7 @@
 // Package abi turns values of contracts into the arguments and answers of Solidity's functions, and back.
 //
 // What it takes, what it makes and the words of its refusals are part of what blocks mean. Every error is an
-// *engine.Refusal. The package refuses to know fixed-point numbers, function pointers, and files that
+// *lang.Refusal. The package refuses to know fixed-point numbers, function pointers, and files that
 // describe contracts.
 package abi
 
@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/contract/engine"
-	"aergo/contract/script/crypt"
+	"aergo/contract/aergosql/crypt"
+	"aergo/contract/lang"
 )
 
 // Bounds of a signature.
@@ -61,7 +61,7 @@ func (t *Type) Len() int { return len(t.parts) }
 // and the second one may be left out.
 func Parse(signature string) (*Signature, error) {
 	if len(signature) > maxSignatureBytes {
-		return nil, engine.Refuse("a signature has at most %d bytes", maxSignatureBytes)
+		return nil, lang.Refuse("a signature has at most %d bytes", maxSignatureBytes)
 	}
 
 	p := parser{rest: signature}
@@ -71,7 +71,7 @@ func Parse(signature string) (*Signature, error) {
 		s.Returns = p.tuple()
 	}
 	if p.isWrong || p.rest != "" {
-		return nil, engine.Refuse("%.100q is not a signature such as transfer(address,uint256)(bool)", signature)
+		return nil, lang.Refuse("%.100q is not a signature such as transfer(address,uint256)(bool)", signature)
 	}
 	return s, nil
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/link/bitcoin/block"
 	"aergo/contract/link/witness"
@@ -22,7 +22,7 @@ const (
 
 // Part returns the tables of the kind.
 func Part() builtin.Part {
-	return builtin.Part{Tables: []*engine.Table{
+	return builtin.Part{Tables: []*lang.Table{
 		{Name: Headers, Key: []string{"link", "hash"}, Columns: link.Columns(
 			"link text", "hash text", "height integer", "work text", "period integer", "arrived integer", "header bytes",
 		)},
@@ -81,7 +81,7 @@ type headers struct {
 func open(c *builtin.Call, l *link.Link) (h *headers, err error) {
 	rules, ok := block.RulesOf(block.Hash(l.Lineage).Shown())
 	if !ok {
-		return nil, engine.Refuse("the chain is neither Bitcoin nor its regtest")
+		return nil, lang.Refuse("the chain is neither Bitcoin nor its regtest")
 	}
 	h = &headers{call: c, link: l, rules: rules}
 	h.trust, h.chain, err = ChainOf(l)
@@ -99,7 +99,7 @@ func (h *headers) entry(hash string) (*Entry, error) {
 
 func (h *headers) put(e *Entry) error {
 	return link.Write(h.call, Headers, link.Text(h.link.Name), link.Text(e.Hash().String()), link.Number(e.Height), link.Text(e.Sum.Text(16)),
-		engine.OfInt(e.PeriodSeconds), link.Number(e.ArrivedMillis), engine.OfBytes(string(e.Header[:])))
+		lang.OfInt(e.PeriodSeconds), link.Number(e.ArrivedMillis), lang.OfBytes(string(e.Header[:])))
 }
 
 // back returns a header and those before it, down to a height or the start.
@@ -132,10 +132,10 @@ func (h *headers) setConfirmed(e *Entry) error {
 func (h *headers) start() error {
 	raw, err := hex.DecodeString(h.chain.Start)
 	if err != nil || len(raw) != block.HeaderBytes || h.rules.CheckWork(block.Header(raw)) != nil || h.chain.Height > math.MaxInt32 {
-		return engine.Refuse("link %s names no header to start from", h.link.Name)
+		return lang.Refuse("link %s names no header to start from", h.link.Name)
 	}
 	if h.rules.Adjusts && h.chain.Height%block.Period != 0 {
-		return engine.Refuse("a link to Bitcoin starts at a multiple of %d, where the target changes", block.Period)
+		return lang.Refuse("a link to Bitcoin starts at a multiple of %d, where the target changes", block.Period)
 	}
 	if err := link.DeleteAll(h.call, Headers, link.Text(h.link.Name)); err != nil {
 		return err
@@ -165,14 +165,14 @@ func (h *headers) resume() error {
 			return err
 		}
 	}
-	return engine.Refuse("link %s must resume at a height before the chains forked, and not below %d", h.link.Name, h.chain.Height)
+	return lang.Refuse("link %s must resume at a height before the chains forked, and not below %d", h.link.Name, h.chain.Height)
 }
 
 // add checks and stores headers, and moves the tip if they have more work. Of two chains with the same, the
 // first stays.
 func (h *headers) add(all []byte) error {
 	if len(all)%block.HeaderBytes != 0 || len(all) > MaxHeaders*block.HeaderBytes {
-		return engine.Refuse("a proof has up to %d headers of %d bytes", MaxHeaders, block.HeaderBytes)
+		return lang.Refuse("a proof has up to %d headers of %d bytes", MaxHeaders, block.HeaderBytes)
 	}
 	if len(all) == 0 {
 		return nil
@@ -184,7 +184,7 @@ func (h *headers) add(all []byte) error {
 		return err
 	}
 	if parent == nil {
-		return engine.Refuse("link %s does not have the block before %s", h.link.Name, first.Hash())
+		return lang.Refuse("link %s does not have the block before %s", h.link.Name, first.Hash())
 	}
 	recent, err := h.back(parent.Hash().String(), parent.Height-min(parent.Height, medianOf-1))
 	if err != nil {
@@ -212,7 +212,7 @@ func (h *headers) extend(recent []*Entry, next block.Header) (*Entry, error) {
 	parent, now := recent[0], witness.NowMillis(h.call)
 	e := &Entry{Header: next, Height: parent.Height + 1, PeriodSeconds: parent.PeriodSeconds, ArrivedMillis: now}
 	if why := h.fault(e, recent); why != "" {
-		return nil, engine.Refuse("header %s is not valid: %s", next.Hash(), why)
+		return nil, lang.Refuse("header %s is not valid: %s", next.Hash(), why)
 	}
 	if had, err := h.entry(next.Hash().String()); err != nil || had != nil {
 		return had, err

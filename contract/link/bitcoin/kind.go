@@ -12,7 +12,7 @@ import (
 	"encoding/json"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/link/bitcoin/block"
 	"aergo/contract/link/witness"
@@ -41,7 +41,7 @@ func ChainOf(l *link.Link) (t *witness.Trust, chain Chain, err error) {
 		return nil, chain, err
 	}
 	if json.Unmarshal(t.Kind, &chain) != nil || string(chain.encode()) != string(t.Kind) {
-		return nil, chain, engine.Refuse("link %s names no header to start from", l.Name)
+		return nil, chain, lang.Refuse("link %s names no header to start from", l.Name)
 	}
 	return t, chain, nil
 }
@@ -77,15 +77,15 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 }
 
 // Table implements link.Kind.
-func (Kind) Table(proof []byte) *engine.Table {
+func (Kind) Table(proof []byte) *lang.Table {
 	if _, err := DecodeProof(proof); err != nil {
 		return nil
 	}
 	return outputsTable()
 }
 
-func outputsTable() *engine.Table {
-	return &engine.Table{Name: Outputs, Key: []string{"txid", "n"}, Columns: link.Columns(
+func outputsTable() *lang.Table {
+	return &lang.Table{Name: Outputs, Key: []string{"txid", "n"}, Columns: link.Columns(
 		"txid text", "n integer", "satoshis integer", "script text", "data bytes", "coinbase bool", "height integer",
 	)}
 }
@@ -133,21 +133,21 @@ func (h *headers) outputs(p *Proof) (*link.Facts, error) {
 	if is, err := h.isConfirmed(e); err != nil {
 		return nil, err
 	} else if !is {
-		return nil, engine.Refuse("the block of the transaction is not confirmed: link %s is at height %d", h.link.Name, h.link.Height)
+		return nil, lang.Refuse("the block of the transaction is not confirmed: link %s is at height %d", h.link.Name, h.link.Height)
 	}
 	t, err := p.Inclusion.Check(e.Root())
 	if err != nil {
-		return nil, engine.Refuse("%s", err)
+		return nil, lang.Refuse("%s", err)
 	}
 
 	f, id := &link.Facts{Block: e.Block(), Table: outputsTable()}, link.Text(t.ID().String())
 	for n, o := range t.Outputs {
 		r := link.Record{
-			"txid": id, "n": engine.OfInt(int64(n)), "satoshis": engine.OfInt(o.Satoshis), "script": engine.OfText(hex.EncodeToString(o.Script)),
-			"coinbase": engine.OfBool(t.IsCoinbase), "height": link.Number(e.Height),
+			"txid": id, "n": lang.OfInt(int64(n)), "satoshis": lang.OfInt(o.Satoshis), "script": lang.OfText(hex.EncodeToString(o.Script)),
+			"coinbase": lang.OfBool(t.IsCoinbase), "height": link.Number(e.Height),
 		}
 		if data := o.Data(); data != nil {
-			r["data"] = engine.OfBytes(string(data))
+			r["data"] = lang.OfBytes(string(data))
 		}
 		f.Rows = append(f.Rows, link.Row{Key: r.Values(f.Table.Key), Values: r})
 	}
@@ -208,7 +208,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 		r.Bytes(0)
 	}
 	if r.End() != nil || mark != proofMark {
-		return nil, engine.Refuse("this is not a proof for a link to Bitcoin")
+		return nil, lang.Refuse("this is not a proof for a link to Bitcoin")
 	}
 	return p, nil
 }

@@ -4,9 +4,9 @@ import (
 	"crypto/sha256"
 	"hash"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // namedBytes is the size from which on a value may be stored by itself in one ledger, and in its row in

@@ -10,7 +10,7 @@ package handover
 
 import (
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/relation"
 	"aergo/repo/object"
@@ -60,7 +60,7 @@ func (h *Handover) write(c *builtin.Call) error {
 	if err != nil {
 		return err
 	}
-	return c.Emit("rows_"+h.State, []engine.Value{link.Text(h.Table), link.Text(h.Link), link.Number(h.Rows)})
+	return c.Emit("rows_"+h.State, []lang.Value{link.Text(h.Table), link.Text(h.Link), link.Number(h.Rows)})
 }
 
 // Part returns the functions of handovers. Their table is made by the first of them, so that other ledgers do
@@ -76,11 +76,11 @@ func Part(kinds link.Kinds) builtin.Part {
 			"table text", "link text", "proof bytes"),
 	}
 
-	table := &engine.Table{Name: Table, Key: []string{"table_name", "link"}, Columns: link.Columns(
+	table := &lang.Table{Name: Table, Key: []string{"table_name", "link"}, Columns: link.Columns(
 		"table_name text", "link text", "state text", "condition text", "row_count integer", "digest text", "lineage text", "block text",
 	)}
 	for i := range functions {
-		functions[i].Defines = func([]engine.Value) []*engine.Table { return []*engine.Table{table} }
+		functions[i].Defines = func([]lang.Value) []*lang.Table { return []*lang.Table{table} }
 	}
 	functions[0].HandsOver = true
 	return builtin.Part{Functions: functions}
@@ -90,22 +90,22 @@ type part struct{ kinds link.Kinds }
 
 // begin returns the table that a call names. It refuses all but an administrator, and a second handover of
 // that table by the same link.
-func begin(c *builtin.Call) (*engine.Table, error) {
+func begin(c *builtin.Call) (*lang.Table, error) {
 	if !c.Administers() {
-		return nil, engine.Refuse("%s can move rows between ledgers", link.OnlyAdministrators)
+		return nil, lang.Refuse("%s can move rows between ledgers", link.OnlyAdministrators)
 	}
 	had, err := link.Read(c, Table, c.Args[0], c.Args[1])
 	if err != nil {
 		return nil, err
 	}
 	if had != nil {
-		return nil, engine.Refuse("rows of %s have been %s by link %s already", c.Args[0].Text(), Of(had).State, c.Args[1].Text())
+		return nil, lang.Refuse("rows of %s have been %s by link %s already", c.Args[0].Text(), Of(had).State, c.Args[1].Text())
 	}
 	return c.Open(c.Args[0].Text())
 }
 
 // add adds a row to a digest, and pays for that.
-func add(c *builtin.Call, d *Digest, r engine.Row) error {
+func add(c *builtin.Call, d *Digest, r lang.Row) error {
 	row := r.(*relation.Row)
 	d.Add(row.Tuple, row.Table.Schema.Show(row.Data))
 	return c.Pay(stepsRow + (len(row.Tuple)+len(row.Data))/bytesPerStep)
@@ -121,12 +121,12 @@ func handOver(c *builtin.Call) error {
 		return err
 	}
 	if l.Frozen != "" || l.Lineage.IsZero() || l.Lineage == c.Lineage() {
-		return engine.Refuse("link %s is frozen, or does not lead to another repository", l.Name)
+		return lang.Refuse("link %s is frozen, or does not lead to another repository", l.Name)
 	}
 
 	var d Digest
 	condition := c.Args[2].Text()
-	err = c.HandOver(t, l.Name, condition, func(row engine.Row, leaves bool) error {
+	err = c.HandOver(t, l.Name, condition, func(row lang.Row, leaves bool) error {
 		if err := c.Pay(stepsRow + len(condition)/bytesPerStep); err != nil || !leaves {
 			return err
 		}
@@ -136,7 +136,7 @@ func handOver(c *builtin.Call) error {
 		return err
 	}
 	if d.Sum().String() != c.Args[3].Text() {
-		return engine.Refuse("the rows of %s with %s %s", t.Name, condition, HaveChanged)
+		return lang.Refuse("the rows of %s with %s %s", t.Name, condition, HaveChanged)
 	}
 
 	block, _ := object.ParseHash(c.Args[4].Text())
@@ -159,7 +159,7 @@ func (p part) proven(c *builtin.Call, state string) (Handover, error) {
 			return h, nil
 		}
 	}
-	return Handover{}, engine.Refuse("the proof does not show that %s has %s rows of %s that concern this ledger", l.Name, state, c.Args[0].Text())
+	return Handover{}, lang.Refuse("the proof does not show that %s has %s rows of %s that concern this ledger", l.Name, state, c.Args[0].Text())
 }
 
 func (p part) takeOver(c *builtin.Call) error {
@@ -173,11 +173,11 @@ func (p part) takeOver(c *builtin.Call) error {
 	}
 
 	var d Digest
-	if err := c.Rows(t, engine.Search{}, func(row engine.Row) (bool, error) { return true, add(c, &d, row) }); err != nil {
+	if err := c.Rows(t, lang.Search{}, func(row lang.Row) (bool, error) { return true, add(c, &d, row) }); err != nil {
 		return err
 	}
 	if d.Sum() != h.Digest {
-		return engine.Refuse("the %d rows of %s %s: %s has sent %d", d.Rows, t.Name, HaveChanged, h.Link, h.Rows)
+		return lang.Refuse("the %d rows of %s %s: %s has sent %d", d.Rows, t.Name, HaveChanged, h.Link, h.Rows)
 	}
 	h.State = Received
 	return h.write(c)
@@ -195,7 +195,7 @@ func (p part) confirm(c *builtin.Call) error {
 
 	h := Of(row)
 	if h.State != Sent || h.Lineage != there.Lineage || h.Digest != there.Digest {
-		return engine.Refuse("no such rows of %s have been sent to %s", there.Table, there.Link)
+		return lang.Refuse("no such rows of %s have been sent to %s", there.Table, there.Link)
 	}
 	h.State = Confirmed
 	return h.write(c)

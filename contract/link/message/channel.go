@@ -1,7 +1,7 @@
 package message
 
 import (
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 )
 
@@ -23,28 +23,28 @@ func (c call) openChannel(name string, approves bool) (*link.Link, Row, error) {
 	case err != nil:
 		return nil, nil, err
 	case l.Frozen != "":
-		return nil, nil, engine.Refuse("link %s %s: %s", name, link.IsFrozen, l.Frozen)
+		return nil, nil, lang.Refuse("link %s %s: %s", name, link.IsFrozen, l.Frozen)
 	case l.Lineage.IsZero():
-		return nil, nil, engine.Refuse("link %s has no lineage, so it cannot carry messages", name)
+		return nil, nil, lang.Refuse("link %s has no lineage, so it cannot carry messages", name)
 	}
 
 	lineage := link.Hex(l.Lineage)
 	row, err := c.get(Channels, text(name))
 	if row != nil && row.Text("lineage") != lineage.Text() {
-		err = engine.Refuse("the name %s has carried the messages of another ledger: link this one under a new name", name)
+		err = lang.Refuse("the name %s has carried the messages of another ledger: link this one under a new name", name)
 	}
 	if row != nil || err != nil {
 		return l, row, err
 	}
 
 	if l.ByKeeper && !approves {
-		return nil, nil, engine.Refuse("link %s was added by a keeper and %s", name, link.NotApproved)
+		return nil, nil, lang.Refuse("link %s was added by a keeper and %s", name, link.NotApproved)
 	}
 
 	all, err := link.ReadAll(c, Channels)
 	for _, other := range all {
 		if other["lineage"].Text() == lineage.Text() {
-			return nil, nil, engine.Refuse("the messages of that ledger already use link %s", other["link"].Text())
+			return nil, nil, lang.Refuse("the messages of that ledger already use link %s", other["link"].Text())
 		}
 	}
 	return l, Row{"link": text(name), "lineage": lineage, "sent": integer(0), "under_way": integer(0)}, err
@@ -59,5 +59,5 @@ func (c call) relay(args Row) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return args.Text("link"), c.put(Channels, row.with(Row{"relayed": engine.OfBool(args["always"].IsTrue())}))
+	return args.Text("link"), c.put(Channels, row.with(Row{"relayed": lang.OfBool(args["always"].IsTrue())}))
 }

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
 // stepsAfter is kept for what follows the function of a message.
@@ -22,7 +22,7 @@ func (c call) deliver(args Row) (string, error) {
 		return "", err
 	}
 	if facts.Table == nil || facts.Table.Name != Outbox || !facts.IsBuiltIn || len(facts.Rows) != 1 || facts.Rows[0].Values == nil {
-		return "", engine.Refuse("the proof does not show exactly one message in the outbox of %s", from.Name)
+		return "", lang.Refuse("the proof does not show exactly one message in the outbox of %s", from.Name)
 	}
 
 	sent := Row(facts.Rows[0].Values)
@@ -33,7 +33,7 @@ func (c call) deliver(args Row) (string, error) {
 	case err != nil:
 		return "", err
 	case stated != "" && stated != row.Text("id"): // the sender would look for the outcome under the one that is stated
-		return "", engine.Refuse("the message does not match its id")
+		return "", lang.Refuse("the message does not match its id")
 	case !isNew:
 		return row.Text("state"), nil
 	}
@@ -62,7 +62,7 @@ func (c call) expire(args Row) (string, error) {
 	case !isNew && state != Received:
 		return state, nil
 	case !e.IsLate(c.now()):
-		return "", engine.Refuse("the deadline of the message has not passed")
+		return "", lang.Refuse("the deadline of the message has not passed")
 	case !isNew:
 		return c.leaveHub(row, timedOut())
 	}
@@ -73,10 +73,10 @@ func (c call) expire(args Row) (string, error) {
 // for another ledger, and one whose turn has not come.
 func (c call) arrive(e *Envelope) (row Row, isNew bool, err error) {
 	if e.Target != c.lineage() {
-		return nil, false, engine.Refuse("the message is for another ledger")
+		return nil, false, lang.Refuse("the message is for another ledger")
 	}
 	if len(e.Arguments.Text()) > MaxBytes {
-		return nil, false, engine.Refuse("the arguments of a message have at most %d bytes", MaxBytes)
+		return nil, false, lang.Refuse("the arguments of a message have at most %d bytes", MaxBytes)
 	}
 	id, err := e.ID()
 	if err != nil {
@@ -92,7 +92,7 @@ func (c call) arrive(e *Envelope) (row Row, isNew bool, err error) {
 			return nil, false, err
 		}
 		if before == nil || before.Text("state") == Received {
-			return nil, false, engine.Refuse("the message was sent IN ORDER and must wait for %.12s", e.After)
+			return nil, false, lang.Refuse("the message was sent IN ORDER and must wait for %.12s", e.After)
 		}
 	}
 
@@ -105,14 +105,14 @@ func (c call) arrive(e *Envelope) (row Row, isNew bool, err error) {
 func (c call) take(e *Envelope, row Row) (string, error) {
 	// With fewer steps a relay could have the function refuse.
 	if c.Left() < Steps+stepsAfter {
-		return "", engine.Refuse("a message needs %d steps after its proof, and the call has %d left", Steps+stepsAfter, c.Left())
+		return "", lang.Refuse("a message needs %d steps after its proof, and the call has %d left", Steps+stepsAfter, c.Left())
 	}
 	caller := e.Caller(row.Text("link"))
-	if err := c.Emit("received", []engine.Value{row["id"], text(caller)}); err != nil {
+	if err := c.Emit("received", []lang.Value{row["id"], text(caller)}); err != nil {
 		return "", err
 	}
 
-	var answer engine.Value
+	var answer lang.Value
 	words, err := c.try(func() (err error) {
 		if e.Route != "" {
 			return c.enterHub(e, row)
@@ -133,18 +133,18 @@ func (c call) take(e *Envelope, row Row) (string, error) {
 }
 
 // invoke calls the function of a message, and refuses an answer that cannot go back.
-func (c call) invoke(e *Envelope, caller string) (engine.Value, error) {
+func (c call) invoke(e *Envelope, caller string) (lang.Value, error) {
 	args, err := elements(e.Arguments)
 	if err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
 	answer, err := c.run(caller, e.Contract, e.Function, args, Steps)
 	if err != nil {
 		return answer, err
 	}
 
-	if answer.Kind() == engine.File || len(answer.Text()) > MaxBytes {
-		return answer, engine.Refuse("an answer cannot be a file or exceed %d bytes", MaxBytes)
+	if answer.Kind() == lang.File || len(answer.Text()) > MaxBytes {
+		return answer, lang.Refuse("an answer cannot be a file or exceed %d bytes", MaxBytes)
 	}
 	_, err = answer.Append(nil) // which refuses a number that no row holds
 	return answer, err
@@ -161,7 +161,7 @@ func (c call) try(do func() error) (words string, err error) {
 	}
 
 	c.Revert(mark)
-	if refusal := new(engine.Refusal); errors.As(err, &refusal) {
+	if refusal := new(lang.Refusal); errors.As(err, &refusal) {
 		return cut(refusal.Words), nil
 	}
 	return "", err

@@ -6,7 +6,7 @@ import (
 	"math"
 	"strings"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 )
 
@@ -15,14 +15,14 @@ type Envelope struct {
 	Source, Target string // lineages, in hexadecimal digits
 	Number         int    // among those from the source to the target, from 1
 
-	Origin string       // the links from the source back to the ledger of the sender; empty if that is the source
-	Sender string       // the contract
-	Passed engine.Value // a list of the lineages before the source
-	Route  string       // the links from the target on; empty if the function is the target's
+	Origin string     // the links from the source back to the ledger of the sender; empty if that is the source
+	Sender string     // the contract
+	Passed lang.Value // a list of the lineages before the source
+	Route  string     // the links from the target on; empty if the function is the target's
 
 	Contract, Function string
-	Arguments          engine.Value // a list
-	Fee                int          // the most that a hub may charge
+	Arguments          lang.Value // a list
+	Fee                int        // the most that a hub may charge
 
 	Blocks     int // that each ledger on the way is given; 0 for any number
 	LastHeight int // of the last block of the target that takes it; 0 for any
@@ -38,7 +38,7 @@ const mark = "aergo/message/1"
 // field is a column of an envelope.
 type field struct {
 	name string
-	at   any // *string, *int, *bool, or *engine.Value for a list
+	at   any // *string, *int, *bool, or *lang.Value for a list
 }
 
 // fields returns the columns in the order of the encoding.
@@ -53,18 +53,18 @@ func (e *Envelope) fields() []field {
 }
 
 // get returns the content of the field, and its type as a column has it.
-func (f field) get() (v engine.Value, typ string) {
+func (f field) get() (v lang.Value, typ string) {
 	switch at := f.at.(type) {
 	case *string:
-		return engine.OfText(*at), "text"
+		return lang.OfText(*at), "text"
 	case *int:
-		return engine.OfInt(int64(*at)), "integer"
+		return lang.OfInt(int64(*at)), "integer"
 	case *bool:
-		return engine.OfBool(*at), "bool"
+		return lang.OfBool(*at), "bool"
 	}
 
-	if v = *f.at.(*engine.Value); !v.HasElements() {
-		v, _ = engine.OfList(nil) // which refuses no empty one
+	if v = *f.at.(*lang.Value); !v.HasElements() {
+		v, _ = lang.OfList(nil) // which refuses no empty one
 	}
 	return v, "list"
 }
@@ -81,7 +81,7 @@ func EnvelopeOf(r Row) Envelope {
 			*at = r.Int(f.name)
 		case *bool:
 			*at = r[f.name].IsTrue()
-		case *engine.Value:
+		case *lang.Value:
 			*at = r[f.name]
 		}
 	}
@@ -98,17 +98,17 @@ func (e *Envelope) Row() Row {
 }
 
 // Encode returns the envelope as one list. It refuses arguments that are nested too deep for that.
-func (e *Envelope) Encode() (engine.Value, error) {
-	values := []engine.Value{engine.OfText(mark)}
+func (e *Envelope) Encode() (lang.Value, error) {
+	values := []lang.Value{lang.OfText(mark)}
 	for _, f := range e.fields() {
 		v, _ := f.get()
 		values = append(values, v)
 	}
-	return engine.OfList(values)
+	return lang.OfList(values)
 }
 
 // decode reads what Encode returns, and refuses anything else.
-func decode(list engine.Value) (Envelope, error) {
+func decode(list lang.Value) (Envelope, error) {
 	values, err := elements(list)
 	if err != nil {
 		return Envelope{}, err
@@ -122,7 +122,7 @@ func decode(list engine.Value) (Envelope, error) {
 	}
 	e := EnvelopeOf(r)
 	if again, err := e.Encode(); err != nil || again.Text() != list.Text() {
-		return Envelope{}, engine.Refuse("this is not a message envelope")
+		return Envelope{}, lang.Refuse("this is not a message envelope")
 	}
 	return e, nil
 }
@@ -162,11 +162,11 @@ func firstOf(path string) (first, rest string) {
 }
 
 // elements returns those of a list; none of anything else.
-func elements(list engine.Value) (all []engine.Value, err error) {
+func elements(list lang.Value) (all []lang.Value, err error) {
 	if !list.HasElements() {
 		return nil, nil
 	}
-	err = list.Elements(0, func(v engine.Value) (bool, error) {
+	err = list.Elements(0, func(v lang.Value) (bool, error) {
 		all = append(all, v)
 		return true, nil
 	})

@@ -4,16 +4,16 @@ import (
 	"encoding/hex"
 	"testing"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
+	"aergo/table/value"
 )
 
 func sample(t *testing.T) *Envelope {
-	passed, err := engine.OfList([]engine.Value{text("cc")})
+	passed, err := lang.OfList([]lang.Value{text("cc")})
 	must.Do(t, err)
-	args, err := engine.OfList([]engine.Value{integer(7), engine.OfBytes("\x00\xff")})
+	args, err := lang.OfList([]lang.Value{integer(7), lang.OfBytes("\x00\xff")})
 	must.Do(t, err)
 	return &Envelope{
 		Source: "aa", Target: "bb", Number: 3, Origin: "shop", Sender: "orders", Passed: passed, Route: "acme",
@@ -58,7 +58,7 @@ func TestEveryBitCounts(t *testing.T) {
 		if value.Check(flipped) != nil {
 			continue // no call has it as an argument
 		}
-		v, err := engine.Of(flipped)
+		v, err := lang.Of(flipped)
 		if err != nil {
 			continue
 		}

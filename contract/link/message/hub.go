@@ -1,6 +1,6 @@
 package message
 
-import "aergo/contract/engine"
+import "aergo/contract/lang"
 
 // Hub is the contract that decides about messages for other ledgers. A ledger without it forwards none.
 //
@@ -40,7 +40,7 @@ func (c call) forward(args Row) (string, error) {
 	}
 	e := EnvelopeOf(row)
 	if e.IsLate(c.now()) {
-		return "", engine.Refuse("the deadline of the message has passed")
+		return "", lang.Refuse("the deadline of the message has passed")
 	}
 	if err := c.put(Inbox, row.with(Row{"state": text(Forwarded)})); err != nil {
 		return "", err
@@ -50,7 +50,7 @@ func (c call) forward(args Row) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if e.Passed, err = engine.OfList(append(passed, text(e.Source))); err != nil {
+	if e.Passed, err = lang.OfList(append(passed, text(e.Source))); err != nil {
 		return "", err
 	}
 	e.Origin = Path(row.Text("link"), e.Origin)
@@ -73,7 +73,7 @@ func (c call) held(args Row) (Row, error) {
 		return nil, err
 	}
 	if caller.Text() != contractPrefix+Hub {
-		return nil, engine.Refuse("only the contract %s can forward or reject messages", Hub)
+		return nil, lang.Refuse("only the contract %s can forward or reject messages", Hub)
 	}
 
 	row, err := c.get(Inbox, args["id"])
@@ -81,7 +81,7 @@ func (c call) held(args Row) (Row, error) {
 		return nil, err
 	}
 	if row.Text("state") != Received {
-		return nil, engine.Refuse("message %.12s is not waiting for a decision", args.Text("id"))
+		return nil, lang.Refuse("message %.12s is not waiting for a decision", args.Text("id"))
 	}
 	if args.Text("decider") != "" {
 		row["decider"] = text(cut(args.Text("decider")))

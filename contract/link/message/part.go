@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 )
 
@@ -34,15 +34,15 @@ const (
 func Part(kinds link.Kinds) builtin.Part {
 	all := []string{Channels, Inbox, Outbox, Sent}
 	function := func(name, parameters, comment string, byContracts bool, run func(call, Row) (string, error)) builtin.Function {
-		f := engine.Function{
+		f := lang.Function{
 			Name: name, Parameters: columns(parameters), Returns: "text", Comment: comment,
 			Reentrant: byContracts, Writes: all, Tells: true, CallsAny: !byContracts,
 		}
-		return builtin.Function{Function: f, Run: func(c *builtin.Call) (engine.Value, error) {
+		return builtin.Function{Function: f, Run: func(c *builtin.Call) (lang.Value, error) {
 			// From inside a contract, a relay could have the function find that one running, or the calls
 			// nested too deep.
 			if !byContracts && c.Depth > 0 {
-				return engine.Value{}, engine.Refuse("only a transaction can call %s", name)
+				return lang.Value{}, lang.Refuse("only a transaction can call %s", name)
 			}
 
 			args := Row{}
@@ -89,7 +89,7 @@ func (c call) lineage() string {
 }
 
 // run calls a function for a caller, and pays for it.
-func (c call) run(caller, contract, function string, args []engine.Value, limit int) (engine.Value, error) {
+func (c call) run(caller, contract, function string, args []lang.Value, limit int) (lang.Value, error) {
 	answer, steps, err := c.CallAs(caller, contract, function, args, limit)
 	if unpaid := c.Pay(min(steps, limit)); err == nil {
 		err = unpaid
@@ -98,7 +98,7 @@ func (c call) run(caller, contract, function string, args []engine.Value, limit 
 }
 
 // callBack calls a function of a contract in its own name, so that the function may be private.
-func (c call) callBack(contract, function string, limit int, args ...engine.Value) error {
+func (c call) callBack(contract, function string, limit int, args ...lang.Value) error {
 	_, err := c.run(contractPrefix+contract, contract, function, args, limit)
 	return err
 }

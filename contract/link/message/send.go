@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
 const dayMillis = 24 * 60 * 60 * 1000
@@ -18,7 +18,7 @@ func (c call) send(args Row) (string, error) {
 	}
 	sender, isContract := strings.CutPrefix(caller.Text(), contractPrefix)
 	if !isContract {
-		return "", engine.Refuse("only a contract can send messages")
+		return "", lang.Refuse("only a contract can send messages")
 	}
 	if err := checkSending(args); err != nil {
 		return "", err
@@ -39,14 +39,14 @@ func (c call) send(args Row) (string, error) {
 func checkSending(args Row) error {
 	for _, what := range [...]string{"route", "contract", "function"} {
 		if n := len(args.Text(what)); n == 0 || n > maxNameBytes {
-			return engine.Refuse("the %s of a message has 1 to %d bytes", what, maxNameBytes)
+			return lang.Refuse("the %s of a message has 1 to %d bytes", what, maxNameBytes)
 		}
 	}
 	if links := strings.Split(args.Text("route"), "/"); len(links) > MaxHops || slices.Contains(links, "") {
-		return engine.Refuse("a route must be 1 to %d link names separated by slashes, not %s", MaxHops, args["route"])
+		return lang.Refuse("a route must be 1 to %d link names separated by slashes, not %s", MaxHops, args["route"])
 	}
 	if _, ok := args["fee"].Int(0, math.MaxInt); !ok {
-		return engine.Refuse("a fee must be a whole number of 0 or more, not %.40s", args["fee"])
+		return lang.Refuse("a fee must be a whole number of 0 or more, not %.40s", args["fee"])
 	}
 
 	for _, what := range [...]string{"arguments", "on_answer", "on_refusal", "on_timeout"} {
@@ -55,20 +55,20 @@ func checkSending(args Row) error {
 		case err != nil:
 			return err
 		case len(args[what].Text()) > MaxBytes:
-			return engine.Refuse("the arguments of a message, and those of each handler, have at most %d bytes", MaxBytes)
-		case what != "arguments" && args[what].Kind() != engine.Null && (len(values) == 0 || values[0].Kind() != engine.Text):
-			return engine.Refuse("%s must be NULL, or a list of a function's name and its arguments", what)
+			return lang.Refuse("the arguments of a message, and those of each handler, have at most %d bytes", MaxBytes)
+		case what != "arguments" && args[what].Kind() != lang.Null && (len(values) == 0 || values[0].Kind() != lang.Text):
+			return lang.Refuse("%s must be NULL, or a list of a function's name and its arguments", what)
 		}
 	}
 	return nil
 }
 
 // deadline returns how many blocks a message is given, 0 for any number, and its last time.
-func deadline(now int, within engine.Value, unit string) (blocks, lastTime int, err error) {
+func deadline(now int, within lang.Value, unit string) (blocks, lastTime int, err error) {
 	if unit == "blocks" {
 		blocks, ok := within.Int(1, math.MaxInt32)
 		if !ok {
-			return 0, 0, engine.Refuse("a deadline must be 1 to %d blocks, not %.40s", math.MaxInt32, within)
+			return 0, 0, lang.Refuse("a deadline must be 1 to %d blocks, not %.40s", math.MaxInt32, within)
 		}
 		// A target that rests never reaches the height, so there is a time as well. That it is the end of a
 		// day lets a merge that runs the call again come to the same message, as a rule.
@@ -77,11 +77,11 @@ func deadline(now int, within engine.Value, unit string) (blocks, lastTime int, 
 
 	millis := map[string]int{"seconds": 1000, "minutes": 60_000, "hours": 3_600_000, "days": dayMillis}[unit]
 	if millis == 0 {
-		return 0, 0, engine.Refuse("a deadline must be in blocks, seconds, minutes, hours or days")
+		return 0, 0, lang.Refuse("a deadline must be in blocks, seconds, minutes, hours or days")
 	}
 	n, ok := within.Int(1, MaxDays*dayMillis/millis)
 	if !ok {
-		return 0, 0, engine.Refuse("a deadline must be 1 to %d %s, not %.40s", MaxDays*dayMillis/millis, unit, within)
+		return 0, 0, lang.Refuse("a deadline must be 1 to %d %s, not %.40s", MaxDays*dayMillis/millis, unit, within)
 	}
 	return 0, now + n*millis, nil
 }
@@ -99,12 +99,12 @@ func (c call) post(e Envelope, more Row) (string, error) {
 	switch {
 	case err != nil:
 		return "", err
-	case target == c.lineage() || slices.ContainsFunc(passed, func(v engine.Value) bool { return v.Text() == target }):
-		return "", engine.Refuse("link %s leads to a ledger that the message has already passed through", name)
+	case target == c.lineage() || slices.ContainsFunc(passed, func(v lang.Value) bool { return v.Text() == target }):
+		return "", lang.Refuse("link %s leads to a ledger that the message has already passed through", name)
 	case len(passed) >= MaxHops:
-		return "", engine.Refuse("a message makes at most %d hops", MaxHops)
+		return "", lang.Refuse("a message makes at most %d hops", MaxHops)
 	case channel.Int("under_way") >= MaxUnderWay:
-		return "", engine.Refuse("%d messages to %s are under way, which is the limit for a link", MaxUnderWay, name)
+		return "", lang.Refuse("%d messages to %s are under way, which is the limit for a link", MaxUnderWay, name)
 	}
 
 	e.Source, e.Target, e.Route, e.Number = c.lineage(), target, rest, channel.Int("sent")+1
@@ -126,7 +126,7 @@ func (c call) post(e Envelope, more Row) (string, error) {
 	if err := c.put(Channels, channel.with(Row{"sent": integer(e.Number), "under_way": integer(channel.Int("under_way") + 1)})); err != nil {
 		return "", err
 	}
-	return id, c.Emit("sent", []engine.Value{text(id), text(name), integer(e.Number)})
+	return id, c.Emit("sent", []lang.Value{text(id), text(name), integer(e.Number)})
 }
 
 // predecessor returns the id of the message that one has to wait for: the last one in order of the same
@@ -140,13 +140,13 @@ func (c call) predecessor(name string, e *Envelope) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	search := engine.Search{Key: []engine.Value{text(name)}, Order: []engine.Sorting{{Column: t.Place("number"), Descending: true}}}
+	search := lang.Search{Key: []lang.Value{text(name)}, Order: []lang.Sorting{{Column: t.Place("number"), Descending: true}}}
 	for _, column := range [...]string{"in_order", "origin", "sender"} {
-		search.Where = append(search.Where, engine.Condition{Column: t.Place(column), Value: e.Row()[column]})
+		search.Where = append(search.Where, lang.Condition{Column: t.Place(column), Value: e.Row()[column]})
 	}
 
-	var id engine.Value
-	err = c.Rows(t, search, func(row engine.Row) (more bool, err error) {
+	var id lang.Value
+	err = c.Rows(t, search, func(row lang.Row) (more bool, err error) {
 		id, err = row.Value(t.Place("id"))
 		return false, err
 	})

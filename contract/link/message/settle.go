@@ -3,7 +3,7 @@ package message
 import (
 	"errors"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 )
 
@@ -34,9 +34,9 @@ func (c call) settle(args Row) (string, error) {
 	case there == nil && e.IsOver(facts.Block):
 		return c.end(row, timedOut().with(Row{"place": row["link"]}))
 	case there == nil:
-		return "", engine.Refuse("%s may still take the message", to.Name)
+		return "", lang.Refuse("%s may still take the message", to.Name)
 	case !HasEnded(Row(there).Text("state")):
-		return "", engine.Refuse("%s has received the message but has no outcome yet", to.Name)
+		return "", lang.Refuse("%s has received the message but has no outcome yet", to.Name)
 	}
 	return c.end(row, outcomeOf(Row(there), to.Name))
 }
@@ -50,7 +50,7 @@ func outcomeOf(there Row, name string) Row {
 
 	if there.Text("state") != Answered {
 		outcome["words"] = text(cut(there.Text("words")))
-	} else if answer := there["answer"]; answer.Kind() != engine.File && len(answer.Text()) <= MaxBytes {
+	} else if answer := there["answer"]; answer.Kind() != lang.File && len(answer.Text()) <= MaxBytes {
 		outcome["answer"] = answer
 	}
 	return outcome
@@ -60,21 +60,21 @@ func outcomeOf(there Row, name string) Row {
 // that.
 func (c call) giveUp(args Row) (string, error) {
 	if !c.Administers() {
-		return "", engine.Refuse("only an administrator can give up a message")
+		return "", lang.Refuse("only an administrator can give up a message")
 	}
 	row, err := c.get(Outbox, args["link"], args["number"])
 	if err != nil {
 		return "", err
 	}
 	if row == nil {
-		return "", engine.Refuse("no message %s to %.80s is under way", args["number"], args.Text("link"))
+		return "", lang.Refuse("no message %s to %.80s is under way", args["number"], args.Text("link"))
 	}
 
 	_, _, err = c.channel(row.Text("link"))
 	if err == nil {
-		return "", engine.Refuse("link %s is neither frozen nor gone, so a proof can end the message", row.Text("link"))
+		return "", lang.Refuse("link %s is neither frozen nor gone, so a proof can end the message", row.Text("link"))
 	}
-	if !errors.As(err, new(*engine.Refusal)) {
+	if !errors.As(err, new(*lang.Refusal)) {
 		return "", err
 	}
 	decider, err := c.Caller()
@@ -107,7 +107,7 @@ func (c call) end(row, outcome Row) (string, error) {
 	if err := c.put(Channels, channel.with(Row{"under_way": integer(channel.Int("under_way") - 1)})); err != nil {
 		return "", err
 	}
-	if err := c.Emit("ended", []engine.Value{row["id"], outcome["state"]}); err != nil {
+	if err := c.Emit("ended", []lang.Value{row["id"], outcome["state"]}); err != nil {
 		return "", err
 	}
 
@@ -127,7 +127,7 @@ func (c call) handle(row, outcome Row) error {
 	switch state := outcome.Text("state"); {
 	case state == Answered:
 		handler, last = row["on_answer"], outcome["answer"]
-	case state == Refused && row["on_refusal"].Kind() != engine.Null:
+	case state == Refused && row["on_refusal"].Kind() != lang.Null:
 		handler = row["on_refusal"]
 	}
 	parts, err := elements(handler)
@@ -137,7 +137,7 @@ func (c call) handle(row, outcome Row) error {
 
 	sender, function := row.Text("sender"), parts[0].Text()
 	err = c.callBack(sender, function, c.Left(), append(parts[1:], last)...)
-	if refusal := new(engine.Refusal); errors.As(err, &refusal) {
+	if refusal := new(lang.Refusal); errors.As(err, &refusal) {
 		refusal.Words = "the handler " + sender + "." + function + " refuses: " + refusal.Words
 	}
 	return err

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 )
 
@@ -34,17 +34,17 @@ func HasEnded(state string) bool {
 	return slices.Contains([]string{Answered, Refused, TimedOut, GivenUp}, state)
 }
 
-func tables() []*engine.Table {
-	var envelope []engine.Column
+func tables() []*lang.Table {
+	var envelope []lang.Column
 	for _, f := range new(Envelope).fields() {
 		_, typ := f.get()
-		envelope = append(envelope, engine.Column{Name: f.name, Type: typ})
+		envelope = append(envelope, lang.Column{Name: f.name, Type: typ})
 	}
 	names := columns("id text, link text")
 	outcome := columns("state text, answer any, words text, place text, decider text, carrier text, ended_at integer")
 	sending := columns("sent_at integer, forwards text, on_answer list, on_refusal list, on_timeout list")
 
-	return []*engine.Table{
+	return []*lang.Table{
 		{Name: Outbox, Key: []string{"link", "number"}, Columns: slices.Concat(names, envelope, sending)},
 		{Name: Sent, Key: []string{"link", "number"}, Columns: slices.Concat(names, outcome, envelope, sending)},
 		{Name: Inbox, Key: []string{"id"}, Columns: slices.Concat(names, outcome, envelope, columns("received_at integer"))},
@@ -53,14 +53,14 @@ func tables() []*engine.Table {
 }
 
 // columns reads names with their types.
-func columns(list string) []engine.Column { return link.Columns(strings.Split(list, ", ")...) }
+func columns(list string) []lang.Column { return link.Columns(strings.Split(list, ", ")...) }
 
 // Row is a row by the names of its columns; nil for none.
 type Row link.Record
 
 // Text returns the text in a column, and the empty one for anything else.
 func (r Row) Text(column string) string {
-	if r[column].Kind() != engine.Text {
+	if r[column].Kind() != lang.Text {
 		return ""
 	}
 	return r[column].Text()
@@ -87,7 +87,7 @@ type call struct {
 	kinds link.Kinds
 }
 
-func (c call) get(table string, key ...engine.Value) (Row, error) {
+func (c call) get(table string, key ...lang.Value) (Row, error) {
 	r, err := link.Read(c, table, key...)
 	return Row(r), err
 }
@@ -99,7 +99,7 @@ func (c call) put(table string, r Row) error {
 		return err
 	}
 
-	values, size := make([]engine.Value, len(t.Columns)), 0
+	values, size := make([]lang.Value, len(t.Columns)), 0
 	for i, column := range t.Columns {
 		values[i] = r[column.Name]
 		size += len(values[i].Text())
@@ -112,6 +112,6 @@ func (c call) put(table string, r Row) error {
 
 const bytesPerStep = 64
 
-func text(s string) engine.Value { return engine.OfText(s) }
+func text(s string) lang.Value { return lang.OfText(s) }
 
-func integer(n int) engine.Value { return engine.OfInt(int64(n)) }
+func integer(n int) lang.Value { return lang.OfInt(int64(n)) }

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/repo/object"
 )
@@ -47,7 +47,7 @@ func Routes(trust string) (all []Route, err error) {
 		r := Route{Links: strings.Split(names, "/")}
 		r.SinceMillis, _ = strconv.ParseUint(since, 10, 64) // which CheckTrust writes
 		if len(r.Links) < 2 || len(r.Links) > MaxHops {
-			return nil, engine.Refuse("a route has 2 to %d links, and %s has %d", MaxHops, names, len(r.Links))
+			return nil, lang.Refuse("a route has 2 to %d links, and %s has %d", MaxHops, names, len(r.Links))
 		}
 		for _, name := range r.Links {
 			if err := link.CheckName(name); err != nil {
@@ -57,7 +57,7 @@ func Routes(trust string) (all []Route, err error) {
 		all = append(all, r)
 	}
 	if len(all) == 0 || len(all) > MaxRoutes {
-		return nil, engine.Refuse("a link has 1 to %d routes", MaxRoutes)
+		return nil, lang.Refuse("a link has 1 to %d routes", MaxRoutes)
 	}
 	return all, nil
 }
@@ -72,7 +72,7 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 		return err
 	}
 	if l.Lineage.IsZero() || l.Branch == "" {
-		return engine.Refuse("a link to a repository needs a lineage and a branch")
+		return lang.Refuse("a link to a repository needs a lineage and a branch")
 	}
 
 	texts := make([]string, len(routes))
@@ -92,13 +92,13 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 func firstOf(c *builtin.Call, r Route) (*link.Link, error) {
 	first, err := link.Get(c, r.Links[0])
 	if err == nil && first.Kind == Name {
-		err = engine.Refuse("route %s begins with a link that itself goes via other links", r)
+		err = lang.Refuse("route %s begins with a link that itself goes via other links", r)
 	}
 	return first, err
 }
 
 // Table implements link.Kind.
-func (Kind) Table(proof []byte) *engine.Table {
+func (Kind) Table(proof []byte) *lang.Table {
 	p, err := DecodeProof(proof)
 	if err != nil {
 		return nil
@@ -120,7 +120,7 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 		return nil, err
 	}
 	if f.TimeMillis < r.SinceMillis {
-		return nil, engine.Refuse("block %d of %s is from before link %s was added or resumed", f.Height, r.Links[0], l.Name)
+		return nil, lang.Refuse("block %d of %s is from before link %s was added or resumed", f.Height, r.Links[0], l.Name)
 	}
 
 	var next *link.Link
@@ -132,15 +132,15 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 			return nil, err
 		}
 		if f.ID != next.ID && i < len(r.Links)-1 {
-			return nil, engine.Refuse("the proof is not about the block of %s that %s has followed", next.Name, r.Links[i-1])
+			return nil, lang.Refuse("the proof is not about the block of %s that %s has followed", next.Name, r.Links[i-1])
 		}
 	}
 
 	switch {
 	case next.Lineage != l.Lineage || next.Branch != l.Branch:
-		return nil, engine.Refuse("route %s does not lead to the ledger of link %s", r, l.Name)
+		return nil, lang.Refuse("route %s does not lead to the ledger of link %s", r, l.Name)
 	case f.ID != l.ID && next.Height-f.Height < l.Depth:
-		return nil, engine.Refuse("link %s accepts a block only after %d more have followed it", l.Name, l.Depth)
+		return nil, lang.Refuse("link %s accepts a block only after %d more have followed it", l.Name, l.Depth)
 	}
 	f.Contradiction = l.Against(f.Block)
 	return f, nil
@@ -158,14 +158,14 @@ func routeOf(l *link.Link, proof []byte) (*Proof, Route, error) {
 			return p, routes[at], nil
 		}
 	}
-	return nil, Route{}, engine.Refuse("this is not a proof for link %s", l.Name)
+	return nil, Route{}, lang.Refuse("this is not a proof for link %s", l.Name)
 }
 
 // linkIn returns a link of the ledger that some facts are about.
 func linkIn(f *link.Facts, ledger, name string) (*link.Link, error) {
-	row, err := f.Row(link.Table, engine.OfText(name))
+	row, err := f.Row(link.Table, lang.OfText(name))
 	if err == nil && (row == nil || !f.IsBuiltIn) {
-		err = engine.Refuse("%s has no link %s", ledger, name)
+		err = lang.Refuse("%s has no link %s", ledger, name)
 	}
 	return link.Of(row), err
 }
@@ -174,7 +174,7 @@ func linkIn(f *link.Facts, ledger, name string) (*link.Link, error) {
 func open(l *link.Link, proof []byte) (*link.Facts, error) {
 	p, err := link.DecodeProof(proof)
 	if err != nil || len(p.Headers) == 0 || object.Sum(p.Headers[0]) != l.ID {
-		return nil, engine.Refuse("%s is followed up to height %d, and the proof does not begin there", l.Name, l.Height)
+		return nil, lang.Refuse("%s is followed up to height %d, and the proof does not begin there", l.Name, l.Height)
 	}
 	_, last, err := link.Descend(p.Headers, l.Lineage)
 	if err != nil {

@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
-	"aergo/contract/value"
 	"aergo/repo/object"
+	"aergo/table/value"
 )
 
 // DatabaseKind is the name of the kind Database.
@@ -25,16 +25,16 @@ func (Database) CheckTrust(c *builtin.Call, l *link.Link) error {
 	case err != nil:
 		return err
 	case !t.NeedsWitnesses():
-		return engine.Refuse("a link to a database needs witnesses")
+		return lang.Refuse("a link to a database needs witnesses")
 	case l.Depth > 0:
-		return engine.Refuse("a database has no blocks to wait for; its link can wait for a time")
+		return lang.Refuse("a database has no blocks to wait for; its link can wait for a time")
 	}
 	l.Trust = t.String()
 	return nil
 }
 
 // Table implements link.Kind.
-func (Database) Table(proof []byte) *engine.Table {
+func (Database) Table(proof []byte) *lang.Table {
 	s, err := DecodeStatement(proof)
 	if err != nil {
 		return nil
@@ -69,7 +69,7 @@ func (Database) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts,
 
 	// Nothing keeps a database from taking a message later. So that one has timed out has to be a row, too.
 	if rows.Table.Name == inbox && slices.ContainsFunc(rows.Rows, func(r link.Row) bool { return r.Values == nil }) {
-		return nil, engine.Refuse("a database cannot prove that a message is missing from its inbox")
+		return nil, lang.Refuse("a database cannot prove that a message is missing from its inbox")
 	}
 	return &link.Facts{
 		Block: link.Block{Height: s.Number, ID: s.ID(), TimeMillis: s.TimeMillis},
@@ -85,7 +85,7 @@ const (
 
 // Rows says what a table has for some keys.
 type Rows struct {
-	Table *engine.Table
+	Table *lang.Table
 	Rows  []link.Row
 }
 
@@ -120,7 +120,7 @@ func (r *Rows) Encode() ([]byte, error) {
 	return b, nil
 }
 
-func namesOf(t *engine.Table) (names []string) {
+func namesOf(t *lang.Table) (names []string) {
 	for _, c := range t.Columns {
 		names = append(names, c.Name)
 	}
@@ -136,15 +136,15 @@ func DecodeRows(body []byte) (*Rows, error) {
 		out.Rows = append(out.Rows, readRow(r, out.Table))
 	}
 	if r.End() != nil {
-		return nil, engine.Refuse("the statement has no rows of a table")
+		return nil, lang.Refuse("the statement has no rows of a table")
 	}
 	return out, nil
 }
 
-func readTable(r *object.Reader) *engine.Table {
-	t := &engine.Table{Name: r.Text(value.MaxNameBytes)}
+func readTable(r *object.Reader) *lang.Table {
+	t := &lang.Table{Name: r.Text(value.MaxNameBytes)}
 	for range r.Array(2*maxColumns) / 2 {
-		c := engine.Column{Name: r.Text(value.MaxNameBytes), Type: r.Text(value.MaxNameBytes)}
+		c := lang.Column{Name: r.Text(value.MaxNameBytes), Type: r.Text(value.MaxNameBytes)}
 		if t.Place(c.Name) >= 0 || !slices.Contains(strings.Fields("text integer decimal bool bytes list any"), c.Type) {
 			r.Fail("a column is there twice, or has no type")
 		}
@@ -165,13 +165,13 @@ func readTable(r *object.Reader) *engine.Table {
 }
 
 // readRow reads a key, and behind it a value for each column if there is such a row.
-func readRow(r *object.Reader, t *engine.Table) link.Row {
-	values := make([]engine.Value, r.Array(len(t.Key)+len(t.Columns)))
+func readRow(r *object.Reader, t *lang.Table) link.Row {
+	values := make([]lang.Value, r.Array(len(t.Key)+len(t.Columns)))
 	for i := range values {
 		enc := r.Bytes(MaxBodyBytes)
 		err := value.Check(enc)
 		if err == nil {
-			values[i], err = engine.Of(enc)
+			values[i], err = lang.Of(enc)
 		}
 		if err != nil {
 			r.Fail("a row has an invalid value")
@@ -189,7 +189,7 @@ func readRow(r *object.Reader, t *engine.Table) link.Row {
 	for i, c := range t.Columns {
 		row.Values[c.Name] = values[len(t.Key)+i]
 	}
-	if engine.CompareAll(row.Key, row.Values.Values(t.Key)) != 0 {
+	if lang.CompareAll(row.Key, row.Values.Values(t.Key)) != 0 {
 		r.Fail("a row has another key")
 	}
 	return row

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -55,7 +55,7 @@ func DecodeStatement(data []byte) (*Statement, error) {
 		Body: r.Bytes(MaxBodyBytes),
 	}
 	if r.End() != nil || mark != statementMark {
-		return nil, engine.Refuse("this is not a witness statement")
+		return nil, lang.Refuse("this is not a witness statement")
 	}
 	return s, nil
 }
@@ -104,8 +104,8 @@ type Ballot struct {
 	Votes        []Vote // the proposal first
 }
 
-func ballotTable(name string) *engine.Table {
-	return &engine.Table{Name: name, Key: []string{"link", "id"}, Columns: link.Columns(
+func ballotTable(name string) *lang.Table {
+	return &lang.Table{Name: name, Key: []string{"link", "id"}, Columns: link.Columns(
 		"link text", "id text", "number integer", "state text", "opened integer", "proposer text",
 		"witnesses text", "votes text", "statement bytes",
 	)}
@@ -120,7 +120,7 @@ func BallotOf(r link.Record) (*Ballot, error) {
 
 	b := &Ballot{Statement: s, State: r["state"].Text(), OpenedMillis: r.Number("opened")}
 	if json.Unmarshal([]byte(r["witnesses"].Text()), &b.Witnesses) != nil || json.Unmarshal([]byte(r["votes"].Text()), &b.Votes) != nil {
-		return nil, engine.Refuse("the stored statement is malformed")
+		return nil, lang.Refuse("the stored statement is malformed")
 	}
 	return b, nil
 }
@@ -135,7 +135,7 @@ func (b *Ballot) write(c *builtin.Call) error {
 		}
 	}
 	return link.Write(c, table, link.Text(b.Link), id, link.Number(b.Number), link.Text(b.State), link.Number(b.OpenedMillis),
-		link.Text(b.Votes[0].Key.String()), link.Text(asJSON(b.Witnesses)), link.Text(asJSON(b.Votes)), engine.OfBytes(string(b.Encode())))
+		link.Text(b.Votes[0].Key.String()), link.Text(asJSON(b.Witnesses)), link.Text(asJSON(b.Votes)), lang.OfBytes(string(b.Encode())))
 }
 
 // Said returns the keys that have signed a word, but for some that do not count.

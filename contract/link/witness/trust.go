@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/repo/key"
 )
@@ -93,7 +93,7 @@ const maxTrustBytes = 32 << 10
 func TrustOf(l *link.Link) (*Trust, error) {
 	t := &Trust{}
 	if len(l.Trust) > maxTrustBytes || json.Unmarshal([]byte(l.Trust), t) != nil || t.String() != l.Trust {
-		return nil, engine.Refuse("link %s has no witnesses", l.Name)
+		return nil, lang.Refuse("link %s has no witnesses", l.Name)
 	}
 	return t, nil
 }
@@ -123,10 +123,10 @@ func (p Panel) settle(c *builtin.Call) error {
 	}
 	for i, w := range p {
 		if w.Key.IsZero() {
-			return engine.Refuse("witness %.80s is neither in the Directory nor a key", w.Name)
+			return lang.Refuse("witness %.80s is neither in the Directory nor a key", w.Name)
 		}
 		if p[:i].Has(w.Key) {
-			return engine.Refuse("witness %.80s is named twice", w.Name)
+			return lang.Refuse("witness %.80s is named twice", w.Name)
 		}
 	}
 	return nil
@@ -136,12 +136,12 @@ func (p Panel) settle(c *builtin.Call) error {
 func (p Panel) resolve(c *builtin.Call) error {
 	const maxNameBytes, maxWeightBits = 128, 256
 	if len(p) > MaxWitnesses {
-		return engine.Refuse("a link has at most %d witnesses", MaxWitnesses)
+		return lang.Refuse("a link has at most %d witnesses", MaxWitnesses)
 	}
 
 	for i, w := range p {
 		if len(w.Name) > maxNameBytes || w.Weight == nil || w.Weight.Sign() <= 0 || w.Weight.BitLen() > maxWeightBits {
-			return engine.Refuse("a witness has a name of up to %d bytes, and a whole weight above zero", maxNameBytes)
+			return lang.Refuse("a witness has a name of up to %d bytes, and a whole weight above zero", maxNameBytes)
 		}
 		if !w.Key.IsZero() {
 			continue
@@ -157,18 +157,18 @@ func (p Panel) resolve(c *builtin.Call) error {
 }
 
 // panelOf reads a list of witnesses, each a list of a name and a weight.
-func panelOf(list engine.Value) (p Panel, err error) {
-	malformed := engine.Refuse("witnesses must be a list like [['ada', 2], ['ben', 1]]")
+func panelOf(list lang.Value) (p Panel, err error) {
+	malformed := lang.Refuse("witnesses must be a list like [['ada', 2], ['ben', 1]]")
 	if !list.HasElements() {
 		return nil, malformed
 	}
 
-	err = list.Elements(0, func(pair engine.Value) (bool, error) {
-		var parts []engine.Value
+	err = list.Elements(0, func(pair lang.Value) (bool, error) {
+		var parts []lang.Value
 		if pair.HasElements() && pair.Len() == 2 {
-			_ = pair.Elements(0, func(v engine.Value) (bool, error) { parts = append(parts, v); return true, nil })
+			_ = pair.Elements(0, func(v lang.Value) (bool, error) { parts = append(parts, v); return true, nil })
 		}
-		if len(parts) != 2 || parts[0].Kind() != engine.Text {
+		if len(parts) != 2 || parts[0].Kind() != lang.Text {
 			return false, malformed
 		}
 		weight, isWhole := parts[1].Whole()
@@ -187,7 +187,7 @@ func (t *Trust) refresh(c *builtin.Call, name string) error {
 		return nil
 	}
 
-	answer, steps, err := c.Call(t.Registry, "witnesses", []engine.Value{link.Text(name)}, min(c.Left(), registrySteps))
+	answer, steps, err := c.Call(t.Registry, "witnesses", []lang.Value{link.Text(name)}, min(c.Left(), registrySteps))
 	if err != nil {
 		return err
 	}
@@ -210,7 +210,7 @@ func current(c *builtin.Call, name string) (*link.Link, *Trust, error) {
 		return nil, nil, err
 	}
 	if l.Frozen != "" {
-		return nil, nil, engine.Refuse("link %s %s: %s", name, link.IsFrozen, l.Frozen)
+		return nil, nil, lang.Refuse("link %s %s: %s", name, link.IsFrozen, l.Frozen)
 	}
 
 	t, err := TrustOf(l)
@@ -222,7 +222,7 @@ func current(c *builtin.Call, name string) (*link.Link, *Trust, error) {
 
 func (t *Trust) store(c *builtin.Call, l *link.Link) error {
 	if l.Trust = t.String(); len(l.Trust) > maxTrustBytes {
-		return engine.Refuse("link %s has no room for more witnesses", l.Name)
+		return lang.Refuse("link %s has no room for more witnesses", l.Name)
 	}
 	return link.Put(c, l)
 }
@@ -237,7 +237,7 @@ func appoint(c *builtin.Call) error {
 		return err
 	}
 
-	if t.Witnesses, t.Registry = nil, ""; c.Args[1].Kind() == engine.Text {
+	if t.Witnesses, t.Registry = nil, ""; c.Args[1].Kind() == lang.Text {
 		t.Registry = c.Args[1].Text()
 		err = t.refresh(c, l.Name)
 	} else if t.Witnesses, err = panelOf(c.Args[1]); err == nil {
@@ -247,7 +247,7 @@ func appoint(c *builtin.Call) error {
 		return err
 	}
 	if !t.NeedsWitnesses() {
-		return engine.Refuse("at least one witness is needed")
+		return lang.Refuse("at least one witness is needed")
 	}
 	return t.store(c, l)
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"aergo/contract/builtin"
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -23,15 +23,15 @@ const bytesPerStep = 64
 
 // Part returns the tables and functions of witnesses.
 func Part() builtin.Part {
-	evidence := &engine.Table{Name: Evidence, Key: []string{"link", "witness"}, Columns: link.Columns(
+	evidence := &lang.Table{Name: Evidence, Key: []string{"link", "witness"}, Columns: link.Columns(
 		"link text", "witness text", "statement text", "votes text",
 	)}
-	question := func(name, comment, returns string, run func(*builtin.Call) (engine.Value, error), parameters ...string) builtin.Function {
-		return builtin.Function{Run: run, Function: engine.Function{Name: name, Comment: comment, Returns: returns, Parameters: link.Columns(parameters...)}}
+	question := func(name, comment, returns string, run func(*builtin.Call) (lang.Value, error), parameters ...string) builtin.Function {
+		return builtin.Function{Run: run, Function: lang.Function{Name: name, Comment: comment, Returns: returns, Parameters: link.Columns(parameters...)}}
 	}
 
 	return builtin.Part{
-		Tables: []*engine.Table{ballotTable(Statements), ballotTable(Certificates), evidence},
+		Tables: []*lang.Table{ballotTable(Statements), ballotTable(Certificates), evidence},
 		Functions: []builtin.Function{
 			link.Function("appoint", "Gives a link other witnesses: a list of names with weights, or the contract that names them.", appoint,
 				"link text", "witnesses any"),
@@ -45,23 +45,23 @@ func Part() builtin.Part {
 	}
 }
 
-func witnesses(c *builtin.Call) (engine.Value, error) {
+func witnesses(c *builtin.Call) (lang.Value, error) {
 	_, t, err := current(c, c.Args[0].Text())
 	if err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
-	return engine.OfText(asJSON(append(Panel{}, t.Witnesses...))), nil
+	return lang.OfText(asJSON(append(Panel{}, t.Witnesses...))), nil
 }
 
-func certified(c *builtin.Call) (engine.Value, error) {
+func certified(c *builtin.Call) (lang.Value, error) {
 	b, err := find(c, Certificates, c.Args[0], c.Args[1])
 	if err != nil || b == nil {
-		return engine.OfBool(false), err
+		return lang.OfBool(false), err
 	}
 	if err := c.Pay(len(b.Votes) * link.StepsSignature); err != nil {
-		return engine.Value{}, err
+		return lang.Value{}, err
 	}
-	return engine.OfBool(b.State == Passed && b.Certifies(c.Lineage())), nil
+	return lang.OfBool(b.State == Passed && b.Certifies(c.Lineage())), nil
 }
 
 // Certified returns the statement that some bytes encode, and refuses unless it has passed since the link was
@@ -72,15 +72,15 @@ func Certified(c *builtin.Call, l *link.Link, t *Trust, encoded []byte) (*Statem
 	case err != nil:
 		return nil, err
 	case b == nil || b.State != Passed:
-		return nil, engine.Refuse("the witnesses of %s have not passed that statement", l.Name)
+		return nil, lang.Refuse("the witnesses of %s have not passed that statement", l.Name)
 	case b.SinceMillis != t.SinceMillis:
-		return nil, engine.Refuse("the statement is from before link %s was added or resumed", l.Name)
+		return nil, lang.Refuse("the statement is from before link %s was added or resumed", l.Name)
 	}
 	return b.Statement, nil
 }
 
 // find returns the ballot of a key, nil if there is none.
-func find(c *builtin.Call, table string, key ...engine.Value) (*Ballot, error) {
+func find(c *builtin.Call, table string, key ...lang.Value) (*Ballot, error) {
 	r, err := link.Read(c, table, key...)
 	if err != nil || r == nil {
 		return nil, err
@@ -103,17 +103,17 @@ func NowMillis(c *builtin.Call) uint64 {
 }
 
 // signed returns a vote, and refuses unless a witness who counts has signed it for the statement of an id.
-func (t *Trust) signed(c *builtin.Call, id object.Hash, who engine.Value, word Word, signature engine.Value) (Vote, error) {
+func (t *Trust) signed(c *builtin.Call, id object.Hash, who lang.Value, word Word, signature lang.Value) (Vote, error) {
 	k, err := key.ParsePublic(who.Text())
 	v := Vote{Key: k, Word: word, Signature: []byte(signature.Text())}
 	if err != nil || !t.Counts(k) {
-		return v, engine.Refuse("%.64s is not a witness of the link", who.Text())
+		return v, lang.Refuse("%.64s is not a witness of the link", who.Text())
 	}
 	if err := c.Pay(link.StepsSignature); err != nil {
 		return v, err
 	}
 	if !v.holds(c.Lineage(), id) {
-		return v, engine.Refuse("the signature of witness %s is not valid", k.Short())
+		return v, lang.Refuse("the signature of witness %s is not valid", k.Short())
 	}
 	return v, nil
 }
@@ -137,10 +137,10 @@ func propose(c *builtin.Call) error {
 
 	now := NowMillis(c)
 	if s.SinceMillis != t.SinceMillis || s.Number != t.Statements+1 {
-		return engine.Refuse("another statement about %s has come first", l.Name)
+		return lang.Refuse("another statement about %s has come first", l.Name)
 	}
 	if s.TimeMillis > now+earlyMillis || s.TimeMillis+lateMillis < now {
-		return engine.Refuse("the time of the statement is too far from that of its block")
+		return lang.Refuse("the time of the statement is too far from that of its block")
 	}
 	if err := makeRoom(c, l, t, v.Key); err != nil {
 		return err
@@ -161,9 +161,9 @@ func makeRoom(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) erro
 	if err != nil {
 		return err
 	}
-	var ids []engine.Value
-	own := engine.Condition{Column: table.Place("proposer"), Relation: engine.Equal, Value: link.Text(proposer.String())}
-	err = c.Rows(table, engine.Search{Key: []engine.Value{link.Text(l.Name)}, Where: []engine.Condition{own}}, func(r engine.Row) (bool, error) {
+	var ids []lang.Value
+	own := lang.Condition{Column: table.Place("proposer"), Relation: lang.Equal, Value: link.Text(proposer.String())}
+	err = c.Rows(table, lang.Search{Key: []lang.Value{link.Text(l.Name)}, Where: []lang.Condition{own}}, func(r lang.Row) (bool, error) {
 		id, err := r.Value(table.Place("id"))
 		ids = append(ids, id)
 		return true, err
@@ -183,7 +183,7 @@ func makeRoom(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) erro
 		}
 	}
 	if open >= MaxOpen {
-		return engine.Refuse("the limit of %d open statements is reached for witness %s", MaxOpen, proposer.Short())
+		return lang.Refuse("the limit of %d open statements is reached for witness %s", MaxOpen, proposer.Short())
 	}
 	return nil
 }
@@ -194,7 +194,7 @@ func (b *Ballot) enter(c *builtin.Call, state string) error {
 	if err := b.write(c); err != nil {
 		return err
 	}
-	return c.Emit("statement", []engine.Value{link.Text(b.Link), link.Number(b.Number), link.Text(state)})
+	return c.Emit("statement", []lang.Value{link.Text(b.Link), link.Number(b.Number), link.Text(state)})
 }
 
 func vote(c *builtin.Call) error {
@@ -211,9 +211,9 @@ func vote(c *builtin.Call) error {
 	case err != nil:
 		return err
 	case b == nil:
-		return engine.Refuse("link %s has no such statement", l.Name)
+		return lang.Refuse("link %s has no such statement", l.Name)
 	case word != Yes && word != No:
-		return engine.Refuse("a vote must be yes or no")
+		return lang.Refuse("a vote must be yes or no")
 	}
 	v, err := t.signed(c, b.ID(), c.Args[2], word, c.Args[4])
 	if err != nil {
@@ -229,7 +229,7 @@ func vote(c *builtin.Call) error {
 	case b.IsVoid(l, t, now):
 		return b.enter(c, Rejected)
 	case word == Yes && now < b.RipeMillis(l):
-		return engine.Refuse("link %s accepts a yes only once the statement is %d ms old", l.Name, l.DelayMillis)
+		return lang.Refuse("link %s accepts a yes only once the statement is %d ms old", l.Name, l.DelayMillis)
 	}
 	b.Votes = append(b.Votes, v)
 	return b.count(c, t.Struck)
@@ -262,5 +262,5 @@ func (t *Trust) strike(c *builtin.Call, l *link.Link, id object.Hash, first, sec
 	if err := link.Write(c, Evidence, name, who, link.Hex(id), link.Text(asJSON([]Vote{first, second}))); err != nil {
 		return err
 	}
-	return c.Emit("struck", []engine.Value{name, who})
+	return c.Emit("struck", []lang.Value{name, who})
 }

@@ -5,13 +5,13 @@ import (
 	"math/big"
 	"testing"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/link/witness"
 	"aergo/internal/test/must"
 )
 
-// Votes are tested on whole repositories, in net/witnessing.
+// Votes are tested on whole repositories, in bridge/attestor.
 
 func TestAQuorumIsTheLeastAboveTwoThirds(t *testing.T) {
 	for total := int64(1); total < 100; total++ {
@@ -23,10 +23,10 @@ func TestAQuorumIsTheLeastAboveTwoThirds(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	key := []engine.Value{engine.OfInt(1)}
+	key := []lang.Value{lang.OfInt(1)}
 	rows := witness.Rows{
-		Table: &engine.Table{Name: "t", Key: []string{"id"}, Columns: link.Columns("id integer", "x any")},
-		Rows:  []link.Row{{Key: key}, {Key: key, Values: link.Record{"id": key[0], "x": engine.OfText("a")}}},
+		Table: &lang.Table{Name: "t", Key: []string{"id"}, Columns: link.Columns("id integer", "x any")},
+		Rows:  []link.Row{{Key: key}, {Key: key, Values: link.Record{"id": key[0], "x": lang.OfText("a")}}},
 	}
 	body, err := rows.Encode()
 	must.Do(f, err)

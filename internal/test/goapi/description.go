@@ -9,7 +9,7 @@ import (
 
 // Description is the API of some packages. It maps each section to its facts by name.
 //
-// A section is a package, such as "repo", or a type that the packages expose, such as "<repo/edit.Request>".
+// A section is a package, such as "repo", or a type that the packages expose, such as "<ops/edit.Request>".
 // A fact is a declaration, a field or a method, such as "func(string)(*<repo.Repo>, error)". Angle brackets
 // mark the module's own types.
 type Description map[string]map[string]string

@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"aergo/branch"
+	"aergo/internal/problem"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/store"

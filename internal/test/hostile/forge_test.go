@@ -8,8 +8,6 @@ import (
 	"testing"
 
 	"aergo/branch"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -20,6 +18,8 @@ import (
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // forger has a copy of an honest repository, and its owner's key: whatever it makes is sealed

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"aergo/branch"
+	"aergo/internal/problem"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/net/problem"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/object"

@@ -7,14 +7,14 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
-	"aergo/branch/law"
-	"aergo/contract"
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/net/transfer"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // A merge that does not follow the law is refused, though it is executed as it says and all in it fits
@@ -64,7 +64,7 @@ func takingForgeries() []forgery {
 		unlawful("transaction left out", branch.FaultUndecided, func(_ *forger, _ *history, r *branch.Reconciled) { r.Spans[0].Count-- }),
 		unlawful("transaction that waits without cause", branch.FaultVerdict, func(_ *forger, h *history, r *branch.Reconciled) {
 			x := &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(rowOf("d")), Field: "n"}
-			r.Rulings[branch.TxID{Batch: h.theirsBatch.ID, Index: 3}] = &contract.Ruling{Exclusion: x}
+			r.Rulings[branch.TxID{Batch: h.theirsBatch.ID, Index: 3}] = &execution.Ruling{Exclusion: x}
 		}),
 		unlawful("conflict that is not said", branch.FaultVerdict, func(_ *forger, h *history, r *branch.Reconciled) {
 			r.Rulings[branch.TxID{Batch: h.theirsBatch.ID, Index: 1}].Exclusion = nil
@@ -83,7 +83,7 @@ func rowOf(k string) string {
 
 // recordForgeries leave other things open than the law does. The merge has row a open, between 5 and 7.
 func recordForgeries() []forgery {
-	tampered := func(name string, change func(h *history, k *conflicts.Book, a law.Cell)) forgery {
+	tampered := func(name string, change func(h *history, k *conflicts.Book, a cellmerge.Cell)) forgery {
 		return unlawful(name, branch.FaultStateRoot, func(f *forger, h *history, r *branch.Reconciled) {
 			k, err := conflicts.Open(f.t.Context(), f.State(h.merged))
 			must.Do(f.t, err)
@@ -94,20 +94,20 @@ func recordForgeries() []forgery {
 			slices.SortFunc(r.Edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
 		})
 	}
-	open := func(c law.Cell) law.Row { return law.Row{Open: map[string]law.Cell{"n": c}} }
+	open := func(c cellmerge.Cell) cellmerge.Row { return cellmerge.Row{Open: map[string]cellmerge.Cell{"n": c}} }
 	return []forgery{
-		tampered("open cell that is decided", func(_ *history, k *conflicts.Book, _ law.Cell) { k.SetRow(rowOf("a"), law.Row{}) }),
-		tampered("another value on the list", func(_ *history, k *conflicts.Book, a law.Cell) {
+		tampered("open cell that is decided", func(_ *history, k *conflicts.Book, _ cellmerge.Cell) { k.SetRow(rowOf("a"), cellmerge.Row{}) }),
+		tampered("another value on the list", func(_ *history, k *conflicts.Book, a cellmerge.Cell) {
 			a[1].Value = value.AppendUint(nil, 8)
 			k.SetRow(rowOf("a"), open(a))
 		}),
-		tampered("another author on the list", func(h *history, k *conflicts.Book, a law.Cell) {
-			a[1].By = law.Tx{Batch: h.thirdBatch.ID}
+		tampered("another author on the list", func(h *history, k *conflicts.Book, a cellmerge.Cell) {
+			a[1].By = cellmerge.Tx{Batch: h.thirdBatch.ID}
 			k.SetRow(rowOf("a"), open(a))
 		}),
-		tampered("cell that is open without cause", func(_ *history, k *conflicts.Book, a law.Cell) { k.SetRow(rowOf("e"), open(a)) }),
-		tampered("what was done is said to wait", func(h *history, k *conflicts.Book, _ law.Cell) {
-			k.SetStanding(law.Tx{Batch: h.oursBatch.ID}, conflicts.Standing{IsAbsent: true})
+		tampered("cell that is open without cause", func(_ *history, k *conflicts.Book, a cellmerge.Cell) { k.SetRow(rowOf("e"), open(a)) }),
+		tampered("what was done is said to wait", func(h *history, k *conflicts.Book, _ cellmerge.Cell) {
+			k.SetStanding(cellmerge.Tx{Batch: h.oursBatch.ID}, conflicts.Standing{IsAbsent: true})
 		}),
 	}
 }

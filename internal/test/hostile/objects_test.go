@@ -5,13 +5,13 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
-	"aergo/contract/table"
 	"aergo/internal/test/must"
 	"aergo/net/transfer"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // changeBy makes a block of the Directory by what a person would ask for.

@@ -14,12 +14,12 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/net/daemon"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/server/daemon"
 )
 
 // keyState is what is to be said of the key with which somebody comes.

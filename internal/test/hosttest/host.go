@@ -20,16 +20,16 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/net/daemon/service"
-	"aergo/net/gateway"
-	"aergo/net/people"
-	"aergo/net/people/reception"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/lock"
 	"aergo/repo/object"
-	"aergo/repo/plumbing"
+	"aergo/server/daemon/service"
+	"aergo/server/gateway"
+	"aergo/server/people"
+	"aergo/server/people/signin"
 )
 
 // Owner is the identity that owns all repositories.
@@ -49,7 +49,7 @@ type Host struct {
 
 	// These belong to the last Start.
 	services []service.Service
-	people   *reception.Service
+	people   *signin.Service
 	parts    []gateway.Part
 	server   *httptest.Server
 	ready    chan struct{}
@@ -95,8 +95,8 @@ func NewShop(t testing.TB, services ...service.Service) *Host {
 func (h *Host) Start(services ...service.Service) {
 	h.t.Helper()
 	h.Stop()
-	if h.people = service.Find[*reception.Service](services); h.people == nil {
-		h.people = reception.New()
+	if h.people = service.Find[*signin.Service](services); h.people == nil {
+		h.people = signin.New()
 		services = slices.Insert(services, 0, service.Service(h.people))
 	}
 

@@ -10,11 +10,11 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/net/people"
-	"aergo/net/people/follow"
+	"aergo/ops/admin"
 	"aergo/repo"
-	"aergo/repo/govern"
 	"aergo/repo/object"
+	"aergo/server/people"
+	"aergo/server/people/dirsync"
 )
 
 // What the operator does on the host's machine. Each step ends the test if it fails.
@@ -49,7 +49,7 @@ func (h *Host) Grant(name, subject string, may directory.Permission) {
 // Directory returns a repository's Directory as it is now.
 func (h *Host) Directory(name string) *directory.Directory {
 	h.t.Helper()
-	d, err := govern.DirectoryNow(h.t.Context(), h.Repository(name).Inside())
+	d, err := admin.DirectoryNow(h.t.Context(), h.Repository(name).Inside())
 	must.Do(h.t, err)
 	return d
 }
@@ -75,14 +75,14 @@ func (h *Host) Hire(name string, teams ...string) *Visitor {
 }
 
 // Followed waits until all repositories have followed a book, and returns what they could not follow.
-func Followed(t testing.TB, book *people.Book) []follow.Trouble {
+func Followed(t testing.TB, book *people.Book) []dirsync.Trouble {
 	t.Helper()
 	last, err := book.Last()
 	must.Do(t, err)
 
-	var report follow.Report
+	var report dirsync.Report
 	must.Become(t, "the repositories follow", func() bool {
-		report, err = follow.ReadReport(book)
+		report, err = dirsync.ReadReport(book)
 		return err == nil && report.Followed == last
 	})
 	return report.Troubles

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"net/http"
 
-	"aergo/net/gateway"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/server/gateway"
 )
 
 // shown is the host as its gateway sees it.

@@ -7,18 +7,18 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/bridge/fetchers"
+	"aergo/bridge/links"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
 	"aergo/contract/link"
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/chains"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/key"
-	"aergo/repo/links"
-	"aergo/repo/links/kinds"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // World is ledgers with one clock, which ticks a second with every look. Ada owns them all.
@@ -57,7 +57,7 @@ func (w *World) Ledger(name string) *Ledger { return w.Serve(name, "ada", w.Init
 
 // Serve gives a repository that somebody has open an address and a client.
 func (w *World) Serve(name, who string, r *repo.Repo) *Ledger {
-	l := &Ledger{Repo: r, Client: kinds.Client(r, w.Options(who)), Name: name, Address: "aergo://world/" + name, t: w.T}
+	l := &Ledger{Repo: r, Client: fetchers.Client(r, w.Options(who)), Name: name, Address: "aergo://world/" + name, t: w.T}
 	w.ledgers[l.Address] = l
 	return l
 }

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
-// Ledger is an engine.Ledger of plain rows. Its one member is ada, its one contract is self, and its one rule
+// Ledger is an lang.Ledger of plain rows. Its one member is ada, its one contract is self, and its one rule
 // is that no column called stock is negative.
 type Ledger struct {
 	By     string // who calls
@@ -22,8 +22,8 @@ type Ledger struct {
 	Foresees bool
 	Reached  func(line int) // may be nil
 
-	self   engine.Program
-	tables []*engine.Table
+	self   lang.Program
+	tables []*lang.Table
 	rows   map[string][]memoryRow // by table, sorted by key
 	marks  []Ledger               // as it was at each
 	depth  int
@@ -32,26 +32,26 @@ type Ledger struct {
 // Touch is a use of the rows whose key begins with some values.
 type Touch struct {
 	Mode, Table string // read or write
-	Key         []engine.Value
+	Key         []lang.Value
 }
 
 func (t Touch) String() string { return fmt.Sprint(t.Mode, " ", t.Table, t.Key) }
 
 // Covers says whether another touch is a part of this one.
 func (t Touch) Covers(other Touch) bool {
-	return t.Mode == other.Mode && t.Table == other.Table && len(t.Key) <= len(other.Key) && engine.CompareAll(t.Key, other.Key[:len(t.Key)]) == 0
+	return t.Mode == other.Mode && t.Table == other.Table && len(t.Key) <= len(other.Key) && lang.CompareAll(t.Key, other.Key[:len(t.Key)]) == 0
 }
 
 // NewLedger returns the tables of a program, without rows.
-func NewLedger(p engine.Program) *Ledger {
+func NewLedger(p lang.Program) *Ledger {
 	return &Ledger{By: "ada", self: p, tables: p.Describe().Tables, rows: map[string][]memoryRow{}}
 }
 
 // Run calls a function of the program, and undoes what it has done if it is refused.
-func (m *Ledger) Run(function string, args []engine.Value, steps int) (engine.Value, int, error) {
+func (m *Ledger) Run(function string, args []lang.Value, steps int) (lang.Value, int, error) {
 	m.Events, m.Touched = nil, nil
 	before := m.Mark()
-	answer, steps, err := m.self.Run(m, engine.Invocation{Function: m.self.Describe().Function(function), Args: args, Steps: steps})
+	answer, steps, err := m.self.Run(m, lang.Invocation{Function: m.self.Describe().Function(function), Args: args, Steps: steps})
 	if err != nil {
 		m.Revert(before)
 	}
@@ -60,11 +60,11 @@ func (m *Ledger) Run(function string, args []engine.Value, steps int) (engine.Va
 }
 
 // Foresee leaves in Touched what a function of the program may touch.
-func (m *Ledger) Foresee(function string, args []engine.Value) (known bool, steps int, err error) {
+func (m *Ledger) Foresee(function string, args []lang.Value) (known bool, steps int, err error) {
 	m.Foresees, m.Touched = true, nil
 	defer func() { m.Foresees = false }()
-	in := engine.Invocation{Function: m.self.Describe().Function(function), Args: args, Steps: engine.ForeseenSteps}
-	known, steps, err = m.self.(engine.Foreseer).Foresee(m, in)
+	in := lang.Invocation{Function: m.self.Describe().Function(function), Args: args, Steps: lang.ForeseenSteps}
+	known, steps, err = m.self.(lang.Foreseer).Foresee(m, in)
 	if errors.Is(err, errAnything) {
 		return false, steps, nil
 	}
@@ -74,14 +74,14 @@ func (m *Ledger) Foresee(function string, args []engine.Value) (known bool, step
 var errAnything = errors.New("only running it tells")
 
 type memoryRow struct {
-	key, values []engine.Value
+	key, values []lang.Value
 }
 
-// Value implements engine.Row.
-func (r memoryRow) Value(column int) (engine.Value, error) { return r.values[column], nil }
+// Value implements lang.Row.
+func (r memoryRow) Value(column int) (lang.Value, error) { return r.values[column], nil }
 
-// Table implements engine.Ledger.
-func (m *Ledger) Table(name string) (*engine.Table, error) {
+// Table implements lang.Ledger.
+func (m *Ledger) Table(name string) (*lang.Table, error) {
 	for _, t := range m.tables {
 		if t.Name == name {
 			return t, nil
@@ -90,12 +90,12 @@ func (m *Ledger) Table(name string) (*engine.Table, error) {
 	return nil, nil
 }
 
-func (m *Ledger) note(mode string, t *engine.Table, key []engine.Value) {
+func (m *Ledger) note(mode string, t *lang.Table, key []lang.Value) {
 	m.Touched = append(m.Touched, Touch{mode, t.Name, key})
 }
 
-// Row implements engine.Ledger.
-func (m *Ledger) Row(t *engine.Table, key []engine.Value) (engine.Row, error) {
+// Row implements lang.Ledger.
+func (m *Ledger) Row(t *lang.Table, key []lang.Value) (lang.Row, error) {
 	m.note("read", t, key)
 	i, ok := m.find(t, key)
 	if !ok {
@@ -104,23 +104,23 @@ func (m *Ledger) Row(t *engine.Table, key []engine.Value) (engine.Row, error) {
 	return m.rows[t.Name][i], nil
 }
 
-func (m *Ledger) find(t *engine.Table, key []engine.Value) (int, bool) {
-	return slices.BinarySearchFunc(m.rows[t.Name], key, func(r memoryRow, key []engine.Value) int { return engine.CompareAll(r.key, key) })
+func (m *Ledger) find(t *lang.Table, key []lang.Value) (int, bool) {
+	return slices.BinarySearchFunc(m.rows[t.Name], key, func(r memoryRow, key []lang.Value) int { return lang.CompareAll(r.key, key) })
 }
 
-// Rows implements engine.Ledger.
-func (m *Ledger) Rows(t *engine.Table, s engine.Search, fn func(engine.Row) (bool, error)) error {
+// Rows implements lang.Ledger.
+func (m *Ledger) Rows(t *lang.Table, s lang.Search, fn func(lang.Row) (bool, error)) error {
 	m.note("read", t, s.Key)
 	found := slices.DeleteFunc(slices.Clone(m.rows[t.Name]), func(r memoryRow) bool {
-		return m.Foresees || engine.CompareAll(r.key[:len(s.Key)], s.Key) != 0 ||
-			slices.ContainsFunc(s.Where, func(c engine.Condition) bool { return !c.IsMetBy(r.values[c.Column]) })
+		return m.Foresees || lang.CompareAll(r.key[:len(s.Key)], s.Key) != 0 ||
+			slices.ContainsFunc(s.Where, func(c lang.Condition) bool { return !c.IsMetBy(r.values[c.Column]) })
 	})
 	for _, o := range slices.Backward(s.Order) {
 		slices.SortStableFunc(found, func(a, b memoryRow) int {
 			if o.Descending {
 				a, b = b, a
 			}
-			return engine.Compare(a.values[o.Column], b.values[o.Column])
+			return lang.Compare(a.values[o.Column], b.values[o.Column])
 		})
 	}
 
@@ -132,12 +132,12 @@ func (m *Ledger) Rows(t *engine.Table, s engine.Search, fn func(engine.Row) (boo
 	return nil
 }
 
-// Insert implements engine.Ledger.
-func (m *Ledger) Insert(t *engine.Table, columns []string, values []engine.Value) error {
-	r := memoryRow{values: make([]engine.Value, len(t.Columns))}
+// Insert implements lang.Ledger.
+func (m *Ledger) Insert(t *lang.Table, columns []string, values []lang.Value) error {
+	r := memoryRow{values: make([]lang.Value, len(t.Columns))}
 	for i, c := range columns {
 		if t.Place(c) < 0 {
-			return engine.Refuse("table %s has no column %s", t.Name, c)
+			return lang.Refuse("table %s has no column %s", t.Name, c)
 		}
 		r.values[t.Place(c)] = values[i]
 	}
@@ -154,21 +154,21 @@ func (m *Ledger) Insert(t *engine.Table, columns []string, values []engine.Value
 	}
 	i, there := m.find(t, r.key)
 	if there {
-		return engine.Refuse("there is a row %v in %s", r.key, t.Name)
+		return lang.Refuse("there is a row %v in %s", r.key, t.Name)
 	}
 	m.rows[t.Name] = slices.Insert(m.rows[t.Name], i, r)
 	return nil
 }
 
-func (m *Ledger) keyOf(row engine.Row) []engine.Value {
-	if f, ok := row.(engine.Foreseen); ok {
+func (m *Ledger) keyOf(row lang.Row) []lang.Value {
+	if f, ok := row.(lang.Foreseen); ok {
 		return f.Key
 	}
 	return row.(memoryRow).key
 }
 
-// Update implements engine.Ledger.
-func (m *Ledger) Update(t *engine.Table, row engine.Row, columns []string, values []engine.Value) error {
+// Update implements lang.Ledger.
+func (m *Ledger) Update(t *lang.Table, row lang.Row, columns []string, values []lang.Value) error {
 	key := m.keyOf(row)
 	m.note("write", t, key)
 	if m.Foresees {
@@ -183,8 +183,8 @@ func (m *Ledger) Update(t *engine.Table, row engine.Row, columns []string, value
 	return nil
 }
 
-// Delete implements engine.Ledger.
-func (m *Ledger) Delete(t *engine.Table, row engine.Row) error {
+// Delete implements lang.Ledger.
+func (m *Ledger) Delete(t *lang.Table, row lang.Row) error {
 	key := m.keyOf(row)
 	m.note("write", t, key)
 	if m.Foresees {
@@ -195,70 +195,70 @@ func (m *Ledger) Delete(t *engine.Table, row engine.Row) error {
 	return nil
 }
 
-// Emit implements engine.Ledger.
-func (m *Ledger) Emit(event string, args []engine.Value) error {
+// Emit implements lang.Ledger.
+func (m *Ledger) Emit(event string, args []lang.Value) error {
 	m.Events = append(m.Events, fmt.Sprint(event, args))
 	return nil
 }
 
-// Call implements engine.Ledger.
-func (m *Ledger) Call(contract, function string, args []engine.Value, limit int) (engine.Value, int, error) {
+// Call implements lang.Ledger.
+func (m *Ledger) Call(contract, function string, args []lang.Value, limit int) (lang.Value, int, error) {
 	f := m.self.Describe().Function(function)
 	if contract != "self" || f == nil || m.depth == 15 {
-		return engine.Value{}, 0, engine.Refuse("there is no contract %s.%s", contract, function)
+		return lang.Value{}, 0, lang.Refuse("there is no contract %s.%s", contract, function)
 	}
 	m.depth++
 	defer func() { m.depth-- }()
-	in := engine.Invocation{Function: f, Args: args, Steps: limit, Depth: m.depth}
+	in := lang.Invocation{Function: f, Args: args, Steps: limit, Depth: m.depth}
 	if !m.Foresees {
 		return m.self.Run(m, in)
 	}
-	known, steps, err := m.self.(engine.Foreseer).Foresee(m, in)
+	known, steps, err := m.self.(lang.Foreseer).Foresee(m, in)
 	if !known {
 		err = errAnything
 	}
-	return engine.Value{}, steps, err
+	return lang.Value{}, steps, err
 }
 
-// Self implements engine.Ledger.
-func (m *Ledger) Self() engine.Value { return engine.OfText("contract:self") }
+// Self implements lang.Ledger.
+func (m *Ledger) Self() lang.Value { return lang.OfText("contract:self") }
 
-// Block implements engine.Ledger.
-func (m *Ledger) Block() (height, time engine.Value) {
+// Block implements lang.Ledger.
+func (m *Ledger) Block() (height, time lang.Value) {
 	if m.Foresees {
-		return engine.OfUnknown(), engine.OfUnknown()
+		return lang.OfUnknown(), lang.OfUnknown()
 	}
-	return engine.OfInt(7), engine.OfInt(1_700_000_005_000)
+	return lang.OfInt(7), lang.OfInt(1_700_000_005_000)
 }
 
-// Member implements engine.Ledger.
-func (m *Ledger) Member(name string) engine.Member {
+// Member implements lang.Ledger.
+func (m *Ledger) Member(name string) lang.Member {
 	switch {
 	case m.Foresees:
-		return engine.Member{Key: engine.OfUnknown(), Roles: engine.OfUnknown(), Permission: engine.OfUnknown()}
+		return lang.Member{Key: lang.OfUnknown(), Roles: lang.OfUnknown(), Permission: lang.OfUnknown()}
 	case name != "ada":
-		return engine.Member{}
+		return lang.Member{}
 	}
-	roles, _ := engine.OfList([]engine.Value{engine.OfText("auditor"), engine.OfText("teller")})
-	return engine.Member{Key: engine.OfBytes("\xad\xa0"), Roles: roles, Permission: engine.OfText("write")}
+	roles, _ := lang.OfList([]lang.Value{lang.OfText("auditor"), lang.OfText("teller")})
+	return lang.Member{Key: lang.OfBytes("\xad\xa0"), Roles: roles, Permission: lang.OfText("write")}
 }
 
-// Mark implements engine.Ledger.
-func (m *Ledger) Mark() engine.Mark {
+// Mark implements lang.Ledger.
+func (m *Ledger) Mark() lang.Mark {
 	was := Ledger{rows: map[string][]memoryRow{}, Events: slices.Clone(m.Events)}
 	for _, t := range m.tables {
 		was.rows[t.Name] = slices.Clone(m.rows[t.Name])
 	}
 	m.marks = append(m.marks, was)
-	return engine.Mark(len(m.marks) - 1)
+	return lang.Mark(len(m.marks) - 1)
 }
 
-// Keep implements engine.Ledger.
-func (m *Ledger) Keep(at engine.Mark) (int, error) {
+// Keep implements lang.Ledger.
+func (m *Ledger) Keep(at lang.Mark) (int, error) {
 	for _, t := range m.tables {
 		for _, r := range m.rows[t.Name] {
 			if c := t.Place("stock"); c >= 0 && r.values[c].Number().Sign() < 0 {
-				return 5, engine.Refuse("%s: check (stock >= 0) does not hold", t.Name)
+				return 5, lang.Refuse("%s: check (stock >= 0) does not hold", t.Name)
 			}
 		}
 	}
@@ -266,16 +266,16 @@ func (m *Ledger) Keep(at engine.Mark) (int, error) {
 	return 5, nil
 }
 
-// Revert implements engine.Ledger.
-func (m *Ledger) Revert(at engine.Mark) {
+// Revert implements lang.Ledger.
+func (m *Ledger) Revert(at lang.Mark) {
 	m.rows, m.Events, m.marks = m.marks[at].rows, m.marks[at].Events, m.marks[:at]
 }
 
-// Caller implements engine.Ledger.
-func (m *Ledger) Caller() (engine.Value, error) { return engine.OfText(m.By), nil }
+// Caller implements lang.Ledger.
+func (m *Ledger) Caller() (lang.Value, error) { return lang.OfText(m.By), nil }
 
-// SignedAt implements engine.Ledger.
-func (m *Ledger) SignedAt() engine.Value { return engine.OfInt(1_700_000_000_000) }
+// SignedAt implements lang.Ledger.
+func (m *Ledger) SignedAt() lang.Value { return lang.OfInt(1_700_000_000_000) }
 
 // Dump returns all rows.
 func (m *Ledger) Dump() string {
@@ -288,7 +288,7 @@ func (m *Ledger) Dump() string {
 	return b.String()
 }
 
-// Reach implements engine.Ledger.
+// Reach implements lang.Ledger.
 func (m *Ledger) Reach(line, _ int) {
 	if m.Reached != nil {
 		m.Reached(line)

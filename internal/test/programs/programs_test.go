@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/engine"
-	"aergo/contract/script"
+	"aergo/contract/aergosql"
+	"aergo/contract/lang"
 	"aergo/internal/test/must"
 	"aergo/internal/test/programs"
 	"aergo/internal/test/random"
@@ -22,7 +22,7 @@ var many = flag.Int("programs", 80, "how many random programs each test runs")
 // call is one that a test makes.
 type call struct {
 	function string
-	args     []engine.Value
+	args     []lang.Value
 }
 
 // draw returns a random source, and calls for it.
@@ -38,12 +38,12 @@ func draw(rng *rand.Rand, edition int) (source string, calls []call) {
 // filled returns the ledger of a source, with some rows.
 func filled(t *testing.T, edition int, source string) *programs.Ledger {
 	t.Helper()
-	p, err := script.Edition(edition).Compile(source)
+	p, err := aergosql.Edition(edition).Compile(source)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, source)
 	}
 	l := programs.NewLedger(p)
-	_, _, err = l.Run("fill", nil, engine.DefaultSteps)
+	_, _, err = l.Run("fill", nil, lang.DefaultSteps)
 	must.Do(t, err)
 	return l
 }
@@ -56,8 +56,8 @@ func TestForeseeCoversAllThatRunTouches(t *testing.T) {
 		for _, c := range calls {
 			known, _, _ := l.Foresee(c.function, c.args)
 			foreseen := l.Touched
-			_, _, err := l.Run(c.function, c.args, engine.DefaultSteps)
-			if err != nil && !errors.As(err, new(*engine.Refusal)) {
+			_, _, err := l.Run(c.function, c.args, lang.DefaultSteps)
+			if err != nil && !errors.As(err, new(*lang.Refusal)) {
 				t.Fatalf("%v: %v\n%s", c, err, source)
 			}
 			if !known {
@@ -85,8 +85,8 @@ func TestSearchesAgreeWithScans(t *testing.T) {
 		source, calls := draw(rng, 1)
 		first, second := filled(t, 1, source), filled(t, 2, source)
 		for _, c := range calls {
-			want, _, wanted := first.Run(c.function, c.args, engine.DefaultSteps)
-			got, _, err := second.Run(c.function, c.args, engine.DefaultSteps)
+			want, _, wanted := first.Run(c.function, c.args, lang.DefaultSteps)
+			got, _, err := second.Run(c.function, c.args, lang.DefaultSteps)
 			if isArithmetic(wanted) != isArithmetic(err) || isArithmetic(err) && err.Error() != wanted.Error() {
 				break
 			}
@@ -107,9 +107,9 @@ func isArithmetic(err error) bool {
 	return err != nil && (strings.Contains(err.Error(), "divided by zero") || strings.Contains(err.Error(), "several rows"))
 }
 
-func outcome(l *programs.Ledger, answer engine.Value, err error) string {
+func outcome(l *programs.Ledger, answer lang.Value, err error) string {
 	if err != nil {
-		answer = engine.Value{}
+		answer = lang.Value{}
 	}
 	return fmt.Sprintln(answer, err, l.Events, l.Dump())
 }

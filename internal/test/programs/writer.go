@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/engine"
+	"aergo/contract/lang"
 )
 
 // Functions is how many a program has: f0 and so on, each with the parameters x INTEGER and y TEXT.
@@ -42,8 +42,8 @@ func (w *Writer) Program() string {
 }
 
 // Arguments returns some for a function.
-func (w *Writer) Arguments() []engine.Value {
-	return []engine.Value{engine.OfInt(int64(w.IntN(6))), engine.OfText(w.pick("p", "q", "self"))}
+func (w *Writer) Arguments() []lang.Value {
+	return []lang.Value{lang.OfInt(int64(w.IntN(6))), lang.OfText(w.pick("p", "q", "self"))}
 }
 
 func (w *Writer) pick(among ...string) string { return among[w.IntN(len(among))] }

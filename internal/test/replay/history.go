@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"aergo/contract/value"
+	"aergo/table/value"
 )
 
 // ErrBadCase is wrapped when a folder does not hold a case in the form expected.

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // merge brings the second parent into the first, compares the outcome with a three-way

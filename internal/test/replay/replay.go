@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 
-	"aergo/contract/table"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/table"
 )
 
 // ErrDiffers is wrapped when the repository does not say what the history says.

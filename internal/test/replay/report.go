@@ -8,9 +8,9 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/table/value"
 )
 
 // Report says what a replay came to.

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/contract/table"
-	"aergo/contract/table/format"
-	"aergo/contract/value"
+	"aergo/format"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // Key is a row's key.

@@ -8,10 +8,10 @@ import (
 	"io/fs"
 	"strings"
 
-	"aergo/contract/value"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/table/value"
 )
 
 // Transfers is a series of payments between accounts, in blocks.

@@ -8,11 +8,10 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
-	"aergo/contract/program"
-	"aergo/contract/sql"
-	"aergo/contract/table"
-	"aergo/contract/table/format/oplines"
+	sql "aergo/contract/resolver"
+	"aergo/contract/vm"
 	"aergo/dtt"
+	"aergo/format/oplines"
 	"aergo/internal/test/must"
 	"aergo/merge"
 	"aergo/repo"
@@ -21,6 +20,7 @@ import (
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // Branch returns what a repository says of a branch.
@@ -66,7 +66,7 @@ func Ledger(t testing.TB, r repo.Door, objects store.Reader) *branch.Ledger {
 	workers := dtt.NewPool(1)
 	t.Cleanup(workers.Close)
 	return &branch.Ledger{
-		Chain: branch.Chain{Objects: objects}, Runtime: program.New(), Workers: workers, Directory: dir, Directories: set,
+		Chain: branch.Chain{Objects: objects}, Runtime: vm.New(), Workers: workers, Directory: dir, Directories: set,
 		Keys: key.NewCache(64), Edition: repo.NewEdition, Mergers: merge.Mergers,
 		Logics: func(m branch.MergeLogic) (branch.Logic, error) {
 			resolver, err := sql.CompileIn(m.Language, m.Source)
@@ -159,7 +159,7 @@ func DraftCalls(t testing.TB, r *repo.Repo, name ref.Name, lines ...string) repo
 	ctx, chain := t.Context(), Chain(r)
 	head, err := r.Resolve(ctx, string(name))
 	must.Do(t, err)
-	runtime, chunk := program.New(), object.NewChunkBuilder()
+	runtime, chunk := vm.New(), object.NewChunkBuilder()
 	view := branch.NewOverlay(ctx, runtime, chain.State(head))
 	must.Do(t, oplines.Read(Lines(lines...), nil, func(_ int, specs []table.Spec) error {
 		tx, err := runtime.Draft(view, specs[0].Call, Key("ada").Public(), head.TimeMillis, chunk)

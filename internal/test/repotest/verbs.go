@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/value"
 	"aergo/internal/test/must"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/table/value"
 )
 
 // Lines returns operations as the door reads them.

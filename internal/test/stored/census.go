@@ -7,7 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
-	"aergo/contract/program"
+	"aergo/contract/vm"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
@@ -114,12 +114,12 @@ func (c Census) addBody(t testing.TB, l *branch.Ledger, b branch.Block) {
 		c.addIf("approvals", has(order.Extensions, object.ExtensionApprovals))
 	}
 
-	chunks, runtime := branch.ChunkReader{Chain: l.Chain}, program.New()
+	chunks, runtime := branch.ChunkReader{Chain: l.Chain}, vm.New()
 	addCall := func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
 		if tx.Kind != object.TransactionCall {
 			return nil
 		}
-		call, err := program.ReadCall(tx, runtime.Prepare(chunk.Names))
+		call, err := vm.ReadCall(tx, runtime.Prepare(chunk.Names))
 		if err == nil {
 			c["call "+call.Contract+"."+call.Function]++
 		}

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/table"
-	"aergo/contract/value"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -18,6 +16,8 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // ErrNotOpen is the answer to a drop, replay or repair about a cell of which nothing undecided is listed.

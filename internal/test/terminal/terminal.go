@@ -16,8 +16,8 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/problem"
 	"aergo/internal/test/must"
-	"aergo/net/problem"
 	"aergo/repo"
 	"aergo/repo/local"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // Kind is the first byte of a state key and says what the value under it is.

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // Type is the type of a component. Its order is the order of the types in a tuple.

@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // Scheme begins the addresses of object stores.

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // ErrPromise says that a server does not keep the conditions of writes.

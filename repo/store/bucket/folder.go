@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 var (

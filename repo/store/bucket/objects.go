@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 var (

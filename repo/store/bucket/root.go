@@ -11,7 +11,7 @@ import (
 	"math"
 	"slices"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"aergo/net/problem"
+	"aergo/internal/problem"
 )
 
 // ErrOccupied says that a place in an object store cannot hold parts of this folder.

@@ -1,0 +1,37 @@
+package conflictsv1
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+)
+
+// namedRows is how many rows an error names.
+const namedRows = 5
+
+// Rows names the rows for which transactions are excluded, each with the reason.
+func Rows(excluded []object.Exclusion) string {
+	var all []string
+	for i := range excluded {
+		x := &excluded[i]
+		name := fmt.Sprintf("transaction %d", x.Index+1)
+		if _, table, tuple, err := key.Split(x.Key); err == nil {
+			name = table
+			if comps, err := key.Decode(tuple); err == nil {
+				for _, c := range comps {
+					name += "/" + c.String()
+				}
+			}
+		}
+		if name += ": " + x.Reason.String(); !slices.Contains(all, name) {
+			all = append(all, name)
+		}
+	}
+	if more := len(all) - namedRows; more > 0 {
+		all = append(all[:namedRows], fmt.Sprintf("%d more", more))
+	}
+	return strings.Join(all, ", ")
+}

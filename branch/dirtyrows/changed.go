@@ -1,0 +1,198 @@
+// Package dirtyrows keeps rows that have changed since a state, and shows them on top of it.
+//
+// The package refuses to know transactions, and what rows hold.
+package dirtyrows
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/btree"
+
+	"aergo/repo/state"
+	"aergo/table/execution"
+)
+
+// Row is a row, or that there is none.
+type Row struct {
+	Data   []byte
+	Exists bool
+}
+
+// Entry is a row with its key.
+type Entry struct {
+	Key []byte
+	Row
+}
+
+// Changes gives changed rows in the order of a walk that begins at some key.
+type Changes func(execution.Seek) iter.Seq[Entry]
+
+// From yields the elements of sorted that a walk reaches. It calls rowOf only for those.
+func From[E any](at execution.Seek, sorted []E, keyOf func(E) []byte, rowOf func(E) Row) iter.Seq[Entry] {
+	return func(yield func(Entry) bool) {
+		i, _ := slices.BinarySearchFunc(sorted, at.Key, func(e E, k []byte) int { return bytes.Compare(keyOf(e), k) })
+		rest := slices.All(sorted[i:])
+		if at.Back {
+			rest = slices.Backward(sorted[:i])
+		}
+		for _, e := range rest {
+			if !yield(Entry{keyOf(e), rowOf(e)}) {
+				return
+			}
+		}
+	}
+}
+
+// among is From for entries.
+func among(at execution.Seek, sorted []Entry) iter.Seq[Entry] {
+	return From(at, sorted, func(e Entry) []byte { return e.Key }, func(e Entry) Row { return e.Row })
+}
+
+// Over calls fn for the rows of a tree whose keys begin with a prefix, as they are with the changed ones,
+// which ascend, on top.
+func Over(ctx context.Context, own []Entry, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
+	return OverEach(ctx, func(at execution.Seek) iter.Seq[Entry] { return among(at, own) }, tree, prefix, fn)
+}
+
+// OverEach is like Over, but reads changed rows only as far as fn gets. fn may return a *execution.Seek, once.
+func OverEach(ctx context.Context, own Changes, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
+	c := tree.Cursor(ctx)
+	err := walk{c, prefix, false}.from(prefix, own(execution.Seek{Key: prefix}), fn)
+	if seek, ok := errors.AsType[*execution.Seek](err); ok {
+		return walk{c, prefix, seek.Back}.from(seek.Key, own(*seek), fn)
+	}
+	return err
+}
+
+// walk is a way through the rows of a tree whose keys begin with a prefix.
+type walk struct {
+	*state.Cursor
+	prefix []byte
+	isBack bool
+}
+
+// from calls fn for the rows from a key on, or for those below it, with changed ones in the same order on
+// top.
+func (w walk) from(start []byte, own iter.Seq[Entry], fn func(k, row []byte) (bool, error)) error {
+	more, step, before := w.Seek(start), w.Next, -1
+	if w.isBack {
+		more, step, before = w.Prev(), w.Prev, 1
+	}
+	more = more && bytes.HasPrefix(w.Key(), w.prefix)
+	advance := func() { more = step() && bytes.HasPrefix(w.Key(), w.prefix) }
+
+	for e := range own {
+		for ; more && bytes.Compare(w.Key(), e.Key) == before; advance() {
+			if goesOn, err := fn(w.Key(), w.Value()); err != nil || !goesOn {
+				return err
+			}
+		}
+		if w.Err() != nil {
+			return w.Err()
+		}
+		if e.Exists {
+			if goesOn, err := fn(e.Key, e.Data); err != nil || !goesOn {
+				return err
+			}
+		}
+		if more && bytes.Equal(w.Key(), e.Key) {
+			advance()
+		}
+	}
+
+	for ; more; advance() {
+		if goesOn, err := fn(w.Key(), w.Value()); err != nil || !goesOn {
+			return err
+		}
+	}
+	return w.Err()
+}
+
+// Rows are rows by their keys. A nil *Rows has none, and a copy costs next to nothing. It must not be shared
+// while it is changed.
+type Rows struct{ rows btree.Map[string, Row] }
+
+// Set notes a row.
+func (c *Rows) Set(k string, r Row) { c.rows.Set(k, r) }
+
+// Get returns a row, and whether it has changed.
+func (c *Rows) Get(k string) (Row, bool) {
+	if c == nil {
+		return Row{}, false
+	}
+	return c.rows.Get(k)
+}
+
+// Copy returns the rows as they are now.
+func (c *Rows) Copy() *Rows { return &Rows{*c.rows.Copy()} }
+
+// Below returns the rows whose keys begin with a prefix, ascending, with those of above in their place.
+func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
+	var out []Entry
+	for k, r := range above {
+		if strings.HasPrefix(k, string(prefix)) {
+			out = append(out, Entry{[]byte(k), r})
+		}
+	}
+	if c != nil {
+		c.rows.Ascend(string(prefix), func(k string, r Row) bool {
+			if !strings.HasPrefix(k, string(prefix)) {
+				return false
+			}
+			if _, changed := above[k]; !changed {
+				out = append(out, Entry{[]byte(k), r})
+			}
+			return true
+		})
+	}
+	slices.SortFunc(out, func(a, b Entry) int { return bytes.Compare(a.Key, b.Key) })
+	return out
+}
+
+// Each gives the rows whose keys begin with a prefix, with those of above in their place, which ascend.
+func (c *Rows) Each(prefix []byte, above []Entry) Changes {
+	return func(at execution.Seek) iter.Seq[Entry] {
+		along, before := c.rows.Ascend, -1
+		if at.Back {
+			along, before = c.rows.Descend, 1
+		}
+
+		return func(yield func(Entry) bool) {
+			above, goesOn := slices.Collect(among(at, above)), true
+			along(string(at.Key), func(k string, r Row) bool {
+				if at.Back && k == string(at.Key) {
+					return true
+				}
+				if !strings.HasPrefix(k, string(prefix)) {
+					return false
+				}
+				for ; goesOn && len(above) > 0 && strings.Compare(string(above[0].Key), k) == before; above = above[1:] {
+					goesOn = yield(above[0])
+				}
+				if goesOn && (len(above) == 0 || string(above[0].Key) != k) {
+					goesOn = yield(Entry{[]byte(k), r})
+				}
+				return goesOn
+			})
+
+			for ; goesOn && len(above) > 0; above = above[1:] {
+				goesOn = yield(above[0])
+			}
+		}
+	}
+}
+
+// Edits returns the edits that lead to the rows, ascending.
+func (c *Rows) Edits() []state.Edit {
+	edits := make([]state.Edit, 0, c.rows.Len())
+	c.rows.Scan(func(k string, r Row) bool {
+		edits = append(edits, state.Edit{Key: []byte(k), Value: r.Data, Delete: !r.Exists})
+		return true
+	})
+	return edits
+}

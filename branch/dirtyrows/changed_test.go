@@ -1,0 +1,74 @@
+package dirtyrows
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"aergo/internal/test/random"
+	"aergo/table/execution"
+)
+
+// TestBelow has rows of three layers, of which the upper ones count.
+func TestBelow(t *testing.T) {
+	c := &Rows{}
+	for _, k := range []string{"a/1", "a/2", "a/3", "b/1"} {
+		c.Set(k, Row{Data: []byte("old"), Exists: true})
+	}
+	before := c.Copy()
+	c.Set("a/4", Row{Exists: true})
+	above := map[string]Row{"a/2": {}, "a/0": {Data: []byte("new"), Exists: true}, "b/2": {Exists: true}}
+	var got []string
+	for _, e := range before.Below([]byte("a/"), above) {
+		got = append(got, string(e.Key)+string(e.Data))
+	}
+	if want := []string{"a/0new", "a/1old", "a/2", "a/3old"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+	if _, ok := before.Get("a/4"); ok {
+		t.Error("a copy changes")
+	}
+	if none := (*Rows)(nil).Below([]byte("a/"), nil); len(none) != 0 {
+		t.Errorf("nothing has %v", none)
+	}
+}
+
+// TestEachSeeks holds walks from any key, in both directions, to all rows in their order.
+func TestEachSeeks(t *testing.T) {
+	r := random.New(t)
+	anyKey := func() string { return string([]byte{'a' + byte(r.IntN(3)), byte(r.IntN(8))}[:1+min(r.IntN(5), 1)]) }
+	for range 500 {
+		c, above, prefix := &Rows{}, map[string]Row{}, []byte("b")
+		for range r.IntN(12) {
+			c.Set(anyKey(), Row{Exists: true})
+			above[anyKey()] = Row{}
+		}
+
+		at := execution.Seek{Key: []byte("b" + anyKey()[1:]), Back: r.IntN(2) == 0}
+		want := slices.DeleteFunc(c.Below(prefix, above), func(e Entry) bool { return bytes.Compare(e.Key, at.Key) < 0 != at.Back })
+		if at.Back {
+			slices.Reverse(want)
+		}
+		got := slices.Collect(c.Each(prefix, (*Rows)(nil).Below(prefix, above))(at))
+		if !slices.EqualFunc(got, want, func(a, b Entry) bool { return bytes.Equal(a.Key, b.Key) && a.Exists == b.Exists }) {
+			t.Fatalf("from %v it gives %v, want %v", at, got, want)
+		}
+	}
+}
+
+// A contract pays the same for a seek however many rows its block has changed.
+func TestASeekPassesNoRows(t *testing.T) {
+	keys, asked := make([]uint16, 1<<16), 0
+	for i := range keys {
+		keys[i] = uint16(i)
+	}
+	keyOf := func(k uint16) []byte { asked++; return []byte{byte(k >> 8), byte(k)} }
+	for _, back := range []bool{false, true} {
+		for range From(execution.Seek{Key: []byte{0x80, 0}, Back: back}, keys, keyOf, func(uint16) Row { return Row{} }) {
+			break
+		}
+	}
+	if asked > 40 {
+		t.Errorf("two seeks look at %d keys", asked)
+	}
+}

@@ -1,0 +1,182 @@
+// Package erasure has the signed records by which values are erased from a history.
+//
+// Objects are named by the hash of their bytes, so a value cannot be taken out of one. Another object,
+// without the value, is stored in its place. A record says which objects are replaced by which, and names the
+// blocks that cannot be executed again, since they were made with the value. It is stored in the extensions
+// of a signed tag, whose message is the reason, and travels with it. The bytes are, in the items of package
+// object,
+//
+//	[1, [[table, key, field, hash, empty], ...], [[hash, hash], ...], [[hash, hash], ...], [hash, ...]]
+//
+// the values, by the encoded key of the row, the name of the field in rows, the SHA-256 of the encoded value,
+// and 1 if nothing stands in its place, as the column holds no text, else 0; states and chunks or access
+// lists with what is in their places; the blocks. They are cut into pieces of at most 64 KiB, which are the
+// extensions 1, 2, and so on.
+//
+// The package refuses to know who may erase what: see package erase.
+package erasure
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/repo/object"
+)
+
+// Prefix begins the names of the tags that hold records.
+const Prefix = "erased-"
+
+// Value is a value that was erased.
+type Value struct {
+	Table string
+	Key   string // encoded
+	Field string // as rows name it
+	Hash  object.Hash
+	Empty bool // nothing stands in its place, not even the reason
+}
+
+// Replaced is an object and the one in its place.
+type Replaced struct{ Object, By object.Hash }
+
+// Record says what was erased.
+type Record struct {
+	Values []Value
+	States []Replaced    // roots
+	Chunks []Replaced    // and access lists, in whose place is NoLists
+	Blocks []object.Hash // that are not executed again
+}
+
+// NoLists returns the name and the bytes of the record that is in the place of erased access lists.
+func NoLists() (object.Hash, []byte) {
+	data := (&object.Access{}).Encode()
+	return object.Sum(data), data
+}
+
+const (
+	version = 1
+	// MaxEntries bounds the values, objects and blocks of a record.
+	MaxEntries = 12000
+
+	minValueBytes, minPairBytes = 37, 69
+)
+
+// empty encodes Value.Empty.
+var empty = map[bool]uint64{true: 1}
+
+// Extensions returns the record as extensions of a tag.
+func (r *Record) Extensions() []object.Extension {
+	b := object.AppendUint(object.AppendArray(nil, 5), version)
+	b = object.AppendArray(b, len(r.Values))
+	for _, v := range r.Values {
+		b = object.AppendText(object.AppendBytes(object.AppendText(object.AppendArray(b, 5), v.Table), []byte(v.Key)), v.Field)
+		b = object.AppendUint(object.AppendHash(b, v.Hash), empty[v.Empty])
+	}
+	for _, list := range [...][]Replaced{r.States, r.Chunks} {
+		b = object.AppendArray(b, len(list))
+		for _, p := range list {
+			b = object.AppendHash(object.AppendHash(object.AppendArray(b, 2), p.Object), p.By)
+		}
+	}
+	b = object.AppendArray(b, len(r.Blocks))
+	for _, h := range r.Blocks {
+		b = object.AppendHash(b, h)
+	}
+	var out []object.Extension
+	for id := uint64(1); len(b) > 0; id++ {
+		n := min(len(b), object.MaxExtensionBytes)
+		out = append(out, object.Extension{ID: id, Data: b[:n:n]})
+		b = b[n:]
+	}
+	return out
+}
+
+// Of returns the record that a tag holds, nil if it is another tag.
+func Of(t *object.Tag) (*Record, error) {
+	if !strings.HasPrefix(t.Name, Prefix) || len(t.Extensions) == 0 {
+		return nil, nil
+	}
+	var data []byte
+	for i, e := range t.Extensions {
+		if e.ID != uint64(i+1) {
+			return nil, nil
+		}
+		data = append(data, e.Data...)
+	}
+	r := object.ReaderOf(data)
+	r.ArrayOf(5)
+	r.Version(version)
+	out := &Record{}
+	for n := r.Array(len(data) / minValueBytes); n > 0 && r.Err() == nil; n-- {
+		r.ArrayOf(5)
+		v := Value{Table: r.Text(object.MaxNameBytes), Key: string(r.Bytes(object.MaxStateKeyBytes)), Field: r.Text(object.MaxNameBytes), Hash: r.Hash()}
+		switch n := r.Uint(); n {
+		case 0, 1:
+			v.Empty = n == 1
+		default:
+			r.Fail("%d in the place of a value", n)
+		}
+		out.Values = append(out.Values, v)
+	}
+	for _, list := range [...]*[]Replaced{&out.States, &out.Chunks} {
+		for n := r.Array(len(data) / minPairBytes); n > 0 && r.Err() == nil; n-- {
+			r.ArrayOf(2)
+			*list = append(*list, Replaced{r.Hash(), r.Hash()})
+		}
+	}
+	for n := r.Array(len(data) / object.HashSize); n > 0 && r.Err() == nil; n-- {
+		out.Blocks = append(out.Blocks, r.Hash())
+	}
+	if err := r.End(); err != nil {
+		return nil, fmt.Errorf("erasure %s: %w", t.Name, err)
+	}
+	return out, nil
+}
+
+// Split divides a record into some that fit into a tag each.
+func (r *Record) Split() []Record {
+	var out []Record
+	for rest := *r; ; {
+		var one Record
+		room := MaxEntries
+		one.Values, rest.Values = take(rest.Values, &room)
+		one.States, rest.States = take(rest.States, &room)
+		one.Chunks, rest.Chunks = take(rest.Chunks, &room)
+		one.Blocks, rest.Blocks = take(rest.Blocks, &room)
+		out = append(out, one)
+		if rest.isEmpty() {
+			return out
+		}
+	}
+}
+
+// Join puts together what Split has divided.
+func Join(all []Signed) []Signed {
+	var out []Signed
+	for _, e := range all {
+		at := slices.IndexFunc(out, func(o Signed) bool {
+			return o.Tagger.Key == e.Tagger.Key && o.TimeMillis == e.TimeMillis && o.Message == e.Message
+		})
+		if at < 0 {
+			out = append(out, e)
+			continue
+		}
+		whole := *out[at].Record
+		whole.Values = slices.Concat(whole.Values, e.Record.Values)
+		whole.States = slices.Concat(whole.States, e.Record.States)
+		whole.Chunks = slices.Concat(whole.Chunks, e.Record.Chunks)
+		whole.Blocks = slices.Concat(whole.Blocks, e.Record.Blocks)
+		out[at].Record = &whole
+	}
+	return out
+}
+
+func (r *Record) isEmpty() bool {
+	return len(r.Values)+len(r.States)+len(r.Chunks)+len(r.Blocks) == 0
+}
+
+func take[T any](list []T, room *int) (some, rest []T) {
+	n := min(len(list), *room)
+	*room -= n
+	return list[:n], list[n:]
+}

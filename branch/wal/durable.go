@@ -1,0 +1,62 @@
+package wal
+
+import (
+	"errors"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/repo/durable"
+)
+
+// durableFile, beside the files, says how far the current one has been made durable.
+const durableFile = "durable"
+
+// NoteDurable notes that a file is durable up to a length. A failure costs no more than the note.
+func (l Log) NoteDurable(file uint64, lengthBytes int64) {
+	durable.Note(l.fs, path.Join(l.folder, durableFile), file, lengthBytes)
+}
+
+// durable returns the file that was noted last, and its length; zeros if nothing is known.
+func (l Log) durable() (file uint64, lengthBytes int64) {
+	return durable.Noted(l.fs, path.Join(l.folder, durableFile))
+}
+
+// Files returns the numbers of the files, ascending; none if there is no folder.
+func (l Log) Files() ([]uint64, error) {
+	names, err := durable.Names(l.fs, l.folder)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var files []uint64
+	for _, name := range names {
+		if n, err := strconv.ParseUint(name, 10, 32); err == nil {
+			files = append(files, n)
+		}
+	}
+	slices.Sort(files)
+	return files, nil
+}
+
+// create writes a whole file, durably but for its name.
+func create(fs billy.Filesystem, name string, data []byte) error {
+	f, err := fs.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644)
+	if err != nil {
+		return err
+	}
+	return errors.Join(write(f, data), f.Close())
+}
+
+// write writes frames to an open file, durably.
+func write(f billy.File, data []byte) error {
+	if _, err := f.Write(data); err != nil {
+		return err
+	}
+	return durable.File(f)
+}

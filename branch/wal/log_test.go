@@ -1,0 +1,45 @@
+package wal_test
+
+import (
+	"testing"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/memfs"
+
+	"aergo/branch/wal"
+	"aergo/internal/test/must"
+)
+
+// replacing is a filesystem in which something happens between the listing of a folder and the next file that
+// is opened.
+type replacing struct {
+	billy.Filesystem
+	do func()
+}
+
+func (r *replacing) Open(name string) (billy.File, error) {
+	if do := r.do; do != nil {
+		r.do = nil
+		do()
+	}
+	return r.Filesystem.Open(name)
+}
+
+// TestNewestFileIsReplaced reads the newest file while a writer begins another one and removes it.
+func TestNewestFileIsReplaced(t *testing.T) {
+	fs := memfs.New()
+	writer := wal.NewLog(fs, "pool")
+	first, err := writer.Begin([]byte("first"))
+	must.Do(t, err)
+	reader := wal.NewLog(&replacing{fs, func() {
+		_, err := writer.Begin([]byte("second"))
+		must.Do(t, err)
+		must.Do(t, writer.Remove(first.File))
+	}}, "pool")
+	if n, data, err := reader.Newest(); n != first.File+1 || string(data) != "second" || err != nil {
+		t.Errorf("file %d, %q, %v", n, data, err)
+	}
+	if n, data, err := wal.NewLog(fs, "none").Newest(); n != 0 || data != nil || err != nil {
+		t.Errorf("no folder: file %d, %q, %v", n, data, err)
+	}
+}

@@ -1,0 +1,187 @@
+package attestor
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/bridge/links"
+	"aergo/bridge/sqlsource"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/link/message"
+	"aergo/contract/link/witness"
+	"aergo/repo"
+)
+
+// database is an SQL database as a subject. A statement says what a table has for some keys.
+type database struct {
+	*round
+	db *sqlsource.Database
+	// isSQLite says which of the two dialects it speaks.
+	isSQLite bool
+}
+
+func openDatabase(r *round) (subject, error) {
+	address := r.client.Address(r.link)
+	db, err := open(address)
+	return database{round: r, db: db, isSQLite: strings.HasPrefix(address, SQLite)}, err
+}
+
+// judge looks at the same rows, and compares the statement that it would make of them.
+func (d database) judge(ctx context.Context, body []byte) (witness.Word, error) {
+	stated, err := witness.DecodeRows(body)
+	if err != nil {
+		return witness.No, nil
+	}
+	keys := make([][]lang.Value, len(stated.Rows))
+	for i, row := range stated.Rows {
+		keys[i] = row.Key
+	}
+
+	seen, err := d.look(ctx, stated.Table.Name, keys)
+	switch {
+	case err == nil && bytes.Equal(seen, body):
+		return witness.Yes, nil
+	case err == nil, errors.Is(err, repo.ErrNoTable), errors.Is(err, links.ErrNoKey), errors.Is(err, ErrValue), sqlsource.IsAboutValues(err):
+		return witness.No, nil
+	}
+	return "", err
+}
+
+// look returns the body of a statement about some keys of a table.
+func (d database) look(ctx context.Context, name string, keys [][]lang.Value) ([]byte, error) {
+	if name == message.Inbox || name == message.Outbox {
+		return d.lookAtMessage(ctx, name, keys)
+	}
+	t, err := d.table(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := d.rows(ctx, t, keys)
+	if err != nil {
+		return nil, err
+	}
+	return (&witness.Rows{Table: t, Rows: rows}).Encode()
+}
+
+func (d database) news(ctx context.Context, req Request) (bodies [][]byte, err error) {
+	if req.Messages {
+		if bodies, err = d.carry(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if req.Table == "" {
+		return bodies, nil
+	}
+
+	t, err := d.table(ctx, req.Table)
+	if err != nil {
+		return nil, err
+	}
+	keys := keysOf(t, req.Keys)
+	if len(req.Keys) == 0 {
+		keys, err = d.changed(ctx, t)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for some := range slices.Chunk(keys, witness.MaxRows) {
+		if bodies, err = d.state(ctx, bodies, t.Name, some); err != nil {
+			return nil, err
+		}
+	}
+	return bodies, nil
+}
+
+// state appends as few bodies as possible for some keys.
+func (d database) state(ctx context.Context, bodies [][]byte, name string, keys [][]lang.Value) ([][]byte, error) {
+	body, err := d.look(ctx, name, keys)
+	switch {
+	case err != nil || len(body) <= witness.MaxBodyBytes:
+		return append(bodies, body), err
+	case len(keys) == 1:
+		return nil, fmt.Errorf("row %s of %s: %w: it has more than %d bytes", link.KeyOf(keys[0]), name, ErrValue, witness.MaxBodyBytes)
+	}
+
+	if bodies, err = d.state(ctx, bodies, name, keys[:len(keys)/2]); err != nil {
+		return nil, err
+	}
+	return d.state(ctx, bodies, name, keys[len(keys)/2:])
+}
+
+// changed returns the keys of the rows that differ from their quotes, ascending. If quotes grow old, that is
+// all.
+func (d database) changed(ctx context.Context, t *lang.Table) (keys [][]lang.Value, err error) {
+	quoted, err := d.client.Records(ctx, d.link.Name+"."+t.Name)
+	if err != nil {
+		return nil, err
+	}
+	there, err := d.query(ctx, "SELECT * FROM "+identifier(t.Name))
+	if err != nil {
+		return nil, err
+	}
+	quotes, err := d.client.Records(ctx, link.QuotesTable)
+	if err != nil {
+		return nil, err
+	}
+
+	left := byKey(t, quoted)
+	isStale := d.link.MaxAgeMillis > 0 || slices.ContainsFunc(quotes, func(r link.Record) bool {
+		q := link.QuoteOf(r)
+		return q.Link == d.link.Name && q.Table == t.Name && q.Dropped && q.Present
+	})
+	for _, row := range there {
+		key := row.Values(t.Key)
+		had := left[identity(key)]
+		delete(left, identity(key))
+		if isStale || len(had) != len(row) || slices.ContainsFunc(t.Columns, func(c lang.Column) bool { return lang.Compare(had[c.Name], row[c.Name]) != 0 }) {
+			keys = append(keys, key)
+		}
+	}
+	for _, gone := range left {
+		keys = append(keys, gone.Values(t.Key))
+	}
+	slices.SortFunc(keys, lang.CompareAll)
+	return keys, nil
+}
+
+func (d database) use(ctx context.Context, s *witness.Statement) ([]links.Call, error) {
+	rows, err := witness.DecodeRows(s.Body)
+	if err != nil {
+		return nil, err
+	}
+
+	switch rows.Table.Name {
+	case message.Outbox:
+		return []links.Call{links.CallOf(message.Deliver, s.Link, s.Encode())}, nil
+	case message.Inbox:
+		return d.settle(ctx, rows, s)
+	}
+	return []links.Call{links.CallOf("quote", s.Link, s.Encode())}, nil
+}
+
+func (database) about(body []byte) string {
+	switch rows, err := witness.DecodeRows(body); {
+	case err != nil:
+		return "no rows"
+	case rows.Table.Name == message.Outbox:
+		return "a message"
+	case rows.Table.Name == message.Inbox:
+		return "the outcome of a message"
+	default:
+		return counted(len(rows.Rows), "row") + " of " + rows.Table.Name
+	}
+}
+
+func (d database) finish(ctx context.Context, req Request) (err error) {
+	if req.Messages {
+		_, err = d.outgoing(ctx)
+	}
+	return err
+}
+
+func (d database) Close() error { return d.db.Close() }

@@ -1,0 +1,205 @@
+package attestor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"aergo/bridge/links"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/link/message"
+	"aergo/contract/link/witness"
+	"aergo/table/value"
+)
+
+// The tables by which the programs of a database get messages and send them. The primary key of the inbox is
+// what lets a message arrive once, and a change of its state from 'received' what lets it end once.
+const (
+	makeInbox = `CREATE TABLE IF NOT EXISTS aergo_inbox (
+		id TEXT PRIMARY KEY, source TEXT NOT NULL, number BIGINT NOT NULL, sender TEXT NOT NULL,
+		contract TEXT NOT NULL, function TEXT NOT NULL, arguments TEXT NOT NULL, deadline BIGINT NOT NULL,
+		state TEXT NOT NULL CHECK (state IN ('received', 'answered', 'refused', 'timed out')), answer TEXT)`
+	makeOutbox = `CREATE TABLE IF NOT EXISTS aergo_outbox (
+		number BIGINT NOT NULL PRIMARY KEY CHECK (number > 0), target TEXT NOT NULL DEFAULT '%s', sender TEXT NOT NULL,
+		contract TEXT NOT NULL, function TEXT NOT NULL, arguments TEXT NOT NULL DEFAULT '[]', deadline BIGINT,
+		state TEXT, answer TEXT)`
+)
+
+// carry puts the ledger's messages into the database, and returns statements of their outcomes and of its own
+// messages.
+func (d database) carry(ctx context.Context) (bodies [][]byte, err error) {
+	for _, statement := range []string{makeInbox, fmt.Sprintf(makeOutbox, d.lineage)} {
+		if err := d.execute(ctx, statement); err != nil {
+			return nil, err
+		}
+	}
+	sent, err := d.underWay(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range sent {
+		if err := d.deliver(ctx, row); err != nil {
+			return nil, err
+		}
+		if body, err := d.lookAtMessage(ctx, message.Inbox, [][]lang.Value{{row["id"]}}); err != nil {
+			return nil, err
+		} else if body != nil {
+			bodies = append(bodies, body)
+		}
+	}
+
+	waiting, err := d.outgoing(ctx)
+	for _, e := range waiting {
+		body, err := outboxBody(e)
+		if err != nil {
+			return nil, err
+		}
+		bodies = append(bodies, body)
+	}
+	return bodies, err
+}
+
+// underWay returns the ledger's messages for the database that have no outcome yet.
+func (d database) underWay(ctx context.Context) ([]link.Record, error) {
+	all, err := d.client.Records(ctx, message.Outbox)
+	return slices.DeleteFunc(all, func(r link.Record) bool { return r["link"].Text() != d.link.Name }), err
+}
+
+// deliver puts a message into the inbox unless it is there, and ends it if its time is over.
+func (d database) deliver(ctx context.Context, row link.Record) error {
+	e := message.EnvelopeOf(message.Row(row))
+	state, words := message.Received, ""
+	isLate := d.client.NowMillis() > uint64(e.LastTime)
+	switch {
+	case isLate:
+		state = message.TimedOut
+	case e.Route != "":
+		state, words = message.Refused, "a database forwards no message"
+	}
+
+	list, _ := e.Arguments.Append(nil) // which refuses no list
+	err := d.execute(ctx, `INSERT INTO aergo_inbox (id, source, number, sender, contract, function, arguments, deadline, state, answer)
+		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10) ON CONFLICT (id) DO NOTHING`,
+		row["id"], link.Hex(d.lineage), row["number"], link.Text(message.Path(e.Origin, e.Sender)), row["contract"], row["function"],
+		link.Text(string(value.AppendJSON(nil, list))), row["last_time"], link.Text(state), link.Text(words))
+	if err != nil || !isLate {
+		return err
+	}
+	return d.execute(ctx, `UPDATE aergo_inbox SET state = 'timed out' WHERE id = ?1 AND state = 'received'`, row["id"])
+}
+
+// outgoing writes the outcomes of the database's messages into its outbox, and returns those that have not
+// arrived.
+func (d database) outgoing(ctx context.Context) (waiting []message.Envelope, err error) {
+	rows, err := d.query(ctx, d.numbered(`SELECT * FROM aergo_outbox WHERE target = ?1 AND state IS NULL ORDER BY number`), link.Hex(d.lineage))
+	if err != nil {
+		return nil, err
+	}
+
+	for _, row := range rows {
+		outcome := link.Record{"state": link.Text(message.Refused), "words": link.Text("the arguments are no JSON array, or too long")}
+		e, id := d.envelope(row)
+		if id != "" {
+			if outcome, err = d.client.Record(ctx, message.Inbox, link.Text(id)); err != nil {
+				return nil, err
+			}
+		}
+		if outcome == nil {
+			waiting = append(waiting, e)
+			continue
+		}
+
+		answer := outcome["words"]
+		if outcome["state"].Text() == message.Answered {
+			answer = outcome["answer"]
+		}
+		if err := d.execute(ctx, `UPDATE aergo_outbox SET state = ?1, answer = ?2 WHERE number = ?3`, outcome["state"], answer, row["number"]); err != nil {
+			return nil, err
+		}
+	}
+	return waiting, nil
+}
+
+// envelope returns the message in a row of the database's outbox, and its id. That is empty if the row makes
+// none.
+func (d database) envelope(row link.Record) (e message.Envelope, id string) {
+	r := message.Row(row)
+	e = message.Envelope{
+		Source: d.link.Lineage.String(), Target: r.Text("target"), Number: r.Int("number"), Sender: r.Text("sender"),
+		Contract: r.Text("contract"), Function: r.Text("function"), LastTime: r.Int("deadline"),
+	}
+	if row["deadline"].Kind() == lang.Null {
+		e.LastTime = math.MaxInt
+	}
+
+	var err error
+	if e.Arguments, err = ofJSON(r.Text("arguments")); err != nil || !e.Arguments.HasElements() || len(e.Arguments.Text()) > message.MaxBytes {
+		return e, ""
+	}
+	if id, err = e.ID(); err != nil {
+		return e, ""
+	}
+	return e, id
+}
+
+// lookAtMessage returns the body of a statement about one message of the outbox, or one outcome in the inbox;
+// nil if there is no such thing.
+func (d database) lookAtMessage(ctx context.Context, name string, keys [][]lang.Value) ([]byte, error) {
+	table, key := "aergo_inbox", "id"
+	if name == message.Outbox {
+		table, key = "aergo_outbox", "number"
+	}
+	t, err := d.table(ctx, table)
+	if err != nil || len(keys) != 1 || !slices.Equal(t.Key, []string{key}) {
+		return nil, err
+	}
+	found, err := d.rows(ctx, t, keys)
+	if err != nil || found[0].Values == nil {
+		return nil, err
+	}
+
+	row := found[0].Values
+	if name == message.Outbox {
+		if e, id := d.envelope(row); id != "" && e.Target == d.lineage.String() {
+			return outboxBody(e)
+		}
+		return nil, nil
+	}
+	switch row["state"].Text() {
+	case message.Answered:
+		return bodyOf(name, key, link.Record{"id": row["id"], "state": row["state"], "answer": row["answer"]})
+	case message.Refused:
+		return bodyOf(name, key, link.Record{"id": row["id"], "state": row["state"], "words": row["answer"]})
+	case message.TimedOut:
+		return bodyOf(name, key, link.Record{"id": row["id"], "state": row["state"], "words": link.Text("the deadline has passed")})
+	}
+	return nil, nil
+}
+
+func outboxBody(e message.Envelope) ([]byte, error) {
+	return bodyOf(message.Outbox, "number", link.Record(e.Row()))
+}
+
+// bodyOf returns the body of a statement about one row, whose key is one column.
+func bodyOf(name, key string, row link.Record) ([]byte, error) {
+	t := &lang.Table{Name: name, Key: []string{key}}
+	for _, column := range slices.Sorted(maps.Keys(row)) {
+		t.Columns = append(t.Columns, lang.Column{Name: column, Type: "any"})
+	}
+	return (&witness.Rows{Table: t, Rows: []link.Row{{Key: row.Values(t.Key), Values: row}}}).Encode()
+}
+
+// settle returns the call that ends the message whose outcome a statement has, none if it has ended.
+func (d database) settle(ctx context.Context, outcome *witness.Rows, s *witness.Statement) (calls []links.Call, err error) {
+	sent, err := d.underWay(ctx)
+	for _, row := range sent {
+		if slices.ContainsFunc(outcome.Rows, func(r link.Row) bool { return r.Key[0].Text() == row["id"].Text() }) {
+			args := []lang.Value{row["link"], row["number"], row["id"], lang.OfBytes(string(s.Encode()))}
+			calls = append(calls, links.Call{Function: message.Settle, Args: args})
+		}
+	}
+	return calls, err
+}

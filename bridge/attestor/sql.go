@@ -1,0 +1,231 @@
+package attestor
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/bridge/links"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/table/value"
+)
+
+var (
+	// ErrDatabase says that a database cannot be reached, or refuses a statement.
+	ErrDatabase = problem.New("witness.database", "the database")
+	// ErrValue says that a key or a value of a database cannot be held by a quote.
+	ErrValue = problem.New("witness.value", "it cannot be quoted")
+)
+
+// maxReadBytes bounds the answer to a query, and so a table that is witnessed as a whole.
+const maxReadBytes = 64 << 20
+
+// These list the columns of a table: name, type, and place in the key, which is above 0 if it has one.
+const (
+	columnsOfSQLite   = `SELECT name, type, pk FROM pragma_table_xinfo(?1) WHERE hidden <> 1 ORDER BY cid`
+	columnsOfPostgres = `SELECT a.attname::text AS name, format_type(a.atttypid, NULL) AS type,
+			coalesce(array_position(i.indkey::int2[], a.attnum) + 1, 0) AS pk
+		FROM pg_attribute a LEFT JOIN pg_index i ON i.indrelid = a.attrelid AND i.indisprimary
+		WHERE a.attrelid = to_regclass(quote_ident($1)) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`
+)
+
+// table returns a table as it is quoted. Only its key has types, since SQLite holds no column to one.
+func (d database) table(ctx context.Context, name string) (*lang.Table, error) {
+	query := columnsOfPostgres
+	if d.isSQLite {
+		query = columnsOfSQLite
+	}
+	columns, err := d.query(ctx, query, lang.OfText(name))
+	if err != nil {
+		return nil, err
+	}
+	if len(columns) == 0 {
+		return nil, fmt.Errorf("table %q of the database: %w", name, repo.ErrNoTable)
+	}
+
+	t := &lang.Table{Name: name}
+	for _, c := range columns {
+		t.Columns = append(t.Columns, lang.Column{Name: c["name"].Text(), Type: "any"})
+	}
+	slices.SortFunc(columns, func(a, b link.Record) int { return lang.Compare(a["pk"], b["pk"]) })
+	for _, c := range columns {
+		if c.Number("pk") == 0 {
+			continue
+		}
+		column := &t.Columns[t.Place(c["name"].Text())]
+		if column.Type = keyType(c["type"].Text()); column.Type == "" {
+			return nil, fmt.Errorf("table %q of the database: %w: its key is not made of integers and texts", name, ErrValue)
+		}
+		t.Key = append(t.Key, column.Name)
+	}
+	if len(t.Key) == 0 {
+		return nil, fmt.Errorf("table %q of the database: %w", name, links.ErrNoKey)
+	}
+	return t, nil
+}
+
+// keyType returns the type for a column of a key, and nothing if its values have several spellings.
+func keyType(declared string) string {
+	if is, _ := regexp.MatchString(`(?i)^(tiny|small|medium|big)?int(eger|[248])?\b`, declared); is {
+		return "integer"
+	}
+	if is, _ := regexp.MatchString(`(?i)char|^(text|uuid)$`, declared); is {
+		return "text"
+	}
+	return ""
+}
+
+// keysOf reads keys as the command line takes them: a key of several columns is a JSON array.
+func keysOf(t *lang.Table, words []string) (keys [][]lang.Value) {
+	for _, word := range words {
+		key := []lang.Value{lang.OfText(word)}
+		if n, err := strconv.ParseInt(word, 10, 64); err == nil && t.Columns[t.Place(t.Key[0])].Type == "integer" {
+			key[0] = lang.OfInt(n)
+		}
+		if list, err := ofJSON(word); err == nil && len(t.Key) > 1 && list.HasElements() {
+			key = nil
+			_ = list.Elements(0, func(v lang.Value) (bool, error) { key = append(key, v); return true, nil }) // what it misses, the check does
+		}
+		keys = append(keys, key)
+	}
+	return keys
+}
+
+// checkKey refuses a value that is not a key of a table. A database would find the row 7 for the text '7', or
+// none.
+func checkKey(t *lang.Table, key []lang.Value) error {
+	fits := len(key) == len(t.Key)
+	for i := 0; fits && i < len(key); i++ {
+		if t.Columns[t.Place(t.Key[i])].Type == "text" {
+			fits = key[i].Kind() == lang.Text
+		} else {
+			_, fits = argument(key[i]).(int64)
+		}
+	}
+	if !fits {
+		return fmt.Errorf("%s is no key of %s (%s): %w", link.KeyOf(key), t.Name, strings.Join(t.Key, ", "), ErrValue)
+	}
+	return nil
+}
+
+// rows returns what a table has for some keys, all at one moment.
+func (d database) rows(ctx context.Context, t *lang.Table, keys [][]lang.Value) (rows []link.Row, err error) {
+	var args []lang.Value
+	conditions := []string{"1 = 0"}
+	for _, key := range keys {
+		if err := checkKey(t, key); err != nil {
+			return nil, err
+		}
+		var parts []string
+		for i, column := range t.Key {
+			args = append(args, key[i])
+			parts = append(parts, identifier(column)+" = "+d.db.Parameter(len(args)))
+		}
+		conditions = append(conditions, "("+strings.Join(parts, " AND ")+")")
+	}
+
+	found, err := d.query(ctx, "SELECT * FROM "+identifier(t.Name)+" WHERE "+strings.Join(conditions, " OR "), args...)
+	there := byKey(t, found)
+	for _, key := range keys {
+		rows = append(rows, link.Row{Key: key, Values: there[identity(key)]})
+	}
+	return rows, err
+}
+
+func byKey(t *lang.Table, rows []link.Record) map[string]link.Record {
+	all := make(map[string]link.Record, len(rows))
+	for _, r := range rows {
+		all[identity(r.Values(t.Key))] = r
+	}
+	return all
+}
+
+func identity(key []lang.Value) string {
+	var b []byte
+	for _, v := range key {
+		b = v.Identity(b)
+	}
+	return string(b)
+}
+
+func identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
+
+// query returns the rows that a statement reads.
+func (d database) query(ctx context.Context, statement string, args ...lang.Value) ([]link.Record, error) {
+	answer, err := d.db.Select(ctx, maxReadBytes, statement, arguments(args)...)
+	if err != nil {
+		return nil, fmt.Errorf("%w %s: %w", ErrDatabase, d.db.Name, err)
+	}
+
+	all := make([]link.Record, len(answer.Rows))
+	for i, row := range answer.Rows {
+		all[i] = link.Record{}
+		for j, column := range answer.Columns {
+			if all[i][column], err = valueOf(row[j]); err != nil {
+				return nil, fmt.Errorf("a value of column %q: %w", column, ErrValue)
+			}
+		}
+	}
+	return all, nil
+}
+
+// execute runs a statement that writes. Its parameters are written ?1, ?2 and so on, and it has no other
+// question mark.
+func (d database) execute(ctx context.Context, statement string, args ...lang.Value) error {
+	if _, err := d.db.ExecContext(ctx, d.numbered(statement), arguments(args)...); err != nil {
+		return fmt.Errorf("%w %s: %w", ErrDatabase, d.db.Name, err)
+	}
+	return nil
+}
+
+func (d database) numbered(statement string) string {
+	return strings.ReplaceAll(statement, "?", d.db.Parameter(1)[:1])
+}
+
+func arguments(values []lang.Value) (all []any) {
+	for _, v := range values {
+		all = append(all, argument(v))
+	}
+	return all
+}
+
+// argument returns NULL and integers as they are, and all else as a text.
+func argument(v lang.Value) any {
+	if n, ok := v.Number().Int64(); ok && v.Kind() == lang.Number && v.Number().Scale() == 0 {
+		return n
+	}
+	if v.Kind() == lang.Null {
+		return nil
+	}
+	return v.Plain()
+}
+
+// valueOf returns a value of a sqlsource.Result.
+func valueOf(v any) (lang.Value, error) {
+	switch v := v.(type) {
+	case bool:
+		return lang.OfBool(v), nil
+	case json.Number:
+		return ofJSON(string(v))
+	case string:
+		return lang.OfText(v), value.Check(value.AppendText(nil, v))
+	case []byte:
+		return lang.OfBytes(string(v)), nil
+	}
+	return lang.Value{}, nil
+}
+
+func ofJSON(text string) (lang.Value, error) {
+	enc, err := value.ParseJSON([]byte(text))
+	if err != nil {
+		return lang.Value{}, err
+	}
+	return lang.Of(enc)
+}

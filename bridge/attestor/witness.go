@@ -1,0 +1,289 @@
+// Package attestor does what a witness of a link does: it reads a database or a Bitcoin node, signs what it
+// sees, and submits that. It keeps nothing between rounds, so it may die at any point.
+//
+// It refuses to sign what it has not seen for itself. It writes to a database only when it is told to carry
+// messages.
+package attestor
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/big"
+	"slices"
+
+	"aergo/bridge/links"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/link/bitcoin"
+	"aergo/contract/link/witness"
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// ErrNoWitness says that the votes of an identity do not count for a link.
+var ErrNoWitness = problem.New("witness.none", "no witness")
+
+// Request says what a witness is to look at, besides what others have proposed.
+type Request struct {
+	Link string
+	// Table is one of a database, or empty. Keys are as the command line takes them; without any, all rows
+	// that differ from their quotes are meant.
+	Table string
+	Keys  []string
+	// Messages makes the witness carry messages into a database and out of it.
+	Messages bool
+}
+
+// Report says how a statement stands after a round.
+type Report struct {
+	*witness.Ballot
+	About      string   // what it says, in a few words
+	Yes        *big.Int // the weight that has said so
+	RipeMillis uint64   // from when a yes counts, if that is still to come; else 0
+}
+
+// subject is the other ledger of a link, as a witness sees it.
+type subject interface {
+	// judge says whether the body of a statement is true now, and nothing if that cannot be told yet.
+	judge(ctx context.Context, body []byte) (witness.Word, error)
+	// news returns the bodies of statements that are true, and that the link lacks.
+	news(ctx context.Context, req Request) ([][]byte, error)
+	// use returns the calls that act on a statement which has passed.
+	use(ctx context.Context, s *witness.Statement) ([]links.Call, error)
+	// about returns a few words for a body.
+	about(body []byte) string
+	// finish does what is left after a round.
+	finish(ctx context.Context, req Request) error
+	Close() error
+}
+
+// round is one turn of a witness.
+type round struct {
+	client  *links.Client
+	key     key.Private
+	lineage object.Hash // of the ledger that has the link
+	link    *link.Link
+	trust   *witness.Trust
+	subject subject
+	reports []*Report
+}
+
+// Witness votes on what others have proposed about a link, proposes what the request asks for, and acts on
+// the statements that pass. It signs with the identity of the client's options. The reports say what was
+// done, also with an error.
+func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, err error) {
+	r := &round{client: c}
+	if r.key, err = c.Options.Keys.Load(ctx, c.Options.Identity); err != nil {
+		return nil, err
+	}
+	info, err := c.Door.Directory(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r.lineage = info.Lineage
+	if err := r.load(ctx, req.Link); err != nil {
+		return nil, err
+	}
+
+	if r.link.Kind == bitcoin.Name {
+		r.subject, err = openChain(ctx, r, req)
+	} else {
+		r.subject, err = openDatabase(r)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, r.subject.Close()) }()
+
+	for _, step := range []func(context.Context, Request) error{r.vote, r.propose, r.subject.finish} {
+		if err := step(ctx, req); err != nil {
+			return r.reports, err
+		}
+	}
+	return r.reports, nil
+}
+
+// load reads a link and its witnesses, and refuses unless the key is one of theirs.
+func (r *round) load(ctx context.Context, name string) (err error) {
+	if r.link, err = r.client.Link(ctx, name); err != nil {
+		return err
+	}
+	if r.link.Frozen != "" {
+		return fmt.Errorf("%s: %w: %s", name, links.ErrFrozen, r.link.Frozen)
+	}
+	if r.trust, err = witness.TrustOf(r.link); err != nil {
+		return fmt.Errorf("%s is %w of link %s, which has none", r.client.Options.Identity, ErrNoWitness, name)
+	}
+
+	if r.trust.Registry != "" {
+		question := table.Call{Contract: link.Contract, Function: "witnesses", Args: [][]byte{value.AppendText(nil, name)}}
+		answer, err := r.client.Door.Call(ctx, repo.CallRequest{Call: question, DryRun: true, At: r.client.Revision()})
+		if err != nil {
+			return err
+		}
+		listed, _ := value.AsText(answer.Result)
+		if r.trust.Witnesses = nil; json.Unmarshal(listed, &r.trust.Witnesses) != nil {
+			return fmt.Errorf("the witnesses of %s: %w", name, object.ErrMalformed)
+		}
+	}
+	if !r.trust.Counts(r.key.Public()) {
+		return fmt.Errorf("%s is %w of link %s", r.client.Options.Identity, ErrNoWitness, name)
+	}
+	return nil
+}
+
+// pending returns the statements that take votes, the oldest first.
+func (r *round) pending(ctx context.Context) (all []*witness.Ballot, err error) {
+	rows, err := r.client.Records(ctx, witness.Statements)
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range rows {
+		b, err := witness.BallotOf(row)
+		if err != nil {
+			return nil, err
+		}
+		if b.Link == r.link.Name && !b.IsVoid(r.link, r.trust, r.client.NowMillis()) {
+			all = append(all, b)
+		}
+	}
+	slices.SortFunc(all, func(a, b *witness.Ballot) int { return int(a.Number) - int(b.Number) })
+	return all, nil
+}
+
+// vote judges the statements on which the witness has not voted yet.
+func (r *round) vote(ctx context.Context, _ Request) error {
+	pending, err := r.pending(ctx)
+	if err != nil {
+		return err
+	}
+
+	var calls []links.Call
+	for _, b := range pending {
+		r.report(b)
+		if slices.Contains(append(b.Said(witness.Yes), b.Said(witness.No)...), r.key.Public()) {
+			continue
+		}
+		isRipe := r.client.NowMillis() >= b.RipeMillis(r.link) // before the look
+		word, err := r.subject.judge(ctx, b.Body)
+		if err != nil {
+			return err
+		}
+		if word == witness.No || word == witness.Yes && isRipe {
+			calls = append(calls, r.voteCall(b.Statement, word))
+		}
+	}
+	return r.handIn(ctx, r.reports, calls)
+}
+
+// propose makes statements of what is new, and says yes to them unless they have to wait.
+func (r *round) propose(ctx context.Context, req Request) error {
+	if err := r.load(ctx, req.Link); err != nil {
+		return err
+	}
+	looked := r.client.NowMillis()
+	bodies, err := r.subject.news(ctx, req)
+	if err != nil {
+		return err
+	}
+
+	me := []key.Public{r.key.Public()}
+	waits := (&witness.Ballot{}).RipeMillis(r.link) > 0
+	isEnough := !waits && r.trust.Witnesses.Weight(me).Cmp(r.trust.Witnesses.Quorum()) >= 0
+	earlier, room := len(r.reports), witness.MaxOpen
+	for _, report := range r.reports {
+		if report.State == witness.Open && report.Votes[0].Key == me[0] {
+			room--
+		}
+	}
+
+	var calls []links.Call
+	for _, body := range bodies {
+		isMade := slices.ContainsFunc(r.reports, func(had *Report) bool { return had.State != witness.Rejected && bytes.Equal(had.Body, body) })
+		if isMade || !isEnough && len(r.reports)-earlier >= room {
+			continue
+		}
+
+		r.trust.Statements++
+		s := &witness.Statement{Link: req.Link, SinceMillis: r.trust.SinceMillis, Number: r.trust.Statements, TimeMillis: looked, Body: body}
+		r.report(&witness.Ballot{Statement: s})
+		calls = append(calls, links.Call{Function: "propose", Args: []lang.Value{
+			lang.OfBytes(string(s.Encode())), link.Text(me[0].String()), r.sign(s, witness.Proposed),
+		}})
+		if !waits {
+			calls = append(calls, r.voteCall(s, witness.Yes))
+		}
+	}
+	return r.handIn(ctx, r.reports[earlier:], calls)
+}
+
+func (r *round) report(b *witness.Ballot) {
+	r.reports = append(r.reports, &Report{Ballot: b, About: r.subject.about(b.Body), Yes: new(big.Int)})
+}
+
+func (r *round) sign(s *witness.Statement, word witness.Word) lang.Value {
+	signature := r.key.Sign(witness.Domain, r.lineage, word.About(s.ID()))
+	return lang.OfBytes(string(signature[:]))
+}
+
+func (r *round) voteCall(s *witness.Statement, word witness.Word) links.Call {
+	return links.Call{Function: "vote", Args: []lang.Value{
+		link.Text(s.Link), link.Hex(s.ID()), link.Text(r.key.Public().String()), link.Text(string(word)), r.sign(s, word),
+	}}
+}
+
+// handIn submits calls, brings the reports of their statements up to date, and acts on those that have
+// passed. That is a batch of its own: were it refused with the votes, their signatures would be known and not
+// counted.
+func (r *round) handIn(ctx context.Context, reports []*Report, calls []links.Call) error {
+	if err := r.client.Submit(ctx, "Witness "+r.link.Name, calls...); err != nil {
+		r.reports = r.reports[:len(r.reports)-len(reports)]
+		return err
+	}
+
+	var failed []error
+	for _, report := range reports {
+		if err := r.update(ctx, report); err != nil {
+			return err
+		}
+		if report.State != witness.Passed {
+			continue
+		}
+
+		uses, err := r.subject.use(ctx, report.Statement)
+		if err == nil {
+			err = r.client.Submit(ctx, fmt.Sprintf("Take %s from %s", report.About, r.link.Name), uses...)
+		}
+		failed = append(failed, err)
+	}
+	return errors.Join(failed...)
+}
+
+// update reads how the statement of a report stands.
+func (r *round) update(ctx context.Context, report *Report) error {
+	for _, name := range []string{witness.Statements, witness.Certificates} {
+		row, err := r.client.Record(ctx, name, link.Text(report.Link), link.Hex(report.ID()))
+		if err != nil {
+			return err
+		}
+		if row == nil {
+			continue
+		}
+
+		if report.Ballot, err = witness.BallotOf(row); err != nil {
+			return err
+		}
+		report.Yes = report.Witnesses.Weight(report.Said(witness.Yes, r.trust.Struck...))
+		if ripe := report.Ballot.RipeMillis(r.link); report.State == witness.Open && ripe > r.client.NowMillis() && r.link.DelayMillis > 0 {
+			report.RipeMillis = ripe
+		}
+	}
+	return nil
+}

@@ -1,0 +1,228 @@
+package bitcoinnode
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"strings"
+
+	"aergo/bridge/links"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/link/bitcoin"
+	"aergo/contract/link/bitcoin/block"
+	"aergo/contract/link/witness"
+	"aergo/internal/problem"
+)
+
+// ErrNoTransaction says that something else is to be quoted than transactions by their ids.
+var ErrNoTransaction = problem.New("witness.transaction", "of Bitcoin only outputs are quoted, by the id of their transaction")
+
+// Meet fills in the kind, the lineage and the trust of a link, on the word of a node. The link starts at the
+// last block that is deep enough and begins a period of one target.
+func (n *Node) Meet(ctx context.Context, l *link.Link, t *witness.Trust) error {
+	genesis, err := n.Header(ctx, 0)
+	if err != nil {
+		return err
+	}
+	height, err := n.Height(ctx)
+	if err != nil {
+		return err
+	}
+
+	height = (height - min(height, l.Depth)) / block.Period * block.Period
+	start, err := n.Header(ctx, height)
+	l.Kind, l.Lineage = bitcoin.Name, genesis.Hash().Shown()
+	l.Trust = bitcoin.Chain{Start: hex.EncodeToString(start[:]), Height: height}.Within(t)
+	return err
+}
+
+// Source is a node, and what a link has of its chain. It implements links.Source.
+type Source struct {
+	*Node
+	client *links.Client
+	link   *link.Link
+
+	found   map[string]*transaction // by id
+	headers []byte                  // that proofs bring
+	block   link.Block              // the last of those, or else one that the link can confirm by now
+}
+
+// Dial returns the source of a link, which brings no headers yet.
+func Dial(ctx context.Context, c *links.Client, l *link.Link) (*Source, error) {
+	node, err := At(c.Address(l))
+	if err != nil {
+		return nil, err
+	}
+	genesis, err := node.Header(ctx, 0)
+	if err == nil && genesis.Hash().Shown() != l.Lineage {
+		err = fmt.Errorf("the node has another chain than link %s: %w", l.Name, links.ErrUntrusted)
+	}
+	return &Source{Node: node, client: c, link: l, block: l.Block, found: map[string]*transaction{}}, err
+}
+
+// Open is the links.Opener of the kind. Its proofs bring no headers if the link has witnesses for that.
+func Open(ctx context.Context, c *links.Client, l *link.Link) (links.Source, error) {
+	t, _, err := bitcoin.ChainOf(l)
+	if err != nil {
+		return nil, err
+	}
+	s, err := Dial(ctx, c, l)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.ripen(ctx); err != nil || t.NeedsWitnesses() {
+		return s, err
+	}
+
+	headers, last, err := s.News(ctx)
+	if last != nil {
+		s.headers, s.block = headers, last.Block()
+		s.block.Height = max(last.Height, l.Height) // a heavier chain can be shorter
+	}
+	return s, err
+}
+
+// Entry returns what the link has of a header, nil if nothing.
+func (s *Source) Entry(ctx context.Context, hash string) (*bitcoin.Entry, error) {
+	r, err := s.client.Record(ctx, bitcoin.Headers, link.Text(s.link.Name), link.Text(hash))
+	return bitcoin.EntryOf(r), err
+}
+
+// ripen moves the source to the block behind the link's, if the link has that header and would confirm it
+// now.
+func (s *Source) ripen(ctx context.Context) error {
+	_, chain, err := bitcoin.ChainOf(s.link)
+	if err != nil {
+		return err
+	}
+
+	e, err := s.Entry(ctx, chain.Tip)
+	if e == nil || e.Height <= s.link.Height+s.link.Depth {
+		return err
+	}
+	for err == nil && e.Height > s.link.Height+1 {
+		e, err = s.Entry(ctx, e.Parent().String())
+	}
+	if err == nil && e.IsOldEnough(s.link, s.client.NowMillis()) {
+		s.block = e.Block()
+	}
+	return err
+}
+
+// News returns the headers of the node's best chain that the link lacks, as many as a proof takes, and the
+// last of them. That is nil if there are none.
+func (s *Source) News(ctx context.Context) (headers []byte, last *bitcoin.Entry, err error) {
+	best, err := s.Height(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	known, err := s.lastKnown(ctx, best)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	for height := known + 1; height <= min(best, known+bitcoin.MaxHeaders); height++ {
+		h, err := s.Header(ctx, height)
+		if err != nil {
+			return nil, nil, err
+		}
+		if last != nil && h.Parent() != last.Hash() { // the node has changed to another chain meanwhile
+			break
+		}
+		headers, last = append(headers, h[:]...), &bitcoin.Entry{Header: h, Height: height}
+	}
+	return headers, last, nil
+}
+
+// lastKnown returns the height up to which the link has the node's chain. It has the parent of each header
+// that it has, so halving finds that.
+func (s *Source) lastKnown(ctx context.Context, best uint64) (uint64, error) {
+	_, chain, err := bitcoin.ChainOf(s.link)
+	if err != nil {
+		return 0, err
+	}
+
+	known, unknown := chain.Height, best+1 // the first height that may be unknown, and the first that is
+	for known < unknown {
+		middle := known + (unknown-known)/2
+		h, err := s.Header(ctx, middle)
+		if err != nil {
+			return 0, err
+		}
+		if e, err := s.Entry(ctx, h.Hash().String()); err != nil {
+			return 0, err
+		} else if e == nil {
+			unknown = middle
+		} else {
+			known = middle + 1
+		}
+	}
+	if known == chain.Height {
+		return 0, fmt.Errorf("the node lacks block %d, at which link %s starts: %w", chain.Height, s.link.Name, links.ErrUntrusted)
+	}
+	return known - 1, nil
+}
+
+// Block implements links.Source. The link confirms no later one by a proof, and often only an earlier one.
+// Once Keys has found transactions, it is the block of the last one.
+func (s *Source) Block() link.Block { return s.block }
+
+// Keys implements links.Source. A word is the id of a transaction or the key of an output, and stands for all
+// outputs.
+func (s *Source) Keys(ctx context.Context, table string, words ...string) (keys [][]lang.Value, err error) {
+	if table != bitcoin.Outputs || len(words) == 0 {
+		return nil, ErrNoTransaction
+	}
+
+	var last *bitcoin.Entry
+	for _, word := range words {
+		digits, _, _ := strings.Cut(strings.TrimPrefix(word, `["`), `"`)
+		id, ok := block.ParseHash(digits)
+		if !ok {
+			return nil, fmt.Errorf("%.70q: %w", word, ErrNoTransaction)
+		}
+		found, err := s.find(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+
+		for n := range found.outputs {
+			keys = append(keys, []lang.Value{lang.OfText(id.String()), lang.OfInt(int64(n))})
+		}
+		if s.found[id.String()] = found; last == nil || found.Height > last.Height {
+			last = &found.Entry
+		}
+	}
+
+	best, err := s.Height(ctx)
+	if err == nil && best < last.Height+s.link.Depth {
+		err = fmt.Errorf("the transaction is at height %d, and counts from height %d on: %w", last.Height, last.Height+s.link.Depth, links.ErrTooEarly)
+	}
+	s.block = last.Block()
+	return keys, err
+}
+
+// Prove implements links.Source. A proof is of one transaction, which Keys has found.
+func (s *Source) Prove(_ context.Context, _ string, keys ...[]lang.Value) ([]byte, error) {
+	p := &bitcoin.Proof{Headers: s.headers}
+	for _, key := range keys {
+		found := s.found[key[0].Text()]
+		if found == nil {
+			return nil, ErrNoTransaction
+		}
+		if p.Inclusion != nil && p.Inclusion != &found.inclusion {
+			return nil, links.ErrTooLarge
+		}
+		p.Block, p.Inclusion = found.Hash(), &found.inclusion
+	}
+
+	proof := p.Encode()
+	if len(proof) > link.MaxProofBytes {
+		return nil, fmt.Errorf("transaction %s: %w", keys[0][0].Text(), links.ErrTooLarge)
+	}
+	return proof, nil
+}
+
+// Close implements links.Source.
+func (s *Source) Close() error { return nil }

@@ -1,0 +1,34 @@
+// Package fetchers registers how the proofs of each kind of link are fetched. It fetches none itself.
+package fetchers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/bridge/bitcoinnode"
+	"aergo/bridge/links"
+	"aergo/contract/link"
+	"aergo/contract/link/bitcoin"
+	"aergo/contract/link/via"
+	"aergo/contract/link/witness"
+	"aergo/internal/problem"
+	"aergo/repo"
+)
+
+// Client returns a client that knows all kinds. The caller closes it.
+func Client(door repo.Door, opts repo.Options) *links.Client {
+	return &links.Client{Door: door, Options: opts, Kinds: map[string]links.Opener{
+		link.Aergo:           links.OpenLedger,
+		witness.DatabaseKind: witnessed,
+		bitcoin.Name:         bitcoinnode.Open,
+		via.Name:             links.OpenVia,
+	}}
+}
+
+// ErrWitnessed says that a link has no proofs to fetch. It is also an errors.ErrUnsupported.
+var ErrWitnessed = problem.New("witness.needed", "its rows come by witnesses")
+
+func witnessed(_ context.Context, _ *links.Client, l *link.Link) (links.Source, error) {
+	return nil, fmt.Errorf("link %s is to a database: %w%.0w", l.Name, ErrWitnessed, errors.ErrUnsupported) // which prints nothing
+}

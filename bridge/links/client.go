@@ -1,0 +1,169 @@
+// Package links works with the links of a repository: it fetches proofs from other ledgers, and makes the
+// calls of the contract aergo.links. It goes through a Door, so it works alike in a folder, through a daemon
+// and on a network.
+//
+// It trusts nothing that it fetches, and decides nothing: the contract checks every proof.
+package links
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/table"
+)
+
+// ErrNoLink says that no link has this name.
+var ErrNoLink = problem.New("links.no-link", "no such link")
+
+// Client works with the links of one repository. It is not safe for concurrent use. Package fetchers makes one
+// that knows all kinds.
+type Client struct {
+	Door repo.Door
+	// Options say how other repositories are reached, and what time it is: only OpenPath, Dial and Clock are
+	// used.
+	Options repo.Options
+	Kinds   map[string]Opener
+	// Branch is the one that is read and changed; empty for the one that is checked out.
+	Branch ref.Name
+	// Pending makes the client read pending changes, and add its calls to them. Otherwise they get a block of
+	// their own.
+	Pending bool
+	// From has addresses to use in place of those of links, by their names.
+	From map[string]string
+	// Getenv gives such addresses as AERGO_LINK_NAME, as os.Getenv does; it may be nil.
+	Getenv func(name string) string
+
+	remotes map[string]repo.Remote // that are reached over the network, by their addresses
+}
+
+// Close ends the connections of the client. It leaves the Door open.
+func (c *Client) Close() (err error) {
+	for address, r := range c.remotes {
+		err = errors.Join(err, r.Close())
+		delete(c.remotes, address)
+	}
+	return err
+}
+
+// NowMillis returns the time, in milliseconds since the Unix epoch.
+func (c *Client) NowMillis() uint64 {
+	if c.Options.Clock == nil {
+		return uint64(time.Now().UnixMilli())
+	}
+	return uint64(c.Options.Clock().UnixMilli())
+}
+
+// Records returns the rows of a table of this repository, or none if there is no such table.
+func (c *Client) Records(ctx context.Context, name string) (all []link.Record, err error) {
+	at := c.Revision()
+	schema, err := c.Door.Schema(ctx, name, at)
+	if err != nil || schema == nil {
+		return nil, err
+	}
+
+	err = c.Door.Rows(ctx, name, at, func(row repo.Row) error {
+		r, err := recordOf(name, schema, row.Tuple, row.Data)
+		all = append(all, r)
+		return err
+	})
+	return all, err
+}
+
+// Links returns all links, by their names.
+func (c *Client) Links(ctx context.Context) (all []*link.Link, err error) {
+	rows, err := c.Records(ctx, link.Table)
+	for _, r := range rows {
+		all = append(all, link.Of(r))
+	}
+	return all, err
+}
+
+// Link returns a link. The error wraps ErrNoLink if no link has that name.
+func (c *Client) Link(ctx context.Context, name string) (*link.Link, error) {
+	all, err := c.Links(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range all {
+		if l.Name == name {
+			return l, nil
+		}
+	}
+	return nil, fmt.Errorf("%q: %w", name, ErrNoLink)
+}
+
+// Call is a call of a function of the contract aergo.links.
+type Call struct {
+	Contract string // in place of aergo.links, such as an index; may be empty
+	Function string
+	Args     []lang.Value
+	Steps    uint64 // that it may take; 0 for the usual limit
+}
+
+// CallOf returns the call of a function that takes a link and a proof.
+func CallOf(function, name string, proof []byte) Call {
+	return Call{Function: function, Args: []lang.Value{lang.OfText(name), lang.OfBytes(string(proof))}}
+}
+
+// Encode returns the call as a Door takes it.
+func (c Call) Encode() (*table.Call, error) {
+	out := &table.Call{Contract: cmp.Or(c.Contract, link.Contract), Function: c.Function, Steps: c.Steps}
+	for _, a := range c.Args {
+		enc, err := a.Append(nil)
+		if err != nil {
+			return nil, err
+		}
+		out.Args = append(out.Args, enc)
+	}
+	return out, nil
+}
+
+// Submit signs calls with a message as one batch, and returns when its block is final; if the client is
+// Pending, it makes them pending. The error wraps repo.ErrRefused if one is refused; unless the block has
+// decided that, nothing is submitted.
+func (c *Client) Submit(ctx context.Context, message string, calls ...Call) error {
+	return c.submitAfter(ctx, message, nil, calls)
+}
+
+// submitAfter is Submit with edits of tables that come before the calls, in the same batch.
+func (c *Client) submitAfter(ctx context.Context, message string, edits [][]table.Spec, calls []Call) error {
+	if c.Pending && len(edits) > 0 {
+		if _, err := c.Door.Apply(ctx, "link", edits); err != nil {
+			return err
+		}
+	}
+	req := repo.SubmitRequest{Branch: c.Branch, Message: message, Transactions: edits, Wait: repo.UntilFinal, Patience: time.Minute}
+	for _, call := range calls {
+		encoded, err := call.Encode()
+		if err == nil && c.Pending {
+			_, err = c.Door.Call(ctx, repo.CallRequest{Call: *encoded})
+		}
+		if err != nil {
+			return err
+		}
+		req.Transactions = append(req.Transactions, []table.Spec{{Call: encoded}})
+	}
+	if c.Pending || len(calls) == 0 {
+		return nil
+	}
+
+	done, err := c.Door.SubmitLines(ctx, strings.NewReader(""), req)
+	switch excluded := done.Exclusions(); {
+	case err != nil:
+		return err
+	case !done.Held():
+		return fmt.Errorf("%w: %s", repo.ErrRefused, done.Refusal)
+	case len(excluded) > 0:
+		return fmt.Errorf("%w: %s", repo.ErrRefused, cmp.Or(excluded[0].Words, excluded[0].Reason.String()))
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+package links
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/repo"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+)
+
+// Follow moves a link to the newest block that it may follow, and returns it as it is then. It makes no call
+// if there is no later block, and no change of delegates. If the ledger contradicts itself, the error is that
+// of Convict.
+func (c *Client) Follow(ctx context.Context, l *link.Link) (*link.Link, error) {
+	if err := c.follow(ctx, l, false); err != nil {
+		return nil, err
+	}
+
+	l, err := c.Link(ctx, l.Name)
+	if err == nil && l.Frozen != "" { // by what the proof has shown
+		return nil, fmt.Errorf("%s: %w: %s", l.Name, ErrFrozen, l.Frozen)
+	}
+	return l, err
+}
+
+// Keep is the Chore that follows a link. It skips blocks that do nothing but follow. Otherwise two ledgers
+// that link each other would answer each other's blocks for ever.
+func Keep(ctx context.Context, c *Client, l *link.Link) error {
+	if err := c.follow(ctx, l, true); !errors.Is(err, ErrTooEarly) && !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	return nil
+}
+
+func (c *Client) follow(ctx context.Context, l *link.Link, onlyNews bool) (err error) {
+	s, err := c.Open(ctx, l)
+	if err != nil {
+		return c.Convict(ctx, err)
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+
+	b := s.Block()
+	isLater := b.Height >= l.Height && b.ID != l.ID
+	if ledger, ok := s.(*Ledger); ok {
+		isLater = isLater && (!onlyNews || ledger.hasNews(ctx, l)) || ledger.hasChanges()
+	}
+	if !isLater {
+		return nil
+	}
+
+	proof, err := s.Prove(ctx, "")
+	if err != nil {
+		return err
+	}
+	return c.Submit(ctx, fmt.Sprintf("Follow %s to height %d", l.Name, b.Height), CallOf("follow", l.Name, proof))
+}
+
+// hasChanges says whether the delegates have changed since the link last followed.
+func (s *Ledger) hasChanges() bool {
+	return s.proof.Finality != nil && len(s.proof.Finality.Changes) > 0
+}
+
+// hasNews says whether anything but links has changed since a link's block. In doubt it says yes.
+func (s *Ledger) hasNews(ctx context.Context, l *link.Link) bool {
+	if l.State.IsZero() {
+		return true
+	}
+
+	followed, news := rowkey.TablePrefix(link.Table), errors.New("news")
+	return state.Diff(ctx, StateOf(s.Remote.Objects(), l.State).tree, s.tree, func(k, before, after []byte) error {
+		if !bytes.HasPrefix(k, followed) || before == nil || after == nil {
+			return news
+		}
+		return nil
+	}) != nil
+}
+
+// Convict freezes a link if an error is a *Contradiction, and returns one that wraps ErrFrozen. It returns
+// any other error, and one for which the caller may not freeze the link, as it is.
+func (c *Client) Convict(ctx context.Context, err error) error {
+	found, ok := errors.AsType[*Contradiction](err)
+	if !ok {
+		return err
+	}
+
+	calls := []Call{{Function: "freeze", Args: []lang.Value{link.Text(found.Link), link.Text(found.Why)}}}
+	if found.Evidence != nil && len(found.Evidence) <= link.MaxProofBytes {
+		calls = append([]Call{CallOf("follow", found.Link, found.Evidence)}, calls...)
+	}
+
+	// Evidence can be too young for the link, or of a block that only a pending call has followed.
+	committing := *c
+	committing.Pending = false
+	for _, call := range calls {
+		if failed := committing.Submit(ctx, "Freeze "+found.Link, call); failed != nil && !errors.Is(failed, repo.ErrRefused) {
+			return errors.Join(err, failed)
+		}
+		if l, failed := committing.Link(ctx, found.Link); failed == nil && l.Frozen != "" {
+			return fmt.Errorf("%s: %w: %s", l.Name, ErrFrozen, l.Frozen)
+		}
+	}
+	return err
+}
+
+// Standing is the state of a link in relation to its ledger.
+type Standing string
+
+// The standings. A link is stuck in all but the first three.
+const (
+	Current      Standing = "current"      // there is no later block that it may follow
+	Behind       Standing = "behind"       // there is one
+	Unasked      Standing = "unasked"      // nobody has looked
+	Frozen       Standing = "frozen"       // until an administrator resumes it
+	Contradicted Standing = "contradicted" // following will freeze it
+	Untrusted    Standing = "untrusted"    // another repository answers, or somebody else vouches for it
+	Unreachable  Standing = "unreachable"
+	Waiting      Standing = "waiting" // its ledger has no block yet that it may follow
+)
+
+// Status is how a link stands, and why.
+type Status struct {
+	Standing Standing
+	Height   uint64 // of the newest block that it may follow; 0 if that is not known
+	Why      string // empty unless it is stuck
+}
+
+// Status compares a link with its ledger, and changes nothing.
+func (c *Client) Status(ctx context.Context, l *link.Link) Status {
+	if l.Frozen != "" {
+		return Status{Standing: Frozen, Why: l.Frozen}
+	}
+	s, err := c.Open(ctx, l)
+	if found, ok := errors.AsType[*Contradiction](err); ok {
+		return Status{Standing: Contradicted, Why: found.Why}
+	}
+	switch {
+	case errors.Is(err, errors.ErrUnsupported), errors.Is(err, ErrNoAddress):
+		return Status{Standing: Unasked}
+	case errors.Is(err, ErrUntrusted):
+		return Status{Standing: Untrusted, Why: err.Error()}
+	case errors.Is(err, ErrTooEarly):
+		return Status{Standing: Waiting, Why: err.Error()}
+	case err != nil:
+		return Status{Standing: Unreachable, Why: err.Error()}
+	}
+	defer func() { _ = s.Close() }() // nothing was written
+
+	out := Status{Standing: Current, Height: s.Block().Height}
+	if held, ok := s.(interface{ Held() string }); out.Height > l.Height {
+		out.Standing = Behind
+	} else if ok && held.Held() != "" {
+		out.Standing, out.Why = Waiting, held.Held()
+	}
+	return out
+}

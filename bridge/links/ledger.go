@@ -1,0 +1,353 @@
+package links
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/consensus/lightclient"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// ErrUntrusted says that another repository is not the one that a link trusts.
+var ErrUntrusted = problem.New("links.untrusted", "not whom the link trusts")
+
+// Ledger is the Source of a link of the kind link.Aergo or via.Name.
+type Ledger struct {
+	State
+	Remote repo.Remote
+
+	head  header     // that is vouched for
+	block header     // that proofs are about
+	proof link.Proof // of that block alone
+	way   *way       // by which others vouch for the head; nil if the link trusts the ledger itself
+	done  func() error
+}
+
+// header is a header with its id and encoding.
+type header struct {
+	*object.Header
+	id  object.Hash
+	raw []byte
+}
+
+// OpenLedger is the Opener of the kind link.Aergo. Its Source is a *Ledger.
+func OpenLedger(ctx context.Context, c *Client, l *link.Link) (Source, error) {
+	t, err := link.ParseTrust(l.Trust)
+	if err != nil {
+		return nil, err
+	}
+	s, err := dialLedger(ctx, c, l, t)
+	if err != nil {
+		return nil, err
+	}
+
+	if err = s.check(l, t); err == nil {
+		err = s.handOver(ctx, c, l)
+	}
+	if err == nil {
+		err = s.settle(ctx, l, t, c.NowMillis())
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// maxChanges bounds the changes of delegates in one call, so that it keeps to the usual limit of steps.
+const maxChanges = 16
+
+// handOver submits the changes of delegates that do not fit into one proof.
+func (s *Ledger) handOver(ctx context.Context, c *Client, l *link.Link) error {
+	var calls []Call
+	for f := s.proof.Finality; f != nil && len(f.Changes) > maxChanges; f.Changes = f.Changes[maxChanges:] {
+		some := *f
+		some.Changes = f.Changes[:maxChanges]
+		calls = append(calls, CallOf("handover", l.Name, some.Encode()))
+	}
+	return c.Submit(ctx, "Follow the delegates of "+l.Name, calls...)
+}
+
+// dialLedger opens the repository of a link at the head of its branch. It names the branch if the link does
+// not.
+func dialLedger(ctx context.Context, c *Client, l *link.Link, t link.Trust) (s *Ledger, err error) {
+	if c.Address(l) == "" {
+		return nil, fmt.Errorf("%s: %w", l.Name, ErrNoAddress)
+	}
+	s = &Ledger{}
+	if s.Remote, s.done, err = c.Dial(ctx, c.Address(l)); err != nil {
+		return nil, err
+	}
+
+	var attested repo.Attestation
+	if by, ok := s.Remote.(repo.Attester); ok {
+		attested, err = by.Attest(ctx, repo.AttestRequest{Changes: t.Changed, Size: t.LogSize})
+	}
+	switch {
+	case err != nil:
+	case attested.Finality != nil:
+		err = s.askDelegates(ctx, l, attested)
+	default:
+		err = s.askOwner(ctx, l)
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// askDelegates finds the head of a branch that delegates have certified.
+func (s *Ledger) askDelegates(ctx context.Context, l *link.Link, a repo.Attestation) (err error) {
+	tree := a.Finality.Tree
+	if tree == nil {
+		return fmt.Errorf("%w: it shows no tree of branches", lightclient.ErrUnproven)
+	}
+	if l.Branch == "" {
+		l.Branch = string(tree.Default)
+	}
+	b, ok := tree.Branch(ref.Name(l.Branch))
+	if !ok {
+		return noBranch(l)
+	}
+
+	s.proof.Finality, s.proof.Then = a.Finality.WithoutTree(), a.Then
+	s.proof.Finality.Genesis = nil
+	s.proof.Place, _ = tree.Place(b.Name)
+	s.head, err = s.header(ctx, b.Head)
+	return err
+}
+
+func noBranch(l *link.Link) error {
+	return fmt.Errorf("branch %q of %s: %w", l.Branch, l.Name, ref.ErrNotFound)
+}
+
+// askOwner finds the newest block that the owner has made on a branch. The seal of a block made on another
+// branch does not show that it has reached this one.
+func (s *Ledger) askOwner(ctx context.Context, l *link.Link) error {
+	refs, err := s.Remote.Refs(ctx)
+	if err != nil {
+		return err
+	}
+	if l.Branch == "" {
+		l.Branch = string(refs.Head.Branch)
+	}
+	at := slices.IndexFunc(refs.Branches, func(b ref.Branch) bool { return string(b.Name) == l.Branch })
+	if at < 0 {
+		return noBranch(l)
+	}
+
+	b := refs.Branches[at]
+	for s.head, err = s.header(ctx, b.Head); err == nil && s.head.Branch != b.ID; s.head, err = s.header(ctx, s.head.Parent) {
+		if s.head.id == b.Root || s.head.Parent.IsZero() {
+			return fmt.Errorf("%s: %w: its owner has made no block on branch %s", l.Name, ErrTooEarly, l.Branch)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return s.seal(ctx, s.head.id)
+}
+
+func (s *Ledger) header(ctx context.Context, id object.Hash) (h header, err error) {
+	raw, err := s.Remote.Objects().Get(ctx, id)
+	if err != nil {
+		return h, err
+	}
+	return headerOf(raw)
+}
+
+// check refuses a repository that the contract would refuse, with a clearer message.
+func (s *Ledger) check(l *link.Link, t link.Trust) error {
+	untrusted := func(format string, args ...any) error {
+		return fmt.Errorf("%s: %w: %s", l.Name, ErrUntrusted, fmt.Sprintf(format, args...))
+	}
+
+	switch f := s.proof.Finality; {
+	case s.head.Lineage != l.Lineage:
+		return untrusted("the repository at its address is of lineage %s, not of %s", s.head.Lineage.Short(), l.Lineage.Short())
+	case f != nil && f.Height() <= t.Changed:
+		return fmt.Errorf("%s: %w: the node at its address is behind", l.Name, ErrTooEarly)
+	case f != nil && t.Changed == 0 && !t.Delegates.IsZero() && f.Claim().Delegates != t.Delegates:
+		return untrusted("its founding delegates are %s, not %s", f.Claim().Delegates.Short(), t.Delegates.Short())
+	case f != nil:
+		if _, err := f.Verify(t.Of(l.Lineage)); err != nil {
+			return untrusted("%v", err)
+		}
+	case t.Key.IsZero():
+		return untrusted("no delegates vouch for the repository at its address")
+	case t.Key != s.head.Producer.Key:
+		return untrusted("its blocks are made by the key %x, not by %s", s.head.Producer.Key[:4], t.Key.Short())
+	}
+
+	if t.Branch != s.branch() {
+		return untrusted("branch %s is another one than was linked", l.Branch)
+	}
+	return nil
+}
+
+// branch returns the id of the branch that is vouched for; zero if it is a tag.
+func (s *Ledger) branch() object.Hash {
+	if s.proof.Finality == nil {
+		return s.head.Branch
+	}
+	b, _ := s.proof.Place.Branch()
+	return b.ID
+}
+
+// settle goes down from the head to the newest block that a link may follow, and checks it against the link's
+// block.
+func (s *Ledger) settle(ctx context.Context, l *link.Link, t link.Trust, nowMillis uint64) (err error) {
+	if err := s.descend(ctx, l, nowMillis); err != nil {
+		return err
+	}
+	if s.proof.Finality == nil {
+		return s.holdOwner(ctx, l)
+	}
+
+	was := lightclient.LogHead{Size: t.LogSize, Root: t.LogRoot}
+	if err := lightclient.Compare(was, s.proof.Finality.Log(), s.proof.Then); errors.Is(err, lightclient.ErrSplit) {
+		return &Contradiction{Link: l.Name, Why: err.Error(), Evidence: s.encode(&s.proof)}
+	}
+	s.proof.Then = lightclient.Consistency{} // which only convicts
+	return s.against(l)
+}
+
+// descend finds the newest block that is deep and old enough.
+func (s *Ledger) descend(ctx context.Context, l *link.Link, nowMillis uint64) (err error) {
+	s.block, s.proof.Headers = s.head, [][]byte{s.head.raw}
+	isYoung := func() bool { return l.DelayMillis > 0 && s.block.TimeMillis+l.DelayMillis > nowMillis }
+	for s.block.id != l.ID && (uint64(len(s.proof.Headers)) <= l.Depth || isYoung()) {
+		if s.block.Parent.IsZero() {
+			return fmt.Errorf("%s: %w: it stands at height %d", l.Name, ErrTooEarly, s.head.Height)
+		}
+		if s.block, err = s.header(ctx, s.block.Parent); err != nil {
+			return err
+		}
+		s.proof.Headers = append(s.proof.Headers, s.block.raw)
+	}
+	s.State = StateOf(s.Remote.Objects(), s.block.Header.State)
+	return nil
+}
+
+// against returns a *Contradiction if the block of the source is evidence against a link.
+func (s *Ledger) against(l *link.Link) error {
+	why := l.Against(s.Block())
+	if s.block.Height == l.Height && !l.ID.IsZero() && s.block.id != l.ID {
+		why = fmt.Sprintf("it has block %s at height %d, in place of %s", s.block.id.Short(), l.Height, l.ID.Short())
+	}
+	if why == "" {
+		return nil
+	}
+	return &Contradiction{Link: l.Name, Why: why, Evidence: s.encode(&s.proof)}
+}
+
+// holdOwner returns a *Contradiction unless the owner's branch still has the block of a link.
+func (s *Ledger) holdOwner(ctx context.Context, l *link.Link) error {
+	if err := s.against(l); err != nil || l.ID.IsZero() {
+		return err
+	}
+	if s.head.Height < l.Height {
+		return &Contradiction{Link: l.Name, Why: fmt.Sprintf("it has gone back from height %d to %d", l.Height, s.head.Height)}
+	}
+	if s.block.Height <= l.Height {
+		return nil
+	}
+
+	// The contract cannot see a reset below a later block, so the client checks for one.
+	at, err := s.ancestor(ctx, s.block, l.Height)
+	if err != nil || at.id == l.ID {
+		return err
+	}
+
+	// The owner has sealed the blocks in between, so the evidence need not begin at the head.
+	then := *s
+	near, err := s.ancestor(ctx, s.head, l.Height+l.Depth)
+	if err == nil && s.way == nil && near.Branch == s.head.Branch {
+		then.block, then.proof.Headers = near, [][]byte{near.raw}
+		err = then.seal(ctx, near.id)
+	}
+	if err == nil {
+		err = then.downTo(ctx, l.Height)
+	}
+	if err != nil {
+		return err
+	}
+	return then.against(l)
+}
+
+func (s *Ledger) seal(ctx context.Context, block object.Hash) error {
+	seal, err := s.Remote.Objects().Seal(ctx, block)
+	copy(s.proof.Seal[:], seal)
+	return err
+}
+
+// downTo makes the proof one of an earlier block.
+func (s *Ledger) downTo(ctx context.Context, height uint64) (err error) {
+	s.proof.Headers = slices.Clip(s.proof.Headers)
+	for err == nil && s.block.Height > height {
+		s.block, err = s.header(ctx, s.block.Parent)
+		s.proof.Headers = append(s.proof.Headers, s.block.raw)
+	}
+	return err
+}
+
+// locator is a repo.Remote that can tell which block stands at a height on the way to a later one.
+type locator interface {
+	Ancestor(ctx context.Context, block object.Hash, height uint64) (object.Hash, error)
+}
+
+// ancestor returns the block at a height on the way to a later one. It takes the repository's word if it can
+// ask, which saves fetching the blocks between.
+func (s *Ledger) ancestor(ctx context.Context, from header, height uint64) (_ header, err error) {
+	if by, ok := s.Remote.(locator); ok && from.Height > height {
+		id, err := by.Ancestor(ctx, from.id, height)
+		if err == nil {
+			return s.header(ctx, id)
+		}
+		if !errors.Is(err, errors.ErrUnsupported) {
+			return from, err
+		}
+	}
+
+	for err == nil && from.Height > height {
+		from, err = s.header(ctx, from.Parent)
+	}
+	return from, err
+}
+
+// Block implements Source.
+func (s *Ledger) Block() link.Block { return link.BlockOf(s.block.id, s.block.Header) }
+
+// ProveAbsence returns a proof of the block, and that it has no table of a name.
+func (s *Ledger) ProveAbsence(ctx context.Context, table string) (_ []byte, err error) {
+	p := s.proof
+	p.Contents, err = s.Absence(ctx, table)
+	return s.encode(&p), err
+}
+
+// Prove implements Source.
+func (s *Ledger) Prove(ctx context.Context, table string, keys ...[]lang.Value) (_ []byte, err error) {
+	p := s.proof
+	if p.Contents, err = s.Contents(ctx, table, keys...); err != nil {
+		return nil, err
+	}
+
+	proof := s.encode(&p)
+	if len(proof) > link.MaxProofBytes {
+		return nil, tooLarge(proof)
+	}
+	return proof, nil
+}
+
+func tooLarge(proof []byte) error {
+	return fmt.Errorf("%w: %d bytes, and at most %d fit into a call", ErrTooLarge, len(proof), link.MaxProofBytes)
+}
+
+// Close implements Source.
+func (s *Ledger) Close() error { return s.done() }

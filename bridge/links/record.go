@@ -1,0 +1,37 @@
+package links
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/repo"
+	rowkey "aergo/repo/state/key"
+)
+
+// Revision returns the revision that the client reads; empty for what is checked out, with what is pending.
+func (c *Client) Revision() string {
+	if c.Pending {
+		return ""
+	}
+	return cmp.Or(string(c.Branch), "HEAD")
+}
+
+// Record returns a row of a table of this repository; nil if there is none, or no such table.
+func (c *Client) Record(ctx context.Context, name string, key ...lang.Value) (link.Record, error) {
+	schema, err := c.Door.Schema(ctx, name, c.Revision())
+	if err != nil || schema == nil {
+		return nil, err
+	}
+
+	row, err := c.Door.Get(ctx, name, link.KeyOf(key).Plain(), c.Revision())
+	if errors.Is(err, repo.ErrNoRow) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return recordOf(name, schema, rowkey.Append(nil, row.Key...), row.Data)
+}

@@ -1,0 +1,118 @@
+package links
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/internal/problem"
+)
+
+// ErrDropped says that a link would keep a block that its ledger does not have any more.
+var ErrDropped = problem.New("links.dropped", "the other ledger has dropped that block")
+
+// Resume resumes a link from a height, and marks the quotes above it as dropped. wanted is as for Meet; its
+// zero value keeps the link's trust. It returns the link as it is stored.
+func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted link.Trust) (*link.Link, error) {
+	quotes, err := c.Quotes(ctx, l.Name)
+	if err != nil {
+		return nil, err
+	}
+	next := *l
+	if next.Frozen = ""; height < l.Height {
+		next.Block = link.Block{Height: height}
+	}
+
+	call := Call{Function: "resume", Args: []lang.Value{link.Text(l.Name), link.Number(height), {}}, Steps: stepsFor(quotes)}
+	if l.Kind == link.Aergo {
+		if err := c.meetAgain(ctx, l, &next, wanted); err != nil {
+			return nil, err
+		}
+		call.Args[2] = link.Text(next.Trust)
+
+		kept, err := c.Kept(ctx, l)
+		if err != nil && !errors.Is(err, ErrNoAddress) {
+			return nil, err
+		}
+		if err == nil && height > kept && height <= l.Height {
+			return nil, fmt.Errorf("height %d of %s: %w; what is quoted up to height %d still holds", height, l.Name, ErrDropped, kept)
+		}
+	}
+	return c.start(ctx, fmt.Sprintf("Resume link %s from height %d", l.Name, height), call, &next)
+}
+
+// meetAgain gives next the trust with which a link goes on.
+func (c *Client) meetAgain(ctx context.Context, l, next *link.Link, wanted link.Trust) error {
+	was, err := link.ParseTrust(l.Trust)
+	if err != nil {
+		return err
+	}
+	if wanted.Key.IsZero() && wanted.Delegates.IsZero() {
+		wanted = link.Trust{Key: was.Key, Delegates: was.Delegates, Chain: was.Chain, Changed: was.Changed}
+	}
+	if c.Address(l) == "" { // all that it hands over from now on counts
+		wanted.Branch, wanted.SinceMillis = was.Branch, c.NowMillis()
+		next.Trust = wanted.String()
+		return nil
+	}
+	if err := c.Meet(ctx, next, wanted); err != nil {
+		return err
+	}
+
+	// A head older than the followed block means a reset, and nobody knows how many blocks once came after
+	// it.
+	t, err := link.ParseTrust(next.Trust)
+	if t.SinceMillis <= l.TimeMillis && t.Start != l.ID {
+		t.SinceMillis = max(c.NowMillis(), l.TimeMillis+1)
+	}
+	next.Trust = t.String()
+	return err
+}
+
+// Kept returns the greatest height up to which the repository of a link of the kind link.Aergo still has all
+// blocks that were followed or quoted.
+func (c *Client) Kept(ctx context.Context, l *link.Link) (height uint64, err error) {
+	quotes, err := c.Quotes(ctx, l.Name)
+	if err != nil {
+		return 0, err
+	}
+	s, err := dialLedger(ctx, c, l, link.Trust{})
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+
+	blocks := []link.Block{l.Block}
+	for _, q := range quotes {
+		if !q.Dropped {
+			blocks = append(blocks, q.Block)
+		}
+	}
+	slices.SortFunc(blocks, func(a, b link.Block) int { return cmp.Compare(b.Height, a.Height) })
+
+	at := s.head
+	height = min(l.Height, at.Height)
+	for _, b := range blocks {
+		if b.Height > height || b.ID.IsZero() {
+			continue
+		}
+		if at, err = s.ancestor(ctx, at, b.Height); err != nil {
+			return 0, err
+		}
+		if at.id != b.ID {
+			height = max(b.Height, 1) - 1
+		}
+	}
+	return height, nil
+}
+
+// Change gives a link another address and policy.
+func (c *Client) Change(ctx context.Context, l *link.Link) error {
+	return c.Submit(ctx, "Change link "+l.Name, Call{Function: "change", Args: []lang.Value{
+		link.Text(l.Name), link.Text(l.Address), link.Number(l.Depth), link.Number(l.DelayMillis), link.Number(l.MaxAgeMillis),
+	}})
+}

@@ -1,0 +1,233 @@
+package links
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/relation"
+	"aergo/format"
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// ErrNoKey says that a table states no key, so that its rows cannot be quoted.
+var ErrNoKey = problem.New("links.no-key", "it states no key")
+
+// State is the state of another repository after a block. It fetches what is read of it.
+type State struct{ tree state.Tree }
+
+// cacheBytes bounds the nodes that a state keeps decoded.
+const cacheBytes = 32 << 20
+
+// StateOf returns the state of a root, whose nodes a repository has.
+func StateOf(objects repo.Source, root object.Hash) State {
+	return State{state.New(state.NewCache(objects, cacheBytes), root)}
+}
+
+// Table returns a table. The error wraps repo.ErrNoTable or ErrNoKey.
+func (s State) Table(ctx context.Context, name string) (*relation.Table, error) {
+	k, err := rowkey.Schema(name)
+	if err != nil {
+		return nil, err
+	}
+	row, stated, err := s.tree.Get(ctx, k)
+	if err != nil {
+		return nil, err
+	}
+
+	var schema *table.Schema
+	if stated {
+		schema, err = table.ParseSchema(row)
+	} else if n, failed := s.count(ctx, name); n == 0 {
+		err = cmp.Or(failed, fmt.Errorf("table %q of the other ledger: %w", name, repo.ErrNoTable))
+	}
+	if err != nil {
+		return nil, err
+	}
+	if t := relation.Of(name, schema); t != nil {
+		return t, nil
+	}
+	return nil, fmt.Errorf("table %q of the other ledger: %w", name, ErrNoKey)
+}
+
+func (s State) count(ctx context.Context, name string) (uint64, error) {
+	prefix := rowkey.TablePrefix(name)
+	return s.tree.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
+}
+
+// Records calls fn for the rows of a table whose keys begin with some values, in the order of their keys.
+// There are or none if there is no such table. This proves nothing.
+func (s State) Records(ctx context.Context, name string, key []lang.Value, fn func(link.Record) error) error {
+	t, err := s.Table(ctx, name)
+	if errors.Is(err, repo.ErrNoTable) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	tuple, ok, err := t.Tuple(key)
+	if err != nil || !ok {
+		return err
+	}
+
+	skip, from := len(rowkey.TablePrefix(name)), rowkey.RowFromEncoded(name, tuple)
+	return s.tree.Range(ctx, from, append(slices.Clip(from), 0xff), func(k, data []byte) error {
+		if err := table.CheckRow(data); err != nil {
+			return err
+		}
+		r, err := recordOf(name, t.Schema, k[skip:], data)
+		if err != nil {
+			return err
+		}
+		return fn(r)
+	})
+}
+
+// Row returns the row that a word names, as Keys takes it; nil if there is none. This proves nothing.
+func (s State) Row(ctx context.Context, name, word string) (row link.Record, err error) {
+	keys, err := s.Keys(ctx, name, word)
+	if err != nil {
+		return nil, err
+	}
+	err = s.Records(ctx, name, keys[0], func(r link.Record) error {
+		row = r
+		return nil
+	})
+	return row, err
+}
+
+// Keys implements Source.
+func (s State) Keys(ctx context.Context, name string, words ...string) (keys [][]lang.Value, err error) {
+	t, err := s.Table(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if len(words) == 0 {
+		err := s.Records(ctx, name, nil, func(r link.Record) error {
+			keys = append(keys, r.Values(t.Key))
+			return nil
+		})
+		return keys, err
+	}
+
+	types := make([]value.Type, len(t.Key))
+	for i, column := range t.Key {
+		stated, _ := t.Schema.Column(column)
+		types[i] = stated.Type
+	}
+	for _, word := range words {
+		comps, err := format.ParseKey(word, types)
+		if err != nil {
+			return nil, err
+		}
+		tuple, err := s.spelled(ctx, name, comps)
+		if err != nil {
+			return nil, err
+		}
+		key, err := t.KeyOf(tuple)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, key)
+	}
+	return keys, nil
+}
+
+// spelled returns a key as its row has it, encoded; as it is given if there is no such row.
+func (s State) spelled(ctx context.Context, name string, comps []rowkey.Component) ([]byte, error) {
+	for _, other := range append([][]rowkey.Component{comps}, normalize.Others(comps)...) {
+		tuple := rowkey.Append(nil, other...)
+		if _, exists, err := s.tree.Get(ctx, rowkey.RowFromEncoded(name, tuple)); err != nil || exists {
+			return tuple, err
+		}
+	}
+	return rowkey.Encode(comps...)
+}
+
+// Contents returns the proof of rows of a table, or of their absence. Without a table it proves nothing.
+func (s State) Contents(ctx context.Context, name string, keys ...[]lang.Value) (link.Contents, error) {
+	p := link.Contents{Table: name}
+	if name == "" {
+		return p, nil
+	}
+	t, err := s.Table(ctx, name)
+	if err != nil {
+		return p, err
+	}
+	if len(keys) > link.MaxRows || len(keys)*len(t.Columns) > link.MaxCells {
+		return p, fmt.Errorf("%w: it is about %d rows and %d cells at most", ErrTooLarge, link.MaxRows, link.MaxCells)
+	}
+
+	p.Keys, p.State, err = s.prove(ctx, name, keys)
+	return p, err
+}
+
+// prove returns some keys of a table, encoded and ascending, and the proof of their rows and the table's
+// schema.
+func (s State) prove(ctx context.Context, name string, keys [][]lang.Value) (tuples [][]byte, p state.Proof, err error) {
+	t, err := s.Table(ctx, name)
+	if err != nil {
+		return nil, p, err
+	}
+
+	schema, _ := rowkey.Schema(name) // which Table has found
+	wanted := [][]byte{schema}
+	for _, key := range keys {
+		tuple, ok, err := t.Tuple(key)
+		if err == nil && ok { // its row may have it in another spelling
+			comps, _ := rowkey.Decode(tuple)
+			tuple, err = s.spelled(ctx, name, comps)
+		}
+		if !ok || len(key) != len(t.Key) {
+			err = fmt.Errorf("%s: %w of table %s", link.KeyOf(key), rowkey.ErrMalformed, name)
+		}
+		if err != nil {
+			return nil, p, err
+		}
+		tuples, wanted = append(tuples, tuple), append(wanted, rowkey.RowFromEncoded(name, tuple))
+	}
+
+	slices.SortFunc(tuples, bytes.Compare)
+	p, err = s.tree.Prove(ctx, wanted...)
+	return slices.CompactFunc(tuples, bytes.Equal), p, err
+}
+
+// Absence returns the proof that there is no table of a name, for callers that got repo.ErrNoTable.
+func (s State) Absence(ctx context.Context, name string) (p link.Contents, err error) {
+	schema, err := rowkey.Schema(name)
+	if p.Table = name; err == nil {
+		p.State, err = s.tree.Prove(ctx, schema)
+	}
+	return p, err
+}
+
+// Neighbours counts the rows that a proof of some rows of a table shows besides, by their tables.
+func (s State) Neighbours(ctx context.Context, name string, keys [][]lang.Value) (map[string]int, error) {
+	tuples, p, err := s.prove(ctx, name, keys)
+	return neighbours(p, name, tuples), err
+}
+
+// neighbours counts the rows in a proof by their tables, except for some rows of one table, given as
+// ascending encoded keys.
+func neighbours(p state.Proof, name string, own [][]byte) map[string]int {
+	counts := map[string]int{}
+	for k := range p.Keys() {
+		kind, table, tuple, err := rowkey.Split(k)
+		if _, isOwn := slices.BinarySearchFunc(own, tuple, bytes.Compare); err == nil && kind == rowkey.KindRow && (!isOwn || table != name) {
+			counts[table]++
+		}
+	}
+	return counts
+}

@@ -1,0 +1,203 @@
+package links
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/link/via"
+	"aergo/repo"
+)
+
+// way is a route as it stands: the proof of its hops but the last, and the links that it goes by.
+type way struct {
+	proof via.Proof
+	links []*link.Link
+}
+
+func (w *way) last() *link.Link { return w.links[len(w.links)-1] }
+
+// OpenVia is the Opener of the kind via.Name. Its Source is a *Ledger, at the newest block that one of the
+// routes vouches for.
+func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
+	routes, err := via.Routes(l.Trust)
+	if err != nil {
+		return nil, err
+	}
+
+	var best *way
+	var failed error
+	for _, r := range routes {
+		w, err := c.walk(ctx, r)
+		if err == nil {
+			err = w.leadsTo(l)
+		}
+		if failed = cmp.Or(failed, err); err == nil && (best == nil || w.last().Height > best.last().Height) {
+			best = w
+		}
+	}
+	if best == nil {
+		return nil, failed
+	}
+
+	s, err := c.openFollowed(ctx, c.Address(l), best.last())
+	if err != nil {
+		return nil, err
+	}
+	s.way = best
+
+	// A route that is behind the link is no contradiction: another one may have brought it there.
+	if err = s.descend(ctx, l, c.NowMillis()); err == nil && s.head.Height < l.Height {
+		err = s.against(l)
+	} else if err == nil {
+		err = s.holdOwner(ctx, l)
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// walk reads and proves the links of a route, each in the ledger that the one before leads to.
+func (c *Client) walk(ctx context.Context, r via.Route) (*way, error) {
+	first, err := c.Link(ctx, r.Links[0])
+	if err != nil {
+		return nil, err
+	}
+
+	w := &way{proof: via.Proof{Route: r.String()}, links: []*link.Link{first}}
+	s, err := c.Open(ctx, first)
+	for _, name := range r.Links[1:] {
+		if err == nil && len(w.links) > 1 {
+			s, err = c.openFollowed(ctx, w.last().Address, w.last())
+		}
+		if err != nil {
+			return nil, err
+		}
+		err = errors.Join(w.step(ctx, s, name), s.Close())
+	}
+	return w, err
+}
+
+// step adds a link that the last ledger of a way has.
+func (w *way) step(ctx context.Context, from Source, name string) error {
+	s, ok := from.(*Ledger)
+	if !ok {
+		return fmt.Errorf("link %s: %w: it leads to no repository", w.last().Name, errors.ErrUnsupported)
+	}
+
+	var next *link.Link
+	key := []lang.Value{lang.OfText(name)}
+	err := s.Records(ctx, link.Table, key, func(r link.Record) error {
+		next = link.Of(r)
+		return nil
+	})
+	switch {
+	case err != nil:
+		return err
+	case next == nil:
+		return fmt.Errorf("%q of %s at height %d: %w", name, w.last().Name, s.block.Height, ErrNoLink)
+	case next.State.IsZero():
+		return fmt.Errorf("%s: %w: %s has followed none with a state", name, ErrTooEarly, w.last().Name)
+	}
+
+	proof, err := s.Prove(ctx, link.Table, key)
+	w.proof.Hops, w.links = append(w.proof.Hops, proof), append(w.links, next)
+	return err
+}
+
+// leadsTo refuses a way to another ledger than that of a link.
+func (w *way) leadsTo(l *link.Link) error {
+	if to := w.last(); to.Lineage != l.Lineage || to.Branch != l.Branch {
+		return fmt.Errorf("%s: %w: route %s leads to branch %s of lineage %s", l.Name, ErrUntrusted, w.proof.Route, to.Branch, to.Lineage.Short())
+	}
+	return nil
+}
+
+// openFollowed opens the repository at an address, at the block that a link of another ledger has followed.
+func (c *Client) openFollowed(ctx context.Context, address string, l *link.Link) (s *Ledger, err error) {
+	s = &Ledger{}
+	if s.Remote, s.done, err = c.Dial(ctx, address); err != nil {
+		return nil, err
+	}
+	if s.head, err = s.header(ctx, l.ID); err != nil {
+		return nil, errors.Join(fmt.Errorf("block %d of %s: %w", l.Height, l.Name, err), s.Close())
+	}
+
+	s.block, s.proof.Headers = s.head, [][]byte{s.head.raw}
+	s.State = StateOf(s.Remote.Objects(), s.head.State)
+	return s, nil
+}
+
+// encode returns a proof about the ledger as its link takes it.
+func (s *Ledger) encode(p *link.Proof) []byte {
+	if s.way == nil {
+		return p.Encode()
+	}
+	whole := via.Proof{Route: s.way.proof.Route, Hops: append(append([][]byte{}, s.way.proof.Hops...), p.Encode())}
+	return whole.Encode()
+}
+
+// Held says why the ledgers on the way vouch for no later block, and nothing if they may, or the link has no
+// route.
+func (s *Ledger) Held() string {
+	for i := 1; s.way != nil && i < len(s.way.links); i++ {
+		if l := s.way.links[i]; l.Frozen != "" {
+			return fmt.Sprintf("%s has stopped following %s at height %d: %s", s.way.links[i-1].Name, l.Name, l.Height, l.Frozen)
+		}
+	}
+	return ""
+}
+
+// MeetVia makes a link one that goes by some routes, each written as main/child/leaf, and fills in what it
+// lacks of lineage, branch and address. A route may begin with a link that has routes itself. The error wraps
+// ErrUntrusted unless all lead to one ledger.
+func (c *Client) MeetVia(ctx context.Context, l *link.Link, texts ...string) error {
+	texts, err := c.spellOut(ctx, texts)
+	if err != nil {
+		return err
+	}
+	l.Kind, l.Trust = via.Name, strings.Join(texts, " ")
+	routes, err := via.Routes(l.Trust)
+	if err != nil {
+		return fmt.Errorf("%w: %w", repo.ErrRefused, err)
+	}
+
+	for _, r := range routes {
+		w, err := c.walk(ctx, r)
+		if err != nil {
+			return err
+		}
+		to := w.last()
+		l.Lineage, l.Branch, l.Address = cmp.Or(l.Lineage, to.Lineage), cmp.Or(l.Branch, to.Branch), cmp.Or(l.Address, to.Address)
+		if err := w.leadsTo(l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// spellOut expands each route that begins with a link which has routes itself.
+func (c *Client) spellOut(ctx context.Context, texts []string) (all []string, err error) {
+	for _, text := range texts {
+		name, rest, _ := strings.Cut(text, "/")
+		first, err := c.Link(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		if first.Kind != via.Name {
+			all = append(all, text)
+			continue
+		}
+
+		routes, _ := via.Routes(first.Trust) // which the contract has read
+		for _, r := range routes {
+			all = append(all, r.String()+"/"+rest)
+		}
+	}
+	return all, nil
+}

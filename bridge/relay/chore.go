@@ -1,0 +1,55 @@
+package relay
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"aergo/bridge/links"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/link/message"
+)
+
+// Chore returns what relays for a link in a links.Loop. tell is called, never concurrently, for each message
+// that is carried and each report that is new.
+func Chore(tell func(Report)) links.Chore {
+	var mu sync.Mutex
+	before := map[string]map[string]bool{} // what stands for the reports of the last round, by link
+
+	return func(ctx context.Context, c *links.Client, l *link.Link) error {
+		reports, err := (&Relay{Link: l.Name}).round(ctx, c)
+
+		mu.Lock()
+		defer mu.Unlock()
+		now := map[string]bool{}
+		for _, r := range reports {
+			if r.Message == nil {
+				return r.Trouble
+			}
+			said := fmt.Sprint(r.Message.Text("id"), r.IsCarried, r.Waits, r.Repeats, r.Trouble)
+			if now[said] = true; !before[l.Name][said] {
+				tell(r)
+			}
+		}
+		before[l.Name] = now
+		return err
+	}
+}
+
+// IfAlways returns a chore that does another one for the links which say that daemons relay for them.
+func IfAlways(chore links.Chore) links.Chore {
+	return func(ctx context.Context, c *links.Client, l *link.Link) error {
+		channel, err := c.Record(ctx, message.Channels, lang.OfText(l.Name))
+		if err != nil || !channel["relayed"].IsTrue() {
+			return err
+		}
+		return chore(ctx, c, l)
+	}
+}
+
+// SetAlways says whether daemons relay for a link.
+func SetAlways(ctx context.Context, c *links.Client, name string, always bool) error {
+	call := links.Call{Function: message.Relay, Args: []lang.Value{lang.OfText(name), lang.OfBool(always)}}
+	return c.Submit(ctx, "Say who relays for "+name, call)
+}

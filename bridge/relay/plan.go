@@ -1,0 +1,320 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/bridge/links"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/link/message"
+	"aergo/repo"
+)
+
+// Why a message is stuck, besides the words of a refusal and what keeps a link from being opened.
+var (
+	ErrRests      = errors.New("the deadline has passed, and the target has made no block since that would prove it")
+	ErrNoLinkBack = errors.New("the target takes no messages from this ledger")
+)
+
+// plan is what one round does for a ledger.
+type plan struct {
+	c       *links.Client
+	lineage string
+	links   map[string]*link.Link
+	outbox  map[string][]message.Row // by link
+	steps   []*step
+	planned map[string]bool // ids of the incoming messages that have a call
+}
+
+// step is what is done about one message.
+type step struct {
+	Report
+	call *links.Call // nil if nothing
+}
+
+func newPlan(ctx context.Context, c *links.Client) (p *plan, err error) {
+	p = &plan{c: c, links: map[string]*link.Link{}, outbox: map[string][]message.Row{}, planned: map[string]bool{}}
+	if p.lineage, err = lineageOf(ctx, c); err != nil {
+		return nil, err
+	}
+	all, err := c.Links(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range all {
+		if !l.Lineage.IsZero() {
+			p.links[l.Name] = l
+		}
+	}
+
+	rows, err := c.Records(ctx, message.Outbox)
+	for _, r := range rows {
+		p.outbox[r["link"].Text()] = append(p.outbox[r["link"].Text()], message.Row(r))
+	}
+	return p, err
+}
+
+// names returns the names of the links, including removed ones that still have messages under way.
+func (p *plan) names() []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(p.links)), maps.Keys(p.outbox)))))
+}
+
+// stop notes that a link carries nothing, in place of all that is planned for it.
+func (p *plan) stop(name string, why error) {
+	p.steps = slices.DeleteFunc(p.steps, func(s *step) bool { return s.Link == name })
+	for _, row := range p.outbox[name] {
+		p.steps = append(p.steps, &step{Report: Report{Link: name, Message: row, Trouble: why}})
+	}
+	if len(p.outbox[name]) == 0 && !errors.Is(why, errors.ErrUnsupported) && !errors.Is(why, links.ErrTooEarly) {
+		p.steps = append(p.steps, &step{Report: Report{Link: name, Trouble: why}})
+	}
+}
+
+// addLink plans what a link has for the ledger. Unless it only looks, it freezes a link that contradicts
+// itself.
+func (p *plan) addLink(ctx context.Context, name string, onlyLooks bool) (err error) {
+	l := p.links[name]
+	if l == nil {
+		return fmt.Errorf("%q: %w", name, links.ErrNoLink)
+	}
+	source, err := p.c.Open(ctx, l)
+	if err != nil && !onlyLooks {
+		err = p.c.Convict(ctx, err)
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, source.Close()) }()
+
+	from, ok := source.(Reader)
+	if !ok {
+		return fmt.Errorf("link %s: %w: its kind carries no messages", name, errors.ErrUnsupported)
+	}
+	if err := p.addOutgoing(ctx, l, from); err != nil {
+		return err
+	}
+	return p.addArrivals(ctx, l, from)
+}
+
+// addOutgoing plans to bring the outcomes of the messages that the ledger has sent by a link.
+func (p *plan) addOutgoing(ctx context.Context, l *link.Link, from Reader) error {
+	repeats, err := findRepeats(ctx, localRows(p.c), remoteRows(from), p.outbox[l.Name])
+	if err != nil {
+		return err
+	}
+	for _, row := range p.outbox[l.Name] {
+		if orphan, ok := repeats[row.Text("id")]; ok {
+			p.steps = append(p.steps, &step{Report: Report{Link: l.Name, Message: row, Repeats: orphan}})
+		} else if err := p.addOutcome(ctx, l, from, row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addArrivals plans to bring the messages that the ledger of a link has for this ledger.
+func (p *plan) addArrivals(ctx context.Context, l *link.Link, from Reader) error {
+	incoming, err := read(ctx, from, message.Outbox)
+	if err != nil {
+		return err
+	}
+	incoming = slices.DeleteFunc(incoming, func(row message.Row) bool { return row.Text("target") != p.lineage })
+	repeats, err := findRepeats(ctx, remoteRows(from), localRows(p.c), incoming)
+	if err != nil {
+		return err
+	}
+	for _, row := range incoming {
+		if orphan, ok := repeats[row.Text("id")]; ok {
+			p.steps = append(p.steps, &step{Report: Report{Link: l.Name, Message: row, IsIncoming: true, Repeats: orphan}})
+		} else if err := p.addMessage(ctx, l, from, row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// read returns the rows of another ledger whose keys begin with some values.
+func read(ctx context.Context, from Reader, table string, key ...lang.Value) (all []message.Row, err error) {
+	err = from.Records(ctx, table, key, func(r link.Record) error {
+		// No ledger that keeps to the rules has more under way.
+		if all = append(all, message.Row(r)); len(all) > link.MaxLinks*message.MaxUnderWay {
+			return fmt.Errorf("%s of the other ledger: %w", table, repo.ErrTooLarge)
+		}
+		return nil
+	})
+	return all, err
+}
+
+// addOutcome plans to bring the outcome of a message that the ledger has sent.
+func (p *plan) addOutcome(ctx context.Context, l *link.Link, from Reader, row message.Row) error {
+	s := &step{Report: Report{Link: l.Name, Message: row}}
+	p.steps = append(p.steps, s)
+	found, err := read(ctx, from, message.Inbox, row["id"])
+	if err != nil {
+		return err
+	}
+
+	e := message.EnvelopeOf(row)
+	if len(found) == 0 && (e.IsOver(from.Block()) || p.c.NowMillis() > uint64(e.LastTime)) {
+		if unsafe, err := p.followsDropped(ctx, from); err != nil || unsafe {
+			s.Trouble = ErrFollowsDropped
+			return err
+		}
+	}
+
+	switch {
+	case len(found) > 0 && found[0].Text("state") == message.Received:
+		s.Waits = "the hub to decide"
+		return nil
+	case len(found) > 0 && found[0].Text("state") == message.Forwarded:
+		s.Waits = "the hub to get its outcome"
+		return nil
+	case len(found) == 0 && !e.IsOver(from.Block()):
+		return p.explain(ctx, from, s, e.LastTime)
+	}
+
+	proof, err := from.Prove(ctx, message.Inbox, []lang.Value{row["id"]})
+	if ledger, ok := from.(*links.Ledger); ok && errors.Is(err, repo.ErrNoTable) { // it has no links at all
+		proof, err = ledger.ProveAbsence(ctx, message.Inbox)
+	}
+	s.call = &links.Call{Function: message.Settle, Args: []lang.Value{row["link"], row["number"], row["id"], lang.OfBytes(string(proof))}}
+	return err
+}
+
+// explain says why the target does not have a message yet, which is overdue after a time.
+func (p *plan) explain(ctx context.Context, from Reader, s *step, lastTime int) error {
+	if p.c.NowMillis() > uint64(lastTime) {
+		s.Trouble = ErrRests
+		return nil
+	}
+
+	theirs, err := read(ctx, from, link.Table)
+	switch at := slices.IndexFunc(theirs, func(r message.Row) bool { return r.Text("lineage") == p.lineage }); {
+	case at < 0:
+		s.Trouble = fmt.Errorf("%w: it has no link to it", ErrNoLinkBack)
+	case theirs[at].Text("frozen") != "":
+		s.Trouble = fmt.Errorf("%w: its link %.32q is frozen", ErrNoLinkBack, theirs[at].Text("name"))
+	default:
+		s.Waits = "a relay of " + s.Link
+	}
+	return err
+}
+
+// addMessage plans to bring a message from the outbox of another ledger.
+func (p *plan) addMessage(ctx context.Context, l *link.Link, from Reader, row message.Row) error {
+	e := message.EnvelopeOf(row)
+	e.Source = l.Lineage.String()
+	id, err := e.ID()
+	if err != nil {
+		return err
+	}
+	here, err := p.c.Record(ctx, message.Inbox, lang.OfText(id))
+	if err != nil {
+		return err
+	}
+	if here != nil {
+		return p.addHeld(ctx, l, &e, message.Row(here))
+	}
+
+	if err := p.addPredecessors(ctx, l, from, row); err != nil {
+		return err
+	}
+	proof, err := from.Prove(ctx, message.Outbox, []lang.Value{row["link"], row["number"]})
+	if err != nil {
+		return err
+	}
+	call := links.CallOf(message.Deliver, l.Name, proof)
+	row["id"] = lang.OfText(id)
+	p.addIncoming(l, row, &call)
+	return nil
+}
+
+func (p *plan) addIncoming(l *link.Link, row message.Row, call *links.Call) {
+	p.steps = append(p.steps, &step{Report: Report{Link: l.Name, Message: row, IsIncoming: true}, call: call})
+	p.planned[row.Text("id")] = call != nil
+}
+
+// addHeld plans to end a message that the ledger's hub has not decided about in time.
+func (p *plan) addHeld(ctx context.Context, l *link.Link, e *message.Envelope, here message.Row) error {
+	if here.Text("state") != message.Received {
+		return nil
+	}
+	head, err := p.c.Door.Resolve(ctx, p.c.Revision())
+	if err != nil {
+		return err
+	}
+
+	if !e.IsLate(int(head.Height)+1, int(p.c.NowMillis())) {
+		p.steps = append(p.steps, &step{Report: Report{Link: l.Name, Message: here, IsIncoming: true, Waits: "the hub to decide"}})
+		return nil
+	}
+	call, err := expiring(e)
+	p.addIncoming(l, here, call)
+	return err
+}
+
+// addPredecessors plans to note the messages before one in order that have timed out at their sender, and so
+// have left its outbox without ever arriving.
+func (p *plan) addPredecessors(ctx context.Context, l *link.Link, from Reader, row message.Row) error {
+	after := row.Text("after")
+	if after == "" || p.planned[after] {
+		return nil
+	}
+	if here, err := p.c.Record(ctx, message.Inbox, row["after"]); here != nil || err != nil {
+		return err
+	}
+
+	for n := row.Int("number") - 1; n > max(row.Int("number")-maxLookBack, 0); n-- {
+		found, err := read(ctx, from, message.Sent, row["link"], lang.OfInt(int64(n)))
+		if err != nil {
+			return err
+		}
+		if len(found) == 0 || found[0].Text("id") != after {
+			continue
+		}
+
+		if err := p.addPredecessors(ctx, l, from, found[0]); err != nil {
+			return err
+		}
+		e := message.EnvelopeOf(found[0])
+		call, err := expiring(&e)
+		p.addIncoming(l, found[0], call)
+		return err
+	}
+	return nil
+}
+
+// maxLookBack bounds the search for a predecessor. A message that has one further back times out.
+const maxLookBack = 100 * message.MaxUnderWay
+
+// expiring returns the call that notes that a message has come too late.
+func expiring(e *message.Envelope) (*links.Call, error) {
+	list, err := e.Encode()
+	return &links.Call{Function: message.Expire, Args: []lang.Value{list}}, err
+}
+
+// reports returns the reports of all steps, with the rows that the calls have left.
+func (p *plan) reports(ctx context.Context) (all []Report, err error) {
+	for _, s := range p.steps {
+		var after link.Record
+		switch {
+		case s.IsCarried && s.IsIncoming:
+			after, err = p.c.Record(ctx, message.Inbox, s.Message["id"])
+		case s.IsCarried:
+			after, err = p.c.Record(ctx, message.Sent, s.Message["link"], s.Message["number"])
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		if after != nil {
+			s.Message = message.Row(after)
+		}
+		all = append(all, s.Report)
+	}
+	return all, nil
+}

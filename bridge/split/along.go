@@ -1,0 +1,185 @@
+package split
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract/aergosql"
+	"aergo/contract/lang"
+	"aergo/contract/languages"
+	"aergo/contract/relation"
+	"aergo/contract/rule"
+	"aergo/repo"
+	"aergo/table/value"
+)
+
+// findCompany finds the rules and contracts that come along with the rows, and notes why others do not.
+func (s *source) findCompany(ctx context.Context) error {
+	for _, f := range s.schema.Rules {
+		r, err := rule.Parse(f)
+		switch {
+		case err != nil || r.Kind == rule.HandedOver || r.Kind == rule.Referenced:
+			continue
+		case r.Kind == lang.RuleReferences:
+			s.note("the rule that %s stays behind, as the rows that it names may be in another ledger", r.Says(s.schema))
+			continue
+		case r.Kind == lang.RuleUnique:
+			s.note("the rule %s holds within each ledger, and no longer among them", r.Says(s.schema))
+		}
+		s.rules = append(s.rules, r)
+	}
+
+	var names []string
+	err := s.door.Contracts(ctx, s.at, func(c repo.Contract) error {
+		if c.IsProgram() {
+			names = append(names, c.Name)
+		}
+		return nil
+	})
+	for _, name := range names {
+		if err == nil {
+			err = s.findContract(ctx, name)
+		}
+	}
+	return err
+}
+
+// findContract takes a contract along if it needs the table and nothing else. It refuses if a contract that
+// has closed the table has to stay: in another ledger its rows would be anybody's, or nobody's.
+func (s *source) findContract(ctx context.Context, name string) error {
+	c, err := s.door.Contract(ctx, name, s.at)
+	if err != nil {
+		return err
+	}
+	needs, err := needsOf(&c)
+	if err != nil {
+		return fmt.Errorf("contract %s: %w", name, err)
+	}
+	at := slices.Index(needs, "table "+s.table)
+	if at < 0 {
+		return nil
+	}
+
+	others := strings.Join(slices.Delete(needs, at, at+1), ", ")
+	switch set := rule.Of(s.table, s.schema); {
+	case others == "":
+		s.contracts = append(s.contracts, name)
+		s.note("contract %s comes along, and sees the rows of its own ledger alone", name)
+	case set != nil && set.By == name:
+		return refuse("aergo contract show "+name+" shows what belongs together",
+			"contract %s has closed %s, and cannot come along: it also needs %s", name, s.table, others)
+	default:
+		s.note("contract %s stays behind: it also needs %s", name, others)
+	}
+	return nil
+}
+
+// needsOf returns the tables and contracts that a contract names, in words.
+func needsOf(c *repo.Contract) (needs []string, err error) {
+	language, ok := languages.Of(repo.NewEdition).Numbered(c.Language)
+	if !ok {
+		return nil, fmt.Errorf("there is no language %d", c.Language)
+	}
+	p, err := language.Compile(string(c.Source))
+	if err != nil {
+		return nil, err
+	}
+
+	for _, t := range p.Describe().Tables {
+		needs = append(needs, "table "+t.Name)
+	}
+	for _, f := range p.Describe().Functions {
+		for _, name := range f.Writes {
+			needs = append(needs, "table "+name)
+		}
+		for _, out := range f.Calls {
+			needs = append(needs, "contract "+out.Contract)
+		}
+		if f.CallsAny {
+			needs = append(needs, "the contracts that its callers name")
+		}
+	}
+	if p, ok := p.(*aergosql.Program); ok { // which asks for the columns of each table that it reads
+		err = p.CheckNames("", func(name string) ([]string, error) {
+			needs = append(needs, "table "+name)
+			return nil, nil
+		})
+	}
+	slices.Sort(needs)
+	return slices.Compact(needs), err
+}
+
+// schemaOf returns the fields of the table's schema in the ledger of a part: with the rules that come along,
+// and those that keep out what belongs to the others.
+func (s *source) schemaOf(p *Part, all []*Part) ([]value.Field, error) {
+	own := []lang.Rule{{Kind: lang.RuleCheck, Check: p.Condition}}
+	if !slices.Contains(s.schema.Key, s.by) {
+		own = append(own, lang.Rule{Kind: lang.RuleRequired, Columns: []string{s.by}})
+	}
+	if set := rule.Of(s.table, s.schema); set != nil {
+		for _, h := range set.Handovers {
+			if !slices.ContainsFunc(all, func(o *Part) bool { return o.Name == h.Ledger }) {
+				own = append(own, lang.Rule{Kind: lang.RuleCheck, Check: "NOT (" + h.Says(s.schema) + ")"})
+			}
+		}
+	}
+
+	rules := map[string]*rule.Rule{}
+	for _, r := range s.rules {
+		rules[r.ID] = r
+	}
+	for _, d := range own {
+		r, err := rule.New(relation.Of(s.table, s.schema), d)
+		if err != nil {
+			return nil, err
+		}
+		rules[r.ID] = r
+	}
+
+	schema := s.schema.Copy()
+	schema.Rules = nil
+	for _, r := range rules {
+		schema.Rules = append(schema.Rules, r.Field())
+	}
+	return schema.Fields(), nil
+}
+
+// named returns the rows that those of other tables refer to, by their encoded keys, each with such a table.
+// The block would refuse to hand them over, but only when the new ledgers are made.
+func (s *source) named(ctx context.Context) (map[string]string, error) {
+	named, ours := map[string]string{}, relation.Of(s.table, s.schema)
+	for _, other := range s.tables {
+		schema, err := s.door.Schema(ctx, other.Name, s.at)
+		if err != nil {
+			return nil, err
+		}
+		set := rule.Of(other.Name, schema)
+		if set == nil || other.Name == s.table {
+			continue
+		}
+
+		shown := asShown(other.Name, schema)
+		for _, r := range set.Rules {
+			if r.Table != s.table {
+				continue
+			}
+			err := s.door.Rows(ctx, other.Name, s.at, func(row repo.Row) error {
+				key := make([]lang.Value, len(r.Columns))
+				for i, id := range r.Columns {
+					key[i], _ = (&relation.Row{Table: shown, Tuple: row.Tuple, Data: row.Data}).Value(set.Place(id)) // as the rule has
+				}
+				tuple, isKey, err := ours.Tuple(key)
+				if isKey {
+					named[string(tuple)] = other.Name
+				}
+				return err
+			})
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	return named, nil
+}

@@ -1,0 +1,106 @@
+package split
+
+import (
+	"encoding/csv"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract/aergosql/syntax"
+	"aergo/contract/lang"
+	"aergo/table/value"
+)
+
+// selection is which rows a part has: those with one of some values in a column, or those within a range.
+type selection struct {
+	values   []lang.Value // none for a range
+	from, to lang.Value   // the first is in the range and the second is not; NULL for an open end
+}
+
+// parseSelection reads VALUE,VALUE... or FROM..TO for a column of a type. Double quotes work as in CSV.
+func parseSelection(text string, typ value.Type) (s selection, err error) {
+	if from, to, isRange := strings.Cut(text, ".."); isRange && !strings.HasPrefix(text, `"`) {
+		if from != "" {
+			s.from, err = parseValue(from, typ)
+		}
+		if to != "" && err == nil {
+			s.to, err = parseValue(to, typ)
+		}
+		if err == nil && (from+to == "" || !isBelow(s.from, s.to)) {
+			err = fmt.Errorf("%s is no range from a lower to a higher value", text)
+		}
+		return s, err
+	}
+
+	records, err := csv.NewReader(strings.NewReader(text)).ReadAll()
+	if err != nil || len(records) != 1 {
+		return s, fmt.Errorf("%q is no list of values", text)
+	}
+	for _, word := range records[0] {
+		v, err := parseValue(word, typ)
+		if err != nil {
+			return s, err
+		}
+		s.values = append(s.values, v)
+	}
+	return s, nil
+}
+
+func parseValue(word string, typ value.Type) (lang.Value, error) {
+	if typ == value.TypeAny && value.IsInteger([]byte(word)) {
+		typ = value.TypeInteger
+	}
+	if typ == value.TypeAny || typ == value.TypeText {
+		return lang.OfText(word), nil
+	}
+
+	enc, err := value.ParsePlain(nil, typ, []byte(word))
+	if err != nil || typ == value.TypeList || typ == value.TypeFile {
+		return lang.Value{}, fmt.Errorf("%q is no %s by which rows can be told apart", word, typ)
+	}
+	return lang.Of(enc)
+}
+
+// isBelow says whether the beginning of a range lies before the end of one.
+func isBelow(from, to lang.Value) bool {
+	return from.Kind() == lang.Null || to.Kind() == lang.Null || lang.Compare(from, to) < 0
+}
+
+func (s selection) has(v lang.Value) bool {
+	if len(s.values) > 0 {
+		return slices.ContainsFunc(s.values, func(o lang.Value) bool { return lang.Compare(o, v) == 0 })
+	}
+	return (s.from.Kind() == lang.Null || lang.Compare(s.from, v) <= 0) && isBelow(v, s.to)
+}
+
+// overlaps says whether a row can be in both selections.
+func (s selection) overlaps(o selection) bool {
+	if len(s.values)+len(o.values) > 0 {
+		return slices.ContainsFunc(s.values, o.has) || slices.ContainsFunc(o.values, s.has)
+	}
+	return isBelow(s.from, o.to) && isBelow(o.from, s.to)
+}
+
+// condition returns the selection as AERGOSQL has it.
+func (s selection) condition(column string) string {
+	column = syntax.QuoteName(column)
+	var terms []string
+	for _, v := range s.values {
+		terms = append(terms, v.String())
+	}
+	switch len(terms) {
+	case 0:
+	case 1:
+		return column + " = " + terms[0]
+	default:
+		return column + " IN (" + strings.Join(terms, ", ") + ")"
+	}
+
+	if s.from.Kind() != lang.Null {
+		terms = append(terms, column+" >= "+s.from.String())
+	}
+	if s.to.Kind() != lang.Null {
+		terms = append(terms, column+" < "+s.to.String())
+	}
+	return strings.Join(terms, " AND ")
+}

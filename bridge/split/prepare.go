@@ -1,0 +1,218 @@
+package split
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/bridge/links"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/link/handover"
+	"aergo/contract/templates"
+	"aergo/contract/vm"
+	"aergo/repo"
+	"aergo/table"
+)
+
+// Parent is the name of a new ledger's link to the old one.
+const Parent = "parent"
+
+// prepare does everything for a part that can be done before its rows leave. Afterwards they are pending, or
+// already committed, in a ledger that is linked both ways.
+func (j *job) prepare(ctx context.Context, p *Part) (err error) {
+	p.ledger, err = j.Open(ctx, p.Address, p.Before == "")
+	if errors.Is(err, repo.ErrNoRepository) && p.Before != "" {
+		return refuse("if it is lost, aergo export "+j.Table+" --at "+p.from.at[:8]+" has the rows",
+			"its rows are on their way, and there is no repository at %s", p.Address)
+	}
+	if err != nil {
+		return err
+	}
+	if err := j.linkBack(ctx, p); err != nil {
+		return err
+	}
+
+	h, err := handoverOf(ctx, p.ledger, j.Table, p.parent)
+	if err != nil {
+		return err
+	}
+	if h.State != "" && h.Digest != p.digest {
+		return refuse("give the rows to a new ledger", "it has got other rows of %s before", j.Table)
+	}
+	if h.State == "" {
+		if err := j.checkRoom(ctx, p); err != nil {
+			return err
+		}
+	}
+	if err := j.linkForth(ctx, p); err != nil || h.State != "" {
+		return err
+	}
+	return j.fill(ctx, p)
+}
+
+// settle puts into a block what a run has submitted before it died. A daemon does so by itself.
+func settle(ctx context.Context, door repo.Door) error {
+	r, isHere := door.(*repo.Repo)
+	if !isHere {
+		return nil
+	}
+	status, err := r.Status(ctx)
+	if err == nil && status.Branch != "" {
+		_, err = r.SealSubmissions(ctx, status.Branch)
+	}
+	return err
+}
+
+// linkBack links the ledger of a part to the old one, unless it is linked already.
+func (j *job) linkBack(ctx context.Context, p *Part) error {
+	if err := settle(ctx, p.ledger.Door); err != nil {
+		return err
+	}
+	old, err := j.old.Door.Directory(ctx)
+	if err != nil {
+		return err
+	}
+	all, err := p.ledger.Links(ctx)
+	if at := slices.IndexFunc(all, func(l *link.Link) bool { return l.Lineage == old.Lineage }); at >= 0 || err != nil {
+		if err == nil {
+			p.parent = all[at].Name
+		}
+		return err
+	}
+
+	now, err := p.ledger.Door.Directory(ctx)
+	if err != nil {
+		return err
+	}
+	status, err := p.ledger.Door.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if status.Height+status.Pending > 0 || !now.Upstream.IsZero() || p.Before != "" {
+		return refuse("name a folder without a repository", "there is a repository at %s, which this one has not made", p.Address)
+	}
+
+	if err := copyPeople(ctx, &old, &now, p.ledger.Door); err != nil {
+		return err
+	}
+	p.parent = Parent
+	_, err = p.ledger.Add(ctx, &link.Link{Name: Parent, Address: j.Address, Lineage: old.Lineage})
+	return err
+}
+
+// linkForth links the old ledger to a part's ledger, unless it is linked already.
+func (j *job) linkForth(ctx context.Context, p *Part) error {
+	met := &link.Link{Name: p.Name, Address: p.Address}
+	if err := j.old.Meet(ctx, met, link.Trust{}); err != nil {
+		return err
+	}
+	l, err := j.old.Link(ctx, p.Name)
+	switch {
+	case errors.Is(err, links.ErrNoLink) && j.Index != "":
+		if err = j.enlist(ctx, met); err == nil {
+			l, err = j.old.Link(ctx, p.Name)
+		}
+	case errors.Is(err, links.ErrNoLink):
+		l, err = j.old.Add(ctx, met)
+	}
+
+	switch {
+	case err != nil:
+		return err
+	case l.Lineage != met.Lineage:
+		return refuse("aergo link shows where it leads", "there is a link of that name to another ledger")
+	case l.Frozen != "":
+		return refuse("when that is over, the same command goes on", "its link %s: %s", link.IsFrozen, l.Frozen)
+	case j.Index != "" && l.By != "contract:"+j.Index:
+		j.Notes = append(j.Notes, fmt.Sprintf("%s was linked before, so %s does not list it", p.Name, j.Index))
+	}
+	return nil
+}
+
+// enlist applies for a ledger at the index, and votes for it. It sets the index if there is none.
+func (j *job) enlist(ctx context.Context, l *link.Link) error {
+	_, err := j.old.Door.Contract(ctx, j.Index, "")
+	if errors.Is(err, repo.ErrNoContract) {
+		source, _ := templates.Source("index", j.Index)
+		_, err = j.old.Door.SetContract(ctx, j.Index, []byte(source))
+	}
+	if err == nil {
+		_, err = j.old.Door.Commit(ctx, repo.CommitRequest{Message: "Keep an index of ledgers"})
+	}
+	if err != nil && !errors.Is(err, repo.ErrNothing) {
+		return err
+	}
+
+	allow := links.Call{Function: "allow", Args: []lang.Value{link.Text("contract:" + j.Index), lang.OfBool(true)}}
+	vote := links.Call{Contract: j.Index, Function: "vote", Args: []lang.Value{link.Text("admit"), link.Text(l.Name)}}
+	return j.old.Submit(ctx, "List "+l.Name, allow, links.ApplyCall(j.Index, l), vote)
+}
+
+// checkRoom refuses a ledger that has the table, or pending work of somebody else. It discards what an
+// earlier run has left pending, which it recognises by the table.
+func (j *job) checkRoom(ctx context.Context, p *Part) error {
+	door := p.ledger.Door
+	tables, err := door.Tables(ctx, "HEAD")
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(tables, func(t repo.Table) bool { return t.Name == j.Table }) {
+		return refuse("aergo log there shows the block that has made it", "it has a table %s already", j.Table)
+	}
+
+	status, err := door.Status(ctx)
+	if err != nil || status.Pending == 0 {
+		return err
+	}
+	err = checkPending(ctx, door, func(table string) bool { return table == j.Table }, vm.ContractTable, link.Table, handover.Table)
+	if err == nil {
+		_, err = door.Restore(ctx, repo.RestoreRequest{})
+	}
+	return err
+}
+
+// checkPending refuses pending transactions unless they are what a split has left: they change a table that
+// it writes, and no other one but some that go with that.
+func checkPending(ctx context.Context, door repo.Door, isWritten func(table string) bool, beside ...string) error {
+	isBegun, isOther := false, false
+	err := door.Diff(ctx, "", "", "", func(d repo.Difference) error {
+		isBegun = isBegun || isWritten(d.Table)
+		isOther = isOther || !isWritten(d.Table) && !slices.Contains(beside, d.Table)
+		return nil
+	})
+	if err == nil && (!isBegun || isOther) {
+		err = refuse("aergo commit keeps them, and aergo stash puts them aside", "there are pending transactions")
+	}
+	return err
+}
+
+// fill makes the rows of a part pending in its ledger, with their table and contracts, and checks that they
+// match their originals.
+func (j *job) fill(ctx context.Context, p *Part) error {
+	door := p.ledger.Door
+	schema, err := p.from.schemaOf(p, j.Parts)
+	if err != nil {
+		return err
+	}
+	if err := p.from.copyRows(ctx, p); err != nil {
+		return err
+	}
+	if _, err := door.Apply(ctx, "split", [][]table.Spec{{{Code: table.Define, Table: j.Table, Fields: schema}}}); err != nil {
+		return err
+	}
+	if err := p.from.copyContracts(ctx, door); err != nil {
+		return err
+	}
+
+	var d handover.Digest
+	err = door.Rows(ctx, j.Table, "", func(row repo.Row) error {
+		d.Add(row.Tuple, row.Data)
+		return nil
+	})
+	if err == nil && d.Sum() != p.digest {
+		err = refuse("write long lists anew that have been added to; nothing has left", "the rows would not be the same there")
+	}
+	return err
+}

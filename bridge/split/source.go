@@ -1,0 +1,158 @@
+package split
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/contract/link/handover"
+	"aergo/contract/relation"
+	"aergo/contract/rule"
+	"aergo/contract/vm"
+	"aergo/format"
+	"aergo/repo"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+)
+
+// source is the table that is split, as it is at one block.
+type source struct {
+	door   repo.Door
+	at     string
+	table  string
+	by     string // the column
+	schema *table.Schema
+	rows   uint64
+	tables []repo.Table // all of the block
+
+	rules     []*rule.Rule // that come along
+	contracts []string     // that come along
+	notes     []string
+}
+
+// sourceAt reads the table of a request at a block.
+func sourceAt(ctx context.Context, door repo.Door, req *Request, block object.Hash) (*source, error) {
+	s := &source{door: door, at: block.String(), table: req.Table, by: req.By}
+	tables, err := door.Tables(ctx, s.at)
+	if err != nil {
+		return nil, err
+	}
+	at := slices.IndexFunc(tables, func(t repo.Table) bool { return t.Name == s.table })
+	if at < 0 {
+		return nil, fmt.Errorf("table %q: %w", s.table, repo.ErrNoTable)
+	}
+	s.tables, s.rows = tables, tables[at].Rows
+	if s.schema, err = door.Schema(ctx, s.table, s.at); err != nil {
+		return nil, err
+	}
+
+	t := relation.Of(s.table, s.schema)
+	switch set := rule.Of(s.table, s.schema); {
+	case s.table == vm.ContractTable || set != nil && vm.New().IsBuiltin(set.By):
+		return nil, refuse("aergo ls shows the other tables", "table %s %s, and stays where it is", s.table, vm.BuiltIn)
+	case t == nil:
+		return nil, refuse("aergo schema TABLE --key COLUMN states one", "table %s states no key", s.table)
+	case s.by == "":
+		s.by = t.Key[0]
+	case t.Table.Place(s.by) < 0:
+		return nil, refuse("aergo schema TABLE shows the columns", "table %s has no column %q", s.table, s.by)
+	}
+	return s, s.findCompany(ctx)
+}
+
+func (s *source) note(format string, args ...any) {
+	s.notes = append(s.notes, fmt.Sprintf(format, args...))
+}
+
+// read returns the parts that a request asks for, without their rows.
+func (s *source) read(into []Target) (parts []*Part, err error) {
+	column, _ := s.schema.Column(s.by)
+	selections := make([]selection, len(into))
+	for i, to := range into {
+		if selections[i], err = parseSelection(to.Rows, column.Type); err != nil {
+			return nil, refuse("write --into FOLDER=VALUE,VALUE or --into FOLDER=FROM..TO", "%s: %v", to.Name, err)
+		}
+		for j, other := range into[:i] {
+			if other.Name == to.Name {
+				return nil, refuse("write all its values behind one --into", "there are two ledgers called %s", to.Name)
+			}
+			if selections[j].overlaps(selections[i]) {
+				return nil, refuse("a range has its first value, and not its last", "a row could belong to both %s and %s", other.Name, to.Name)
+			}
+		}
+		parts = append(parts, &Part{Target: to, isRange: len(selections[i].values) == 0})
+		parts[i].Condition = selections[i].condition(s.by)
+	}
+	return parts, nil
+}
+
+// asShown returns a table for rows as a Door has them, with the names of their columns.
+func asShown(name string, schema *table.Schema) *relation.Table {
+	shown := schema.Copy()
+	for i := range shown.Columns {
+		shown.Columns[i].ID = ""
+	}
+	return relation.Of(name, shown)
+}
+
+func keyOf(row repo.Row) string {
+	key, _ := rowkey.Decode(row.Tuple) // which a state holds
+	return format.FormatKey(key)
+}
+
+// eachRow calls fn for the rows of some parts, in the order of their keys.
+func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo.Row) error) error {
+	t := asShown(s.table, s.schema)
+	conditions := make([]rule.Handover, len(parts))
+	for i, p := range parts {
+		var err error
+		if conditions[i], err = rule.NewHandover(t, p.Name, p.Condition); err != nil {
+			return refuse("aergo schema TABLE shows the types of the columns", "%s: %v", p.Name, err)
+		}
+	}
+
+	return s.door.Rows(ctx, s.table, s.at, func(row repo.Row) error {
+		seen := &relation.Row{Table: t, Tuple: row.Tuple, Data: row.Data}
+		for i, p := range parts {
+			switch takes, err := conditions[i].Takes(seen); {
+			case err != nil:
+				return refuse("give the row another value, or split by another column",
+					"row %s of %s: it cannot be told whether %s: %v", keyOf(row), s.table, p.Condition, err)
+			case takes:
+				return fn(p, row)
+			}
+		}
+		return nil
+	})
+}
+
+// measure counts and hashes the rows of some parts.
+func (s *source) measure(ctx context.Context, parts []*Part) error {
+	digests := map[*Part]*handover.Digest{}
+	for _, p := range parts {
+		digests[p] = &handover.Digest{}
+	}
+	named, err := s.named(ctx)
+	if err != nil {
+		return err
+	}
+	err = s.eachRow(ctx, parts, func(p *Part, row repo.Row) error {
+		if by := named[string(row.Tuple)]; by != "" {
+			return refuse("aergo schema "+by+" shows the rule, and --drop-rule takes it away",
+				"rows of %s refer to row %s of %s, which would leave", by, keyOf(row), s.table)
+		}
+		digests[p].Add(row.Tuple, row.Data)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, p := range parts {
+		if p.Count, p.digest = digests[p].Rows, digests[p].Sum(); p.Count == 0 && !p.isRange {
+			return refuse("aergo ls TABLE shows the rows", "no row of %s has %s", s.table, p.Condition)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,300 @@
+package split
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"aergo/bridge/links"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/link/handover"
+	"aergo/contract/vm"
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/repo/object"
+)
+
+// ErrSplit is wrapped by the errors about a table that cannot be split like that.
+var ErrSplit = problem.New("split.refused", "cannot split")
+
+// Request asks for a split.
+type Request struct {
+	Table string
+	By    string // the column; empty for the first of the key
+	Into  []Target
+	// Address is where the new ledgers find the old one.
+	Address string
+	// Index is the contract that is to list the new ledgers; empty for none. It is set from its template if
+	// it is missing.
+	Index  string
+	DryRun bool
+	// Open opens the repository at an address, and makes it if there is none and that is asked for. Otherwise
+	// the error wraps repo.ErrNoRepository. The caller closes what it has opened, when the split has
+	// returned.
+	Open func(ctx context.Context, address string, create bool) (*links.Client, error)
+}
+
+// Target is a ledger that is to get rows.
+type Target struct {
+	Name    string // of the link to it
+	Address string
+	Rows    string // VALUE,VALUE... or FROM..TO, which has FROM and not TO, and may lack one of them
+}
+
+// Part is the rows that one ledger gets.
+type Part struct {
+	Target
+	Condition string // that they meet
+	Count     uint64
+	// Before is the state of its handover that the split has found; empty if there was none.
+	Before string
+
+	isRange bool
+	digest  object.Hash
+	from    *source
+	ledger  *links.Client
+	parent  string // the name of its link to the old ledger
+}
+
+// Result is what a split has done, or would do.
+type Result struct {
+	Parts []*Part
+	Stay  uint64   // rows
+	Notes []string // about rules and contracts
+}
+
+// refusal is an ErrSplit with a hint.
+type refusal struct{ words, hint string }
+
+func refuse(hint, format string, args ...any) error {
+	return refusal{fmt.Sprintf(format, args...), hint}
+}
+
+func (r refusal) Error() string { return r.words }
+func (r refusal) Hint() string  { return r.hint }
+func (refusal) Unwrap() error   { return ErrSplit }
+
+// job is a split under way.
+type job struct {
+	*Request
+	Result
+	old *links.Client
+}
+
+// Run splits a table of the branch that a client's repository has checked out, or finishes an interrupted
+// split.
+func Run(ctx context.Context, old *links.Client, req Request) (Result, error) {
+	j := &job{Request: &req, old: old}
+	if err := j.plan(ctx); err != nil || req.DryRun {
+		return j.Result, err
+	}
+
+	open := j.where(func(p *Part) bool { return p.Before != handover.Confirmed })
+	for _, p := range open {
+		if err := j.prepare(ctx, p); err != nil {
+			return j.Result, fmt.Errorf("%s: %w", p.Name, err)
+		}
+	}
+	if err := j.handOver(ctx); err != nil {
+		return j.Result, err
+	}
+
+	var confirmations []links.Call
+	for _, p := range open {
+		call, err := j.takeOver(ctx, p)
+		if err != nil {
+			return j.Result, underWay(fmt.Errorf("%s: %w", p.Name, err))
+		}
+		confirmations = append(confirmations, call)
+	}
+	return j.Result, underWay(old.Submit(ctx, "Confirm the split of "+req.Table, confirmations...))
+}
+
+// stopped is an error after the rows have left.
+type stopped struct{ error }
+
+func (s stopped) Unwrap() error { return s.error }
+func (stopped) Hint() string    { return "the rows are on their way, and the same command ends the split" }
+
+func underWay(err error) error {
+	if err == nil {
+		return nil
+	}
+	return stopped{err}
+}
+
+func (j *job) where(is func(*Part) bool) []*Part {
+	return slices.DeleteFunc(slices.Clone(j.Parts), func(p *Part) bool { return !is(p) })
+}
+
+// waiting returns the parts that were not handed over when the split began.
+func (j *job) waiting() []*Part { return j.where(func(p *Part) bool { return p.Before == "" }) }
+
+// plan finds the parts, and how far each has come.
+func (j *job) plan(ctx context.Context) error {
+	status, err := j.status(ctx)
+	if err != nil {
+		return err
+	}
+	now, err := sourceAt(ctx, j.old.Door, j.Request, status.Head)
+	if err != nil {
+		return err
+	}
+	if j.Parts, err = now.read(j.Into); err != nil {
+		return err
+	}
+	for _, p := range j.Parts {
+		if err := j.resume(ctx, p, now); err != nil {
+			return err
+		}
+	}
+
+	waiting := j.waiting()
+	if len(waiting) > 0 && status.Pending > 0 {
+		isOfIndex := func(table string) bool {
+			return j.Index != "" && strings.HasPrefix(table, j.Index+"_") && table != j.Table
+		}
+		if err := checkPending(ctx, j.old.Door, isOfIndex, vm.ContractTable); err != nil {
+			return err
+		}
+	}
+	if err := now.measure(ctx, waiting); err != nil {
+		return err
+	}
+
+	j.Notes, j.Stay = now.notes, now.rows
+	for _, p := range waiting {
+		j.Stay -= p.Count
+	}
+	return nil
+}
+
+// status returns the old ledger's status, once all is in a block that an earlier run has submitted. It
+// refuses a clone: its origin would keep the rows.
+func (j *job) status(ctx context.Context) (status repo.Status, err error) {
+	remotes, err := j.old.Door.Remotes(ctx)
+	if err != nil {
+		return status, err
+	}
+	d, err := j.old.Door.Directory(ctx)
+	if err != nil {
+		return status, err
+	}
+	if !d.Upstream.IsZero() && len(remotes) > 0 {
+		return status, refuse("run it in the repository that aergo remote names", "this is a clone, whose origin would keep the rows")
+	}
+
+	if !j.DryRun {
+		if err := settle(ctx, j.old.Door); err != nil {
+			return status, err
+		}
+	}
+	return j.old.Door.Status(ctx)
+}
+
+// resume notes how far the handover of a part has come, and where its rows are read.
+func (j *job) resume(ctx context.Context, p *Part, now *source) error {
+	if err := link.CheckName(p.Name); err != nil {
+		return refuse("the folder's name is that of the link", "%s: %v", p.Name, err)
+	}
+	h, err := handoverOf(ctx, j.old, j.Table, p.Name)
+	switch p.from = now; {
+	case err != nil || h.State == "":
+		return err
+	case h.State == handover.Received || h.Condition != p.Condition:
+		return refuse("aergo ls "+handover.Table+" shows which", "other rows of %s have gone between this ledger and %s before", j.Table, p.Name)
+	}
+
+	if p.Before, p.Count, p.digest = h.State, h.Rows, h.Digest; h.State == handover.Sent {
+		p.from, err = sourceAt(ctx, j.old.Door, j.Request, h.Block)
+	}
+	return err
+}
+
+// handoverOf returns the handover of a table by a link; one without a state if there is none.
+func handoverOf(ctx context.Context, c *links.Client, table, name string) (handover.Handover, error) {
+	rows, err := c.Records(ctx, handover.Table)
+	for _, r := range rows {
+		if h := handover.Of(r); h.Table == table && h.Link == name {
+			return h, nil
+		}
+	}
+	return handover.Handover{}, err
+}
+
+// handOver deletes the rows of all parts that are still here, in one block.
+func (j *job) handOver(ctx context.Context) error {
+	var calls []links.Call
+	var names []string
+	for _, p := range j.waiting() {
+		args := []lang.Value{link.Text(j.Table), link.Text(p.Name), link.Text(p.Condition), link.Hex(p.digest), link.Text(p.from.at)}
+		calls, names = append(calls, links.Call{Function: "send_rows", Args: args, Steps: lang.MaxSteps}), append(names, p.Name)
+	}
+
+	err := j.old.Submit(ctx, "Hand rows of "+j.Table+" over to "+strings.Join(names, ", "), calls...)
+	if err != nil && strings.Contains(err.Error(), handover.HaveChanged) {
+		return refuse("run the same command while nobody changes them", "rows of %s have changed while they were copied", j.Table)
+	}
+	return err
+}
+
+// takeOver commits the rows of a part in its ledger, and returns the call that tells the old one.
+func (j *job) takeOver(ctx context.Context, p *Part) (links.Call, error) {
+	h, err := handoverOf(ctx, p.ledger, j.Table, p.parent)
+	if err != nil {
+		return links.Call{}, err
+	}
+	if h.State == "" {
+		pending := *p.ledger
+		pending.Pending = true
+		call, err := j.prove(ctx, "receive_rows", side{p.ledger, p.parent}, side{j.old, p.Name})
+		if err == nil {
+			err = pending.Submit(ctx, "", call)
+		}
+		if err == nil {
+			_, err = p.ledger.Door.Commit(ctx, repo.CommitRequest{Message: "Take over the rows of " + j.Table + " with " + p.Condition})
+		}
+		if err != nil {
+			return links.Call{}, err
+		}
+	}
+	return j.prove(ctx, "confirm_rows", side{j.old, p.Name}, side{p.ledger, p.parent})
+}
+
+// side is one ledger of a handover, with the name of its link to the other.
+type side struct {
+	*links.Client
+	link string
+}
+
+// How long a split waits for a proof of a block, and how often it asks. A node of a network has that a little
+// later than the block.
+const (
+	proofWait  = 30 * time.Second
+	proofPause = 50 * time.Millisecond
+)
+
+// prove returns a call for one side of a handover, with the proof of what the other has noted.
+func (j *job) prove(ctx context.Context, function string, to, from side) (links.Call, error) {
+	l, err := to.Link(ctx, to.link)
+	if err != nil {
+		return links.Call{}, err
+	}
+	noted, err := from.Door.Status(ctx)
+	if err != nil {
+		return links.Call{}, err
+	}
+
+	for waited := time.Duration(0); waited < proofWait; waited += proofPause {
+		proof, at, err := to.Prove(ctx, l, handover.Table, []lang.Value{link.Text(j.Table), link.Text(from.link)})
+		if at.ID.IsZero() || at.Height >= noted.Height {
+			args := []lang.Value{link.Text(j.Table), link.Text(to.link), lang.OfBytes(string(proof))}
+			return links.Call{Function: function, Args: args, Steps: lang.MaxSteps}, err
+		}
+		time.Sleep(proofPause)
+	}
+	return links.Call{}, fmt.Errorf("%s: %w: height %d is not proven", l.Name, links.ErrTooEarly, noted.Height)
+}

@@ -1,0 +1,85 @@
+package hostcmd
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/server/audit"
+	"aergo/server/people"
+)
+
+func (a *commands) audit() *cobra.Command {
+	var f audit.Filter
+	var since, until string
+	var csv bool
+	c := &cobra.Command{
+		Use:   "audit",
+		Short: "Show who did what, and who let whom in, in all repositories",
+		Long: `Show what has happened on a host, the newest first: changes of people, teams, keys and grants
+(access), pushes and commits (data), and the acts of proposals (review).
+
+--csv writes a file in which a spreadsheet takes nothing for a formula, --json one line for each
+event. It exits with 1 if the record of a repository cannot be read; an event says which.`,
+		Example: "  aergo daemon audit --who ben --since '2 weeks ago'\n  aergo daemon audit --kind access --csv >access.csv",
+		Args:    cli.Wants(0, 0),
+		RunE: func(c *cobra.Command, _ []string) (err error) {
+			if csv && a.UI.JSON || f.Limit < 0 {
+				return cli.Usagef("aergo daemon audit --limit 100 --csv", "audit: choose --csv or --json, and a limit of 0 or more")
+			}
+			if f.Since, err = a.ParseTime(since); err != nil {
+				return err
+			}
+			if f.Until, err = a.ParseTime(until); err != nil {
+				return err
+			}
+			return a.printTrail(c.Context(), f, csv)
+		},
+	}
+
+	flags := c.Flags()
+	flags.StringVar(&f.Who, "who", "", "only what `NAME` has done, or what is about NAME or @TEAM")
+	flags.StringVar(&f.Repository, "repository", "", "only in the repositories that match `PATTERN`, such as finance/*")
+	flags.StringVar((*string)(&f.Kind), "kind", "", "only of `KIND`: access, data or review")
+	flags.StringVar(&f.Verb, "verb", "", "only with `VERB`, such as grant, push or approve")
+	flags.StringVar(&since, "since", "", "only from `TIME` on: 2027-01-31, 12h, 2 weeks ago")
+	flags.StringVar(&until, "until", "", "only before `TIME`")
+	flags.IntVar(&f.Limit, "limit", 0, "only the newest `N` (default: all)")
+	flags.BoolVar(&csv, "csv", false, "write CSV")
+	return c
+}
+
+func (a *commands) printTrail(ctx context.Context, f audit.Filter, csv bool) error {
+	h, err := a.open()
+	if err != nil {
+		return err
+	}
+	trail, err := audit.Read(ctx, people.Open(h.Root, people.Options{}), h, f)
+	if err != nil {
+		return err
+	}
+
+	switch {
+	case csv:
+		err = audit.WriteCSV(a.UI.Out, trail.Events)
+	case a.UI.JSON:
+		err = audit.WriteLines(a.UI.Out, trail.Events)
+	default:
+		out := a.UI.Table(ui.Column{Title: "WHEN"}, ui.Column{Title: "WHO"}, ui.Column{Title: "REPOSITORY"}, ui.Column{Title: "VERB"}, ui.Column{Title: "WHAT"})
+		for _, e := range trail.Events {
+			out.Row(e.Time.Local().Format(time.DateTime), e.Who, e.Repository, cmp.Or(e.Verb, string(e.Kind)), e.What)
+		}
+		out.Close()
+	}
+
+	if err == nil && slices.ContainsFunc(trail.Events, func(e audit.Event) bool { return e.Kind == audit.Unreadable }) {
+		a.UI.Note("not all repositories can be read; aergo fsck in their folders says more")
+		return cli.ErrNo
+	}
+	return err
+}

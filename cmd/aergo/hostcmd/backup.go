@@ -1,0 +1,116 @@
+package hostcmd
+
+import (
+	"context"
+	"maps"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/server/hostbackup"
+)
+
+func (a *commands) backup() *cobra.Command {
+	var keep int
+	c := &cobra.Command{
+		Use:   "backup DIR",
+		Short: "Copy the whole host, while it runs",
+		Long: `Copy all repositories, the people with their keys and tokens, what schedules and hooks have
+noted, the daemon's key, the keys in AERGO_HOME, and the settings with the files that they name.
+Each backup in DIR copies only what the earlier ones there do not have, and is checked as
+a whole. It fails if AERGO_HOME lacks a key that the host needs: run it with the daemon's
+AERGO_HOME. --keep counts only the backups that can be restored.
+
+Anyone with DIR can sign as the host and as all its people: keep it as secret as the host itself.`,
+		Example: "  aergo daemon backup /var/backups/aergo --keep 30",
+		Args:    cli.Wants(1, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if keep < 0 {
+				return cli.Usagef("aergo daemon backup DIR --keep 30 keeps the newest 30", "backup: --keep is 0 or more")
+			}
+			return a.copyHost(c.Context(), args[0], keep)
+		},
+	}
+	c.Flags().IntVar(&keep, "keep", 0, "keep the newest `N` backups (default: all)")
+	return c
+}
+
+func (a *commands) copyHost(ctx context.Context, typed string, keep int) error {
+	into, err := a.Path(typed)
+	if err != nil {
+		return err
+	}
+	h, err := a.open()
+	if err != nil {
+		return err
+	}
+	if below, err := filepath.Rel(h.Root, into); err == nil && filepath.IsLocal(below) {
+		return cli.Usagef("aergo daemon backup /var/backups/aergo", "backup: %s is inside the root, and would be lost with it", typed)
+	}
+
+	what := hostbackup.Host{Root: h.Root, Home: h.user.Home, Identity: h.user.Identity, Settings: h.Settings, Repositories: h}
+	what.Note = func(text string) { a.UI.Note("%s", ui.Clean(text)) }
+	made, err := hostbackup.Make(ctx, what, filepath.Clean(into), keep, a.Now())
+	count := cli.Count(made.Repositories, "repository", "repositories")
+	if err != nil {
+		if made.Path != "" {
+			a.UI.Note("%s has the host and %s as they are now", made.Path, count)
+		}
+		return err
+	}
+	return a.UI.Result(made, "Copied and checked the host and %s, %s, %s of it new, into %s\n", count, ui.Bytes(made.Bytes), ui.Bytes(made.CopiedBytes), made.Path)
+}
+
+func (a *commands) restore() *cobra.Command {
+	return &cobra.Command{
+		Use:   "restore BACKUP",
+		Short: "Bring a whole host back from a backup",
+		Long: `Bring a host back into an empty root, and its keys into AERGO_HOME. BACKUP is the folder of aergo
+daemon backup, of which the newest is taken, or one of the archives in it. Every file is checked,
+and nothing is overwritten. Settings that were outside AERGO_HOME go into AERGO_HOME/settings,
+and the output says where they belong.
+
+Anybody who was revoked after the backup has access again: revoke them before you start the
+daemon.`,
+		Example: "  aergo daemon restore /var/backups/aergo\n  aergo daemon restore /var/backups/aergo/00000017.tar --root /srv/ledgers",
+		Args:    cli.Wants(1, 1),
+		RunE:    func(c *cobra.Command, args []string) error { return a.restoreHost(c.Context(), args[0]) },
+	}
+}
+
+func (a *commands) restoreHost(ctx context.Context, typed string) error {
+	from, err := a.Path(typed)
+	if err != nil {
+		return err
+	}
+	place, err := a.find(a.config, a.root)
+	if err != nil {
+		return err
+	}
+	user, err := a.SilentUser()
+	if err != nil {
+		return err
+	}
+
+	out, err := hostbackup.Restore(ctx, from, place.Root, user.Home)
+	if err != nil {
+		return err
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(out)
+	}
+
+	if out.Identity != user.Identity {
+		a.UI.Note("the daemon ran as %[1]s: start it with AERGO_IDENTITY=%[1]s", ui.Clean(out.Identity))
+	}
+	for _, at := range slices.Sorted(maps.Keys(out.Settings)) {
+		a.UI.Note("copy %s to %s", ui.Clean(at), ui.Clean(out.Settings[at]))
+	}
+	count := cli.Count(out.Repositories, "repository", "repositories")
+	a.UI.Printf("Restored the host and %s into %s, as they were at %s\n", count, out.Root, out.Made.Format(time.RFC3339))
+	return nil
+}

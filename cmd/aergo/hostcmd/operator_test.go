@@ -1,0 +1,56 @@
+package hostcmd
+
+import (
+	"cmp"
+	"os"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/internal/problem"
+	"aergo/internal/test/must"
+	"aergo/internal/test/terminal"
+	"aergo/server/daemon"
+)
+
+// open returns a terminal beside the root of a host, which is the folder "root" unless --root names another.
+func open(t *testing.T) (m *terminal.Terminal) {
+	m = terminal.New(t, nil, func(a *cli.App) []*cobra.Command {
+		return Commands(a, func(_, root string) (Place, error) { return Place{Root: m.Path(cmp.Or(root, "root"))}, nil })
+	})
+	must.Do(t, os.MkdirAll(daemon.FolderOf(m.Path("root"), ""), 0o700))
+	return m
+}
+
+func TestUsageErrors(t *testing.T) {
+	open(t).Refuses(map[string]string{
+		"audit --csv --json":     "choose --csv or --json",
+		"audit --limit -1":       "a limit of 0 or more",
+		"audit --since whenever": "is not a time",
+		"backup b --keep -1":     "--keep is 0 or more",
+		"backup root/b":          "would be lost with it",
+	})
+}
+
+func TestAFolderThatNoDaemonHasServedIsNotAHost(t *testing.T) {
+	m := open(t)
+	m.Write("other/file", "")
+	for _, line := range []string{"audit", "search glue", "backup b"} {
+		m.Ends(problem.ExitNotFound, "no daemon has served", line+" --root other")
+	}
+	if _, err := os.Stat(m.Path("b")); err == nil {
+		t.Error("a backup was begun")
+	}
+}
+
+func TestSearchAnswersNoWithoutAHit(t *testing.T) {
+	open(t).Ends(problem.ExitNo, `nothing has "glue"`, "search glue")
+}
+
+func TestABackupComesBackIntoAnEmptyRoot(t *testing.T) {
+	m := open(t)
+	m.Write("home/identity", "ada\n")
+	m.Ends(problem.ExitDone, "Copied and checked the host and 0 repositories", "backup b")
+	m.Ends(problem.ExitDone, "Restored the host and 0 repositories into "+m.Path("new"), "restore b --root new")
+}

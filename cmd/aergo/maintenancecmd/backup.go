@@ -1,0 +1,238 @@
+package maintenancecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/ops/archive"
+	"aergo/ops/backup"
+	"aergo/repo"
+	"aergo/repo/ref"
+)
+
+// BackupJSON is a backup that was made.
+type BackupJSON struct {
+	Path        string `json:"path"`
+	Files       int    `json:"files"`
+	Bytes       int64  `json:"bytes"`
+	CopiedBytes int64  `json:"copied_bytes"` // that earlier backups did not have
+	Removed     int    `json:"removed"`      // older backups
+}
+
+func (a Commands) Backup() *cobra.Command {
+	var keep int
+	c := &cobra.Command{
+		Use:   "backup FILE|DIR",
+		Short: "Copy the repository as it is now, while it is in use",
+		Long: `Copy the repository: history, Directory and grants, what is pending and accepted, settings and
+what can be undone. It may be in use, even by a daemon: others wait only a moment. Everything
+that is copied is checked.
+
+A backup into a folder copies only what the earlier ones there lack. Any other path names a file
+that holds the whole backup; write DIR/ to create a folder.
+
+Keys are not copied: back up AERGO_HOME/keys separately.`,
+		Example: "  aergo backup /media/usb/ledger.backup\n  aergo backup /srv/backups/ledger/ --keep 30",
+		Args:    cli.Wants(1, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if keep < 0 {
+				return cli.Usagef("aergo backup DIR/ --keep 30 keeps the newest 30", "backup: --keep is 0 or more")
+			}
+			return a.backup(c.Context(), args[0], keep)
+		},
+	}
+	c.AddCommand(a.restoreCommand())
+	c.Flags().IntVar(&keep, "keep", 0, "keep only the newest `N` backups in a folder (default: all)")
+	return c
+}
+
+func (a Commands) backup(ctx context.Context, typed string, keep int) error {
+	path, err := a.Path(typed)
+	if err != nil {
+		return err
+	}
+	if slices.Contains(strings.Split(filepath.ToSlash(path), "/"), cli.RepositoryFolder) {
+		return cli.Usagef("aergo backup /media/usb/ledger.backup", "backup: %s is inside the repository, and would be lost with it", typed)
+	}
+	info, err := os.Stat(path)
+	isFolder := err == nil && info.IsDir() || strings.HasSuffix(typed, "/")
+	if !isFolder && keep > 0 {
+		return cli.Usagef("aergo backup "+typed+"/ --keep "+fmt.Sprint(keep), "backup: --keep is for folders")
+	}
+	return a.WithFolder(ctx, func(r *repo.Repo) error {
+		var made backup.Made
+		folder := path
+		if isFolder {
+			if err := os.MkdirAll(path, 0o700); err != nil {
+				return err
+			}
+			made, err = backup.ToFolder(ctx, r.Inside(), cli.OpenFolder(path), keep)
+		} else {
+			folder = filepath.Dir(path)
+			made, err = backup.ToFile(ctx, r.Inside(), cli.OpenFolder(folder), filepath.Base(path))
+		}
+		if err != nil {
+			return err
+		}
+		at := filepath.Join(folder, made.Archive)
+		return a.UI.Result(BackupJSON{at, made.Files, made.Bytes, made.CopiedBytes, made.Removed},
+			"Copied and checked %s in %s, %s of it new, into %s\n", ui.Bytes(made.Bytes), cli.Count(made.Files, "file", ""), ui.Bytes(made.CopiedBytes), at)
+	})
+}
+
+// RestoredJSON is a repository that was restored from a backup.
+type RestoredJSON struct {
+	Path string    `json:"path"`
+	Made time.Time `json:"made"` // when the backup was
+}
+
+func (a Commands) restoreCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "restore BACKUP [DIR]",
+		Short: "Restore a repository from a backup",
+		Long: `Restore a repository into DIR, or here, as it was when BACKUP was made. BACKUP is a file, or a
+folder of backups, of which the newest is used. Every file is checked.
+
+Nothing is overwritten: move a damaged repository away first.`,
+		Example: "  aergo backup restore /media/usb/ledger.backup ledger\n  aergo backup restore /srv/backups/ledger\n  aergo backup restore /srv/backups/ledger/00000017.tar ledger",
+		Args:    cli.Wants(1, 2),
+		RunE: func(c *cobra.Command, args []string) error {
+			return a.restore(c.Context(), args[0], cmp.Or(cli.Arg(args, 1), "."))
+		},
+	}
+}
+
+func (a Commands) restore(ctx context.Context, typed, dir string) error {
+	from, err := a.openArchive(typed)
+	if err != nil {
+		return err
+	}
+	if from.Manifest.Kind != backup.Kind {
+		return cli.Usagef("aergo clone "+typed, "restore: %s is a %s, not a backup", typed, from.Manifest.Kind)
+	}
+	path, err := a.Path(filepath.Join(dir, cli.RepositoryFolder))
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
+		return err
+	}
+	if err := os.Mkdir(path, 0o777); errors.Is(err, os.ErrExist) {
+		return cli.Hinted("move it away first, or repair it: aergo fsck --repair --from "+typed, fmt.Errorf("%s: %w", path, repo.ErrExists))
+	} else if err != nil {
+		return err
+	}
+	if err := backup.Restore(ctx, from, cli.OpenFolder(path)); err != nil {
+		return errors.Join(err, os.RemoveAll(path))
+	}
+	return a.UI.Result(RestoredJSON{path, from.Manifest.Made},
+		"Restored %s as it was at %s\n", path, from.Manifest.Made.Format(time.RFC3339))
+}
+
+// openArchive opens a backup or a bundle.
+func (a Commands) openArchive(typed string) (*archive.Folder, error) {
+	path, err := a.Path(typed)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := os.Stat(path); err != nil {
+		return nil, err
+	}
+	from, err := archive.At(path)
+	if err == nil && from == nil {
+		err = fmt.Errorf("%s: %w", typed, archive.ErrIncomplete)
+	}
+	return from, err
+}
+
+// BundleJSON is a bundle that was written.
+type BundleJSON struct {
+	Path     string `json:"path"`
+	Branches int    `json:"branches"`
+	Tags     int    `json:"tags"`
+	Objects  uint64 `json:"objects"`
+	Bytes    int64  `json:"bytes"`
+}
+
+func (a Commands) Bundle() *cobra.Command {
+	create := &cobra.Command{
+		Use:   "create FILE [BRANCH...]",
+		Short: "Write branches and their history into a file",
+		Long: `Write all branches, or those that are named, with their history and its tags into a file. Others
+clone, fetch and pull from the file as from a repository.`,
+		Example:           "  aergo bundle create ledger.bundle\n  aergo bundle create ledger.bundle master\n  aergo clone ledger.bundle",
+		Args:              cli.Wants(1, -1),
+		ValidArgsFunction: a.Complete(cli.RevisionNames),
+		RunE:              func(c *cobra.Command, args []string) error { return a.bundle(c.Context(), args[0], args[1:]) },
+	}
+	verify := &cobra.Command{
+		Use:   "verify FILE",
+		Short: "Check a bundle or a backup",
+		Long: `Read a bundle or a backup, execute every block in it again and check every signature, as
+aergo verify --all does.`,
+		Example: "  aergo bundle verify ledger.bundle",
+		Args:    cli.Wants(1, 1),
+		RunE:    func(c *cobra.Command, args []string) error { return a.verifyBundle(c.Context(), args[0]) },
+	}
+	return cli.Family("bundle", "Move history by file", `Move history by file, without a network: a bundle holds branches, their history and its tags.`, create, verify)
+}
+
+func (a Commands) bundle(ctx context.Context, typed string, names []string) error {
+	path, err := a.Path(typed)
+	if err != nil {
+		return err
+	}
+	branches := make([]ref.Name, len(names))
+	for i, name := range names {
+		if branches[i], err = ref.ParseName(name); err != nil {
+			return err
+		}
+	}
+	return a.WithFolder(ctx, func(r *repo.Repo) error {
+		b, err := backup.Bundle(ctx, r.Inside(), cli.OpenFolder(filepath.Dir(path)), filepath.Base(path), branches...)
+		if err != nil {
+			return err
+		}
+		return a.UI.Result(BundleJSON{path, len(b.Branches), len(b.Tags), b.Objects, b.Bytes},
+			"Wrote %s and %s, %s in %s, into %s\n", cli.Count(len(b.Branches), "branch", "branches"), cli.Count(len(b.Tags), "tag", ""),
+			cli.Count(b.Objects, "object", ""), ui.Bytes(b.Bytes), path)
+	})
+}
+
+func (a Commands) verifyBundle(ctx context.Context, typed string) error {
+	if _, err := a.openArchive(typed); err != nil {
+		return err
+	}
+	path, err := a.Path(typed)
+	if err != nil {
+		return err
+	}
+	opts, done, err := a.Options(path)
+	if err != nil {
+		return err
+	}
+	defer done()
+	r, err := opts.OpenPath(ctx, path)
+	if err != nil {
+		return err
+	}
+	f, err := r.Fsck(ctx)
+	if err == nil && len(f.Problems) > 0 {
+		err = errors.Join(a.printFsck(f), &damagedError{len(f.Problems)})
+	}
+	if err == nil {
+		err = a.verifyIn(ctx, r, repo.VerifyRequest{All: true})
+	}
+	return errors.Join(err, r.Close())
+}

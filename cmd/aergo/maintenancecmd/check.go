@@ -1,0 +1,232 @@
+package maintenancecmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+	"aergo/repo/store"
+)
+
+// VerifiedJSON counts what verify has checked.
+type VerifiedJSON struct {
+	Blocks       uint64 `json:"blocks"`
+	Foreign      uint64 `json:"foreign"`
+	Transactions uint64 `json:"transactions"`
+	Signatures   uint64 `json:"signatures"`
+	Excluded     uint64 `json:"excluded"`
+	Tags         uint64 `json:"tags"`
+	// Beyond and Proved are not there in a clone of all there is.
+	Beyond uint64 `json:"beyond,omitempty"`
+	Proved uint64 `json:"proved,omitempty"`
+	// Erased is there if blocks were made with values that are erased.
+	Erased uint64 `json:"erased,omitempty"`
+}
+
+func (a Commands) Verify() *cobra.Command {
+	var req repo.VerifyRequest
+	c := &cobra.Command{
+		Use:   "verify [REV]",
+		Short: "Execute every block again and check every signature",
+		Long: `Execute every block that a revision leads back to again, from the root, and check that
+signatures, verdicts and states are what the blocks say. With --all, everything that
+branches and tags lead to.
+
+A shallow clone is executed from its oldest whole blocks on, with the states that their headers
+name, and older blocks are checked by header. In a filtered clone nothing is executed, and rows
+are checked by proof.`,
+		Example:           "  aergo verify\n  aergo verify v1\n  aergo verify --all",
+		Args:              cli.Wants(0, 1),
+		ValidArgsFunction: a.Complete(cli.RevisionNames),
+		RunE: func(c *cobra.Command, args []string) error {
+			req.Rev = cli.Arg(args, 0)
+			if req.All && req.Rev != "" {
+				return cli.Usagef("usage: "+c.UseLine(), "verify: --all takes no revision")
+			}
+			return a.verify(c.Context(), req)
+		},
+	}
+	c.Flags().BoolVar(&req.All, "all", false, "everything that branches and tags lead to")
+	return c
+}
+
+func (a Commands) verify(ctx context.Context, req repo.VerifyRequest) error {
+	a.CollectAt(cli.ThriftyGCPercent)
+	return a.WithRepository(ctx, func(r repo.Door) error { return a.verifyIn(ctx, r, req) })
+}
+
+func (a Commands) verifyIn(ctx context.Context, r repo.Door, req repo.VerifyRequest) error {
+	v, err := r.Verify(ctx, req)
+	if err != nil {
+		return err
+	}
+	line := fmt.Sprintf("Good: %s with %s executed again, %s checked", cli.Count(v.Blocks, "block", ""), cli.Transactions(v.Transactions), cli.Count(v.Signatures, "signature", ""))
+	if v.Foreign > 0 {
+		line += fmt.Sprintf("; %s of other repositories by hash, link and signature", cli.Count(v.Foreign, "block", ""))
+	}
+	if v.Erased > 0 {
+		line += fmt.Sprintf("; %s with erased values, as their signed erasures say", cli.Count(v.Erased, "block", ""))
+	}
+	if v.Proved > 0 {
+		line = fmt.Sprintf("Good by proof: %s, not executed, %s checked", cli.Count(v.Proved, "block", ""), cli.Count(v.Signatures, "signature", ""))
+	}
+	if v.Beyond > 0 {
+		line += fmt.Sprintf("; %s before the boundary by header", cli.Count(v.Beyond, "block", ""))
+	}
+	out := VerifiedJSON{v.Blocks, v.Foreign, v.Transactions, v.Signatures, v.Excluded, v.Tags, v.Beyond, v.Proved, v.Erased}
+	return a.UI.Result(out, "%s\n", line)
+}
+
+// ProblemJSON is damage that fsck has found.
+type ProblemJSON struct {
+	File   string       `json:"file"`
+	Offset int64        `json:"offset"` // in bytes; -1 for the whole file
+	What   string       `json:"what"`
+	Object *object.Hash `json:"object,omitempty"`
+}
+
+// FsckJSON is the report of fsck.
+type FsckJSON struct {
+	Packs      uint64        `json:"packs"`
+	Objects    uint64        `json:"objects"`
+	Bytes      uint64        `json:"bytes"`
+	TornBytes  uint64        `json:"torn_bytes"`
+	Reachable  uint64        `json:"reachable"`
+	Refs       uint64        `json:"refs"`
+	Pools      uint64        `json:"pools"`
+	Operations uint64        `json:"operations"`
+	Files      uint64        `json:"files"`
+	Elsewhere  uint64        `json:"files_elsewhere,omitempty"`
+	Problems   []ProblemJSON `json:"problems"`
+}
+
+func (a Commands) Fsck() *cobra.Command {
+	var repair bool
+	var from []string
+	c := &cobra.Command{
+		Use:   "fsck",
+		Short: "Read every stored byte, say what is damaged, and repair it",
+		Long: `Read everything that is stored, and say what is damaged or missing, by file and offset.
+Without --repair it changes nothing. Exits with 5 if anything is wrong.
+
+With --repair it corrects what can be worked out, such as a bit that has changed on the disk,
+sets lost branches and tags to what the operation log says, and takes missing objects from the
+remotes, or from where --from says. All of them are checked. A backup also gives back pending
+work and stashes that are lost, unless newer work has taken their place. Partly unreadable files
+are kept, with the extension .damaged.
+
+It also checks the schemas on every branch. If a merge by an earlier version has damaged one,
+--repair adds a commit that makes the table readable again.`,
+		Example: "  aergo fsck\n  aergo fsck --repair\n  aergo fsck --repair --from /media/usb/ledger.backup",
+		Args:    cli.Wants(0, 0),
+		RunE: func(c *cobra.Command, _ []string) error {
+			if repair {
+				return a.repair(c.Context(), from)
+			}
+			if len(from) > 0 {
+				return cli.Usagef("aergo fsck --repair --from "+from[0], "fsck: --from goes with --repair")
+			}
+			return a.fsck(c.Context())
+		},
+	}
+	c.Flags().BoolVar(&repair, "repair", false, "repair what is damaged")
+	c.Flags().StringArrayVar(&from, "from", nil, "take missing objects from a `REPOSITORY`: a remote, an address, a path, a backup or a bundle")
+	return c
+}
+
+func (a Commands) fsck(ctx context.Context) error {
+	return a.WithRepository(ctx, func(r repo.Door) error {
+		f, err := r.Fsck(ctx)
+		if err != nil {
+			return err
+		}
+		if err := a.printFsck(f); err != nil || len(f.Problems) == 0 {
+			return err
+		}
+		return cli.Hinted("aergo fsck --repair repairs what it can, and takes the rest from the remotes", &damagedError{len(f.Problems)})
+	})
+}
+
+// damagedError says that fsck found something.
+type damagedError struct{ problems int }
+
+func (e *damagedError) Error() string {
+	return "repository is damaged: " + cli.Count(e.problems, "problem", "")
+}
+
+func (e *damagedError) Unwrap() error { return store.ErrCorrupt }
+
+func fsckShape(f repo.FsckReport) FsckJSON {
+	out := FsckJSON{f.Packs, f.Objects, f.Bytes, f.TornBytes, f.Reachable, f.Refs, f.Pools, f.Operations, f.Files, f.FilesElsewhere, []ProblemJSON{}}
+	for _, p := range f.Problems {
+		out.Problems = append(out.Problems, ProblemJSON{p.File, p.Offset, p.What, shape.Optional(p.Object)})
+	}
+	return out
+}
+
+func (a Commands) printFsck(f repo.FsckReport) error {
+	if a.UI.JSON {
+		return a.UI.PrintJSON(fsckShape(f))
+	}
+	t := a.UI.Table(ui.Column{Title: "FILE"}, ui.Column{Title: "OFFSET", Right: true}, ui.Column{Title: "PROBLEM"})
+	for _, p := range f.Problems {
+		offset := ""
+		if p.Offset >= 0 {
+			offset = fmt.Sprint(p.Offset)
+		}
+		t.Row(p.File, offset, p.What)
+	}
+	t.Close()
+	if f.TornBytes > 0 {
+		a.UI.Note("%s at the end of a file are left from an interrupted command, and do no harm", ui.Bytes(int64(f.TornBytes)))
+	}
+	if f.FilesElsewhere > 0 {
+		a.UI.Note("%s of %s not here: aergo file get brings them", cli.Number(f.FilesElsewhere), cli.Count(f.Files, "file is", "files are"))
+	}
+	word := "Sound"
+	if len(f.Problems) > 0 {
+		word = "Read"
+	}
+	a.UI.Printf("%s: %s in %s, %s; %s, %s\n", word, cli.Count(f.Objects, "object", ""), cli.Count(f.Packs, "pack", ""),
+		ui.Bytes(int64(f.Bytes)), cli.Count(f.Refs, "ref", ""), cli.Count(f.Operations, "operation", ""))
+	return nil
+}
+
+// GcJSON is the size of a repository before and after gc.
+type GcJSON struct {
+	BytesBefore   uint64 `json:"bytes_before"`
+	BytesAfter    uint64 `json:"bytes_after"`
+	ObjectsBefore uint64 `json:"objects_before"`
+	ObjectsAfter  uint64 `json:"objects_after"`
+	Pools         uint64 `json:"pools"`
+}
+
+func (a Commands) GC() *cobra.Command {
+	return &cobra.Command{
+		Use:   "gc",
+		Short: "Remove unreachable data, and pack the rest",
+		Long: `Remove everything that no branch, tag, remote, pending transaction or undoable operation leads
+to, and pack the rest. A second run changes nothing.`,
+		Args: cli.Wants(0, 0),
+		RunE: a.InRepository(a.gc),
+	}
+}
+
+func (a Commands) gc(ctx context.Context, r repo.Door, _ []string) error {
+	g, err := r.GC(ctx)
+	if err != nil {
+		return err
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(GcJSON{g.BytesBefore, g.BytesAfter, g.ObjectsBefore, g.ObjectsAfter, g.Pools})
+	}
+	gone := g.ObjectsBefore - min(g.ObjectsAfter, g.ObjectsBefore)
+	a.UI.Printf("Removed %s; %s before, %s now\n", cli.Count(gone, "object", ""), ui.Bytes(int64(g.BytesBefore)), ui.Bytes(int64(g.BytesAfter)))
+	return nil
+}

@@ -1,0 +1,190 @@
+package maintenancecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/ops/blobstore"
+	"aergo/ops/health"
+	"aergo/repo"
+	"aergo/repo/durable"
+)
+
+// FindingJSON is the result of one check of doctor.
+type FindingJSON struct {
+	Check string `json:"check"`
+	Sound bool   `json:"sound"`
+	What  string `json:"what,omitempty"` // what is wrong
+	Hint  string `json:"hint,omitempty"` // what to type
+
+	Warnings []string `json:"warnings,omitempty"` // of a network
+}
+
+func (a Commands) Doctor() *cobra.Command {
+	return &cobra.Command{
+		Use:   "doctor",
+		Short: "Say what is wrong, and what to type",
+		Long: `Look for anything that stops commands from working: the key of your identity, the repository's
+folder, whether it can be written, what is stored and, at a node, the network. It changes nothing.
+Exits with 1 if anything is wrong.`,
+		Args: cli.Wants(0, 0),
+		RunE: func(c *cobra.Command, _ []string) error { return a.doctor(c.Context()) },
+	}
+}
+
+// check is what doctor looks at; its error says what is wrong.
+type check struct {
+	name string
+	run  func(context.Context) error
+}
+
+func (a Commands) doctor(ctx context.Context) error {
+	sick := false
+	report := func(f FindingJSON) error {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		sick = sick || !f.Sound
+		return a.printFinding(f)
+	}
+
+	for _, c := range [...]check{{"your key", a.checkKey}, {"the folder", a.checkFolder}, {"the repository", a.checkRepository}} {
+		if err := report(findingOf(ctx, c.name, c.run(ctx))); err != nil {
+			return err
+		}
+	}
+	if f, isNode := a.checkNetwork(ctx); isNode {
+		if err := report(f); err != nil {
+			return err
+		}
+	}
+
+	if sick {
+		return cli.ErrNo
+	}
+	return nil
+}
+
+// findingOf returns the finding of a check that has ended with an error, or with nil.
+func findingOf(ctx context.Context, check string, err error) FindingJSON {
+	if err == nil {
+		return FindingJSON{Check: check, Sound: true}
+	}
+
+	v := cli.Classify(ctx, err)
+	return FindingJSON{Check: check, What: v.Problem.Message, Hint: v.Problem.Hint}
+}
+
+func (a Commands) printFinding(f FindingJSON) error {
+	lines := []string{"good   " + f.Check}
+	if !f.Sound {
+		lines[0] = "wrong  " + f.Check + ": " + f.What
+	}
+	lines = append(lines, f.Warnings...)
+	if f.Hint != "" {
+		lines = append(lines, f.Hint)
+	}
+	return a.UI.Result(f, "%s\n", strings.Join(lines, "\n       "))
+}
+
+// checkNetwork returns the verdict on the network, if the repository is that of a node.
+func (a Commands) checkNetwork(ctx context.Context) (f FindingJSON, isNode bool) {
+	const name = "the network"
+
+	path, err := a.Find()
+	if err == nil {
+		isNode, err = repo.IsDelegatedAt(durable.Disk(path))
+	}
+	if err != nil || !isNode {
+		return f, false // the other checks have told of the error
+	}
+
+	var n repo.NetworkInfo
+	err = a.WithRepository(ctx, func(r repo.Door) (err error) {
+		n, err = r.Network(ctx)
+		return err
+	})
+	if err != nil {
+		return findingOf(ctx, name, err), true
+	}
+
+	v := health.Of(n)
+	f = FindingJSON{Check: name, Sound: v.Green(), Hint: v.Hint}
+	if !f.Sound {
+		f.What = v.Summary
+	}
+	for _, w := range v.Warnings {
+		f.Warnings = append(f.Warnings, w.Text)
+	}
+	return f, true
+}
+
+func (a Commands) checkKey(ctx context.Context) error {
+	opts, done, err := a.Options("")
+	if err != nil {
+		return err
+	}
+	defer done()
+	_, err = opts.Keys.Load(ctx, opts.Identity)
+	return err
+}
+
+// checkFolder finds the repository's folder, and writes a file there.
+func (a Commands) checkFolder(context.Context) error {
+	path, err := a.Find()
+	if err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(path, ".doctor-")
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(make([]byte, 64<<10))
+	if err == nil {
+		err = f.Sync()
+	}
+	return errors.Join(err, f.Close(), os.Remove(f.Name()))
+}
+
+// checkRepository is fsck with its first problem as the error, or else a volume that is lost or lacks
+// something.
+func (a Commands) checkRepository(ctx context.Context) error {
+	return a.WithFolder(ctx, func(r *repo.Repo) error {
+		f, err := r.Fsck(ctx)
+		if err != nil {
+			return err
+		}
+		if len(f.Problems) == 0 {
+			all, err := r.Volumes(ctx)
+			return errors.Join(err, volumeFault(all))
+		}
+		p := f.Problems[0]
+		more := ""
+		if n := len(f.Problems) - 1; n > 0 {
+			more = fmt.Sprintf(", and %s", cli.Count(n, "other problem", ""))
+		}
+		return cli.Hinted("aergo fsck --repair", fmt.Errorf("%s: %s%s", filepath.Join(cli.RepositoryFolder, p.File), p.What, more))
+	})
+}
+
+// volumeFault says which volume is not there, or else which one lacks something, and what to type.
+func volumeFault(all []blobstore.Volume) error {
+	for _, v := range all {
+		if !v.There {
+			return cli.Hinted("bring it back, or rebuild it in an empty folder: aergo store repair "+v.Place, fmt.Errorf("%w: %s is not there", blobstore.ErrVolume, v.Place))
+		}
+	}
+	for _, v := range all {
+		if v.Lacking > 0 {
+			return cli.Hinted("aergo store repair "+v.Place, fmt.Errorf("%w: %s lacks %s", blobstore.ErrVolume, v.Place, cli.Count(v.Lacking, "object", "")))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,86 @@
+package maintenancecmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/ops/archive"
+	"aergo/ops/backup"
+	"aergo/repo"
+)
+
+// MendedJSON is the report of fsck --repair.
+type MendedJSON struct {
+	Done     []string `json:"done"`     // a line for each thing that was mended, or is lost
+	Received uint64   `json:"received"` // objects that came from remotes and backups
+	Left     FsckJSON `json:"left"`     // what fsck finds afterwards
+}
+
+func (a Commands) repair(ctx context.Context, from []string) error {
+	for i, typed := range from {
+		if _, err := a.Stat(typed); err == nil { // else it is the name of a remote or an address
+			path, err := a.Path(typed)
+			if err != nil {
+				return err
+			}
+			from[i] = path
+		}
+	}
+	settings, err := a.mendSettings(ctx, from)
+	if err != nil {
+		return err
+	}
+	return a.WithFolder(ctx, func(r *repo.Repo) error {
+		m, err := r.Mend(ctx, from...)
+		if err != nil {
+			return err
+		}
+		m.Done = append(settings, m.Done...)
+		if a.UI.JSON {
+			err = a.UI.PrintJSON(MendedJSON{append([]string{}, m.Done...), m.Received, fsckShape(m.Left)})
+		} else {
+			for _, line := range m.Done {
+				a.UI.Printf("%s\n", line)
+			}
+			err = a.printFsck(m.Left)
+		}
+		if err != nil || len(m.Left.Problems) == 0 {
+			return err
+		}
+		advice := "name a backup, a bundle or another clone that has the rest: aergo fsck --repair --from PATH"
+		if !slices.ContainsFunc(m.Left.Problems, func(p repo.Problem) bool { return p.Table == "" }) {
+			advice = "run aergo fsck --repair in a clone, then aergo push or aergo propose"
+		}
+		return cli.Hinted(advice, &damagedError{len(m.Left.Problems)})
+	})
+}
+
+// mendSettings brings back a lost configuration, without which no repository can be opened. It returns a line
+// for people if it did.
+func (a Commands) mendSettings(ctx context.Context, from []string) ([]string, error) {
+	path, err := a.Find()
+	if err != nil {
+		return nil, err
+	}
+	files, err := a.RepositoryFiles(path)
+	if err != nil {
+		return nil, err
+	}
+	var backups []*archive.Folder
+	for _, name := range from {
+		if b, err := archive.At(name); err == nil && b != nil && b.Manifest.Kind == backup.Kind {
+			backups = append(backups, b)
+		}
+	}
+	source, err := backup.MendSettings(ctx, files, backups...)
+	if c, ok := files.(io.Closer); ok {
+		err = errors.Join(err, c.Close())
+	}
+	if err != nil || source == "" {
+		return nil, err
+	}
+	return []string{"config.json: set to what it was in " + source}, nil
+}

@@ -1,0 +1,120 @@
+package maintenancecmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/repo/ref"
+)
+
+// UpgradedJSON is an upgrade, or a vote for one.
+type UpgradedJSON struct {
+	From     uint64     `json:"from"`
+	To       uint64     `json:"to"`
+	Already  bool       `json:"already"`
+	DryRun   bool       `json:"dry_run"`
+	Branches []ref.Name `json:"branches"` // that have got a block
+	Voter    string     `json:"voter,omitempty"`
+	Missing  []string   `json:"votes_missing,omitempty"`
+}
+
+func (a Commands) Upgrade() *cobra.Command {
+	var req repo.UpgradeRequest
+	c := &cobra.Command{
+		Use:   "upgrade",
+		Short: "Upgrade the repository to the newest rules for merges",
+		Long: `Upgrade a repository made by an earlier version to edition 2 of the rules, in which an open
+conflict never loses a value, however many people merge. Rows, history, open conflicts and what
+is pending stay. This needs the owner's key.
+
+Version 0.2 cannot read the repository afterwards. Begin with the one that everybody pushes to;
+each clone is then told to upgrade when it pulls. aergo undo takes it back.
+
+Where delegates run the repository, this is the vote of the node in whose folder it is run, and
+cannot be taken back. The network upgrades when everybody who can be elected has voted.`,
+		Example: "  aergo upgrade --dry-run\n  aergo upgrade",
+		Args:    cli.Wants(0, 0),
+		RunE:    func(c *cobra.Command, _ []string) error { return a.upgrade(c.Context(), req) },
+	}
+	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "say what would happen, and change nothing")
+	return c
+}
+
+func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
+	return a.WithRepository(ctx, func(r repo.Door) error {
+		u, err := r.Upgrade(ctx, req)
+		if err != nil {
+			return err
+		}
+		if a.UI.JSON {
+			return a.UI.PrintJSON(UpgradedJSON{u.From, u.To, u.Already, u.DryRun, append([]ref.Name{}, u.Branches...), u.Voter, u.Missing})
+		}
+		lines := upgradeWords(u)
+		switch {
+		case u.From == u.To:
+			lines = []string{fmt.Sprintf("This repository is of edition %d already", u.To)}
+		case u.Network:
+			lines = voteWords(u)
+		}
+		for _, line := range lines {
+			a.UI.Printf("%s\n", ui.Clean(line))
+		}
+		return nil
+	})
+}
+
+// gainWords say what edition 2 changes.
+const gainWords = "an open conflict never loses a value, however many people merge"
+
+// upgradeWords says what an upgrade by the owner has done, or would do.
+func upgradeWords(u repo.Upgraded) []string {
+	did, has, reads := "Upgraded", "An empty block says so on ", "Version 0.2 can no longer read this repository; its clones upgrade before they pull again"
+	if u.DryRun {
+		did, has, reads = "Would upgrade", "An empty block would say so on ", "Version 0.2 could no longer read this repository; nothing was changed"
+	}
+	lines := []string{fmt.Sprintf("%s from edition %d to %d, in which %s", did, u.From, u.To, gainWords)}
+	if len(u.Branches) > 0 {
+		lines = append(lines, has+someOf(u.Branches))
+	}
+	if len(u.Remotes) > 0 {
+		lines = append(lines, "To take pushes from here, a remote has to be upgraded, too: "+someOf(u.Remotes))
+	}
+	return append(lines, reads)
+}
+
+// voteWords says what a vote has done, or would do.
+func voteWords(u repo.Upgraded) []string {
+	did, goes := "has voted", "That was the last vote: new blocks are of that edition"
+	switch {
+	case u.Already:
+		did = "has voted already"
+	case u.DryRun:
+		did, goes = "would vote", "That would be the last vote; nothing was changed"
+	}
+	if len(u.Missing) > 0 {
+		goes = "The network upgrades once these have run aergo upgrade, too: " + strings.Join(u.Missing, ", ")
+	}
+	return []string{
+		fmt.Sprintf("%s %s for edition %d, in which %s", u.Voter, did, u.To, gainWords), goes,
+		"From then on version 0.2 cannot read this repository, nor follow the network",
+	}
+}
+
+// someOf lists the first few of some names.
+func someOf(names []ref.Name) string {
+	const few = 5
+	var words []string
+	for _, name := range names[:min(len(names), few)] {
+		words = append(words, string(name))
+	}
+	if len(names) > few {
+		return strings.Join(words, ", ") + " and " + cli.Number(len(names)-few) + " more"
+	}
+	return strings.Join(words, ", ")
+}

@@ -1,0 +1,177 @@
+package maintenancecmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/ops/blobstore"
+	"aergo/repo"
+	"aergo/repo/store/backend"
+)
+
+// VolumeJSON is a place where file contents are stored.
+type VolumeJSON struct {
+	Place   string `json:"place"`
+	There   bool   `json:"there"`
+	Objects uint64 `json:"objects"`
+	Lacking uint64 `json:"lacking"`
+	Bytes   uint64 `json:"bytes"`
+	Shared  bool   `json:"shared,omitempty"` // with copies of the repository: nothing is removed there
+	Values  bool   `json:"values,omitempty"` // long values of tables lie there, too
+}
+
+func (a Commands) volumes() *cobra.Command {
+	return &cobra.Command{
+		Use:   "volumes",
+		Short: "List the volumes that store file contents",
+		Args:  cli.Wants(0, 0),
+		RunE: a.InRepository(func(ctx context.Context, r repo.Door, _ []string) error {
+			return a.listVolumes(ctx, r)
+		}),
+	}
+}
+
+func (a Commands) listVolumes(ctx context.Context, r repo.Door) error {
+	all, err := r.Volumes(ctx)
+	if err != nil {
+		return err
+	}
+	out := a.UI.Table(ui.Column{Title: "PLACE"}, ui.Column{Title: "OBJECTS", Right: true}, ui.Column{Title: "SIZE", Right: true}, ui.Column{Title: "STATE"})
+	for _, v := range all {
+		state := "complete"
+		if v.Lacking > 0 {
+			state = "lacks " + cli.Count(v.Lacking, "object", "")
+		}
+		if v.Shared {
+			state += ", shared with copies of this repository"
+		}
+		if !v.There {
+			state = "not there"
+		}
+		shown := VolumeJSON{v.Place, v.There, v.Objects, v.Lacking, v.SizeBytes, v.Shared, v.Values}
+		out.Item(shown, v.Place, cli.Number(v.Objects), ui.Bytes(int64(min(v.SizeBytes, 1<<62))), state)
+	}
+	out.Close()
+	if !a.UI.JSON && all[0].Values {
+		a.UI.Printf("Long values of tables are stored there, too\n")
+	}
+	return nil
+}
+
+func (a Commands) moveValues() *cobra.Command {
+	const inVolumes, besideRows = "volumes", "rows"
+	return &cobra.Command{
+		Use:   "values volumes|rows",
+		Short: "Move long values of tables to the volumes, or back beside the rows",
+		Long: `Move long values of tables, those that make a row longer than 63 KiB, to the volumes, each of
+which then has all of them. New ones are written beside the rows, and the next aergo gc moves
+them. With the argument rows they move back, and stay there.
+
+Versions of aergo that lack this feature refuse the repository while its values are in volumes.`,
+		Example:   "  aergo store add /mnt/b\n  aergo store remove own\n  aergo store values volumes\n  aergo store values rows",
+		Args:      cli.Wants(1, 1),
+		ValidArgs: []string{inVolumes, besideRows},
+		RunE: func(c *cobra.Command, args []string) error {
+			if args[0] != inVolumes && args[0] != besideRows {
+				return cli.Usagef("aergo store values volumes, or aergo store values rows", "store values: %q is neither %s nor %s", args[0], inVolumes, besideRows)
+			}
+			return a.WithRepository(c.Context(), func(r repo.Door) error {
+				if _, err := r.MoveValues(c.Context(), args[0] == inVolumes); err != nil {
+					return err
+				}
+				return a.listVolumes(c.Context(), r)
+			})
+		},
+	}
+}
+
+// place returns the place that was typed: an absolute path, one in an object store with its server, or the
+// repository's own folder.
+func (a Commands) place(typed string) (string, error) {
+	if typed == blobstore.OwnPlace {
+		return typed, nil
+	}
+	if backend.IsStore(typed) {
+		at, err := backend.Store(typed, a.Env.Getenv)
+		return at.String(), err
+	}
+	return a.Path(typed)
+}
+
+func (a Commands) addVolume() *cobra.Command {
+	return a.changeVolumes(&cobra.Command{
+		Use:   "add PLACE",
+		Short: "Keep another copy of file contents, in a folder or an object store",
+		Long: `Keep another copy of file contents, in an existing folder, such as one on another disk, or in an
+object store. Existing contents are copied; others may work meanwhile. own is the repository's
+own folder.`,
+		Example: "  aergo store add /mnt/b\n  aergo store add s3://ledgers/files\n  aergo store remove own",
+	}, repo.Door.AddVolume)
+}
+
+func (a Commands) removeVolume() *cobra.Command {
+	return a.changeVolumes(&cobra.Command{
+		Use:   "remove PLACE",
+		Short: "Stop using a volume",
+		Long: `Stop using a volume, once another one has everything that it holds. Its files stay for you to
+delete.`,
+		Example: "  aergo store remove /mnt/b",
+	}, repo.Door.RemoveVolume)
+}
+
+// changeVolumes completes a command that changes the volumes by one place, and lists them then.
+func (a Commands) changeVolumes(c *cobra.Command, change func(r repo.Door, ctx context.Context, place string) error) *cobra.Command {
+	c.Args = cli.Wants(1, 1)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		place, err := a.place(args[0])
+		if err != nil {
+			return err
+		}
+		return a.WithRepository(c.Context(), func(r repo.Door) error {
+			if err := change(r, c.Context(), place); err != nil {
+				return err
+			}
+			return a.listVolumes(c.Context(), r)
+		})
+	}
+	return c
+}
+
+func (a Commands) repairVolumes() *cobra.Command {
+	return &cobra.Command{
+		Use:   "repair [PLACE]",
+		Short: "Repair missing or damaged contents from the other volumes",
+		Long: `Read all volumes, and copy what one lacks or has damaged from the others. To rebuild a volume
+that was lost with its disk, name its place. If this repository is a copy of another, the
+original's volume is left alone, and the copy gets its own folder there.`,
+		Example: "  aergo store repair\n  aergo store repair /mnt/b",
+		Args:    cli.Wants(0, 1),
+		RunE: func(c *cobra.Command, args []string) error {
+			place := ""
+			if len(args) > 0 {
+				var err error
+				if place, err = a.place(args[0]); err != nil {
+					return err
+				}
+			}
+			return a.WithRepository(c.Context(), func(r repo.Door) error {
+				n, err := r.RepairVolumes(c.Context(), place)
+				if err != nil {
+					return err
+				}
+				a.UI.Note("%s copied", cli.Count(n, "object", ""))
+				if err := a.listVolumes(c.Context(), r); err != nil {
+					return err
+				}
+				all, err := r.Volumes(c.Context())
+				if err != nil {
+					return err
+				}
+				return volumeFault(all)
+			})
+		},
+	}
+}

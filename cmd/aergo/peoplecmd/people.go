@@ -1,0 +1,127 @@
+// Package peoplecmd has aergo people: the commands by which a host's operator manages its people and teams.
+//
+// It changes the book of server/people and no repository: the daemon brings those up to date.
+package peoplecmd
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/server/people"
+)
+
+// RootFinder returns the absolute path of a daemon's root by the options --config and --root, which may be
+// empty.
+type RootFinder func(config, root string) (string, error)
+
+// commands are those below aergo people, for one process.
+type commands struct {
+	*cli.App
+	findRoot     RootFinder
+	config, root string
+}
+
+// Command returns aergo people.
+func Command(app *cli.App, findRoot RootFinder) *cobra.Command {
+	a := &commands{App: app, findRoot: findRoot}
+	c := &cobra.Command{
+		Use:   "people",
+		Short: "Manage the people and teams of a host",
+		Long: `Manage the people and teams of a host, once for all repositories that its daemon serves. Run it
+on that machine, as the daemon's user; the daemon need not be stopped, and need not run.
+
+People join by signing in, with OpenID Connect or LDAP, or are added here. The daemon keeps a key
+for each, and signs with it what they do on its pages and with their tokens. A repository grants
+to a team by aergo directory grant @TEAM PERMISSION, and its Directory then lists the members by
+itself. All people are in @everyone; those in @aergo-admins can do the same as here on the pages.`,
+		Example: "  aergo people --root /srv/ledgers\n  aergo people add ben --team finance --invite\n  aergo people token ben\n  aergo people revoke ben -m 'has left'",
+		Args:    cli.Wants(0, 0),
+		RunE:    func(*cobra.Command, []string) error { return a.list() },
+	}
+
+	onHost := []*cobra.Command{
+		{Use: "list", Short: "List people with their teams", Args: cli.Wants(0, 0), RunE: c.RunE},
+		{Use: "teams", Short: "List teams with their members", Args: cli.Wants(0, 0), RunE: func(*cobra.Command, []string) error { return a.teams() }},
+		{
+			Use: "show NAME", Short: "Show a person's teams, accounts, keys and tokens", Args: cli.Wants(1, 1),
+			RunE: func(_ *cobra.Command, args []string) error { return a.show(args[0]) },
+		},
+		{
+			Use: "log [NAME]", Short: "Show who has changed what, the oldest first", Args: cli.Wants(0, 1),
+			RunE: func(_ *cobra.Command, args []string) error { return a.log(args) },
+		},
+		a.add(), a.mail(), a.key(), a.token(), a.revoke(),
+		a.plain(people.Join, "join NAME TEAM...", "Put a person into teams", 2, people.MaxTeams+1),
+		a.plain(people.Leave, "leave NAME TEAM...", "Take a person out of teams", 2, people.MaxTeams+1),
+		a.plain(people.Invite, "invite NAME", "Let the next new account that signs in under this name be this person", 1, 1),
+		a.plain(people.SignOut, "sign-out NAME", "End all sessions of a person", 1, 1),
+		a.plain(people.Restore, "restore NAME", "Restore the access of a revoked person, with a new key and no teams", 1, 1),
+	}
+	cli.HostFlags(&a.config, &a.root, append(onHost, c)...)
+	c.AddCommand(append(onHost, a.prove())...)
+	return c
+}
+
+// Open returns the book of the host with a root, and the name under which it records changes made here.
+func Open(a *cli.App, root string) (book *people.Book, by string, err error) {
+	user, done, err := a.User()
+	if err != nil {
+		return nil, "", err
+	}
+	done()
+
+	own := user.Options(root).Keys
+	return people.Open(root, people.Options{Own: own, Clock: a.Env.Clock}), "operator:" + user.Identity, nil
+}
+
+// open is Open for the root that the options mean. The working folder counts as the root only if a daemon has
+// served it: a user who is in the wrong folder must not add people there.
+func (a *commands) open() (book *people.Book, by string, err error) {
+	root, err := a.findRoot(a.config, a.root)
+	if err != nil {
+		return nil, "", err
+	}
+	if _, err := os.Stat(root); err != nil {
+		return nil, "", err
+	}
+
+	here, err := a.Path(".")
+	if err != nil {
+		return nil, "", err
+	}
+	if _, err := os.Stat(filepath.Join(root, ".daemon")); err != nil && a.root == "" && root == here {
+		return nil, "", cli.Hinted("name the daemon's root: aergo people --root DIR", fmt.Errorf("no daemon has served this folder: %w", fs.ErrNotExist))
+	}
+	return Open(a.App, root)
+}
+
+// do makes a change, and says what has happened.
+func (a *commands) do(ctx context.Context, req people.Request) error {
+	book, by, err := a.open()
+	if err != nil {
+		return err
+	}
+	req.ByOperator = true
+	done, err := book.Do(ctx, by, req)
+
+	switch {
+	case err != nil:
+		return err
+	case a.UI.JSON:
+		return a.UI.PrintJSON(done)
+	case done.Secret != "":
+		a.UI.Note("%s; it is shown once", done.Words())
+		a.UI.Printf("%s\n", done.Secret)
+		return nil
+	case done.Own:
+		a.UI.Note("%s is one of your own identities: the daemon signs with that key", done.Person)
+	}
+	a.UI.Printf("%s\n", done.Words())
+	return nil
+}

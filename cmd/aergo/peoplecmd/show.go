@@ -1,0 +1,138 @@
+package peoplecmd
+
+import (
+	"strconv"
+	"strings"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/server/people"
+	"aergo/server/people/dirsync"
+)
+
+func (a *commands) roll() (*people.Book, people.Roll, error) {
+	book, _, err := a.open()
+	if err != nil {
+		return nil, people.Roll{}, err
+	}
+	roll, err := book.Roll()
+	return book, roll, err
+}
+
+func (a *commands) list() error {
+	book, roll, err := a.roll()
+	if err != nil {
+		return err
+	}
+	if len(roll.People) == 0 {
+		a.UI.Note("nobody is known yet: people come by signing in, or by aergo people add NAME")
+		return nil
+	}
+
+	t := a.UI.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "STATE"}, ui.Column{Title: "TEAMS"})
+	for _, p := range roll.People {
+		t.Item(p.JSON(), p.Name, p.JSON().State, marked(p.Teams()))
+	}
+	t.Close()
+
+	report, err := dirsync.ReadReport(book)
+	a.noteLedgers(report, roll.Last)
+	return err
+}
+
+// noteLedgers says where the repositories are behind the last change of the book.
+func (a *commands) noteLedgers(report dirsync.Report, last uint64) {
+	if report.Followed < last {
+		a.UI.Note("the Directories have not all followed yet: they do while the daemon runs")
+	}
+	for _, t := range report.Troubles {
+		a.UI.Note("%s: %s", ui.Clean(t.Repository), ui.Clean(t.What))
+	}
+}
+
+// marked writes teams as people do.
+func marked(teams []string) string {
+	if len(teams) == 0 {
+		return ""
+	}
+	return "@" + strings.Join(teams, " @")
+}
+
+func (a *commands) teams() error {
+	_, roll, err := a.roll()
+	if err != nil {
+		return err
+	}
+
+	t := a.UI.Table(ui.Column{Title: "TEAM"}, ui.Column{Title: "MEMBERS"})
+	for _, team := range roll.TeamsJSON() {
+		t.Item(team, "@"+team.Name, strings.Join(team.Members, " "))
+	}
+	t.Close()
+	return nil
+}
+
+func (a *commands) show(name string) error {
+	book, _, err := a.open()
+	if err != nil {
+		return err
+	}
+	p, err := book.Named(name)
+	switch {
+	case err != nil:
+		return err
+	case p == nil:
+		return people.Unknown(name)
+	case a.UI.JSON:
+		return a.UI.PrintJSON(p.JSON())
+	}
+
+	t := a.UI.Table(ui.Column{}, ui.Column{})
+	row := func(what string, words ...string) {
+		if text := strings.TrimSpace(strings.Join(words, " ")); text != "" {
+			t.Row(what, ui.Clean(text))
+		}
+	}
+	row("name", p.Name)
+	row("state", p.JSON().State)
+	row("mail", p.Email)
+	row("teams", marked(p.Joined))
+	row("by groups", marked(p.Groups))
+	for _, account := range p.Accounts {
+		row("account", account)
+	}
+
+	row("key", p.JSON().Key)
+	for _, m := range p.Machines {
+		row("machine", m.Key.Short(), m.Label)
+	}
+	for _, token := range p.Tokens {
+		if token.Until.IsZero() {
+			row("token", token.ID, token.Label)
+		} else {
+			row("token", token.ID, "until", cli.When(token.Until), token.Label)
+		}
+	}
+	t.Close()
+	return nil
+}
+
+func (a *commands) log(names []string) error {
+	book, _, err := a.open()
+	if err != nil {
+		return err
+	}
+
+	t := a.UI.Table(ui.Column{Title: "N"}, ui.Column{Title: "TIME"}, ui.Column{Title: "BY"}, ui.Column{Title: "WHAT"})
+	err = book.History(0, func(e people.Entry) error {
+		if len(names) == 0 || strings.EqualFold(names[0], e.Person) {
+			t.Item(e, strconv.FormatUint(e.N, 10), cli.When(e.Time), e.By, e.Words())
+		}
+		return a.UI.Failed()
+	})
+	if err != nil {
+		return err
+	}
+	t.Close()
+	return nil
+}

@@ -1,0 +1,62 @@
+// Package suggest says which command does here what people type from habit: the words and options of git, Dolt,
+// Kart and jj.
+//
+// It only names that command, and never runs it instead: the two are seldom quite the same.
+package suggest
+
+import (
+	"slices"
+	"strings"
+)
+
+// A Habit is a command of another program, and its counterpart here.
+type Habit struct {
+	// Typed has the ways to type it, with ", " between them: words, or a command of aergo and an option.
+	Typed string
+	// Hint names the command that does it.
+	Hint string
+}
+
+// Ways returns the words of each way to type it.
+func (h Habit) Ways() [][]string {
+	var ways [][]string
+	for way := range strings.SplitSeq(h.Typed, ", ") {
+		ways = append(ways, strings.Fields(way))
+	}
+	return ways
+}
+
+// OfWords returns the hint for the most words with which the arguments of a failed command begin, or "".
+func OfWords(args []string) string {
+	hint, most := "", 0
+	for _, h := range Words() {
+		for _, way := range h.Ways() {
+			if len(way) > most && len(way) <= len(args) && slices.Equal(way, args[:len(way)]) {
+				hint, most = h.Hint, len(way)
+			}
+		}
+	}
+	return hint
+}
+
+// OfOption returns the hint for an option that a command does not have, or "". The option is written with its
+// dashes.
+func OfOption(command, option string) string {
+	for _, h := range Options() {
+		if slices.Contains(strings.Split(h.Typed, ", "), command+" "+option) {
+			return h.Hint
+		}
+	}
+	return ""
+}
+
+// Hints that several habits share.
+const (
+	// OldFile does what git checkout REV -- FILE does.
+	OldFile = "aergo export TABLE --at REV -o FILE writes a file as it was, and aergo add --as-is FILE takes it in"
+
+	decide   = "aergo resolve TABLE KEY --ours or --theirs decides a row; aergo excluded lists what is open"
+	noRebase = "merging replays transactions, so that there is nothing to rebase: "
+	partly   = "aergo diff shows the changes; aergo restore TABLE KEY leaves a row out before you commit"
+	squash   = "aergo commit --amend adds what is pending to the last commit; aergo reset HEAD~2, then aergo commit, makes one of two"
+)

@@ -1,0 +1,111 @@
+package suggest
+
+import "slices"
+
+// Words returns the commands of other programs that aergo does not have.
+func Words() []Habit { return slices.Concat(ofGit(), ofDolt(), ofKart(), ofJujutsu()) }
+
+func ofGit() []Habit {
+	return []Habit{
+		{"rebase", noRebase + "aergo merge BRANCH"},
+		{"config, whoami", "AERGO_IDENTITY names who you are; aergo help environment tells the rest"},
+		{"reflog", "aergo op log lists what was done here, aergo undo takes it back"},
+		{"am", "aergo apply FILE takes operations from a file"},
+		{"format-patch, create-patch", "aergo diff REV REV --json writes changes for other programs"},
+		{"bisect", "aergo log TABLE KEY lists the blocks that have changed a row"},
+		{"grep, find", "aergo search TEXT finds it in all cells"},
+		{"ls-files, tables, list", "aergo ls lists the tables"},
+		{"ls-tree", "aergo ls --at REV lists the tables of a revision"},
+		{"ls-remote", "aergo fetch, then aergo branch -r lists the branches of remotes"},
+		{"cat-file, cat", "aergo show REV shows a block, aergo get TABLE KEY a row"},
+		{"rev-parse", "aergo log -1 --oneline REV names a revision's block"},
+		{"rev-list, history", "aergo log --oneline lists blocks"},
+		{"shortlog", "aergo log --author NAME lists what somebody did"},
+		{"whatchanged", "aergo log -p shows the rows that each block changed"},
+		{"annotate, file annotate", "aergo blame TABLE KEY says who has written each cell"},
+		{"describe", "aergo tag lists the tags with their blocks; aergo commit --amend -m MESSAGE gives the last commit another message"},
+		{"merge-base, cherry, range-diff", "aergo log A..B lists what B has and A does not"},
+		{"show-ref, for-each-ref, show-branch, branches", "aergo branch -a lists the branches, aergo tag the tags"},
+		{"archive, dump", "aergo export TABLE -o FILE writes tables into files"},
+		{"clean, abandon, discard", "aergo restore drops what is pending; aergo reset --hard HEAD^ drops the last commit"},
+		{"stage", "nothing has to be staged: aergo commit -a takes in what you have edited"},
+		{"rm, delete", `aergo del TABLE KEY deletes a row, aergo sql "DROP TABLE name" a table`},
+		{"mv, rename, table mv", "aergo schema TABLE --rename OLD=NEW renames a column; a table is exported and imported under another name"},
+		{"mergetool, conflicts resolve", decide},
+		{"difftool, gui, gitk, instaweb", "aergo web shows the history and its changes in a browser"},
+		{"worktree, workspace", "aergo clone . DIR makes another copy to work in"},
+		{"submodule, subtree", "aergo clone brings each repository into a folder of its own"},
+		{"sparse-checkout, sparse, read-tables", "aergo clone REPOSITORY --filter TABLE brings only some tables"},
+		{"lfs, lfs+, annex", "aergo file put FILE keeps a file of any size beside the tables"},
+		{"filter-branch, filter-repo", "history is signed, and stays: aergo revert REV takes back what it did, aergo erase TABLE KEY removes values"},
+		{"notes", "aergo tag NAME REV -m MESSAGE says something about a block"},
+		{"prune, repack, maintenance, count-objects, util gc", "aergo gc removes what nothing needs, and packs the rest"},
+		{"verify-commit, verify-tag", "aergo verify REV checks the signatures, and executes the blocks again"},
+		{"stash apply", "aergo stash pop makes it pending again"},
+		{"stash push, stash save", "aergo stash puts all that is pending aside"},
+		{"stash show", "aergo stash list lists what is stashed; aergo stash pop, then aergo diff, shows it"},
+		{"stash clear", "aergo stash drop forgets the newest stash"},
+		{"remote show, remote get-url", "aergo remote lists the remotes, aergo branch -r their branches"},
+		{"remote rename, remote set-url", "aergo remote rm NAME forgets a remote, aergo remote add NAME REPOSITORY adds it again"},
+		{"remote update, remote prune", "aergo fetch REMOTE brings its branches up to date"},
+		{"bundle unbundle", "aergo clone FILE and aergo pull FILE read a bundle"},
+	}
+}
+
+func ofDolt() []Habit {
+	return []Habit{
+		{"table", "aergo ls lists the tables; aergo import, aergo export and aergo schema work on one"},
+		{"table ls, table list", "aergo ls lists the tables"},
+		{"table import, schema import", "aergo import FILE --table TABLE reads a file into a table"},
+		{"table export", "aergo export TABLE -o FILE writes a table into a file"},
+		{"table rm", `aergo sql "DROP TABLE name" drops a table`},
+		{"table cp", "aergo export TABLE -o FILE, then aergo import FILE --table COPY, copies a table"},
+		{"schema show, schema export", "aergo schema TABLE shows a table's columns and rules"},
+		{"conflicts, conflicts cat", "aergo excluded lists what a merge has left open; aergo help conflicts tells more"},
+		{"constraints", "aergo schema TABLE shows a table's rules; aergo excluded lists what a merge has left out for them"},
+		{"sql-server, serve", "aergo sql --serve answers clients of Postgres; aergo daemon serves repositories to others"},
+		{"sql-client, query", "aergo sql runs a statement, or gives you a prompt"},
+		{"query-diff", "aergo sql compares two revisions of a table by AS OF, or by aergo_diff"},
+		{"login, creds", "you are known by your key: aergo directory key prints it, for an administrator to add"},
+		{"backup add, backup sync, backup sync-url", "aergo backup DIR copies the repository there"},
+	}
+}
+
+func ofKart() []Habit {
+	return []Habit{
+		{"data, data ls", "aergo ls lists the tables"},
+		{"data rm", `aergo sql "DROP TABLE name" drops a table`},
+		{"meta", "aergo schema TABLE shows and changes what is known of a table"},
+		{"add-dataset", "aergo add FILE makes a table of a file"},
+		{"create-workingcopy", "aergo export TABLE -o FILE, then aergo add FILE, gives a table a working file"},
+	}
+}
+
+func ofJujutsu() []Habit {
+	return []Habit{
+		{"st", "aergo status says what is pending"},
+		{"new", "aergo commit -m MESSAGE ends a change; aergo checkout -b NAME begins one on a branch of its own"},
+		{"edit, next, prev", "aergo checkout -b NAME REV goes on from a block; aergo web edits tables in a browser"},
+		{"desc, reword", "aergo commit --amend -m MESSAGE gives the last commit another message"},
+		{"squash, amend, absorb", squash},
+		{"diffedit, unsquash, uncommit", "aergo reset HEAD^ makes the last commit pending again; aergo restore TABLE KEY leaves a row out"},
+		{"duplicate", "aergo cherry-pick REV runs a block's transactions on this branch"},
+		{"backout", "aergo revert REV takes back what a block did"},
+		{"redo", "aergo undo, right after an undo, does it again"},
+		{"evolog, obslog, operation, op show", "aergo op log lists what was done here"},
+		{"op undo, op revert, op restore", "aergo undo takes back the last command, aergo undo --to N all since an operation"},
+		{"interdiff", "aergo diff REV REV compares two revisions"},
+		{"bookmark, bookmark list", "aergo branch lists the branches"},
+		{"bookmark create, bookmark set", "aergo branch NAME REV makes a branch"},
+		{"bookmark delete, bookmark forget", "aergo branch -d NAME deletes a branch"},
+		{"bookmark rename", "aergo branch -m OLD NEW gives a branch another name"},
+		{"git, git import", "aergo import-git PATH takes a git repository over; aergo help from-git has git's words"},
+		{"git init", "aergo init makes a repository"},
+		{"git clone", "aergo clone REPOSITORY copies one"},
+		{"git fetch", "aergo fetch brings a remote's branches, aergo pull merges one"},
+		{"git push", "aergo push sends your branch"},
+		{"git remote", "aergo remote lists the remotes"},
+		{"file show", "aergo ls TABLE shows a table's rows, aergo file get PATH a stored file"},
+		{"file track", "aergo add FILE makes a table of a file"},
+	}
+}

@@ -1,0 +1,113 @@
+package epoch
+
+import (
+	"fmt"
+
+	"aergo/consensus"
+	"aergo/consensus/directory"
+	"aergo/consensus/dpos"
+	"aergo/consensus/instant"
+	"aergo/consensus/raft"
+	"aergo/consensus/solo"
+	"aergo/repo/key"
+)
+
+// This file returns the consensus protocol that a repository names in its Directory, with the
+// network parameters and the first delegates from there. It is the only code that knows all
+// engines. Nodes and verifiers use the interfaces of package consensus.
+//
+// To add an engine, implement consensus.Protocol, add its name to directory.Engines, and return it
+// from From.
+
+// Of returns the protocol of a network. founded is the Directory at the block that founds the
+// network, and timeMillis is the time of that block.
+func Of(founded *directory.Directory, timeMillis uint64) (consensus.Protocol, error) {
+	n := founded.Network()
+	if n == nil {
+		return nil, directory.ErrNoNetwork
+	}
+	if n.Founded != founded.Height {
+		return nil, fmt.Errorf("%w: it is founded at height %d of the Directory, not %d", directory.ErrNoNetwork, n.Founded, founded.Height)
+	}
+	g := consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID, TimeMillis: timeMillis}
+	return From(*n, g, founded.Electorate(), founded.Owner.Key)
+}
+
+// From returns the protocol with some parameters that goes on from a block, whose lineage, id, height and
+// time are in g. The height is 0 at the founding. The first delegates are elected by e; where a tie is left,
+// owner wins.
+func From(n directory.Network, g consensus.Genesis, e consensus.Electorate, owner key.Public) (consensus.Protocol, error) {
+	g.SlotMillis = n.SlotMillis
+	switch n.EngineName() {
+	case directory.DPoS:
+		return delegated(n, g, e)
+	case directory.Instant:
+		p, err := instant.NewProtocol(g, n.Seats, e)
+		if err != nil {
+			return nil, err
+		}
+		return p, nil
+	case directory.Raft:
+		p, err := raft.NewProtocol(g, n.Seats, e)
+		if err != nil {
+			return nil, err
+		}
+		return p, nil
+	case directory.Solo:
+		return &solo.Protocol{Chain: g, Founder: owner, Electorate: e, CertifyEvery: n.CertifyEvery}, nil
+	}
+	return nil, fmt.Errorf("engine %q: %w", n.Engine, directory.ErrUnknownSetting)
+}
+
+// VerifyEvidence returns the delegate that evidence convicts by the rules of any engine: a network may have
+// had several. founded is as for Of.
+func VerifyEvidence(founded *directory.Directory, e consensus.Evidence) (key.Public, error) {
+	n, g := *founded.Network(), consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID}
+	var refusals []error
+	for _, n.Engine = range directory.Engines() {
+		p, err := From(n, g, founded.Electorate(), founded.Owner.Key)
+		if err != nil {
+			return key.Public{}, err
+		}
+		delegate, err := p.VerifyEvidence(e)
+		if err == nil {
+			return delegate, nil
+		}
+		refusals = append(refusals, err)
+	}
+	return key.Public{}, refusals[0]
+}
+
+func delegated(n directory.Network, from consensus.Genesis, e consensus.Electorate) (consensus.Protocol, error) {
+	g := &dpos.Genesis{
+		Lineage: from.Lineage, ID: from.ID, Height: from.Height, TimeMillis: from.TimeMillis,
+		Params: dpos.Params{
+			SlotMillis: n.SlotMillis, ToleranceMillis: n.ToleranceMillis, Seats: n.Seats,
+			TermRounds: n.TermRounds, WindowRounds: n.WindowRounds, CertifyEvery: n.CertifyEvery,
+		},
+	}
+	if from.Height > 0 {
+		g.Epoch, g.Electorate = from.Height, e
+	} else {
+		for _, c := range e.Candidates {
+			g.Candidates = append(g.Candidates, dpos.Registration{Key: c.Key, Anchor: c.Anchor, Stake: ownStake(e, c)})
+		}
+	}
+
+	p, err := dpos.NewProtocol(g)
+	if err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// ownStake returns the stake with which a candidate votes for itself. The chain begins without
+// other votes.
+func ownStake(e consensus.Electorate, c consensus.Eligible) uint64 {
+	for _, a := range e.Accounts {
+		if a.Key == c.Key && a.For == c.Key {
+			return a.Stake
+		}
+	}
+	return 0
+}

@@ -1,0 +1,103 @@
+package finalchain
+
+import (
+	"slices"
+
+	"aergo/consensus"
+	"aergo/repo/key"
+)
+
+// Light clients know nothing of an engine's votes. So delegates attest each block once it is final, and a
+// quorum of attestations is its certificate. Nothing waits for that.
+
+// Decision is a final block with the attestations for its certificate.
+type Decision struct {
+	Block *consensus.Block
+	// Proof is one encoded element that convinces other nodes that the block is final. It is empty for an
+	// engine whose nodes believe attestations.
+	Proof     []byte
+	Delegates Set                // of its height
+	Attested  []consensus.Signed // by ascending key
+
+	certified bool // the driver has its certificate
+}
+
+// Add adds a verified attestation if it is of this block and by one of its delegates.
+func (d *Decision) Add(a consensus.Attestation) {
+	at, known := slices.BinarySearchFunc(d.Attested, a.Signer, func(s consensus.Signed, k key.Public) int {
+		return consensus.CompareKeys(s.Key, k)
+	})
+	if !known && a.ID == d.Block.ID && a.Delegates == d.Block.Delegates && d.Delegates.Has(a.Signer) {
+		d.Attested = slices.Insert(d.Attested, at, consensus.Signed{Key: a.Signer, Signature: a.Signature})
+	}
+}
+
+// Attestation returns a signature as an attestation of this block.
+func (d *Decision) Attestation(s consensus.Signed) consensus.Attestation {
+	b := d.Block
+	return consensus.Attestation{Height: b.Height, ID: b.ID, Delegates: b.Delegates, Signer: s.Key, Signature: s.Signature}
+}
+
+func (d *Decision) changesDelegates() bool { return d.Block.Delegates != d.Block.NextDelegates }
+
+// Attest adds this node's attestation to a block that has just become final, and sends it to everyone.
+func (n *Node[S]) Attest(d *Decision) {
+	if a, ok := n.addOwn(d); ok {
+		n.Send(consensus.Everyone, a)
+	}
+}
+
+// addOwn adds and returns this node's attestation of a final block; false if it was no delegate then.
+func (n *Node[S]) addOwn(d *Decision) (consensus.Attestation, bool) {
+	if n.Signer == nil || !d.Delegates.Has(n.Self) {
+		return consensus.Attestation{}, false
+	}
+	a := consensus.Attest(n.Signer, d.Block)
+	d.Add(a)
+	return a, true
+}
+
+// IsSigned verifies the signature of an attestation.
+func (n *Node[S]) IsSigned(a consensus.Attestation) bool {
+	return a.Verify(n.Genesis.Lineage, n.Genesis.Branch, n.Verifier) == nil
+}
+
+// Collect verifies and counts another node's attestation of a block in the history.
+func (n *Node[S]) Collect(a consensus.Attestation) {
+	if d := n.DecisionAt(a.Height); d != nil && !d.certified && n.IsSigned(a) {
+		d.Add(a)
+		n.Certify(d)
+	}
+}
+
+// Certify reports the certificate of a block once it is complete. That of a change of delegates is written
+// down: every light client needs it, and its signers may leave.
+func (n *Node[S]) Certify(d *Decision) {
+	if d.certified || len(d.Attested) < n.Head.tip().chain.quorum(len(d.Delegates)) {
+		return
+	}
+
+	d.certified = true
+	if d.changesDelegates() {
+		n.Write(d.record())
+	}
+	b := d.Block
+	c := &consensus.Certificate{Branch: b.Branch, Height: b.Height, ID: b.ID, Delegates: b.Delegates, Signed: slices.Clone(d.Attested)}
+	n.Emit(consensus.Certified{Certificate: c, Delegates: d.Delegates})
+}
+
+// completeCertificates asks for the attestations that proofs still need: those of changes of delegates, and
+// of the newest block with content.
+func (n *Node[S]) completeCertificates() {
+	seenContent := false
+	for _, d := range slices.Backward(n.History) {
+		hasContent := !d.Block.Content.IsZero()
+		if !d.certified && (d.changesDelegates() || hasContent && !seenContent) {
+			n.addOwn(d) // the record may lack it
+			if n.Certify(d); !d.certified {
+				n.Send(consensus.Everyone, consensus.Want{ID: d.Block.ID})
+			}
+		}
+		seenContent = seenContent || hasContent
+	}
+}

@@ -1,0 +1,76 @@
+package aergosql
+
+import (
+	"errors"
+	"strings"
+
+	"aergo/contract/aergosql/syntax"
+	"aergo/contract/lang"
+	"aergo/table/decimal"
+)
+
+// Check is a compiled condition that rows have to meet. It is of the first edition, whichever its table is
+// of.
+type Check struct{ *syntax.Condition }
+
+// CompileCheck compiles a condition on the columns of one row. The error is an *lang.Error.
+func CompileCheck(text string) (*Check, error) {
+	c, err := syntax.ParseCondition(text)
+	if err != nil {
+		return nil, err
+	}
+	return &Check{c}, nil
+}
+
+// Never returns why no row of a table can meet the condition, whatever it has, and nothing if one may. typeOf
+// returns the type of a column.
+func (c *Check) Never(typeOf func(name string) string) string {
+	why := ""
+	for _, try := range []struct{ number, text string }{{"7", "a"}, {"0", "7"}, {"-30", "2026-01-01"}} {
+		_, err := c.Holds(func(name string) (lang.Value, error) {
+			switch typeOf(name) {
+			case "text":
+				return lang.OfText(try.text), nil
+			case "integer", "decimal":
+				n, _ := decimal.Read([]byte(strings.TrimPrefix(try.number, "-")))
+				if try.number[0] == '-' {
+					n = n.Neg()
+				}
+				return lang.OfExact(n), nil
+			case "bool":
+				return lang.OfBool(try.number == "0"), nil
+			case "bytes":
+				return lang.OfBytes(try.text), nil
+			}
+			return lang.Value{}, nil
+		})
+		refused := new(lang.Refusal)
+		if !errors.As(err, &refused) {
+			return ""
+		}
+		why = refused.Words
+	}
+	return why
+}
+
+// Holds says whether a row meets the condition; as in SQL it does where that is unknown. look returns the
+// content of a column. An error is a *lang.Refusal, or that of look.
+func (c *Check) Holds(look func(name string) (lang.Value, error)) (bool, error) {
+	v, err := c.eval(look)
+	return err == nil && (v.Kind() == lang.Null || v.IsTrue()), err
+}
+
+// IsTrue is Holds as WHERE has it: false where the condition is unknown.
+func (c *Check) IsTrue(look func(name string) (lang.Value, error)) (bool, error) {
+	v, err := c.eval(look)
+	return err == nil && v.IsTrue(), err
+}
+
+func (c *Check) eval(look func(name string) (lang.Value, error)) (lang.Value, error) {
+	m := &machine{limit: MaxCheckSteps, look: look}
+	v, err := m.eval(c.X)
+	if err == nil && v.Kind() != lang.Null && v.Kind() != lang.Bool {
+		err = lang.Refuse("the condition comes to %s, not to a bool", v.Kind())
+	}
+	return v, err
+}

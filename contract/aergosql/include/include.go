@@ -1,0 +1,130 @@
+// Package include makes one source of a contract and the files that it names by INCLUDE 'file.sql';. The text
+// of each file stands in place of that line, between two comments, so that what is stored needs no file and
+// can be set again:
+//
+//	-- INCLUDE 'safe.sql' begins
+//	...
+//	-- INCLUDE 'safe.sql' ends
+//
+// The package refuses to open files itself, and to know what a source says besides.
+package include
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"aergo/contract/aergosql/syntax"
+	"aergo/contract/lang"
+)
+
+// maxFiles bounds how many files a source includes.
+const maxFiles = 64
+
+// How the comments end that stand for INCLUDE.
+const (
+	begins = "' begins"
+	ends   = "' ends"
+	above  = "' stands above"
+)
+
+// Expand returns a source with all that it includes, each file once. name is that of the source's own file,
+// without a folder. read returns a file by its path from that folder, with slashes; it need not read more
+// than syntax.MaxSourceBytes and one. The error is an *Error.
+func Expand(name, source string, read func(path string) ([]byte, error)) (Source, error) {
+	e := &expansion{read: read, open: []string{name}}
+	err := e.add(source)
+	return Source{Text: e.out.String(), isExpanded: len(e.done) > 0}, err
+}
+
+type expansion struct {
+	read func(path string) ([]byte, error)
+	open []string // the files that are being added, the outermost first
+	done []string
+	out  strings.Builder
+}
+
+// add adds the text of the innermost file.
+func (e *expansion) add(text string) error {
+	all, err := syntax.Inclusions(text)
+	if err != nil {
+		return e.wrong(err)
+	}
+
+	from := 0
+	for _, in := range all {
+		e.out.WriteString(text[from:in.From])
+		from = in.To
+		if err := e.include(in.File); errors.As(err, new(*Error)) {
+			return err
+		} else if err != nil {
+			return e.wrong(lang.ErrorAt(text, in.From, "a path leads from the folder of the file that it stands in", "%s", err))
+		}
+	}
+	e.out.WriteString(text[from:])
+	return nil
+}
+
+// include adds a file that the innermost one names.
+func (e *expansion) include(name string) error {
+	file := path.Join(path.Dir(e.open[len(e.open)-1]), name)
+	switch {
+	case name == "" || path.IsAbs(name) || strings.ContainsAny(name, "\r\n\\:"):
+		return fmt.Errorf("%q is not a relative path with slashes", name)
+	case slices.Contains(e.open, file):
+		return fmt.Errorf("%s includes itself: %s", file, strings.Join(append(e.open, file), " includes "))
+	case slices.Contains(e.done, file):
+		e.out.WriteString(syntax.IncludeMark + file + above)
+		return nil
+	case len(e.done) == maxFiles:
+		return fmt.Errorf("a source includes at most %d files", maxFiles)
+	}
+
+	text, err := e.read(file)
+	if err != nil {
+		return fmt.Errorf("%s cannot be read: %w", file, err)
+	}
+	if e.out.Len()+len(text) > syntax.MaxSourceBytes {
+		return fmt.Errorf("with %s the source has more than %d bytes", file, syntax.MaxSourceBytes)
+	}
+
+	e.out.WriteString(syntax.IncludeMark + file + begins + "\n")
+	e.open, e.done = append(e.open, file), append(e.done, file)
+	if err := syntax.CheckTokens(string(text)); err != nil { // a text or a comment without an end would go on in the next file
+		return e.wrong(err)
+	}
+	if err := e.add(strings.TrimSuffix(string(text), "\n")); err != nil {
+		return err
+	}
+	e.open = e.open[:len(e.open)-1]
+	e.out.WriteString("\n" + syntax.IncludeMark + file + ends)
+	return nil
+}
+
+// wrong names the innermost file in an error about it.
+func (e *expansion) wrong(err error) error {
+	out := &Error{}
+	if len(e.open) > 1 {
+		out.File = e.open[len(e.open)-1]
+	}
+	errors.As(err, &out.At)
+	return out
+}
+
+// Error says what is wrong with one of the files of a source.
+type Error struct {
+	File string // empty for the source's own
+	At   *lang.Error
+}
+
+func (e *Error) Error() string {
+	if e.File == "" {
+		return e.At.Error()
+	}
+	return e.File + ", " + e.At.Error()
+}
+
+// Unwrap returns where in the file it is wrong.
+func (e *Error) Unwrap() error { return e.At }

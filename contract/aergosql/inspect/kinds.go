@@ -1,0 +1,212 @@
+package inspect
+
+import (
+	"slices"
+
+	"aergo/contract/aergosql/syntax"
+	"aergo/contract/lang"
+)
+
+// kinds tells of which kind the values in a function are, where that is the same in every run.
+type kinds struct {
+	*warner
+	variables []lang.Kind // by slot; Null for one that nothing has set yet
+	isSigned  []bool      // by slot: it is computed from signed_at()
+	at        int         // where the statement begins that is looked at
+}
+
+// comparisons warns of values that can never be compared, and of the caller's clock in place of the block's.
+func (w *warner) comparisons(f *syntax.Function) {
+	k := &kinds{warner: w, variables: make([]lang.Kind, len(f.Variables)), isSigned: make([]bool, len(f.Variables))}
+	for i, p := range f.Head.Parameters {
+		k.variables[i], _ = syntax.KindOf(p.Type)
+	}
+	for range 2 { // in a loop, a variable may be read above where it is set
+		syntax.EachStatement(f.Body, k.note)
+	}
+
+	syntax.EachStatement(f.Body, func(s syntax.Statement) {
+		k.at = s.Begins().Offset
+		eachExpression(s, k.check)
+		if r, ok := s.(*syntax.Return); ok && r.X != nil {
+			if wanted, _ := syntax.KindOf(f.Head.Returns); differ(wanted, k.of(r.X, nil)) {
+				k.warn("kinds", k.at, "", "%s declares %s as its answer, and this is %s", f.Head.Name, wanted, k.of(r.X, nil))
+			}
+		}
+	})
+}
+
+// note takes into account what a statement sets.
+func (k *kinds) note(s syntax.Statement) {
+	switch s := s.(type) {
+	case *syntax.Let:
+		if s.Call != nil {
+			k.set(s.Slot, k.answerOf(s.Call))
+			return
+		}
+		k.set(s.Slot, k.of(s.X, nil))
+		k.isSigned[s.Slot] = k.isSigned[s.Slot] || k.isClock(s.X)
+	case *syntax.ForValues:
+		if s.Last != nil {
+			k.set(s.Slot, lang.Number)
+		} else {
+			k.set(s.Slot, lang.Unknown)
+		}
+	case *syntax.Try:
+		if s.Slot >= 0 {
+			k.set(s.Slot, lang.Text)
+		}
+	}
+}
+
+func (k *kinds) set(slot int, kind lang.Kind) {
+	switch had := k.variables[slot]; {
+	case had == lang.Null:
+		k.variables[slot] = kind
+	case had != kind && kind != lang.Null:
+		k.variables[slot] = lang.Unknown
+	}
+}
+
+func (k *kinds) answerOf(c *syntax.Call) lang.Kind {
+	if !c.IsOwn() {
+		return lang.Unknown
+	}
+	kind, _ := syntax.KindOf(k.Function(c.Name).Head.Returns)
+	return kind
+}
+
+// check looks at an expression that may compare.
+func (k *kinds) check(x syntax.Expr, tables []syntax.Source) {
+	var a syntax.Expr
+	var others []syntax.Expr
+	switch x := x.(type) {
+	case *syntax.Binary:
+		if !slices.Contains([]string{"=", "<>", "<", "<=", ">", ">=", "IS", "IS NOT"}, x.Op) {
+			return
+		}
+		a, others = x.X, []syntax.Expr{x.Y}
+	case *syntax.Between:
+		a, others = x.X, []syntax.Expr{x.Low, x.High}
+	case *syntax.In:
+		a, others = x.X, x.List
+	case *syntax.Case:
+		a, others = x.Operand, x.When
+	}
+	if a == nil {
+		return
+	}
+
+	for _, b := range others {
+		if one, other := k.of(a, tables), k.of(b, tables); differ(one, other) {
+			k.warn("kinds", k.at, "write CAST(... AS type) around one of them", "%s is compared with %s, which refuses the call", one, other)
+		}
+		if k.Edition >= syntax.Second && (k.isClock(a) && !isBlockTime(b) || k.isClock(b) && !isBlockTime(a)) {
+			k.warn("signed-at", k.at, "write block_time()", "signed_at() is compared, and it is what the caller says the time is")
+		}
+	}
+}
+
+// differ says whether two kinds are known, and not the same.
+func differ(a, b lang.Kind) bool {
+	isKnown := func(k lang.Kind) bool { return k != lang.Unknown && k != lang.Null }
+	return isKnown(a) && isKnown(b) && a != b
+}
+
+// isClock says whether an expression is computed from signed_at(), and not from its distance to the block's
+// time.
+func (k *kinds) isClock(x syntax.Expr) bool {
+	return !isBlockTime(x) && contains(x, func(x syntax.Expr) bool {
+		v, isVariable := x.(*syntax.Variable)
+		return isVariable && k.isSigned[v.Slot] || isBuiltin(x, "signed_at")
+	})
+}
+
+func isBlockTime(x syntax.Expr) bool {
+	return contains(x, func(x syntax.Expr) bool { return isBuiltin(x, "block_time") })
+}
+
+func isBuiltin(x syntax.Expr, name string) bool {
+	b, ok := x.(*syntax.Builtin)
+	return ok && b.Name == name
+}
+
+func contains(x syntax.Expr, is func(syntax.Expr) bool) bool {
+	found := is(x)
+	x.Parts(func(part syntax.Expr) { found = found || contains(part, is) })
+	return found
+}
+
+// of returns the kind of an expression that stands beside tables.
+func (k *kinds) of(x syntax.Expr, tables []syntax.Source) lang.Kind {
+	switch x := x.(type) {
+	case *syntax.Literal:
+		return x.Value.Kind()
+	case *syntax.Variable:
+		return k.variables[x.Slot]
+	case *syntax.Column:
+		return k.ofColumn(x, tables)
+	case *syntax.Unary:
+		if x.Op == "NOT" {
+			return lang.Bool
+		}
+		return lang.Number
+	case *syntax.Binary:
+		return k.ofBinary(x, tables)
+	case *syntax.IsNull, *syntax.Between, *syntax.In, *syntax.Like, *syntax.Exists:
+		return lang.Bool
+	case *syntax.List:
+		return lang.List
+	case *syntax.Cast:
+		kind, _ := syntax.KindOf(x.To)
+		return kind
+	case *syntax.Builtin:
+		s, _ := syntax.SignatureOf(x.Name)
+		if s.Gives == lang.Unknown {
+			return k.of(x.Args[0], tables)
+		}
+		return s.Gives
+	case *syntax.Aggregate:
+		if x.Name == "min" || x.Name == "max" {
+			return k.of(x.Arg, tables)
+		}
+		return lang.Number
+	case *syntax.Scalar:
+		if q := x.Query; q.Union == nil && q.Items[0].X != nil {
+			return k.of(q.Items[0].X, slices.Concat(tables, q.From))
+		}
+	}
+	return lang.Unknown
+}
+
+func (k *kinds) ofBinary(x *syntax.Binary, tables []syntax.Source) lang.Kind {
+	switch x.Op {
+	case "+", "-", "*", "/", "%":
+		return lang.Number
+	case "||":
+		kind := k.of(x.Y, tables)
+		if kind == lang.Number || kind == lang.Bool {
+			return lang.Text
+		}
+		return kind
+	}
+	return lang.Bool
+}
+
+// ofColumn knows the columns of the tables that the program makes itself.
+func (k *kinds) ofColumn(c *syntax.Column, tables []syntax.Source) lang.Kind {
+	for _, s := range slices.Backward(tables) {
+		if c.Table != "" && c.Table != s.Alias {
+			continue
+		}
+		at := slices.IndexFunc(k.Tables, func(t *lang.Table) bool { return t.Name == s.Table })
+		if at < 0 {
+			break
+		}
+		if t := k.Tables[at]; t.Place(c.Name) >= 0 {
+			kind, _ := syntax.KindOf(t.Columns[t.Place(c.Name)].Type)
+			return kind
+		}
+	}
+	return lang.Unknown
+}

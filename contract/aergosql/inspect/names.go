@@ -1,0 +1,183 @@
+// Package inspect looks for mistakes in the tree of a contract without running it. What it says is for
+// people: no block depends on it, so it may find more from release to release.
+//
+// The package refuses to know rows, and other contracts.
+package inspect
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/contract/aergosql/syntax"
+	"aergo/contract/lang"
+)
+
+// Names refuses names that stand for nothing, and variables that have the name of a column of a table beside
+// them: a reader of the program would confuse them. table returns the columns of a table, nil if
+// there is none yet: of its columns nothing is said. The error is an *lang.Error, or that of table.
+func Names(p *syntax.Program, table func(name string) ([]string, error)) error {
+	for _, f := range p.Functions {
+		c := nameCheck{source: p.Source, edition: p.Edition, table: table, loops: map[string][]string{}}
+		syntax.EachStatement(f.Body, func(s syntax.Statement) {
+			if c.err == nil {
+				c.statement(s)
+			}
+		})
+		if c.err != nil {
+			return c.err
+		}
+	}
+	return nil
+}
+
+// nameCheck looks for what the names in a function stand for.
+type nameCheck struct {
+	source  string
+	edition syntax.Edition
+	table   func(name string) ([]string, error)
+	loops   map[string][]string // the columns of the rows that FOR names, nil if they are not known
+	seen    []syntax.Source     // the tables around an expression
+	err     error
+}
+
+func (c *nameCheck) fail(at int, help, format string, args ...any) {
+	if c.err == nil {
+		c.err = lang.ErrorAt(c.source, at, help, format, args...)
+	}
+}
+
+// columns returns the columns of a table, nil if they are not known.
+func (c *nameCheck) columns(name string) []string {
+	names, err := c.table(name)
+	if err != nil && c.err == nil {
+		c.err = err
+	}
+	return names
+}
+
+// has refuses names that are no columns of a table.
+func (c *nameCheck) has(name string, at int, wanted ...string) {
+	columns := c.columns(name)
+	for _, w := range wanted {
+		if columns != nil && !slices.Contains(columns, w) {
+			c.fail(at, "its columns are "+strings.Join(columns, ", "), "table %s has no column %s", name, w)
+		}
+	}
+}
+
+// beside checks expressions that look at rows of tables, and the queries inside them.
+func (c *nameCheck) beside(tables []syntax.Source, list ...syntax.Expr) {
+	before := c.seen
+	defer func() { c.seen = before }()
+	c.seen = slices.Concat(before, tables)
+	var walk func(syntax.Expr)
+	walk = func(x syntax.Expr) {
+		switch x := x.(type) {
+		case *syntax.Variable:
+			for _, s := range tables {
+				if slices.Contains(c.columns(s.Table), x.Name) {
+					c.fail(x.At, "give the variable another name, or write "+s.Alias+"."+x.Name+" for the column", "%s is a variable, and a column of %s", x.Name, s.Table)
+				}
+			}
+		case *syntax.Column:
+			c.column(x)
+		}
+		c.query(syntax.QueryOf(x))
+		x.Parts(walk)
+	}
+	syntax.Each(walk, list...)
+}
+
+// column checks a name that is not a variable.
+func (c *nameCheck) column(x *syntax.Column) {
+	if x.Table == "" {
+		for _, s := range c.seen {
+			if columns := c.columns(s.Table); columns == nil || slices.Contains(columns, x.Name) {
+				return
+			}
+		}
+		help, word := "", strings.ToLower(x.Name)
+		signature, isFunction := syntax.SignatureOf(word)
+		switch {
+		case x.At < len(c.source) && c.source[x.At] == '"':
+			help = "a text stands in single quotes: '" + x.Name + "'"
+		case signature.AsksLedger && signature.Most == 0 && signature.Since <= c.edition:
+			help = "write " + x.Name + "()"
+		case !isFunction && syntax.InsteadOf(word, c.edition) != "":
+			help = syntax.InsteadOf(word, c.edition)
+		case len(c.loops[x.Name]) > 0:
+			help = "it is a row: write " + x.Name + "." + c.loops[x.Name][0]
+		}
+		c.fail(x.At, help, "there is no variable or column %s here", x.Name)
+		return
+	}
+	for _, s := range slices.Backward(c.seen) {
+		if s.Alias == x.Table {
+			c.has(s.Table, x.At, x.Name)
+			return
+		}
+	}
+	columns, loop := c.loops[x.Table]
+	switch {
+	case !loop:
+		c.fail(x.At, "", "there is no table or row %s here", x.Table)
+	case columns != nil && !slices.Contains(columns, x.Name):
+		c.fail(x.At, "its columns are "+strings.Join(columns, ", "), "row %s has no column %s", x.Table, x.Name)
+	}
+}
+
+func (c *nameCheck) query(q *syntax.Query) {
+	for ; q != nil; q = q.Union {
+		c.beside(nil, q.Limit, q.Offset)
+		var list []syntax.Expr
+		q.Parts(func(x syntax.Expr) { list = append(list, x) })
+		c.beside(q.From, list...)
+	}
+}
+
+func (c *nameCheck) statement(s syntax.Statement) {
+	switch s := s.(type) {
+	case *syntax.Require:
+		c.beside(nil, s.Condition, s.Words)
+	case *syntax.Let:
+		if c.beside(nil, s.X); s.Call != nil {
+			c.beside(nil, s.Call.Args...)
+		}
+	case *syntax.If:
+		c.beside(nil, s.Conditions...)
+	case *syntax.ForRows:
+		c.query(s.Query)
+		c.loop(s)
+	case *syntax.ForValues:
+		c.beside(nil, s.Over, s.Last)
+	case *syntax.Insert:
+		c.query(s.Query)
+		c.has(s.Table, s.Offset, s.Columns...)
+		c.beside(nil, slices.Concat(s.Rows...)...)
+	case *syntax.Update:
+		c.has(s.Table, s.Source.At, s.Columns...)
+		c.beside([]syntax.Source{s.Source}, slices.Concat(s.Values, s.Where)...)
+	case *syntax.Delete:
+		c.beside([]syntax.Source{s.Source}, s.Where...)
+	case *syntax.Emit:
+		c.beside(nil, s.Args...)
+	case *syntax.Call:
+		c.beside(nil, s.Args...)
+	case *syntax.Return:
+		c.beside(nil, s.X)
+	}
+}
+
+// loop notes the columns of the rows that FOR goes over.
+func (c *nameCheck) loop(s *syntax.ForRows) {
+	columns, again := c.loops[s.Name]
+	known := !again || columns != nil
+	for _, it := range s.Query.Items {
+		known = known && it.X != nil
+		columns = append(columns, it.Name)
+	}
+	if !known {
+		columns = nil
+	}
+	c.loops[s.Name] = columns
+}

@@ -1,0 +1,83 @@
+package inspect
+
+import (
+	"slices"
+
+	"aergo/contract/aergosql/syntax"
+)
+
+// QueriedTables returns the tables of all queries of a statement, however deep, but not those of the
+// statements inside it. A table can appear more than once.
+func QueriedTables(s syntax.Statement) []string {
+	var names []string
+	add := func(q *syntax.Query) {
+		for ; q != nil; q = q.Union {
+			for _, source := range q.From {
+				names = append(names, source.Table)
+			}
+		}
+	}
+
+	switch s := s.(type) {
+	case *syntax.ForRows:
+		add(s.Query)
+	case *syntax.Insert:
+		add(s.Query)
+	}
+	eachExpression(s, func(x syntax.Expr, _ []syntax.Source) { add(syntax.QueryOf(x)) })
+	return names
+}
+
+// visitor is called for an expression, with the tables around it, the innermost last.
+type visitor func(x syntax.Expr, tables []syntax.Source)
+
+// eachExpression calls fn for all expressions of a statement, however deep, but not for those of statements
+// inside it.
+func eachExpression(s syntax.Statement, fn visitor) {
+	if c := syntax.CallOf(s); c != nil {
+		if c.Through != nil {
+			fn(c.Through, nil)
+		}
+		fn.all(nil, c.Args...)
+	}
+
+	switch s := s.(type) {
+	case *syntax.Require:
+		fn.all(nil, s.Condition, s.Words)
+	case *syntax.Let:
+		fn.all(nil, s.X)
+	case *syntax.If:
+		fn.all(nil, s.Conditions...)
+	case *syntax.ForRows:
+		fn.query(nil, s.Query)
+	case *syntax.ForValues:
+		fn.all(nil, s.Over, s.Last)
+	case *syntax.Insert:
+		fn.query(nil, s.Query)
+		fn.all(nil, slices.Concat(s.Rows...)...)
+	case *syntax.Update:
+		fn.all([]syntax.Source{s.Source}, slices.Concat(s.Values, s.Where)...)
+	case *syntax.Delete:
+		fn.all([]syntax.Source{s.Source}, s.Where...)
+	case *syntax.Emit:
+		fn.all(nil, s.Args...)
+	case *syntax.Return:
+		fn.all(nil, s.X)
+	}
+}
+
+func (fn visitor) all(tables []syntax.Source, list ...syntax.Expr) {
+	syntax.Each(func(x syntax.Expr) {
+		fn(x, tables)
+		fn.query(tables, syntax.QueryOf(x))
+		x.Parts(func(part syntax.Expr) { fn.all(tables, part) })
+	}, list...)
+}
+
+func (fn visitor) query(tables []syntax.Source, q *syntax.Query) {
+	for ; q != nil; q = q.Union {
+		fn.all(tables, q.Limit, q.Offset)
+		inside := slices.Concat(tables, q.From)
+		q.Parts(func(x syntax.Expr) { fn.all(inside, x) })
+	}
+}

@@ -1,0 +1,108 @@
+package aergosql
+
+import (
+	"slices"
+
+	"aergo/contract/aergosql/syntax"
+	"aergo/contract/lang"
+)
+
+// reading is how a table of a statement is read.
+type reading struct {
+	*syntax.Source
+	table  *lang.Table
+	search lang.Search
+	isVain bool // no row can meet the conditions
+	// on and where are the conditions that the search does not see to.
+	on, where []syntax.Expr
+}
+
+// reading finds out how the i-th of some tables is read, at the present rows of those before it.
+func (m *machine) reading(from []syntax.Source, i int, where []syntax.Expr) (*reading, error) {
+	t, err := m.table(from[i].Table)
+	if err != nil {
+		return nil, err
+	}
+	r := &reading{Source: &from[i], table: t, on: from[i].On, where: where}
+	if m.isSecond() {
+		return r, m.plan(r, from, i)
+	}
+
+	conditions := r.on
+	if !r.Left {
+		conditions = slices.Concat(r.on, where)
+	}
+	r.search.Key, r.isVain, err = m.keyOf(t, r.Alias, conditions)
+	return r, err
+}
+
+// rows calls fn at each row that a search finds, as the last of the scopes, until it returns false.
+func (m *machine) rows(r *reading, level int, fn func() (bool, error)) error {
+	at, isFound := len(m.scopes), false
+	m.scopes = append(m.scopes, scope{name: r.Alias, table: r.table, level: level})
+	defer func() { m.scopes = m.scopes[:at] }()
+	visit := func(row lang.Row) (bool, error) {
+		if err := m.spend(stepsRow); err != nil {
+			return false, err
+		}
+		m.scopes[at].row, isFound = row, true
+		return fn()
+	}
+
+	isByKey := len(r.search.Key) == len(r.table.Key)
+	var err error
+	switch {
+	case r.isVain:
+	case isByKey:
+		err = m.rowByKey(r, visit)
+	default:
+		err = m.ledger.Rows(r.table, r.search, visit)
+	}
+	if err == nil && m.foresees && !r.isVain {
+		_, err = visit(m.foreseen(r))
+	}
+
+	if err == nil && !isFound && (m.isSecond() || isByKey && !r.isVain) {
+		err = m.spend(stepsRow)
+	}
+	return m.unlessDoubted(err)
+}
+
+// rowByKey is Ledger.Rows for a search that has the whole key.
+func (m *machine) rowByKey(r *reading, fn func(lang.Row) (bool, error)) error {
+	row, err := m.ledger.Row(r.table, r.search.Key)
+	if err != nil && !m.isSecond() {
+		_ = m.spend(stepsRow) // the error comes first
+	}
+	if err != nil || row == nil || m.foresees {
+		return err
+	}
+
+	for _, c := range r.search.Where {
+		v, err := row.Value(c.Column)
+		if err != nil && refusalOf(err) == nil {
+			return err
+		}
+		if err != nil || !c.IsMetBy(v) { // as in a search, what no program can look at meets no condition
+			return nil
+		}
+	}
+	_, err = fn(row)
+	return err
+}
+
+// foreseen returns the row that stands for all that a search may find.
+func (m *machine) foreseen(r *reading) lang.Row {
+	if m.wary && r.Left { // and for none, where all is NULL
+		return lang.Foreseen{Table: r.table}
+	}
+	return lang.Foreseen{Table: r.table, Key: r.search.Key}
+}
+
+// compares refuses a value that a column has none to compare with.
+func compares(c *lang.Column, v lang.Value) error {
+	if kind, typed := syntax.KindOf(c.Type); typed && v.Kind() != kind {
+		return lang.Refuse("column %s holds %s, which cannot be compared with %s: %.40s", c.Name, kind, v.Kind(), v)
+	}
+	return nil
+}

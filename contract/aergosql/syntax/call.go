@@ -1,0 +1,40 @@
+package syntax
+
+import "aergo/contract/lang"
+
+// ParseCall reads NAME(LITERAL, ...) and returns what stands behind it, which may be any words. The error is
+// an *lang.Error.
+func ParseCall(text string) (name string, args []lang.Value, rest string, err error) {
+	end, open := 0, 0
+	for closed := false; !closed; {
+		t, err := next(text, max(passSpace(text, end), end), Second)
+		if err != nil {
+			return "", nil, "", err
+		}
+		if t.is("(") {
+			open++
+		} else if t.is(")") {
+			open--
+		}
+		end, closed = t.to, t.kind == tokenEnd || t.is(")") && open <= 0
+	}
+	p, err := newParser(text[:end], Second)
+	if err != nil {
+		return "", nil, "", err
+	}
+	if name, err = p.name("a function"); err != nil {
+		return "", nil, "", err
+	}
+	if err := p.expect("("); err != nil {
+		return "", nil, "", err
+	}
+	list, err := p.list()
+	if err != nil {
+		return "", nil, "", err
+	}
+	args, areLiterals := literals(list)
+	if !areLiterals {
+		return "", nil, "", p.errorAt(0, "", "arguments are numbers, texts, true, false and NULL")
+	}
+	return name, args, text[p.tokens[p.at-1].to:], nil
+}

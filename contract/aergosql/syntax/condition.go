@@ -1,0 +1,125 @@
+package syntax
+
+import (
+	"slices"
+
+	"aergo/contract/lang"
+)
+
+// Condition is a condition that rows have to meet.
+type Condition struct {
+	X Expr
+
+	text    string
+	columns []*Column
+}
+
+// ParseCondition reads a condition on the columns of one row. The error is an *lang.Error.
+func ParseCondition(text string) (*Condition, error) {
+	p, err := newParser(text, First)
+	if err != nil {
+		return nil, err
+	}
+	c := &Condition{text: text}
+	if c.X, err = p.expression(); err != nil {
+		return nil, err
+	}
+	if p.now().kind != tokenEnd {
+		return nil, p.wrong("the end of the condition")
+	}
+	var walk func(Expr)
+	walk = func(x Expr) {
+		switch x := x.(type) {
+		case *Scalar, *Exists:
+			err = lang.ErrorAt(text, 0, "a function's REQUIRE may ask for other rows", "a condition on rows looks at one row alone")
+		case *In:
+			if x.Query != nil {
+				err = lang.ErrorAt(text, 0, "a function's REQUIRE may ask for other rows", "a condition on rows looks at one row alone")
+			}
+		case *Builtin:
+			if signatures[x.Name].AsksLedger {
+				err = lang.ErrorAt(text, x.At, "a function's REQUIRE may ask for it", "a condition on rows does not know who changes them, and when")
+			}
+		case *Column:
+			if x.Table != "" { // a field inside another one
+				x.Name, x.Table = x.Table+"."+x.Name, ""
+			}
+			c.columns = append(c.columns, x)
+		}
+		x.Parts(walk)
+	}
+	walk(c.X)
+	slices.SortFunc(c.columns, func(a, b *Column) int { return a.At - b.At })
+	if err == nil && NeverBool(c.X) {
+		err = lang.ErrorAt(text, 0, "compare it with something", "that is no condition")
+	}
+	if err == nil && len(c.columns) == 0 {
+		err = lang.ErrorAt(text, 0, "", "the condition names no column")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// NeverBool says whether an expression surely comes to something else than true, false or NULL.
+func NeverBool(x Expr) bool {
+	switch x := x.(type) {
+	case *Literal:
+		return x.Value.Kind() != lang.Bool && x.Value.Kind() != lang.Null
+	case *Binary:
+		return slices.Contains([]string{"+", "-", "*", "/", "%", "||"}, x.Op)
+	case *Unary:
+		return x.Op != "NOT"
+	case *Cast:
+		return true
+	case *Builtin:
+		return !slices.Contains([]string{"coalesce", "ifnull", "nullif", "least", "greatest"}, x.Name)
+	}
+	return false
+}
+
+// Column returns the name of the column that the condition is, if it is nothing else.
+func (c *Condition) Column() (name string, alone bool) {
+	x, alone := c.X.(*Column)
+	if !alone {
+		return "", false
+	}
+	return x.Name, true
+}
+
+// Columns returns the names of the columns that the condition looks at, each once.
+func (c *Condition) Columns() []string {
+	var names []string
+	for _, x := range c.columns {
+		if !slices.Contains(names, x.Name) {
+			names = append(names, x.Name)
+		}
+	}
+	return names
+}
+
+// Renamed returns the condition with other names of columns.
+func (c *Condition) Renamed(to func(name string) string) string {
+	out, from := "", 0
+	for _, x := range c.columns {
+		out += c.text[from:x.At] + QuoteName(to(x.Name))
+		from = x.End
+	}
+	return out + c.text[from:]
+}
+
+// QuoteName returns a name as a program writes it.
+func QuoteName(name string) string {
+	if t, err := lex(name, 0, First); err == nil && len(t) == 2 && t[0].kind == tokenWord && !isReserved(t[0]) {
+		return name
+	}
+	out := []byte{'"'}
+	for i := range len(name) {
+		if name[i] == '"' {
+			out = append(out, '"')
+		}
+		out = append(out, name[i])
+	}
+	return string(append(out, '"'))
+}

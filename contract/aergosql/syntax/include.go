@@ -1,0 +1,55 @@
+package syntax
+
+import (
+	"strings"
+
+	"aergo/contract/lang"
+)
+
+// IncludeMark begins the comments that mark included text: see package include.
+const IncludeMark = "-- INCLUDE '"
+
+// Inclusion is a line INCLUDE 'file';.
+type Inclusion struct {
+	File     string
+	From, To int // in the source: the whole line, without its end
+}
+
+// Inclusions returns those of a source that stand where a table or a function could begin. It ends at what is
+// no token, which is for Parse to refuse. The error is an *lang.Error.
+func Inclusions(source string) ([]Inclusion, error) {
+	var tokens []token
+	for at := passSpace(source, 0); at >= 0 && at < len(source); at = passSpace(source, tokens[len(tokens)-1].to) {
+		t, err := next(source, at, Second)
+		if err != nil {
+			break
+		}
+		tokens = append(tokens, t)
+	}
+
+	var all []Inclusion
+	for i := 0; i+1 < len(tokens); i++ {
+		if !tokens[i].is("INCLUDE") || tokens[i+1].kind != tokenText || i > 0 && !tokens[i-1].is(";") {
+			continue
+		}
+		in := Inclusion{File: tokens[i+1].text, From: strings.LastIndexByte(source[:tokens[i].from], '\n') + 1}
+		line, _, _ := strings.Cut(source[in.From:], "\n")
+		in.To = in.From + len(line)
+
+		isAlone := i+2 < len(tokens) && tokens[i+2].is(";") && tokens[i+2].to <= in.To && isSpace(source[in.From:tokens[i].from])
+		if !isAlone || !isSpace(source[tokens[i+2].to:in.To]) {
+			return nil, lang.ErrorAt(source, tokens[i].from, "write INCLUDE 'file.sql';", "INCLUDE stands on a line of its own, and ends by ;")
+		}
+		all = append(all, in)
+	}
+	return all, nil
+}
+
+// isSpace says whether a text has only space and whole comments.
+func isSpace(text string) bool { return passSpace(text, 0) == len(text) }
+
+// CheckTokens refuses a source that cannot be cut into tokens. The error is an *lang.Error.
+func CheckTokens(source string) error {
+	_, err := lex(source, 0, Second)
+	return err
+}

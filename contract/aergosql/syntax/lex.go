@@ -1,0 +1,188 @@
+package syntax
+
+import (
+	"encoding/hex"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/contract/lang"
+)
+
+type tokenKind uint8
+
+const (
+	tokenEnd    tokenKind = iota
+	tokenWord             // a keyword or a name
+	tokenQuoted           // "a name"
+	tokenNumber           // 12.50
+	tokenText             // 'a text'
+	tokenBytes            // x'00ff'
+	tokenSymbol           // an operator, or punctuation
+)
+
+// token is a word of a source. text is its content, without quotes.
+type token struct {
+	kind     tokenKind
+	text     string
+	from, to int // in the source
+}
+
+// is says whether the token is a keyword, in any capitals, or a symbol.
+func (t token) is(word string) bool {
+	return t.kind == tokenWord && strings.EqualFold(t.text, word) || t.kind == tokenSymbol && t.text == word
+}
+
+// MaxSourceBytes is the length of the longest source.
+const MaxSourceBytes = 48 << 10
+
+// lex cuts what stands behind a place of a source into tokens, the last of which is its end. Comments are
+// passed over.
+func lex(source string, at int, edition Edition) ([]token, error) {
+	if len(source) > MaxSourceBytes {
+		return nil, &lang.Error{Line: 1, Column: 1, Message: fmt.Sprintf("the source has %d bytes, at most %d", len(source), MaxSourceBytes)}
+	}
+	if at := invalidAt(source); at >= 0 {
+		return nil, lang.ErrorAt(source, at, "", "the source is not valid UTF-8")
+	}
+	var out []token
+	for {
+		at = passSpace(source, at)
+		if at < 0 {
+			return nil, lang.ErrorAt(source, len(source), "close it by */", "a comment has no end")
+		}
+		t, err := next(source, at, edition)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, t)
+		if t.kind == tokenEnd {
+			return out, nil
+		}
+		at = t.to
+	}
+}
+
+func invalidAt(s string) int {
+	for i, r := range s {
+		if r == utf8.RuneError && !strings.HasPrefix(s[i:], "\ufffd") {
+			return i
+		}
+	}
+	return -1
+}
+
+// passSpace returns where the next token begins, -1 if a comment has no end.
+func passSpace(s string, at int) int {
+	for at < len(s) {
+		switch {
+		case strings.IndexByte(" \t\r\n\f", s[at]) >= 0:
+			at++
+		case strings.HasPrefix(s[at:], "--"):
+			end := strings.IndexByte(s[at:], '\n')
+			if end < 0 {
+				return len(s)
+			}
+			at += end
+		case strings.HasPrefix(s[at:], "/*"):
+			end := strings.Index(s[at+2:], "*/")
+			if end < 0 {
+				return -1
+			}
+			at += end + 4
+		default:
+			return at
+		}
+	}
+	return at
+}
+
+// symbols of two characters; all others have one.
+var symbols = [...]string{"<=", ">=", "<>", "!=", "==", "||"}
+
+// next reads the token that begins at a place.
+func next(s string, at int, edition Edition) (token, error) {
+	t := token{from: at, to: at}
+	if at == len(s) {
+		return t, nil
+	}
+	c := s[at]
+	isRange := func(at int) bool { return edition >= Second && strings.HasPrefix(s[at:], "..") }
+	switch {
+	case isRange(at):
+		t.kind, t.text, t.to = tokenSymbol, "..", at+2
+	case edition >= Second && (c == '[' || c == ']'):
+		t.kind, t.text, t.to = tokenSymbol, s[at:at+1], at+1
+	case c == '\'' || c == '"':
+		text, end, ok := quoted(s, at)
+		if !ok {
+			return t, lang.ErrorAt(s, at, "close it by "+string(c), "a text has no end")
+		}
+		t.kind, t.text, t.to = tokenText, text, end
+		if c == '"' {
+			t.kind = tokenQuoted
+		}
+	case (c == 'x' || c == 'X') && at+1 < len(s) && s[at+1] == '\'':
+		text, end, ok := quoted(s, at+1)
+		raw, err := hex.DecodeString(text)
+		if !ok || err != nil {
+			return t, lang.ErrorAt(s, at, "write them like x'00ff'", "these are no bytes")
+		}
+		t.kind, t.text, t.to = tokenBytes, string(raw), end
+	case isLetter(c):
+		for t.to < len(s) && (isLetter(s[t.to]) || isDigit(s[t.to])) {
+			t.to++
+		}
+		t.kind, t.text = tokenWord, s[at:t.to]
+	case isDigit(c), c == '.' && at+1 < len(s) && isDigit(s[at+1]):
+		for t.to < len(s) && (isDigit(s[t.to]) || s[t.to] == '.') && !isRange(t.to) {
+			t.to++
+		}
+		if t.to < len(s) && isLetter(s[t.to]) {
+			return t, lang.ErrorAt(s, at, "numbers have digits and a point alone", "%.20q is no number", s[at:t.to+1])
+		}
+		t.kind, t.text = tokenNumber, s[at:t.to]
+	default:
+		t.kind, t.to = tokenSymbol, at+1
+		for _, two := range symbols {
+			if strings.HasPrefix(s[at:], two) {
+				t.to = at + 2
+			}
+		}
+		t.text = s[at:t.to]
+		switch t.text {
+		case "!=":
+			t.text = "<>"
+		case "==":
+			t.text = "="
+		}
+		if t.to == at+1 && !strings.Contains("()+-*/%=<>,;.", t.text) {
+			return t, lang.ErrorAt(s, at, otherSigns[t.text], "%q has no meaning here", t.text)
+		}
+	}
+	return t, nil
+}
+
+// quoted reads a text in quotes, which stand twice for one inside.
+func quoted(s string, at int) (text string, end int, ok bool) {
+	quote := s[at]
+	var b strings.Builder
+	for i := at + 1; i < len(s); i++ {
+		if s[i] != quote {
+			b.WriteByte(s[i])
+			continue
+		}
+		if i+1 == len(s) || s[i+1] != quote {
+			return b.String(), i + 1, true
+		}
+		b.WriteByte(quote)
+		i++
+	}
+	return "", len(s), false
+}
+
+func isLetter(c byte) bool {
+	return c == '_' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= utf8.RuneSelf
+}
+
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }

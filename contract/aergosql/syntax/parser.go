@@ -1,0 +1,145 @@
+package syntax
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract/lang"
+)
+
+// Edition is an edition of the language.
+type Edition int
+
+// The editions. Conditions on rows and formulas are always of the first.
+const (
+	First Edition = 1 + iota
+	Second
+)
+
+// parser reads a source by recursive descent: a method for each rule of the grammar.
+type parser struct {
+	isTable bool // the source is the definition of one table, and no program
+	source  string
+	edition Edition
+	tokens  []token
+	at      int
+	depth   int
+	last    Place // the latest that was asked for
+
+	inSight   []string   // names of the function's variables by slot, empty once they are out of sight
+	variables []Variable // where each of them is named first
+	queries   []*Query   // that the parser is in
+	inside    int        // aggregates that it is in
+	formula   *Vocabulary
+}
+
+// reserved are the keywords that name neither a table, a column nor a variable, unless they stand in quotes.
+const reserved = ` all and as asc between by call case cast check create delete desc distinct else end exists false for from function group having if in inner insert into is join let like limit loop not null offset on or order outer primary references require return select set then true union unique update values when where `
+
+func isReserved(t token) bool {
+	return t.kind == tokenWord && strings.Contains(reserved, " "+strings.ToLower(t.text)+" ")
+}
+
+// reserved says whether the present token names nothing: LEFT does, unless it begins a join, and so does
+// CROSS.
+func (p *parser) reserved(t token) bool {
+	return isReserved(t) || (t.is("LEFT") || t.is("CROSS")) && (p.soon(1).is("JOIN") || p.soon(1).is("OUTER"))
+}
+
+func newParser(source string, edition Edition) (*parser, error) {
+	tokens, err := lex(source, 0, edition)
+	return &parser{source: source, edition: edition, tokens: tokens}, err
+}
+
+func (p *parser) errorAt(at int, help, format string, args ...any) *lang.Error {
+	return lang.ErrorAt(p.source, at, help, format, args...)
+}
+
+// place returns where the present token begins. It is asked in the order of the source.
+func (p *parser) place() Place {
+	at := p.now().from
+	p.last = Place{Offset: at, Line: max(p.last.Line, 1) + strings.Count(p.source[p.last.Offset:at], "\n")}
+	return p.last
+}
+
+func (p *parser) now() token { return p.tokens[p.at] }
+
+// soon returns a token behind the present one.
+func (p *parser) soon(n int) token { return p.tokens[min(p.at+n, len(p.tokens)-1)] }
+
+func (p *parser) take() {
+	if p.now().kind != tokenEnd {
+		p.at++
+	}
+}
+
+// accept takes the words, if they stand here one after another.
+func (p *parser) accept(words ...string) bool {
+	for i, w := range words {
+		if !p.soon(i).is(w) {
+			return false
+		}
+	}
+	p.at += len(words)
+	return true
+}
+
+// acceptNew is accept for words that the first edition does not know.
+func (p *parser) acceptNew(words ...string) bool { return p.edition >= Second && p.accept(words...) }
+
+func (p *parser) expect(word string) error {
+	if p.accept(word) {
+		return nil
+	}
+	return p.wrong("%s", word)
+}
+
+// wrong says what is wanted in place of the present token.
+func (p *parser) wrong(format string, args ...any) *lang.Error {
+	t := p.now()
+	is := "%.40q stands"
+	if t.kind == tokenEnd {
+		return p.errorAt(t.from, "", "the source ends where "+format+" is wanted", args...)
+	}
+	return p.errorAt(t.from, p.adviceOn(fmt.Sprintf(format, args...)), is+" where "+format+" is wanted", append([]any{p.source[t.from:t.to]}, args...)...)
+}
+
+// name takes a name of what.
+func (p *parser) name(what string) (string, error) {
+	t := p.now()
+	// A name is wanted, so LEFT is one even before JOIN.
+	if t.kind != tokenQuoted && t.kind != tokenWord || isReserved(t) || p.edition == First && p.reserved(t) || t.text == "" {
+		err := p.wrong("%s", what)
+		if isReserved(t) && what != "an expression" {
+			err.Help = "the word has a meaning in SQL: choose another name, or write it in quotes, as \"" + t.text + "\""
+		}
+		if t.is("IF") && p.soon(1).is("NOT") {
+			err.Help = "leave IF NOT EXISTS out: contract set keeps the rows of a table that is there"
+		}
+		return "", err
+	}
+	p.at++
+	return t.text, nil
+}
+
+// names takes names of columns in brackets.
+func (p *parser) names() ([]string, error) {
+	if err := p.expect("("); err != nil {
+		return nil, err
+	}
+	var out []string
+	for {
+		n, err := p.name("a column")
+		if err != nil {
+			return nil, err
+		}
+		if slices.Contains(out, n) {
+			return nil, p.errorAt(p.tokens[p.at-1].from, "", "%s stands twice", n)
+		}
+		out = append(out, n)
+		if !p.accept(",") {
+			return out, p.expect(")")
+		}
+	}
+}

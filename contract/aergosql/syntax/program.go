@@ -1,0 +1,181 @@
+package syntax
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/contract/lang"
+)
+
+// Program is the tree of a contract's source.
+type Program struct {
+	Source    string
+	Edition   Edition
+	Comment   string // at its top
+	Tables    []*lang.Table
+	Functions []*Function
+}
+
+// Function is a function with its statements.
+type Function struct {
+	Place
+	// Head has what the source says before AS, and the comment above it.
+	Head      lang.Function
+	Variables []Variable // by slot, the parameters first
+	Body      []Statement
+	EndLine   int
+	Text      string // its tokens, with a space between them
+}
+
+// Function returns a function by its name, nil if there is none.
+func (p *Program) Function(name string) *Function {
+	at := slices.IndexFunc(p.Functions, func(f *Function) bool { return f.Head.Name == name })
+	if at < 0 {
+		return nil
+	}
+	return p.Functions[at]
+}
+
+// IsProgram says whether a source is meant to be a program: it begins by CREATE, or by INCLUDE.
+func IsProgram(source string) bool {
+	at := passSpace(source, 0)
+	begins := func(word string) bool {
+		return len(source) >= at+len(word) && strings.EqualFold(source[at:at+len(word)], word)
+	}
+	return at >= 0 && (begins("CREATE") || begins("INCLUDE"))
+}
+
+// Parse reads the source of a contract. The error is an *lang.Error.
+func Parse(source string, edition Edition) (*Program, error) {
+	p, err := newParser(source, edition)
+	if err != nil {
+		return nil, err
+	}
+
+	out := &Program{Source: source, Edition: edition}
+	for p.now().kind != tokenEnd {
+		if err := p.creation(out); err != nil {
+			return nil, err
+		}
+		if err := p.expect(";"); err != nil {
+			return nil, err
+		}
+	}
+	if len(out.Functions)+len(out.Tables) == 0 {
+		return nil, p.errorAt(0, "write CREATE FUNCTION NAME(...) AS ... END;", "the source has neither a table nor a function")
+	}
+
+	out.Comment = p.topComment()
+	return out, nil
+}
+
+// creation takes a table or a function, and adds it to a program.
+func (p *parser) creation(to *Program) error {
+	at, first := p.place(), p.at
+	if p.accept("CREATE", "TABLE") {
+		t, err := p.definition()
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(to.Tables, func(o *lang.Table) bool { return o.Name == t.Name }) {
+			return p.errorAt(at.Offset, "", "table %s is made twice", t.Name)
+		}
+		to.Tables = append(to.Tables, t)
+		return nil
+	}
+
+	f := &Function{Place: at}
+	switch {
+	case p.accept("CREATE", "FUNCTION"):
+	case p.accept("CREATE", "PRIVATE", "FUNCTION"):
+		f.Head.Private = true
+	case p.acceptNew("CREATE", "REENTRANT", "FUNCTION"):
+		f.Head.Reentrant = true
+	case p.acceptNew("CREATE", "UPGRADE", "FUNCTION"):
+		f.Head.Upgrade = true
+	default:
+		return p.wrong("CREATE TABLE or CREATE FUNCTION")
+	}
+	if err := p.routine(f); err != nil {
+		return err
+	}
+	if to.Function(f.Head.Name) != nil {
+		return p.errorAt(at.Offset, "", "function %s is made twice", f.Head.Name)
+	}
+
+	var words []string
+	for _, t := range p.tokens[first:p.at] {
+		words = append(words, p.source[t.from:t.to])
+	}
+	f.Text, f.Head.Comment = strings.Join(words, " "), p.commentAbove(first)
+	to.Functions = append(to.Functions, f)
+	return nil
+}
+
+// routine takes what follows FUNCTION.
+func (p *parser) routine(f *Function) (err error) {
+	p.inSight, p.variables = nil, nil
+	if f.Head.Name, err = p.name("a function"); err != nil {
+		return err
+	}
+	if f.Head.Parameters, err = p.parameters(); err != nil {
+		return err
+	}
+	if f.Head.Upgrade && len(f.Head.Parameters) > 0 {
+		return p.errorAt(p.variables[0].At, "contract set calls it: write the values into its statements", "an upgrade has no parameters")
+	}
+
+	if p.acceptNew("RETURNS") {
+		at := p.now().from
+		var size *Size
+		if f.Head.Returns, size, err = p.typeName(); err != nil {
+			return err
+		}
+		if size != nil {
+			return p.errorAt(at, "write RETURNS DECIMAL, and RETURN round(..., 2)", "an answer is not rounded")
+		}
+	}
+
+	if err := p.expect("AS"); err != nil {
+		return err
+	}
+	if f.Body, err = p.statements("END"); err != nil {
+		return err
+	}
+	f.Variables, f.EndLine = p.variables, p.place().Line
+	return p.expect("END")
+}
+
+// parameters takes those of a function, in brackets, and makes them its first variables.
+func (p *parser) parameters() (all []lang.Column, err error) {
+	if err := p.expect("("); err != nil {
+		return nil, err
+	}
+	for !p.accept(")") {
+		if len(all) > 0 {
+			if err := p.expect(","); err != nil {
+				return nil, err
+			}
+		}
+
+		from := p.now().from
+		c := lang.Column{}
+		if c.Name, err = p.name("a parameter"); err != nil {
+			return nil, err
+		}
+		var size *Size
+		if c.Type, size, err = p.typeName(); err != nil {
+			return nil, err
+		}
+		if size != nil {
+			return nil, p.errorAt(from, "write "+c.Name+" DECIMAL, and round("+c.Name+", 2) where it is used, or REQUIRE", "a parameter is not rounded")
+		}
+		if p.find(c.Name) >= 0 {
+			return nil, p.errorAt(from, "", "parameter %s stands twice", c.Name)
+		}
+
+		p.declare(c.Name, from)
+		all = append(all, c)
+	}
+	return all, nil
+}

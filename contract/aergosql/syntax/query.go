@@ -1,0 +1,341 @@
+package syntax
+
+import (
+	"slices"
+	"strings"
+)
+
+// ParseQuery reads a SELECT that stands alone. The error is an *lang.Error.
+func ParseQuery(text string, edition Edition) (*Query, error) {
+	p, err := newParser(text, edition)
+	if err != nil {
+		return nil, err
+	}
+	q, err := p.query()
+	if err == nil && p.now().kind != tokenEnd {
+		err = p.wrong("the end")
+	}
+	return q, err
+}
+
+// query takes a SELECT with what UNION adds to it.
+func (p *parser) query() (*Query, error) {
+	if p.formula != nil {
+		return nil, p.errorAt(p.now().from, "write the value itself, as ours.price; the word union merges lists", "a rule looks at one row, and has no SELECT")
+	}
+	first, err := p.selection()
+	if err != nil {
+		return nil, err
+	}
+	for last := first; p.accept("UNION"); last = last.Union {
+		last.All = p.accept("ALL")
+		if last.Union, err = p.selection(); err != nil {
+			return nil, err
+		}
+	}
+	return first, p.ordered(first)
+}
+
+func (p *parser) selection() (*Query, error) {
+	q := &Query{At: p.now().from}
+	p.depth++
+	p.queries = append(p.queries, q)
+	inside := p.inside
+	p.inside = 0
+	defer func() { p.depth, p.queries, p.inside = p.depth-1, p.queries[:len(p.queries)-1], inside }()
+	if p.depth > maxNested {
+		return nil, p.errorAt(q.At, "", "the query is nested deeper than %d", maxNested)
+	}
+	if err := p.expect("SELECT"); err != nil {
+		return nil, err
+	}
+	q.Distinct = p.accept("DISTINCT")
+	for {
+		it, err := p.item()
+		if err != nil {
+			return nil, err
+		}
+		q.Items = append(q.Items, it)
+		if !p.accept(",") {
+			break
+		}
+	}
+	if p.accept("FROM") {
+		if err := p.sources(q); err != nil {
+			return nil, err
+		}
+	}
+	if p.accept("WHERE") {
+		var err error
+		if q.Where, err = p.conditions(); err != nil {
+			return nil, err
+		}
+	}
+	if p.accept("GROUP", "BY") {
+		for {
+			from := p.now().from
+			x, err := p.expression()
+			if err != nil {
+				return nil, err
+			}
+			q.Group = append(q.Group, Item{X: x, Text: p.since(from)})
+			if !p.accept(",") {
+				break
+			}
+		}
+	}
+	var err error
+	if p.accept("HAVING") {
+		if q.Having, err = p.expression(); err != nil {
+			return nil, err
+		}
+	}
+	return q, p.checkGroups(q)
+}
+
+// since returns the source from a place on to the present token.
+func (p *parser) since(from int) string { return oneLine(p.source[from:p.tokens[p.at-1].to]) }
+
+// checkGroups refuses columns in the answer to groups that may differ within a group.
+func (p *parser) checkGroups(q *Query) error {
+	if len(q.Group)+len(q.Aggregates) == 0 {
+		if q.Having != nil {
+			return p.errorAt(q.At, "write it into WHERE", "HAVING is for groups")
+		}
+		return nil
+	}
+	for _, it := range q.Items {
+		if it.X == nil {
+			return p.errorAt(q.At, "name the columns that are in GROUP BY", "* stands in an answer to groups")
+		}
+		if c := q.loose(it); c != nil {
+			return p.errorAt(c.At, "write "+c.Name+" behind GROUP BY, or an aggregate around it", "column %s may differ within a group", c.Name)
+		}
+	}
+	if c := q.loose(Item{X: q.Having}); q.Having != nil && c != nil {
+		return p.errorAt(c.At, "write "+c.Name+" behind GROUP BY, or an aggregate around it", "column %s may differ within a group", c.Name)
+	}
+	return nil
+}
+
+// loose returns a column outside aggregates that no group has one value for, nil for none.
+func (q *Query) loose(it Item) (found *Column) {
+	if slices.ContainsFunc(q.Group, func(g Item) bool { return g.Text == it.Text && it.Text != "" }) {
+		return nil
+	}
+	var walk func(Expr)
+	walk = func(x Expr) {
+		switch x := x.(type) {
+		case *Aggregate:
+			return
+		case *Column:
+			grouped := slices.ContainsFunc(q.Group, func(g Item) bool {
+				c, ok := g.X.(*Column)
+				return ok && c.Name == x.Name && (c.Table == x.Table || c.Table == "" || x.Table == "")
+			})
+			if !grouped && found == nil {
+				found = x
+			}
+		}
+		x.Parts(walk)
+	}
+	if it.X != nil {
+		walk(it.X)
+	}
+	return found
+}
+
+// ordered takes how the rows of a query are sorted and cut.
+func (p *parser) ordered(q *Query) (err error) {
+	p.queries = append(p.queries, q)
+	defer func() { p.queries = p.queries[:len(p.queries)-1] }()
+	if p.accept("ORDER", "BY") {
+		for {
+			x, err := p.expression()
+			if err != nil {
+				return err
+			}
+			o := Ordering{X: x, Item: q.itemOf(x), Descending: p.accept("DESC")}
+			if !o.Descending {
+				p.accept("ASC")
+			}
+			c := q.loose(Item{X: x})
+			switch grouped := len(q.Group)+len(q.Aggregates) > 0; {
+			case o.Item >= 0:
+			case q.Union != nil:
+				return p.errorAt(q.At, "name a column of the answer", "what UNION joins is sorted by the columns of its answer")
+			case grouped && c != nil:
+				return p.errorAt(c.At, "", "column %s may differ within a group", c.Name)
+			}
+			q.Order = append(q.Order, o)
+			if !p.accept(",") {
+				break
+			}
+		}
+	}
+	if p.accept("LIMIT") {
+		if q.Limit, err = p.expression(); err != nil {
+			return err
+		}
+	}
+	if p.accept("OFFSET") {
+		q.Offset, err = p.expression()
+	}
+	return err
+}
+
+// itemOf returns the place of the item that ORDER BY names, or counts from 1, and -1 for an expression of its
+// own.
+func (q *Query) itemOf(x Expr) int {
+	switch x := x.(type) {
+	case *Literal:
+		if n, ok := x.Value.Int(1, len(q.Items)); ok && !slices.ContainsFunc(q.Items, func(it Item) bool { return it.X == nil }) {
+			return n - 1
+		}
+	case *Column:
+		if x.Table == "" && !slices.ContainsFunc(q.Items, func(it Item) bool { return it.X == nil }) {
+			return slices.IndexFunc(q.Items, func(it Item) bool { return it.Name == x.Name })
+		}
+	}
+	return -1
+}
+
+func (p *parser) item() (Item, error) {
+	if p.accept("*") {
+		return Item{}, nil
+	}
+	if t := p.now(); (t.kind == tokenWord || t.kind == tokenQuoted) && p.soon(1).is(".") && p.soon(2).is("*") {
+		p.at += 3
+		return Item{Star: t.text}, nil
+	}
+	from := p.now().from
+	x, err := p.expression()
+	if err != nil {
+		return Item{}, err
+	}
+	it := Item{X: x, Text: p.since(from), Name: p.since(from)}
+	if c, ok := x.(*Column); ok {
+		it.Name = c.Name
+	}
+	named, err := p.alias()
+	if named {
+		it.Name, err = p.name("a name")
+	}
+	return it, err
+}
+
+// alias says whether a name follows for what stands before it.
+func (p *parser) alias() (bool, error) {
+	t := p.now()
+	if p.accept("AS") {
+		return true, nil
+	}
+	if t.kind != tokenWord {
+		return t.kind == tokenQuoted, nil
+	}
+	if help := instead(t); help != "" {
+		return false, p.errorAt(t.from, help+`; for a name, write AS "`+t.text+`"`, "there is no %s here", strings.ToUpper(t.text))
+	}
+	return !p.reserved(t), nil
+}
+
+// instead returns what to write in place of a word that SQL knows and AERGOSQL does not: to take it for a
+// name would give other answers than SQL does. It is empty for all others.
+func instead(t token) string {
+	switch strings.ToLower(t.text) {
+	case "right":
+		return "write the tables the other way round: b LEFT JOIN a ON ..."
+	case "full":
+		return "write a LEFT JOIN b, then UNION ALL and the rows of b for which NOT EXISTS finds none in a"
+	case "natural", "using":
+		return "write JOIN ... ON, with the columns that are equal"
+	case "except":
+		return "write NOT EXISTS (SELECT ...) behind WHERE"
+	case "intersect":
+		return "write EXISTS (SELECT ...) behind WHERE"
+	case "over", "window", "qualify":
+		return "write a query in brackets for what is asked of other rows"
+	case "filter":
+		return "write CASE WHEN ... THEN ... END inside the brackets"
+	case "collate", "escape", "ilike", "glob", "regexp", "similar":
+		return "write lower(a) = lower(b), LIKE, substr or instr"
+	case "fetch", "top":
+		return "write LIMIT"
+	case "isnull", "notnull":
+		return "write IS NULL, or IS NOT NULL"
+	case "lateral", "tablesample", "straight_join", "returning", "div", "mod", "xor":
+		return "write it by other words"
+	}
+	return ""
+}
+
+func (p *parser) sources(q *Query) error {
+	for {
+		s, err := p.table(q.From)
+		if err != nil {
+			return err
+		}
+		q.From = append(q.From, s)
+		for {
+			left := p.accept("LEFT", "OUTER", "JOIN") || p.accept("LEFT", "JOIN")
+			cross := p.accept("CROSS", "JOIN")
+			if !left && !cross && !p.accept("INNER", "JOIN") && !p.accept("JOIN") {
+				break
+			}
+			s, err := p.table(q.From)
+			if err != nil {
+				return err
+			}
+			if s.Left = left; cross {
+				q.From = append(q.From, s)
+				continue
+			}
+			if err := p.expect("ON"); err != nil {
+				return err
+			}
+			if s.On, err = p.conditions(); err != nil {
+				return err
+			}
+			q.From = append(q.From, s)
+		}
+		if !p.accept(",") {
+			return nil
+		}
+	}
+}
+
+// table takes the name of a table, and what a query calls it.
+func (p *parser) table(others []Source) (Source, error) {
+	s := Source{At: p.now().from}
+	var err error
+	if s.Table, s.Alias, err = p.tableName(); err != nil {
+		return s, err
+	}
+	named, err := p.alias()
+	if named {
+		s.Alias, err = p.name("a name")
+	}
+	if err != nil {
+		return s, err
+	}
+	if slices.ContainsFunc(others, func(o Source) bool { return o.Alias == s.Alias }) {
+		return s, p.errorAt(s.At, "write "+s.Table+" AS another name", "two tables are called %s", s.Alias)
+	}
+	return s, nil
+}
+
+// conditions takes a condition, as the parts that AND joins.
+func (p *parser) conditions() ([]Expr, error) {
+	x, err := p.expression()
+	if err != nil {
+		return nil, err
+	}
+	return conjuncts(x, nil), nil
+}
+
+func conjuncts(x Expr, to []Expr) []Expr {
+	if b, ok := x.(*Binary); ok && b.Op == "AND" {
+		return conjuncts(b.Y, conjuncts(b.X, to))
+	}
+	return append(to, x)
+}

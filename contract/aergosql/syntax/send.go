@@ -1,0 +1,125 @@
+package syntax
+
+import (
+	"strings"
+
+	"aergo/contract/lang"
+)
+
+// Links is the built-in contract that sends messages.
+const Links = "aergo.links"
+
+// send takes what follows SEND, and returns the call of Links that it stands for.
+func (p *parser) send() (*Call, error) {
+	args, err := p.addressee()
+	if err != nil {
+		return nil, err
+	}
+	terms, err := p.terms()
+	if err != nil {
+		return nil, err
+	}
+	c := &Call{Contract: Links, Name: "send", Args: append(args, terms...)}
+
+	handlers := map[string]Expr{}
+	for p.accept("ON") {
+		at := p.now().from
+		outcome, ok := p.oneOf("ANSWER", "REFUSAL", "TIMEOUT")
+		switch {
+		case !ok:
+			return nil, p.wrong("ANSWER, REFUSAL or TIMEOUT")
+		case handlers[outcome] != nil:
+			return nil, p.errorAt(at, "", "ON %s stands twice", outcome)
+		}
+
+		h, err := p.invocation()
+		if err != nil {
+			return nil, err
+		}
+		c.Handlers = append(c.Handlers, h)
+		handlers[outcome] = &List{Elements: append([]Expr{textOf(h.Name)}, h.Args...)}
+	}
+
+	for _, outcome := range [...]string{"ANSWER", "REFUSAL", "TIMEOUT"} {
+		if handlers[outcome] == nil {
+			handlers[outcome] = &Literal{}
+		}
+		c.Args = append(c.Args, handlers[outcome])
+	}
+	return c, nil
+}
+
+// addressee takes LINK.CONTRACT.FUNCTION(...), and returns these four.
+func (p *parser) addressee() (parts []Expr, err error) {
+	for _, what := range [...]string{"a link", "a contract"} {
+		first := p.now()
+		name, err := p.name(what)
+		if err != nil {
+			return nil, err
+		}
+		if !p.accept(".") {
+			return nil, p.errorAt(p.now().from, "write SEND LINK.CONTRACT.FUNCTION(...) WITHIN 100 BLOCKS;", "a message names a link, a contract and a function")
+		}
+
+		if slot := p.find(name); slot >= 0 && first.kind == tokenWord {
+			parts = append(parts, &Variable{Slot: slot, Name: name, At: first.from})
+		} else {
+			parts = append(parts, textOf(name))
+		}
+	}
+
+	function, err := p.invocation()
+	if err != nil {
+		return nil, err
+	}
+	return append(parts, textOf(function.Name), &List{Elements: function.Args}), nil
+}
+
+// terms takes WITHIN, IN ORDER and FEE, and returns the number, its unit, whether there is an order, and the
+// fee.
+func (p *parser) terms() ([]Expr, error) {
+	if !p.accept("WITHIN") {
+		return nil, p.errorAt(p.now().from, "add WITHIN 100 BLOCKS, or WITHIN 10 MINUTES", "a message needs a deadline")
+	}
+	within, err := p.expression()
+	if err != nil {
+		return nil, err
+	}
+	unit, ok := p.oneOf("BLOCKS", "SECONDS", "MINUTES", "HOURS", "DAYS", "BLOCK", "SECOND", "MINUTE", "HOUR", "DAY")
+	if !ok {
+		return nil, p.wrong("BLOCKS, SECONDS, MINUTES, HOURS or DAYS")
+	}
+	unit = strings.ToLower(strings.TrimSuffix(unit, "S")) + "s"
+
+	inOrder := &Literal{Value: lang.OfBool(p.accept("IN", "ORDER"))}
+	var fee Expr = &Literal{Value: lang.OfInt(0)}
+	if p.accept("FEE") {
+		fee, err = p.expression()
+	}
+	return []Expr{within, textOf(unit), inOrder, fee}, err
+}
+
+// invocation takes the name of a function and its arguments.
+func (p *parser) invocation() (c *Call, err error) {
+	c = &Call{Place: p.place()}
+	if c.Name, err = p.name("a function"); err != nil {
+		return nil, err
+	}
+	if err := p.expect("("); err != nil {
+		return nil, err
+	}
+	c.Args, err = p.list()
+	return c, err
+}
+
+// oneOf takes one of some words.
+func (p *parser) oneOf(words ...string) (string, bool) {
+	for _, w := range words {
+		if p.accept(w) {
+			return w, true
+		}
+	}
+	return "", false
+}
+
+func textOf(s string) Expr { return &Literal{Value: lang.OfText(s)} }

@@ -1,0 +1,216 @@
+package syntax
+
+import (
+	"errors"
+	"slices"
+
+	"aergo/contract/lang"
+)
+
+// ParseTable reads what stands behind CREATE TABLE. The error is an *lang.Error.
+func ParseTable(text string) (*lang.Table, error) {
+	p, err := newParser(text, First)
+	if err != nil {
+		return nil, err
+	}
+	p.isTable = true
+	t, err := p.definition()
+	if err == nil && p.now().kind != tokenEnd {
+		err = p.wrong("the end of the table")
+	}
+	return t, err
+}
+
+// definition takes what follows CREATE TABLE.
+func (p *parser) definition() (*lang.Table, error) {
+	t := &lang.Table{}
+	at := p.now().from
+	var err error
+	if t.Name, err = p.name("a table"); err != nil {
+		return nil, err
+	}
+	if err := p.expect("("); err != nil {
+		return nil, err
+	}
+	for {
+		if err := p.part(t); err != nil {
+			return nil, err
+		}
+		if !p.accept(",") {
+			break
+		}
+	}
+	if err := p.expect(")"); err != nil {
+		return nil, err
+	}
+	t.Closed = p.accept("CLOSED")
+	if len(t.Key) == 0 {
+		return nil, p.errorAt(at, "write PRIMARY KEY behind a column, or PRIMARY KEY (...)", "table %s has no key", t.Name)
+	}
+	named := append(slices.Clone(t.Key), columnsOf(t.Rules)...)
+	for _, name := range named {
+		if !slices.ContainsFunc(t.Columns, func(c lang.Column) bool { return c.Name == name }) {
+			return nil, p.errorAt(at, "", "table %s has no column %s", t.Name, name)
+		}
+	}
+
+	looking := slices.DeleteFunc(slices.Clone(t.Rules), func(r lang.Rule) bool { return r.Kind == lang.RuleRequired || r.Kind == lang.RuleDefault })
+	for _, name := range append(columnsOf(looking), t.Key...) {
+		if t.Columns[t.Place(name)].Type == "file" {
+			return nil, p.errorAt(at, "write a column of BYTES for file_hash(...) beside it", "column %s holds files, which no key or rule but NOT NULL looks at", name)
+		}
+	}
+	return t, nil
+}
+
+func columnsOf(rules []lang.Rule) (names []string) {
+	for _, r := range rules {
+		names = append(names, r.Columns...)
+		if r.Kind == lang.RuleCheck {
+			if c, err := ParseCondition(r.Check); err == nil {
+				names = append(names, c.Columns()...)
+			}
+		}
+	}
+	return names
+}
+
+// part takes a column of a table, or a rule of it.
+func (p *parser) part(t *lang.Table) error {
+	name := ""
+	if p.accept("CONSTRAINT") {
+		var err error
+		if name, err = p.name("a name"); err != nil {
+			return err
+		}
+	}
+	from := p.now().from
+	switch {
+	case p.accept("PRIMARY", "KEY"):
+		columns, err := p.names()
+		if err == nil && len(t.Key) > 0 {
+			err = p.errorAt(from, "", "the table has two keys")
+		}
+		t.Key = columns
+		return err
+	case p.now().is("UNIQUE") && p.soon(1).is("("):
+		p.take()
+		columns, err := p.names()
+		t.Rules = append(t.Rules, lang.Rule{Kind: lang.RuleUnique, Name: name, Columns: columns})
+		return err
+	case p.accept("FOREIGN", "KEY"):
+		columns, err := p.names()
+		if err != nil {
+			return err
+		}
+		if err := p.expect("REFERENCES"); err != nil {
+			return err
+		}
+		return p.references(t, name, columns)
+	case p.now().is("CHECK") && p.soon(1).is("("):
+		return p.check(t, name)
+	case name != "":
+		return p.wrong("a rule")
+	}
+	return p.column(t)
+}
+
+func (p *parser) column(t *lang.Table) error {
+	at := p.now().from
+	c := lang.Column{}
+	var err error
+	if c.Name, err = p.name("a column"); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(t.Columns, func(o lang.Column) bool { return o.Name == c.Name }) {
+		return p.errorAt(at, "", "column %s stands twice", c.Name)
+	}
+	typ, size, err := p.typeName()
+	if err != nil {
+		return err
+	}
+	if c.Type = typ; size != nil {
+		c.Digits = size.Scale
+	}
+	t.Columns = append(t.Columns, c)
+	if size != nil {
+		t.Rules = append(t.Rules, lang.Rule{Kind: lang.RuleCheck, Check: size.rule(c.Name)})
+	}
+	own := []string{c.Name}
+	for err == nil {
+		name := ""
+		if p.accept("CONSTRAINT") {
+			if name, err = p.name("a name"); err != nil {
+				return err
+			}
+		}
+		switch {
+		case p.accept("PRIMARY", "KEY"):
+			if len(t.Key) > 0 {
+				return p.errorAt(at, "write PRIMARY KEY (...) for a key of several columns", "the table has two keys")
+			}
+			t.Key = own
+		case p.accept("NOT", "NULL"):
+			t.Rules = append(t.Rules, lang.Rule{Kind: lang.RuleRequired, Name: name, Columns: own})
+		case p.accept("UNIQUE"):
+			t.Rules = append(t.Rules, lang.Rule{Kind: lang.RuleUnique, Name: name, Columns: own})
+		case p.accept("REFERENCES"):
+			err = p.references(t, name, own)
+		case p.now().is("CHECK"):
+			err = p.check(t, name)
+		case p.accept("DEFAULT"):
+			err = p.defaults(t, own)
+		case p.accept("NULL"):
+		case name != "":
+			return p.wrong("a rule")
+		default:
+			return nil
+		}
+	}
+	return err
+}
+
+func (p *parser) defaults(t *lang.Table, own []string) error {
+	at := p.now().from
+	x, err := p.prefixed()
+	l, ok := x.(*Literal)
+	if err != nil || !ok {
+		return p.errorAt(at, "an INSERT says what is computed", "a default is a number, a text, true, false or NULL")
+	}
+	t.Rules = append(t.Rules, lang.Rule{Kind: lang.RuleDefault, Columns: own, Default: l.Value})
+	return nil
+}
+
+func (p *parser) references(t *lang.Table, name string, columns []string) error {
+	r := lang.Rule{Kind: lang.RuleReferences, Name: name, Columns: columns}
+	var err error
+	if r.Table, _, err = p.tableName(); err != nil {
+		return err
+	}
+	if p.now().is("(") {
+		if r.Key, err = p.names(); err != nil {
+			return err
+		}
+	}
+	t.Rules = append(t.Rules, r)
+	return nil
+}
+
+func (p *parser) check(t *lang.Table, name string) error {
+	p.take()
+	if err := p.expect("("); err != nil {
+		return err
+	}
+	from := p.now().from
+	if _, err := p.expression(); err != nil {
+		return err
+	}
+	text := oneLine(p.source[from:p.tokens[p.at-1].to])
+	if _, err := ParseCondition(text); err != nil {
+		wrong := &lang.Error{}
+		errors.As(err, &wrong)
+		return p.errorAt(from, "", "the check cannot hold for rows: %s", wrong.Message)
+	}
+	t.Rules = append(t.Rules, lang.Rule{Kind: lang.RuleCheck, Name: name, Check: text})
+	return p.expect(")")
+}

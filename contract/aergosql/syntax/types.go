@@ -1,0 +1,89 @@
+package syntax
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract/lang"
+)
+
+// types are the names of each type, of which the last is its own.
+var types = [...][]string{
+	{"varchar", "char", "character", "nvarchar", "nchar", "clob", "string", "date", "time", "datetime", "timestamp", "uuid", "text"},
+	{"int", "bigint", "smallint", "tinyint", "mediumint", "int2", "int4", "int8", "integer"},
+	{"numeric", "number", "money", "real", "float", "double", "float4", "float8", "decimal"},
+	{"boolean", "bool"}, {"blob", "bytea", "binary", "varbinary", "bytes"}, {"json", "list"}, {"any"}, {"file"},
+}
+
+// Size is how many digits a DECIMAL(digits, scale) has, and how many of them behind the point.
+type Size struct{ Digits, Scale int }
+
+const maxSize = 100 // digits
+
+// Bound returns the smallest number that has more digits before the point.
+func (s *Size) Bound() string { return "1" + strings.Repeat("0", s.Digits-s.Scale) }
+
+// rule returns what the rows of a table keep to that has a column of a size. Nothing is rounded there:
+// whoever computes an amount says what becomes of the rest.
+func (s *Size) rule(column string) string {
+	c := QuoteName(column)
+	return fmt.Sprintf("round(%s, %d) = %s AND abs(%s) < %s", c, s.Scale, c, c, s.Bound())
+}
+
+// typeName takes a type. Of decimals it returns the size, if it has one; how many letters a text has is
+// passed over.
+func (p *parser) typeName() (string, *Size, error) {
+	t := p.now()
+	i := slices.IndexFunc(types[:], func(names []string) bool { return slices.Contains(names, strings.ToLower(t.text)) })
+	switch isType := t.kind == tokenWord && i >= 0; {
+	case p.edition == First && (!isType || t.is("FILE")):
+		return "", nil, p.wrong("a type (text, integer, decimal, bool, bytes, list or any)")
+	case !isType:
+		return "", nil, p.wrong("a type (text, integer, decimal, bool, bytes, list, file or any)")
+	}
+	p.take()
+	if !p.accept("PRECISION") {
+		p.accept("VARYING")
+	}
+	typ := types[i][len(types[i])-1]
+	if !p.accept("(") {
+		return typ, nil, nil
+	}
+	list, err := p.list()
+	if err != nil || typ != "decimal" || !slices.Contains([]string{"decimal", "numeric", "number"}, strings.ToLower(t.text)) {
+		return typ, nil, err
+	}
+	s := &Size{}
+	sound := len(list) == 1 || len(list) == 2
+	for i, to := range []*int{&s.Digits, &s.Scale}[:min(len(list), 2)] {
+		l, ok := list[i].(*Literal)
+		if ok {
+			*to, ok = l.Value.Int(1-i, maxSize)
+		}
+		sound = sound && ok
+	}
+	if !sound || s.Scale > s.Digits {
+		return "", nil, p.errorAt(t.from, "write DECIMAL(12, 2) for twelve digits, two of them behind the point", "that is no size of a number")
+	}
+	return typ, s, nil
+}
+
+// KindOf returns the kind of the values of a type, and false if it has values of any kind.
+func KindOf(typ string) (lang.Kind, bool) {
+	switch typ {
+	case "text":
+		return lang.Text, true
+	case "integer", "decimal":
+		return lang.Number, true
+	case "bool":
+		return lang.Bool, true
+	case "bytes":
+		return lang.Bytes, true
+	case "list":
+		return lang.List, true
+	case "file":
+		return lang.File, true
+	}
+	return lang.Unknown, false
+}

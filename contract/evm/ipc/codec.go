@@ -1,0 +1,198 @@
+package ipc
+
+import (
+	"bufio"
+	"encoding/binary"
+	"errors"
+	"io"
+)
+
+// kind begins a frame.
+type kind byte
+
+const (
+	kindJob    kind = iota + 1 // from the host, also in place of the answer to kindCall
+	kindAnswer                 // from the host
+	kindAbort                  // from the host, in place of an answer: the job ends without a result
+	kindResult                 // this and the following are from the machine
+	kindAdmit
+	kindAccount
+	kindCode
+	kindSlot
+	kindCall
+	kindUndo
+)
+
+var errGarbled = errors.New("a message is garbled")
+
+// line carries frames: a kind, the length of the rest in four bytes, and the fields of a message.
+type line struct {
+	in  *bufio.Reader
+	out io.Writer
+
+	room [1024]byte // for a frame that is sent, if that is enough
+}
+
+func lineOf(in io.Reader, out io.Writer) line {
+	in, out = direct(in, out)
+	return line{in: bufio.NewReader(in), out: out}
+}
+
+const headBytes = 5
+
+// send writes a frame in one piece. Each of the fields is one that codec.all takes.
+func (l *line) send(k kind, fields ...any) error {
+	c := codec{data: l.room[:headBytes]}
+	c.all(fields...)
+
+	c.data[0] = byte(k)
+	binary.BigEndian.PutUint32(c.data[1:], uint32(len(c.data)-headBytes))
+	_, err := l.out.Write(c.data)
+	return err
+}
+
+// frame is a message that has come.
+type frame struct {
+	kind kind
+	data []byte
+}
+
+func (l *line) receive() (frame, error) {
+	var head [headBytes]byte
+	if _, err := io.ReadFull(l.in, head[:]); err != nil {
+		return frame{}, err
+	}
+	f := frame{kind(head[0]), make([]byte, binary.BigEndian.Uint32(head[1:]))}
+	_, err := io.ReadFull(l.in, f.data)
+	return f, err
+}
+
+// read fills the fields, which may keep the frame's bytes.
+func (f frame) read(fields ...any) error {
+	c := codec{data: f.data, isReading: true}
+	if c.all(fields...); c.isShort || len(c.data) != 0 {
+		return errGarbled
+	}
+	return nil
+}
+
+// codec writes fields, or reads them: so each message lists its fields once.
+type codec struct {
+	data               []byte // what is written, or is left to read
+	isReading, isShort bool
+}
+
+// all takes pointers to fields and messages.
+func (c *codec) all(fields ...any) {
+	for _, field := range fields {
+		switch f := field.(type) {
+		case *Address:
+			c.fixed(f[:])
+		case *Word:
+			c.fixed(f[:])
+		case *uint64:
+			c.number(f)
+		case *bool:
+			c.flag(f)
+		case *[]byte:
+			c.bytes(f)
+		case *string:
+			b := []byte(*f)
+			c.bytes(&b)
+			*f = string(b)
+		default:
+			c.message(field)
+		}
+	}
+}
+
+func (c *codec) message(message any) {
+	switch m := message.(type) {
+	case *Job:
+		c.all(&m.Fork, &m.ID, &m.GasLimit, &m.HasFees, &m.BaseFee, &m.Coinbase, &m.Number, &m.Seconds, &m.Parent)
+		c.all(&m.Signed, &m.Route, &m.Value, &m.Gas, &m.Data, &m.IsCall, &m.Salt, &m.IsInner)
+		list(c, &m.Transient)
+	case *Route:
+		c.all(&m.Sender, &m.To, &m.Creates)
+	case *Admission:
+		c.all(&m.Route, &m.Gas, &m.Nonce)
+	case *Account:
+		c.all(&m.Balance, &m.Nonce, &m.CodeHash)
+	case *Changes:
+		list(c, &m.Accounts)
+		list(c, &m.Slots)
+		list(c, &m.Logs)
+	case *Changed:
+		c.all(&m.Address, &m.Account, &m.Code, &m.IsDestroyed)
+	case *Slot:
+		c.all(&m.Address, &m.Key, &m.Value)
+	case *Log:
+		c.all(&m.Address, &m.Data)
+		list(c, &m.Topics)
+	case *Outcall:
+		c.all(&m.Changes, &m.Caller, &m.Input, &m.Gas)
+		list(c, &m.Transient)
+	case *Returned:
+		c.all(&m.Failure, &m.Output, &m.Gas)
+	case *Result:
+		c.all(&m.Refusal, &m.Returned, &m.Refund, &m.Created, &m.Changes)
+	default:
+		panic("pipe: a field of an unknown type")
+	}
+}
+
+func list[T any](c *codec, elements *[]T) {
+	n := c.length(len(*elements))
+	if c.isReading && n > 0 {
+		*elements = make([]T, n)
+	}
+	for i := range n {
+		c.all(&(*elements)[i])
+	}
+}
+
+// length writes n, or reads a count of things that each take a byte at least.
+func (c *codec) length(n int) int {
+	u := uint64(n)
+	if c.number(&u); c.isReading && u > uint64(len(c.data)) {
+		c.isShort = true
+		return 0
+	}
+	return int(u)
+}
+
+func (c *codec) bytes(b *[]byte) {
+	n := c.length(len(*b))
+	if !c.isReading {
+		c.data = append(c.data, *b...)
+	} else if n > 0 {
+		*b, c.data = c.data[:n:n], c.data[n:]
+	}
+}
+
+func (c *codec) fixed(b []byte) {
+	if !c.isReading {
+		c.data = append(c.data, b...)
+		return
+	}
+	n := copy(b, c.data)
+	c.data, c.isShort = c.data[n:], c.isShort || n < len(b)
+}
+
+func (c *codec) number(u *uint64) {
+	if !c.isReading {
+		c.data = binary.AppendUvarint(c.data, *u)
+		return
+	}
+	v, n := binary.Uvarint(c.data)
+	*u, c.data, c.isShort = v, c.data[max(n, 0):], c.isShort || n <= 0
+}
+
+func (c *codec) flag(b *bool) {
+	var u uint64
+	if *b {
+		u = 1
+	}
+	c.number(&u)
+	*b = u != 0
+}

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package ipc
+
+import "io"
+
+func direct(in io.Reader, out io.Writer) (io.Reader, io.Writer) { return in, out }

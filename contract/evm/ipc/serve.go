@@ -1,0 +1,98 @@
+package ipc
+
+import (
+	"errors"
+	"io"
+)
+
+// errAborted ends a job whose host has failed, or has refused it.
+var errAborted = errors.New("the host has ended the job")
+
+// Serve runs the jobs that come in, until there are no more. run has to return the errors of its host. It is
+// called again while it waits for Host.Call if the called contract calls back.
+func Serve(in io.Reader, out io.Writer, run func(*Job, Host) (*Result, error)) error {
+	if _, err := io.WriteString(out, greeting); err != nil {
+		return err
+	}
+
+	h := &remote{line: lineOf(in, out), run: run}
+	_, err := h.await()
+	switch {
+	case err == nil:
+		return errGarbled
+	case errors.Is(err, io.EOF):
+		return nil
+	}
+	return err
+}
+
+// remote is the host at the other end of a line.
+type remote struct {
+	line
+	run func(*Job, Host) (*Result, error)
+}
+
+// await runs jobs until something else comes.
+func (h *remote) await() (frame, error) {
+	for {
+		f, err := h.receive()
+		if err != nil || f.kind != kindJob {
+			return f, err
+		}
+
+		var job Job
+		if err := f.read(&job); err != nil {
+			return f, err
+		}
+		result, err := h.run(&job, h)
+		if err == nil {
+			err = h.send(kindResult, result)
+		}
+		if err != nil && !errors.Is(err, errAborted) {
+			return f, err
+		}
+	}
+}
+
+// ask sends a question, and reads the answer into the fields.
+func (h *remote) ask(k kind, question []any, answer ...any) error {
+	if err := h.send(k, question...); err != nil {
+		return err
+	}
+
+	f, err := h.await()
+	switch {
+	case err != nil:
+		return err
+	case f.kind == kindAbort:
+		return errAborted
+	}
+	return f.read(answer...)
+}
+
+func (h *remote) Admit(m *Admission) (both [2]Account, err error) {
+	err = h.ask(kindAdmit, []any{m}, &both[0], &both[1])
+	return both, err
+}
+
+func (h *remote) Account(a Address) (account Account, err error) {
+	err = h.ask(kindAccount, []any{&a}, &account)
+	return account, err
+}
+
+func (h *remote) Code(hash Word) (code []byte, err error) {
+	err = h.ask(kindCode, []any{&hash}, &code)
+	return code, err
+}
+
+func (h *remote) Slot(a Address, key Word) (value Word, err error) {
+	err = h.ask(kindSlot, []any{&a, &key}, &value)
+	return value, err
+}
+
+func (h *remote) Call(c *Outcall) (r Returned, err error) {
+	err = h.ask(kindCall, []any{c}, &r)
+	return r, err
+}
+
+func (h *remote) Undo() error { return h.ask(kindUndo, nil) }

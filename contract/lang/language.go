@@ -1,0 +1,152 @@
+package lang
+
+import (
+	"crypto/sha256"
+	"slices"
+)
+
+// Language compiles contracts. Whether a source compiles is part of what blocks mean; the words of the error
+// are not.
+type Language interface {
+	// Recognizes says whether a source is meant to be in the language, sound or not.
+	Recognizes(source string) bool
+	// Compile compiles a source. The error is an *Error.
+	Compile(source string) (Program, error)
+}
+
+// Packer is a Language whose sources are no texts, and too large for a row as they are.
+type Packer interface {
+	// Pack returns a source as its row has it. The error is an *Error.
+	Pack(source string) ([]byte, error)
+	// Unpack returns the source that a row has, and false if it has none. That is part of what blocks mean.
+	Unpack(packed []byte) (string, bool)
+}
+
+// Program is a compiled source. It is immutable, and safe for concurrent use.
+type Program interface {
+	// Describe returns what the program offers. The caller must not change it.
+	Describe() *Interface
+	// Run runs one of its functions, and returns its answer and the steps that it took. It is a pure function
+	// of the invocation and of what the ledger says. The error is a *Refusal if the call does nothing, and
+	// else what the ledger has failed with.
+	Run(l Ledger, in Invocation) (answer Value, steps int, err error)
+}
+
+// Named is a Program whose source names no tables: they are named after its contract.
+type Named interface {
+	// As returns the program as that of a contract.
+	As(contract string) Program
+}
+
+// Foreseer is a Program that can tell what a call touches before it runs. Of other programs that is found by
+// running.
+type Foreseer interface {
+	// Foresee calls the ledger's methods for all that a function may read and write, whatever rows there are.
+	// An error that is a *Refusal says that the call does no more than that. It returns false if it cannot
+	// tell within the steps.
+	Foresee(l Ledger, in Invocation) (known bool, steps int, err error)
+}
+
+// Inspector is a Program that can tell, without running, what its author probably has not meant.
+type Inspector interface {
+	// Inspect returns warnings, in the order of the source. They are for people, and may change from release
+	// to release.
+	Inspect() []Warning
+}
+
+// Warning is something in a source that compiles, and is probably wrong.
+type Warning struct {
+	Kind         string // a short name for programs, such as unreachable
+	Line, Column int    // from 1
+	Message      string
+	Help         string // what to write instead; may be empty
+}
+
+// Invocation is a function with what it is run with.
+type Invocation struct {
+	Function *Function
+	Args     []Value
+	Steps    int // that it may take
+	Depth    int // how many contracts wait for it
+	// Edition is the block's edition. It may change what is foreseen, but never the result of a run.
+	Edition uint64
+}
+
+// Bounds of the steps of a call.
+const (
+	DefaultSteps  = 1_000_000 // where nobody has stated a limit
+	MaxSteps      = 100_000_000
+	ForeseenSteps = 20_000 // that are spent to ask what it touches
+)
+
+// TooManySteps begins the words about a call that takes more steps than it may.
+const TooManySteps = "the call takes more than"
+
+// Interface is what a program offers.
+type Interface struct {
+	Comment   string   // of its author, about all of it
+	Tables    []*Table // that it makes
+	Functions []*Function
+}
+
+// Describe returns i, for programs that embed it.
+func (i *Interface) Describe() *Interface { return i }
+
+// Function returns a function by its name, nil if there is none.
+func (i *Interface) Function(name string) *Function {
+	at := slices.IndexFunc(i.Functions, func(f *Function) bool { return f.Name == name })
+	if at < 0 {
+		return nil
+	}
+	return i.Functions[at]
+}
+
+// Function is a function of a program.
+type Function struct {
+	Name       string
+	Comment    string // of its author
+	Parameters []Column
+	Returns    string // the type of its answer, as Column.Type; empty if it is not declared
+	// Digest is the hash of what the function says, and of all functions of the program that it runs.
+	Digest [sha256.Size]byte
+
+	// Private says that only functions of its contract call it.
+	Private bool
+	// Reentrant says that another contract may call it while its own is running.
+	Reentrant bool
+	// Upgrade says that it runs once, when the contract is set. Until it has, the contract takes no other
+	// call.
+	Upgrade bool
+	// Version makes an upgrade run whenever the contract's last upgrade was under another version. A contract
+	// that has had none is new, and needs none.
+	Version string
+
+	// Emits are the events that it emits itself.
+	Emits []Event
+	// Writes are the tables whose rows it may change, with all functions of the program that it runs. Tells
+	// says that one of these emits an event.
+	Writes []string
+	Tells  bool
+	// Reads are the tables that those query.
+	Reads []string
+	// Calls are the functions of other contracts that those name. CallsAny says that they also call one which
+	// only running them tells.
+	Calls    []Outside
+	CallsAny bool
+
+	// Lines are the lines of the source that it may report by Ledger.Reach, ascending.
+	Lines []int
+}
+
+// Event is a kind of event that a function emits.
+type Event struct {
+	Name   string
+	Values int
+	// Names has one for each value: that of its variable or column, and else the empty text.
+	Names []string
+	// Types has one for each value, as Column.Type; any where the source does not say it outright.
+	Types []string
+}
+
+// Outside is a function of another contract.
+type Outside struct{ Contract, Function string }

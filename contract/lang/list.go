@@ -1,0 +1,79 @@
+package lang
+
+import "aergo/table/value"
+
+// OfList returns a list. It refuses one that no row could hold, for its depth or its size.
+func OfList(elements []Value) (Value, error) {
+	encoded := make([][]byte, len(elements))
+	for i, v := range elements {
+		var err error
+		if encoded[i], err = v.Append(nil); err != nil {
+			return Value{}, err
+		}
+	}
+
+	enc := value.AppendList(nil, encoded...)
+	if value.Check(enc) != nil {
+		return Value{}, noList()
+	}
+	return Value{kind: List, text: string(enc)}, nil
+}
+
+// Join returns the list of the elements of two lists. It refuses one that is too long.
+func Join(a, b Value) (Value, error) {
+	first, n := a.content()
+	second, more := b.content()
+	head := value.AppendList(nil, make([][]byte, n+more)...)
+	if len(head)+len(first)+len(second) > value.MaxBytes {
+		return Value{}, noList()
+	}
+	return Value{kind: List, text: string(head) + first + second}, nil
+}
+
+// content returns the encoded elements of a list, and how many they are.
+func (v Value) content() (encoded string, n int) {
+	size := 0
+	for enc := range value.Elements([]byte(v.text)) {
+		size, n = size+len(enc), n+1
+	}
+	return v.text[len(v.text)-size:], n
+}
+
+func noList() error {
+	return Refuse("a list has at most %d bytes, is nested at most %d deep, and holds no file", value.MaxBytes, value.MaxDepth)
+}
+
+// HasElements says whether v is a list, and not a record, which is of the same kind.
+func (v Value) HasElements() bool {
+	return v.kind == List && value.KindOf([]byte(v.text)) == value.KindList
+}
+
+// Elements calls fn for the elements of a list from a place on, which counts from 0, until it returns false.
+// It refuses a record among them.
+func (v Value) Elements(from int, fn func(Value) (more bool, err error)) error {
+	for enc := range value.Elements([]byte(v.text)) {
+		if from--; from >= 0 {
+			continue
+		}
+		if value.KindOf(enc) == value.KindRecord { // which no row could hold outside a list
+			return Refuse("a program cannot look at a record inside a list")
+		}
+		element, err := Of(enc)
+		if err != nil {
+			return err
+		}
+		if more, err := fn(element); err != nil || !more {
+			return err
+		}
+	}
+	return nil
+}
+
+// AsFile returns the hash of a file and its size in bytes, and whether v is one.
+func (v Value) AsFile() (hash string, size int64, ok bool) {
+	if v.kind != File {
+		return "", 0, false
+	}
+	ref, ok := value.AsFile([]byte(v.text))
+	return string(ref.Hash[:]), int64(ref.SizeBytes), ok
+}

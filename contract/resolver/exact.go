@@ -1,0 +1,284 @@
+package resolver
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract/aergosql"
+	"aergo/contract/lang"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Rules are written in one of two languages, of which a branch's record tells which. Both have the same
+// heads, words and answers.
+const (
+	LanguageSQLite uint64 = iota // that of SQLite, for rules from before there was another one
+	LanguageExact                // that of contracts, which package aergosql runs
+)
+
+// CompileIn returns the resolver of a source in a language. It fails with an *Error that wraps ErrProgram.
+func CompileIn(language uint64, source []byte) (*Resolver, error) {
+	switch language {
+	case LanguageSQLite:
+		return Compile(source)
+	case LanguageExact:
+	default:
+		return nil, programError(nil, "", fault(0, "its language %d is unknown to this version", language))
+	}
+	source = bytes.Clone(source)
+	if err := checkText(source); err != nil {
+		return nil, err
+	}
+	rules, err := parse(source, true)
+	if err != nil {
+		return nil, programError(source, "", err)
+	}
+	r := newResolver(source, rules)
+	for _, rule := range rules {
+		if rule.builtin != "" {
+			continue
+		}
+		if err := rule.compile(string(source)); err != nil {
+			return nil, err
+		}
+	}
+	return r, nil
+}
+
+// compile compiles the body of a rule in the language of contracts.
+func (r *Rule) compile(source string) (err error) {
+	r.formula, err = aergosql.CompileFormula(source, r.offset, r.body[len(r.body)-1].end, aergosql.Vocabulary{Knows: knows, Functions: formulaFunctions, Instead: instead})
+	at := &lang.Error{}
+	if errors.As(err, &at) {
+		return &Error{Line: at.Line, Column: at.Column, Rule: r.target, Err: ErrProgram, Detail: at.Message, Help: at.Help}
+	}
+	if err != nil {
+		return err
+	}
+	if r.formula.Divides() {
+		e := programError([]byte(source), r.target, fault(r.offset, "a quotient has six digits more than what is divided: the rule has to say how many it wants"))
+		e.Help = "write round(ours / 2), round(ours / 2, 2) or floor(ours / 2)"
+		return e
+	}
+	for _, n := range r.formula.Names() {
+		of, column := n.Of, n.Name
+		if of == "" {
+			of, column = n.Name, ""
+		}
+		o, _ := originOf(of)
+		if r.broken && o == fromBase {
+			e := programError([]byte(source), r.target, fault(r.offset, "there is no base: ours is the row as it is, and theirs as it would be"))
+			e.Help = "write ours"
+			return e
+		}
+		if o > fromTheirs {
+			column = strings.ToLower(column)
+		} else if column != "" && !slices.Contains(r.columns, column) {
+			r.columns = append(r.columns, column)
+		}
+		r.refs = append(r.refs, ref{origin: o, column: column})
+	}
+	slices.Sort(r.columns)
+	return nil
+}
+
+// knows says whether a rule may look at a value of a name.
+func knows(n aergosql.FormulaName) (help string, ok bool) {
+	if n.Of == "" {
+		o, known := originOf(n.Name)
+		return "of a row it is ours." + n.Name + ", theirs." + n.Name + " or base." + n.Name, known && o <= fromTheirs
+	}
+	o, known := originOf(n.Of)
+	if !known {
+		return "there are ours, theirs and base, author, tx and cell", false
+	}
+	return originNames[o] + " has " + strings.Join(originColumns[o], ", "), o <= fromTheirs || slices.Contains(originColumns[o], strings.ToLower(n.Name))
+}
+
+// formulaFunctions are those that rules have besides the language of contracts.
+var formulaFunctions = map[string]aergosql.FormulaFunction{
+	"exclude": {Arguments: 1, Run: func(_ any, args []lang.Value) (lang.Value, error) {
+		return lang.Value{}, reasoned(args[0], ending{excluded: true})
+	}},
+	"fail": {Arguments: 1, Run: func(_ any, args []lang.Value) (lang.Value, error) {
+		return lang.Value{}, reasoned(args[0], ending{err: ErrFailed})
+	}},
+	"set_null": {Run: func(any, []lang.Value) (lang.Value, error) {
+		return lang.Value{}, &ending{value: value.AppendNull(nil)}
+	}},
+	"unset": {Run: func(any, []lang.Value) (lang.Value, error) {
+		return lang.Value{}, &ending{value: value.AppendAbsent(nil)}
+	}},
+	"has_role": {Arguments: 1, Run: func(given any, args []lang.Value) (lang.Value, error) {
+		role, ok := args[0].AsText()
+		c, known := given.(*Case)
+		return lang.OfBool(ok && known && slices.Contains(c.Author.Roles, role)), nil
+	}},
+}
+
+const insteadOfLists = "the word union merges lists: on stock.tags: union;"
+
+// instead says what to write in place of functions of SQLite.
+var instead = map[string]string{
+	"json": insteadOfLists, "json_array": insteadOfLists, "json_array_length": "write length(ours)", "json_extract": insteadOfLists,
+	"json_group_array": insteadOfLists, "json_each": insteadOfLists, "json_object": insteadOfLists, "json_group_object": insteadOfLists,
+	"json_quote": insteadOfLists, "json_type": insteadOfLists, "json_valid": insteadOfLists,
+	"concat": "write ours || theirs", "concat_ws": "write ours || ', ' || theirs", "group_concat": "write ours || theirs", "string_agg": "write ours || theirs",
+	"typeof": "values of a column are of one type", "quote": "write CAST(ours AS text)", "substring": "write substr(...)",
+	"octet_length": "write length(...)", "hex": "", "unicode": "",
+}
+
+// Error makes an ending an error, as which it leaves an expression.
+func (e *ending) Error() string { return e.reason }
+
+// reasoned returns an ending with its reason, or that there is none.
+func reasoned(v lang.Value, e ending) error {
+	reason, ok := v.AsText()
+	switch {
+	case !ok || v.Kind() != lang.Text || reason == "":
+		return &ending{err: ErrAnswer, reason: "a reason is a text, and not empty"}
+	case len(reason) > maxReasonBytes:
+		return &ending{err: ErrSize, reason: fmt.Sprintf("a reason of %d bytes, more than %d", len(reason), maxReasonBytes)}
+	}
+	e.reason = reason
+	return &e
+}
+
+// answer runs a rule in the language of contracts.
+func (s *Session) answer(rule *Rule, c *Case) (Answer, error) {
+	rows := [...][]byte{fromBase: c.Base, fromOurs: c.Ours, fromTheirs: c.Theirs}
+	var sides [3][]byte // ours, theirs, base, as answerOf has them
+	for i, o := range [...]origin{fromOurs, fromTheirs, fromBase} {
+		sides[i], _ = table.Lookup(rows[o], c.Field)
+	}
+	s.values = s.values[:0]
+	for _, r := range rule.refs {
+		var enc []byte
+		switch {
+		case r.origin > fromTheirs:
+			s.values = append(s.values, circumstance(c, r))
+			continue
+		case r.column == "":
+			enc = sides[[...]int{fromBase: 2, fromOurs: 0, fromTheirs: 1}[r.origin]]
+		default:
+			if field, ok := c.fieldOf(r.column); ok {
+				enc, _ = table.Lookup(rows[r.origin], field)
+			}
+		}
+		v, err := seenOf(enc)
+		if err != nil {
+			return Answer{}, s.resolver.errorAt(rule, rule.offset, ErrRun, "%s: %v", r, err)
+		}
+		s.values = append(s.values, v)
+	}
+	v, steps, err := rule.formula.Run(s.values, c, MaxSteps)
+	fail := func(kind error, detail string, args ...any) (Answer, error) {
+		e := s.resolver.errorAt(rule, rule.offset, kind, detail, args...)
+		e.Steps = steps
+		return Answer{}, e
+	}
+	end := &ending{}
+	_ = errors.As(err, &end)
+	switch {
+	case steps > MaxSteps:
+		return fail(ErrSteps, "more than the %d steps that the case has", MaxSteps)
+	case end.err != nil:
+		return fail(end.err, "%s", end.reason)
+	case end.excluded:
+		return Answer{Kind: AnswerExclude, Reason: end.reason, Steps: steps}, nil
+	case end.value != nil:
+		return Answer{Value: end.value, Steps: steps}, nil
+	case err != nil:
+		return fail(ErrRun, "%v", err)
+	}
+	enc, err := encodedAnswer(v, sides)
+	if err != nil {
+		return fail(ErrAnswer, "%v", err)
+	}
+	return Answer{Value: enc, Steps: steps}, nil
+}
+
+// seenOf returns an encoded value as a rule sees it. One that is stored by itself for its length is a text
+// that says which it is: a rule can choose it, and does not read it.
+func seenOf(enc []byte) (lang.Value, error) {
+	switch {
+	case len(enc) == 0:
+		return lang.Value{}, nil
+	case value.KindOf(enc) == value.KindLong:
+		return lang.OfText(string(value.AppendJSON(nil, enc))), nil
+	}
+	return lang.Of(enc)
+}
+
+// circumstance returns what a rule looks at besides the rows.
+func circumstance(c *Case, r ref) lang.Value {
+	list := func(texts []string) lang.Value {
+		elements := make([][]byte, len(texts))
+		for i, t := range texts {
+			elements[i] = value.AppendText(nil, t)
+		}
+		return lang.OfText(string(value.AppendJSON(nil, value.AppendList(nil, elements...))))
+	}
+	switch r.String() {
+	case "author.name":
+		return lang.OfText(c.Author.Name)
+	case "author.key":
+		return lang.OfText(c.Author.Key)
+	case "author.roles":
+		return list(c.Author.Roles)
+	case "cell.table_name":
+		return lang.OfText(c.Table)
+	case "cell.row_key":
+		return list(c.Key)
+	case "cell.field":
+		return lang.OfText(c.Schema.Names(c.Field)[0])
+	}
+	return lang.OfInt(c.TimeMillis)
+}
+
+// encodedAnswer returns the value that an answer stands for in a cell: what one of ours, theirs and base is,
+// or what fits beside the first of these that is there. The error says why it is not a valid answer.
+func encodedAnswer(v lang.Value, sides [3][]byte) ([]byte, error) {
+	if v.Kind() == lang.Null {
+		return nothing(sides)
+	}
+	enc, err := v.Append(nil)
+	if err != nil {
+		return nil, err
+	}
+	text, _ := v.AsText()
+	decimals, beside := false, value.KindNull
+	for _, side := range sides {
+		if absentOrNull(side) {
+			continue
+		}
+		if kind := value.KindOf(side); bytes.Equal(side, enc) || kind == value.KindLong && text == string(value.AppendJSON(nil, side)) {
+			return bytes.Clone(side), nil
+		}
+		decimals = decimals || value.KindOf(side) == value.KindDecimal
+		if beside == value.KindNull {
+			beside = value.NatureOf(side)
+		}
+	}
+	shown := value.AppendJSON(nil, enc)
+	if n, isNumber := value.AsNumber(enc); isNumber && (beside == value.KindInteger || beside == value.KindDecimal) {
+		if n.Scale == 0 || decimals {
+			return enc, nil
+		}
+		if whole, ok := v.Whole(); ok {
+			return whole.Append(nil)
+		}
+		return nil, fmt.Errorf("%s where all are integers: round(...) makes it one", shown)
+	}
+	switch kind := value.NatureOf(enc); {
+	case beside == value.KindNull, beside == kind:
+		return enc, nil
+	case beside == value.KindText && v.Kind() <= lang.Number:
+		return nil, fmt.Errorf("%s for a text: CAST(... AS text) makes it one", shown)
+	}
+	return nil, fmt.Errorf("%.40s where the kind is %v", shown, beside)
+}

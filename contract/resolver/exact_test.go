@@ -1,0 +1,190 @@
+package resolver
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+)
+
+// formulas writes random rules that both languages know.
+type formulas struct{ *rand.Rand }
+
+func (f formulas) one(of ...string) string { return of[f.IntN(len(of))] }
+
+func (f formulas) number(depth int) string {
+	if depth == 0 {
+		return f.one("ours", "theirs", "base", "ours.u", "theirs.u", "base.u", fmt.Sprint(f.IntN(9)), "tx.time")
+	}
+	x, y := f.number(depth-1), f.number(depth-1)
+	switch f.IntN(9) {
+	case 0:
+		return "abs(" + x + ")"
+	case 1:
+		return f.one("min", "max", "coalesce", "ifnull", "nullif", "decimal_add", "decimal_sub", "decimal_cmp", "decimal_max") + "(" + x + ", " + y + ")"
+	case 2:
+		return "iif(" + f.condition(depth-1) + ", " + x + ", " + y + ")"
+	case 3:
+		return "CASE WHEN " + f.condition(depth-1) + " THEN " + x + " ELSE " + y + " END"
+	case 4:
+		return f.one("length", "-length") + "(" + f.text(depth-1) + ")"
+	case 5:
+		return "instr(" + f.text(depth-1) + ", " + f.text(depth-1) + ")"
+	}
+	return "(" + x + f.one(" + ", " - ", " * ") + y + ")"
+}
+
+func (f formulas) text(depth int) string {
+	if depth == 0 {
+		return f.one("ours.n", "theirs.n", "base.n", "author.name", "'a'", "'Ab '", "cell.field", "cell.row_key", "author.roles")
+	}
+	x, y := f.text(depth-1), f.text(depth-1)
+	switch f.IntN(7) {
+	case 0:
+		return f.one("lower", "upper", "trim", "ltrim", "rtrim") + "(" + x + ")"
+	case 1:
+		return "replace(" + x + ", " + y + ", 'x')"
+	case 2:
+		return "substr(" + x + ", " + f.one("1", "2", "-1") + ", 2)"
+	case 3:
+		return "CAST(" + f.number(depth-1) + " AS TEXT)"
+	case 4:
+		return f.one("coalesce", "min", "max") + "(" + x + ", " + y + ")"
+	}
+	return x + " || " + y
+}
+
+func (f formulas) condition(depth int) string {
+	if depth == 0 {
+		return f.one("theirs.u > ours.u", "base IS NULL", "has_role('clerk')", "has_role('boss')", "ours = theirs", "author.name LIKE 'a%'")
+	}
+	x, y := f.number(depth-1), f.number(depth-1)
+	switch f.IntN(6) {
+	case 0:
+		return "(" + f.condition(depth-1) + f.one(" AND ", " OR ") + f.condition(depth-1) + ")"
+	case 1:
+		return "NOT " + f.condition(depth-1)
+	case 2:
+		return x + f.one(" IN (", " NOT IN (") + y + ", 3)"
+	case 3:
+		return x + " BETWEEN " + y + " AND 9"
+	case 4:
+		return f.text(depth-1) + f.one(" = ", " < ", " LIKE ", " IS ") + f.text(depth-1)
+	}
+	return x + f.one(" = ", " <> ", " < ", " >= ", " IS ", " IS NOT ") + y
+}
+
+// TestLanguagesAgree compares the answers to random cells of rules that both languages know.
+func TestLanguagesAgree(t *testing.T) {
+	f := formulas{random.New(t)}
+	side := func() string {
+		fields := []string{`"n":` + f.one(`"a"`, `"abc"`, `" Ada"`, "null"), `"u":` + f.one("1", "5", "-7", "null")}
+		if f.IntN(6) > 0 {
+			fields = append(fields, fmt.Sprintf(`"v":%d`, f.IntN(40)-10))
+		}
+		return "{" + strings.Join(fields, ",") + "}"
+	}
+	answered := 0
+	const rules = 400
+	for range rules {
+		source := []byte(f.number(3))
+		if f.IntN(3) == 0 {
+			source = fmt.Appendf(nil, "iif(%s, exclude('no: ' || %s), ours)", f.condition(2), f.text(2))
+		}
+		old, err := CompileIn(LanguageSQLite, source)
+		must.Do(t, err)
+		exact, err := CompileIn(LanguageExact, source)
+		if err != nil {
+			t.Fatalf("%s\n%v", source, err)
+		}
+		sessions := [2]*Session{old.NewSession(), exact.NewSession()}
+		for range 4 {
+			c := cell(t, side(), side(), side())
+			a, errA := sessions[0].Resolve(t.Context(), c)
+			b, errB := sessions[1].Resolve(t.Context(), c)
+			if errB != nil && errA == nil {
+				t.Fatalf("%s\n%v\nand before %s", source, errB, say(a, nil))
+			}
+			if errA != nil {
+				continue // integers of 64 bits have ended, or it is no answer
+			}
+			if answered++; say(a, nil) != say(b, nil) {
+				t.Fatalf("%s\nanswers %s, and before %s", source, say(b, nil), say(a, nil))
+			}
+		}
+		must.Do(t, sessions[0].Close())
+	}
+	if answered < 2*rules {
+		t.Errorf("only %d cases were answered", answered)
+	}
+}
+
+// TestExactAnswers has what the language of SQLite knows otherwise.
+func TestExactAnswers(t *testing.T) {
+	numbers := [3]string{`{"v":10,"left":1}`, `{"v":12,"left":5}`, `{"v":15,"left":9}`}
+	decimals := [3]string{`{"v":1.50}`, `{"v":10}`, `{"v":9.75}`}
+	lists := [3]string{`{"v":["a"]}`, `{"v":["a","b"]}`, `{"v":["c"]}`}
+	for _, test := range []struct {
+		rows         [3]string
+		source, want string
+	}{
+		{numbers, "ours.left + theirs.left", "14"},
+		{numbers, "OURS+/* the other */THEIRS -- done", "27"},
+		{numbers, "round((ours + theirs) / 2)", "14"},
+		{numbers, "(ours + theirs) * 1.0", "27"},
+		{numbers, "ours + 0.5", "line 1, column 1: on *: not an answer: 12.5 where all are integers: round(...) makes it one"},
+		{numbers, "ours = 'x'", "line 1, column 1: on *: the rule can't go on: a number cannot be compared with a text: 12 and 'x'"},
+		{numbers, "'7'", `line 1, column 1: on *: not an answer: "7" where the kind is integer`},
+		{numbers, "if(ours > 3, ours, exclude('few'))", "12"},
+		{numbers, "iif(ours < 3, ours, exclude('many'))", "exclude: many"},
+		{numbers, "exclude(7)", "line 1, column 1: on *: not an answer: a reason is a text, and not empty"},
+		{numbers, "fail('ask ' || author.key)", "line 1, column 1: on *: the rule gives up: ask 00ff"},
+		{numbers, "unset()", "unset"},
+		{numbers, "coalesce(set_null(), 3)", "null"},
+		{numbers, "9223372036854775807 + ours", "9223372036854775819"},
+		{decimals, "ours + theirs - base", "18.25"},
+		{decimals, "max(ours, theirs)", "10"},
+		{decimals, "theirs", "9.75"},
+		{lists, "iif(length(ours) > length(theirs), ours, theirs)", `["a","b"]`},
+		{[3]string{``, `{"v":3}`, `{"v":4}`}, "ours + theirs - base", "line 1, column 1: on *: not an answer: NULL, and neither side is null or missing (base may be: coalesce(base, 0) helps); to say so on purpose there are set_null() and unset()"},
+		{[3]string{`{"v":2}`, `{}`, `{"v":4}`}, "ours", "unset"},
+		{[3]string{`{"v":"x"}`, `{"v":"` + strings.Repeat("x", 3000) + `"}`, `{"v":"z"}`}, "replace(replace(ours, 'x', ours), 'x', ours)", "line 1, column 1: on *: the rule can't go on: a text is longer than 262144 bytes"},
+	} {
+		r, err := CompileIn(LanguageExact, []byte(test.source))
+		if err != nil {
+			t.Fatalf("%s: %v", test.source, err)
+		}
+		if got := say(r.NewSession().Resolve(t.Context(), cell(t, test.rows[0], test.rows[1], test.rows[2]))); got != test.want {
+			t.Errorf("%s\ngot  %s\nwant %s", test.source, got, test.want)
+		}
+	}
+}
+
+// TestUnknownRulesAreRefused has rules that the language of SQLite knows, and this one does not.
+func TestUnknownRulesAreRefused(t *testing.T) {
+	for source, want := range map[string]string{
+		"on stock.tags:\n  SELECT json_group_array(value) FROM json_each(ours)": "line 2, column 3: on stock.tags: not a resolver: a rule looks at one row, and has no SELECT (write the value itself, as ours.price; the word union merges lists)",
+		"json_array_length(ours)":            "line 1, column 1: on *: not a resolver: a rule may not use json_array_length (write length(ours))",
+		"(ours + theirs) / 2":                "line 1, column 1: on *: not a resolver: a quotient has six digits more than what is divided: the rule has to say how many it wants (write round(ours / 2), round(ours / 2, 2) or floor(ours / 2))",
+		"iif(instr(ours, 'x'), 1, 2)":        "line 1, column 1: on *: not a resolver: a condition here is true or false, and not a number or a text (compare it with something, as in instr(ours, 'x') > 0)",
+		"ours & 1":                           `line 1, column 6: on *: not a resolver: "&" has no meaning here (write AND)`,
+		"price":                              "line 1, column 1: on *: not a resolver: there is no value price here (of a row it is ours.price, theirs.price or base.price)",
+		"author.age":                         "line 1, column 1: on *: not a resolver: there is no value author.age here (author has name, key, roles)",
+		"random()":                           "line 1, column 1: on *: not a resolver: no function is called random (there are abs ceil char coalesce floor greatest ifnull iif instr least length lower ltrim max min nullif replace round rtrim sign substr trim upper)",
+		"caller()":                           "line 1, column 1: on *: not a resolver: no function is called caller (there are abs ceil char coalesce floor greatest ifnull iif instr least length lower ltrim max min nullif replace round rtrim sign substr trim upper)",
+		"on stock.a: ours;\non stock.b: 1 +": "line 2, column 16: on stock.b: not a resolver: the source ends where an expression is wanted ()",
+	} {
+		_, err := CompileIn(LanguageExact, []byte(source))
+		e := &Error{}
+		if !errors.As(err, &e) || !errors.Is(err, ErrProgram) || fmt.Sprintf("%v (%s)", e, e.Hint()) != want {
+			t.Errorf("%s\ngot  %v (%s)\nwant %s", source, err, e.Help, want)
+		}
+	}
+	if _, err := CompileIn(7, []byte("ours")); !errors.Is(err, ErrProgram) {
+		t.Errorf("a language of the future: %v", err)
+	}
+}

@@ -1,0 +1,120 @@
+package vm
+
+import (
+	"cmp"
+	"encoding/hex"
+	"fmt"
+
+	"aergo/contract/lang"
+	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// Call is a call of a contract's function. It is the payload of a transaction of kind object.TransactionCall:
+//
+//	[1, contract, function, digest, caller, time, [argument, ...]]
+//
+// where 1 is the version of this form, and contract to caller are indices of names in the chunk's dictionary,
+// digest and caller in hexadecimal digits. The transaction's cost limit bounds the call's steps.
+type Call struct {
+	Contract, Function string
+	// Digest identifies the version of the function that the caller saw.
+	Digest [32]byte
+	// Caller is the key that signs the call.
+	Caller [object.PublicSize]byte
+	// TimeMillis is when it is signed, in milliseconds since the Unix epoch.
+	TimeMillis uint64
+	Args       [][]byte // encoded values
+
+	hasStrayFile bool // an argument is a file that the dictionary does not name, and so nobody keeps
+}
+
+// MaxArguments bounds the arguments of a call.
+const MaxArguments = 256
+
+const callVersion = 1
+
+// AppendPayload appends the payload of a call, whose names and files it puts into the dictionary.
+func (c *Call) AppendPayload(dst []byte, names table.Namer) []byte {
+	dst = object.AppendUint(object.AppendArray(dst, 7), callVersion)
+	for _, name := range [...]string{c.Contract, c.Function, hex.EncodeToString(c.Digest[:]), hex.EncodeToString(c.Caller[:])} {
+		dst = object.AppendUint(dst, uint64(names.Name(name)))
+	}
+	dst = object.AppendArray(object.AppendUint(dst, c.TimeMillis), len(c.Args))
+	for _, a := range c.Args {
+		if ref, ok := value.AsFile(a); ok {
+			names.Name(ref.Name())
+		}
+		dst = append(dst, a...)
+	}
+	return dst
+}
+
+// ReadCall reads the call that a transaction is. dict is what Runtime.Prepare returns. The error wraps
+// object.ErrMalformed.
+func ReadCall(tx *object.Transaction, dict any) (*Call, error) {
+	names, ok := dict.(*table.Dict)
+	if _, critical := object.UnknownCritical(tx.Extensions); !ok || critical || tx.Kind != object.TransactionCall || len(tx.FeePayer) != 0 {
+		return nil, fmt.Errorf("call: %w", object.ErrMalformed)
+	}
+	r := object.ReaderOf(tx.Payload)
+	r.ArrayOf(7)
+	r.UintMax(callVersion)
+	name := func() string {
+		s, ok := names.Name(r.Uint())
+		if !ok {
+			r.Fail("a name is not in the dictionary")
+		}
+		return s
+	}
+	c := &Call{Contract: name(), Function: name()}
+	for _, to := range [...][]byte{c.Digest[:], c.Caller[:]} {
+		if b, err := hex.DecodeString(name()); err != nil || len(b) != len(to) {
+			r.Fail("a name is no hash")
+		} else {
+			copy(to, b)
+		}
+	}
+	c.TimeMillis = r.Uint()
+	n := r.Array(MaxArguments)
+	for i := 0; i < n && r.Err() == nil; i++ {
+		c.Args = append(c.Args, value.ReadStored(&r))
+		if ref, ok := value.AsFile(c.Args[i]); ok && !names.HasFile(ref) {
+			c.hasStrayFile = true
+		}
+	}
+	if err := r.End(); err != nil {
+		return nil, fmt.Errorf("call: %w", err)
+	}
+	return c, nil
+}
+
+// values returns the arguments as a contract has them.
+func (c *Call) values(to *Contract) ([]lang.Value, error) {
+	read := lang.OfAny
+	if to.isFirst() {
+		read = lang.Of
+	} else if c.hasStrayFile {
+		return nil, refuse("an argument is a file that the dictionary of the chunk does not name")
+	}
+	out := make([]lang.Value, len(c.Args))
+	for i, a := range c.Args {
+		var err error
+		if out[i], err = read(a); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// limit returns how many steps a transaction may take: what it states, within what the repository allows.
+func (rt *Runtime) limit(tx *object.Transaction, view execution.View) int {
+	allowed := uint64(0)
+	if rt.Edition() >= guardEdition {
+		allowed = view.CallSteps()
+	}
+	stated := cmp.Or(tx.CostLimit, allowed, lang.DefaultSteps)
+	return int(min(stated, cmp.Or(allowed, stated), lang.MaxSteps))
+}

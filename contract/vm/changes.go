@@ -1,0 +1,121 @@
+package vm
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/btree"
+
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// workRow is a row as a call has found it, and as it is by now.
+type workRow struct {
+	key, before, now []byte // nil for none
+	tuple            []byte
+	existed, exists  bool
+}
+
+// changes is the rows that a call has changed, and the way back.
+type changes struct {
+	rows  btree.Map[string, *workRow] // by state key
+	order []*workRow                  // by their first change
+	log   []undo
+}
+
+// undo is what a row was before one change.
+type undo struct {
+	row     *workRow
+	was     []byte
+	existed bool
+	isFirst bool // of the row's changes
+}
+
+// set gives a row other fields, or with nil ends it.
+func (c *changes) set(r *workRow, now []byte) {
+	_, had := c.rows.Get(string(r.key))
+	if !had {
+		c.rows.Set(string(r.key), r)
+		c.order = append(c.order, r)
+	}
+	c.log = append(c.log, undo{row: r, was: r.now, existed: r.exists, isFirst: !had})
+	r.now, r.exists = now, now != nil
+}
+
+// revert takes back all changes but the first ones.
+func (c *changes) revert(kept int) {
+	for _, u := range slices.Backward(c.log[kept:]) {
+		u.row.now, u.row.exists = u.was, u.existed
+		if u.isFirst {
+			c.rows.Delete(string(u.row.key))
+			c.order = c.order[:len(c.order)-1]
+		}
+	}
+	c.log = c.log[:kept]
+}
+
+// has says whether the row of a state key is changed.
+func (c *changes) has(k []byte) bool {
+	_, ok := c.rows.Get(string(k))
+	return ok
+}
+
+// hasChanged says whether the row of a state key is among the changes behind the first ones.
+func (c *changes) hasChanged(k []byte, first int) bool {
+	return slices.ContainsFunc(c.log[first:], func(u undo) bool { return bytes.Equal(u.row.key, k) })
+}
+
+// below returns the changed rows whose keys begin with a prefix, ascending.
+func (c *changes) below(prefix []byte) (rows []*workRow) {
+	c.rows.Ascend(string(prefix), func(k string, r *workRow) bool {
+		if !strings.HasPrefix(k, string(prefix)) {
+			return false
+		}
+		rows = append(rows, r)
+		return true
+	})
+	return rows
+}
+
+// rowsAt returns the changed rows as the first changes have left them.
+func (c *changes) rowsAt(first int) []*workRow {
+	then := map[*workRow]*workRow{}
+	for _, u := range slices.Backward(c.log[first:]) {
+		r := *u.row
+		r.now, r.exists = u.was, u.existed
+		then[u.row] = &r
+	}
+
+	rows := make([]*workRow, len(c.order))
+	for i, r := range c.order {
+		rows[i] = cmp.Or(then[r], r)
+	}
+	return rows
+}
+
+// addEffects adds what changed rows have come to.
+func addEffects(out *execution.Outcome, rows []*workRow) {
+	for _, r := range rows {
+		switch {
+		case !r.exists && !r.existed, r.exists == r.existed && bytes.Equal(r.before, r.now):
+		case !r.exists:
+			out.Add(r.key, execution.EffectDelete)
+		case !r.existed:
+			out.Add(r.key, execution.EffectPut).Row = r.now
+		default:
+			op, _ := table.DiffRows("", nil, r.before, r.now)
+			e := out.Add(r.key, execution.EffectFields)
+			for _, a := range op.Fields {
+				kind := execution.FieldSet
+				if value.Absent(a.Value) {
+					kind, a.Value = execution.FieldUnset, nil
+				}
+				e.Fields = append(e.Fields, execution.FieldEffect{Name: a.Name, Kind: kind, Value: a.Value})
+			}
+		}
+	}
+}

@@ -1,0 +1,186 @@
+package vm
+
+import (
+	"fmt"
+
+	"aergo/contract/rule"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/roweffect"
+	"aergo/table/value"
+)
+
+// What a contract has closed stays closed to all who may write: only an administrator changes the columns and
+// rules of such a table, and the contract itself. No other contract can close the table. Other tables may
+// refer to it. A contract that closes no table can be closed by its row.
+
+// OnlyAdministrators is part of the words about a change that somebody makes who may only write.
+const OnlyAdministrators = "so that only an administrator"
+
+// IsClosed says whether only an administrator changes a contract.
+func (rt *Runtime) IsClosed(view execution.Reader, c *Contract) (bool, error) {
+	if c.builtin != nil || rt.Edition() >= guardEdition && isMarkedClosed(c.row) {
+		return true, nil
+	}
+	for _, made := range c.Tables {
+		if !made.Closed {
+			continue
+		}
+		t, err := rt.open(view, made.Name)
+		if err != nil || t != nil && t.set != nil && t.set.By == c.Name {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// IsClosedAt says whether a state key is the key of a closed table's schema, or of a closed contract.
+func (rt *Runtime) IsClosedAt(view execution.Reader, k []byte) (bool, error) {
+	_, name, tuple, err := key.Split(k)
+	if err != nil {
+		return false, err
+	}
+	if isSchema(k) {
+		row, exists, err := view.Row(k)
+		if err != nil || !exists {
+			return false, err
+		}
+		_, set, err := rt.book.Table(name, row)
+		return set != nil && set.By != "", err
+	}
+
+	comps, err := key.Decode(tuple)
+	if err != nil || name != ContractTable || len(comps) != 1 {
+		return false, err
+	}
+	c, err := rt.Find(view, comps[0].String())
+	if c == nil {
+		return false, err
+	}
+	return rt.IsClosed(view, c)
+}
+
+func isMarkedClosed(row []byte) bool {
+	enc, _ := table.Lookup(row, ClosedField)
+	closed, _ := value.AsBool(enc)
+	return closed
+}
+
+// closedField returns the field of a schema that says which contract has closed the table.
+func closedField() string { return table.RuleField(string(rule.Closed)) }
+
+func isSchema(k []byte) bool { return len(k) > 0 && key.Kind(k[0]) == key.KindSchema }
+
+// closed says why the author of some effects may not have them, nil if they may.
+func (rt *Runtime) closed(view execution.View, effects []execution.Effect) (*object.Exclusion, error) {
+	for i := range effects {
+		e := &effects[i]
+		why := ""
+		var err error
+		switch kind, name, tuple, wrong := key.Split(e.Key); {
+		case isSchema(e.Key) && wrong == nil:
+			if why, err = rt.closedTable(view, name, e); err == nil && why == "" {
+				why, err = rt.keepsHandovers(view, name, e)
+			}
+		case kind == key.KindRow && wrong == nil && name == ContractTable:
+			if why, err = rt.closes(view, e.Key, tuple); err == nil && why == "" {
+				why, err = rt.unsound(view, e)
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+		if why != "" {
+			return &object.Exclusion{Reason: object.ReasonRule, Op: e.Op, Key: append([]byte(nil), e.Key...), Found: []byte(cut(why))}, nil
+		}
+	}
+	return nil, nil
+}
+
+// closedBy returns the contract that the encoded rule of closedField names, and nothing if it names none.
+func closedBy(enc []byte) string {
+	if enc == nil {
+		return ""
+	}
+	r, err := rule.Parse(value.Field{Name: string(rule.Closed), Enc: enc})
+	if err != nil {
+		return ""
+	}
+	return r.By
+}
+
+// closedTable says why a table's schema cannot change in some way, and nothing if it can.
+func (rt *Runtime) closedTable(view execution.View, name string, e *execution.Effect) (string, error) {
+	closed := closedField()
+	enc, _, err := view.Field(e.Key, closed)
+	if err != nil {
+		return "", err
+	}
+	by := closedBy(enc)
+	if why := rt.builtinTable(name, by, e); why != "" || by == "" {
+		return why, nil
+	}
+
+	onlyReferred := e.Kind == execution.EffectFields
+	for _, f := range e.Fields {
+		if f.Name == closed && f.Kind == execution.FieldSet && closedBy(f.Value) != by {
+			return fmt.Sprintf("%s: contract %s has closed the table, and no other one can", name, by), nil
+		}
+		onlyReferred = onlyReferred && f.Kind == execution.FieldSet && f.Name == table.RuleField(string(rule.Referenced))
+	}
+	if onlyReferred || view.Administers() {
+		return "", nil
+	}
+	return fmt.Sprintf("%s: contract %s has closed the table, %s changes its columns and rules", name, by, OnlyAdministrators), nil
+}
+
+// unsound says why a row of the table of contracts is invalid: it is marked as a program but does not
+// compile.
+func (rt *Runtime) unsound(view execution.View, e *execution.Effect) (string, error) {
+	before, exists, err := view.Row(e.Key)
+	if err != nil {
+		return "", err
+	}
+	row, exists, err := roweffect.Apply(nil, before, exists, e)
+	if err != nil || !exists {
+		return "", nil //nolint:nilerr // the executor leaves it out for that
+	}
+	if isProgram(row) && !rt.isSound(before, row) { // the words of a compiler may change, and blocks have these for ever
+		return ContractTable + ": the source is no contract: aergo contract set says why, and stores one that is", nil
+	}
+	return "", nil
+}
+
+// closes says why a contract cannot change: it is closed. It says nothing if the contract can.
+func (rt *Runtime) closes(view execution.View, k, tuple []byte) (why string, err error) {
+	comps, err := key.Decode(tuple)
+	if err != nil || len(comps) != 1 {
+		return "", err
+	}
+	if rt.IsBuiltin(comps[0].String()) {
+		return fmt.Sprintf("%s: contract %s %s, and no other one has its name", ContractTable, comps[0], BuiltIn), nil
+	}
+	if rt.Edition() >= guardEdition && !view.Administers() {
+		row, _, err := view.Row(k)
+		if err != nil {
+			return "", err
+		}
+		if isMarkedClosed(row) {
+			return fmt.Sprintf("%s: contract %s is closed, %s changes it", ContractTable, comps[0], OnlyAdministrators), nil
+		}
+	}
+	err = view.Rows([]byte{byte(key.KindSchema)}, func(k, row []byte) (bool, error) {
+		_, name, _, err := key.Split(k)
+		if err != nil {
+			return false, err
+		}
+		_, set, err := rt.book.Table(name, row)
+		if err == nil && set != nil && set.By == comps[0].String() && !view.Administers() {
+			why = fmt.Sprintf("%s: contract %s has closed table %s, %s changes the contract", ContractTable, set.By, name, OnlyAdministrators)
+		}
+		return why == "", err
+	})
+	return why, err
+}

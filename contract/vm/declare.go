@@ -1,0 +1,192 @@
+package vm
+
+import (
+	"encoding/hex"
+	"errors"
+	"strings"
+	"sync"
+
+	"aergo/contract/lang"
+	"aergo/contract/rule"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+)
+
+// keyName returns how a contract knows a stranger.
+func keyName(k [object.PublicSize]byte) string { return "key:" + hex.EncodeToString(k[:]) }
+
+// declarer says what transactions touch, given the state before their block.
+type declarer struct {
+	rt   *Runtime
+	base execution.View
+
+	contracts string // what the keys of contracts begin with
+
+	mu    sync.RWMutex
+	ruled map[string]*rule.Set // by the state key of the schema; nil for a table without rules
+}
+
+// Declarer returns what tells what the transactions of a block touch; base is the state before the block.
+func (rt *Runtime) Declarer(base execution.View) execution.Declarer {
+	return &declarer{rt: rt, base: base, contracts: string(key.TablePrefix(ContractTable)), ruled: map[string]*rule.Set{}}
+}
+
+// set returns the rules that a table had before the block, by the state key of its schema.
+func (d *declarer) set(schema []byte) (*rule.Set, error) {
+	d.mu.RLock()
+	s, known := d.ruled[string(schema)]
+	d.mu.RUnlock()
+	if known {
+		return s, nil
+	}
+	row, ok, err := d.base.Row(schema)
+	if err != nil {
+		return nil, err
+	}
+	if ok {
+		_, name, _, err := key.Split(schema)
+		if err != nil {
+			return nil, err
+		}
+		if _, s, err = d.rt.book.Table(name, row); err != nil {
+			return nil, err
+		}
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.ruled[string(schema)] = s
+	return s, nil
+}
+
+// Declare calls add for what a transaction touches as far as it tells by itself: of a call that may be
+// anything.
+func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) {
+	if tx.Kind == object.TransactionCall {
+		add(execution.Access{Part: execution.PartAll})
+		return
+	}
+	rt.Runtime.Declare(tx, dict, resolver, add)
+}
+
+// Declare implements execution.Declarer.
+func (d *declarer) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) error {
+	if tx.Kind == object.TransactionCall {
+		return d.call(tx, dict, add)
+	}
+	ruled := false
+	var err error
+	d.rt.Runtime.Declare(tx, dict, resolver, func(a execution.Access) {
+		switch {
+		case a.Part != execution.PartRow:
+		case a.Premise == execution.PremiseRules && !ruled && err == nil:
+			var s *rule.Set
+			s, err = d.set(a.Key)
+			ruled = s != nil
+		case a.Premise == execution.PremiseAll:
+			ruled = true
+		case a.Mode != execution.Read && strings.HasPrefix(string(a.Key), d.contracts):
+			a.Premise = execution.PremiseAll
+			add(execution.Access{Part: execution.PartAll}) // it depends on all tables whether that may be
+		}
+		if a.Part == execution.PartRow && a.Mode != execution.Read && isSchema(a.Key) {
+			add(execution.Access{Key: a.Key, Part: execution.PartField, Field: closedField(), Mode: execution.Read})
+		}
+		if a.Part == execution.PartField && a.Field == table.KeyField && isSchema(a.Key) && d.rt.Edition() >= guardEdition {
+			add(execution.Access{Key: a.Key, Part: execution.PartField, Field: handoverField(), Mode: execution.Read})
+		}
+		add(a)
+	})
+	if err != nil || !ruled {
+		return err
+	}
+	d.rt.Operations(tx, dict, func(ops []table.Op) { err = d.rules(ops, resolver, add) })
+	return err
+}
+
+// DeclareRuled implements execution.Declarer. Where both sides of a merge have had a hand in a row, its values
+// do not follow from the transaction, nor does what rules keep beside it: such a transaction runs alone.
+func (d *declarer) DeclareRuled(ruling *execution.Ruling, add func(execution.Access)) error {
+	for i := range ruling.Effects {
+		_, name, _, err := key.Split(ruling.Effects[i].Key)
+		if err != nil {
+			continue // what lies beside tables
+		}
+		schema, err := key.Schema(name)
+		if err != nil {
+			return err
+		}
+		s, err := d.set(schema)
+		if err != nil {
+			return err
+		}
+		if s != nil && s.Keeps(nil) {
+			add(execution.Access{Part: execution.PartAll})
+			return nil
+		}
+	}
+	return nil
+}
+
+// rules declares what the rules of tables look at when operations run.
+func (d *declarer) rules(ops []table.Op, resolver execution.Resolver, add func(execution.Access)) error {
+	for i := range ops {
+		if table.ChangesRules(&ops[i]) { // which looks at all rows
+			add(execution.Access{Part: execution.PartAll})
+			continue
+		}
+		schema := ops[i].SchemaKey()
+		s, err := d.set(schema)
+		if err != nil {
+			return err
+		}
+		if s == nil {
+			continue
+		}
+		add(execution.Access{Key: schema, Part: execution.PartRow, Mode: execution.Read, Premise: execution.PremiseAll})
+		mends := resolver != nil && resolver.Mends(ops[i].Table)
+		if mends { // an answer may be longer than what it answers
+			add(execution.Access{Key: ops[i].Key, Part: execution.PartRow, Mode: execution.Write, GrowBytes: table.MaxRowBytes})
+		}
+		if !s.Declare(&ops[i], add) || mends && s.Keeps(nil) {
+			add(execution.Access{Part: execution.PartAll})
+		}
+	}
+	return nil
+}
+
+// errAnything ends the look ahead at a call that may touch what only running it can tell.
+var errAnything = errors.New("a call may touch any row")
+
+// call declares what a call touches.
+func (d *declarer) call(tx *object.Transaction, dict any, add func(execution.Access)) error {
+	c, err := ReadCall(tx, dict)
+	if err != nil {
+		return nil //nolint:nilerr // it is excluded for that
+	}
+	err = d.foresee(c, d.rt.limit(tx, d.base), add)
+	if refused := new(lang.Refusal); errors.As(err, &refused) {
+		return nil
+	}
+	if errors.Is(err, errAnything) {
+		return d.anything(c, add)
+	}
+	return err
+}
+
+// anything declares all rows of the tables that a call may change.
+func (d *declarer) anything(c *Call, add func(execution.Access)) error {
+	reach, err := d.rt.Reach(d.base, c)
+	if err != nil {
+		return err
+	}
+	if reach.IsOpen {
+		add(execution.Access{Part: execution.PartAll})
+	}
+	for _, name := range reach.Writes {
+		add(execution.Access{Part: execution.PartAll, Key: key.TablePrefix(name)})
+	}
+	add(execution.Access{Part: execution.PartAll, Key: key.TablePrefix(ContractTable)}) // in which an upgrade is noted
+	return nil
+}

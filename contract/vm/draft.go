@@ -1,0 +1,28 @@
+package vm
+
+import (
+	"encoding/hex"
+	"fmt"
+
+	"aergo/internal/problem"
+	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/execution"
+)
+
+// ErrOtherVersion says that a call means another version of the function than is there.
+var ErrOtherVersion = problem.New("program.other-version", "the function is another version than the caller was written for")
+
+// Draft returns the transaction of a call, as somebody makes it who sees the view: it names the function that
+// is there. The error wraps a *aergosql.Refusal if there is none.
+func (rt *Runtime) Draft(view execution.Reader, c *table.Call, caller [object.PublicSize]byte, timeMillis uint64, names table.Namer) (object.Transaction, error) {
+	_, f, err := rt.function(view, c.Contract, c.Function)
+	if err != nil {
+		return object.Transaction{}, fmt.Errorf("call: %w", err)
+	}
+	if c.Digest != "" && c.Digest != hex.EncodeToString(f.Digest[:]) {
+		return object.Transaction{}, fmt.Errorf("%s.%s: %w", c.Contract, c.Function, ErrOtherVersion)
+	}
+	call := Call{Contract: c.Contract, Function: c.Function, Digest: f.Digest, Caller: caller, TimeMillis: timeMillis, Args: c.Args}
+	return object.Transaction{Kind: object.TransactionCall, Payload: call.AppendPayload(nil, names), CostLimit: c.Steps}, nil
+}

@@ -1,0 +1,247 @@
+package vm
+
+import (
+	"cmp"
+	"slices"
+
+	"aergo/contract/lang"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// foresight notes what a call may touch, whatever rows there are. It implements lang.Ledger.
+type foresight struct {
+	stack
+	base   execution.View
+	add    func(execution.Access)
+	steps  int // that are left
+	tables map[*lang.Table]*opened
+}
+
+// premises is the state before the block, of which it is noted that all follows from the rows that are read.
+type premises struct {
+	execution.Reader
+	f *foresight
+}
+
+// Row implements execution.Reader.
+func (p premises) Row(k []byte) ([]byte, bool, error) {
+	p.f.reads(k, execution.PremiseAll)
+	return p.Reader.Row(k)
+}
+
+// foresee declares what a call touches that may take so many steps. The error is errAnything if that cannot
+// be told.
+func (d *declarer) foresee(call *Call, limit int, add func(execution.Access)) error {
+	f := &foresight{base: d.base, add: add, steps: min(limit, lang.ForeseenSteps), tables: map[*lang.Table]*opened{}}
+	f.stack = stack{rt: d.rt, reader: premises{d.base, f}}
+	c, fn, err := f.rt.function(f.reader, call.Contract, call.Function)
+	if err != nil {
+		return err
+	}
+	if fn.Upgrade { // calls behind it find the contract ready
+		k, _ := contractKey(c.Name)
+		add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, Premise: execution.PremiseAll})
+		return errAnything
+	}
+
+	caller, _, err := f.rt.callerName(f.base, call)
+	if err != nil {
+		return err
+	}
+	args, err := call.values(c)
+	if err != nil {
+		return err
+	}
+	lacks, err := c.lacking(d.base, fn, args)
+	if err != nil {
+		return err
+	}
+	for _, t := range lacks { // transactions behind it find the table made
+		add(execution.Access{Key: t.key, Part: execution.PartRow, Mode: execution.Write, Premise: execution.PremiseAll})
+	}
+
+	if k, err := key.Schema(c.handsOver(fn, args)); err == nil { // and find its new rule
+		add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, Premise: execution.PremiseAll})
+		add(execution.Access{Part: execution.PartAll})
+	}
+
+	f.begin(c, caller, call)
+	return f.run(fn, args)
+}
+
+// run foresees a function of the topmost contract.
+func (f *foresight) run(fn *lang.Function, args []lang.Value) error {
+	p, ok := f.top().program.(lang.Foreseer)
+	if !ok {
+		return errAnything
+	}
+	known, steps, err := p.Foresee(f, f.invocation(fn, args, f.steps))
+	if f.steps -= steps; !known {
+		return errAnything
+	}
+	return err
+}
+
+func (f *foresight) reads(k []byte, premise execution.Premise) {
+	f.add(execution.Access{Key: k, Part: execution.PartExistence, Mode: execution.Read})
+	f.add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Read, Premise: premise})
+}
+
+func (f *foresight) writes(k []byte, grows int) {
+	f.add(execution.Access{Key: k, Part: execution.PartExistence, Mode: execution.Write})
+	f.add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, GrowBytes: grows})
+}
+
+// Table implements lang.Ledger.
+func (f *foresight) Table(name string) (*lang.Table, error) {
+	t, err := f.rt.open(f.reader, name)
+	if err != nil || t == nil {
+		return nil, err
+	}
+	if guard, err := f.guardOf(t); guard != nil || err != nil { // only running tells what that reads
+		return nil, cmp.Or(err, errAnything)
+	}
+	f.tables[t.Table.Table] = t
+	return t.Table.Table, nil
+}
+
+// Row implements lang.Ledger.
+func (f *foresight) Row(of *lang.Table, k []lang.Value) (lang.Row, error) {
+	t := f.tables[of]
+	tuple, ok, err := t.Tuple(k)
+	if err != nil || !ok {
+		return nil, err
+	}
+	f.reads(key.RowFromEncoded(t.Name, tuple), 0)
+	return nil, nil
+}
+
+// Rows implements lang.Ledger.
+func (f *foresight) Rows(of *lang.Table, s lang.Search, _ func(lang.Row) (bool, error)) error {
+	t := f.tables[of]
+	tuple, ok, err := t.Tuple(s.Key)
+	if err == nil && ok {
+		f.add(execution.Access{Key: key.RowFromEncoded(t.Name, tuple), Part: execution.PartBelow, Mode: execution.Read})
+	}
+	return err
+}
+
+// Insert implements lang.Ledger.
+func (f *foresight) Insert(of *lang.Table, columns []string, values []lang.Value) error {
+	t := f.tables[of]
+	tuple, data, err := t.newRow(columns, values)
+	if err != nil {
+		return err
+	}
+	known := !slices.ContainsFunc(values, func(v lang.Value) bool { return !v.IsKnown() })
+	for i, name := range columns {
+		if !values[i].IsKnown() && slices.Contains(t.Table.Key, name) {
+			return errAnything
+		}
+	}
+	grows := len(data) + slack
+	if !known {
+		grows = t.growth(columns, values)
+	}
+	f.writes(key.RowFromEncoded(t.Name, tuple), grows)
+	if t.set == nil {
+		return nil
+	}
+	if !known && t.set.Keeps(columns) || !t.set.DeclareNew(tuple, data, f.add) {
+		return errAnything
+	}
+	return nil
+}
+
+// slack bounds by how much the heads around values lengthen a row.
+const slack = 64
+
+// growth bounds by how many bytes values lengthen a row.
+func (t *opened) growth(columns []string, values []lang.Value) int {
+	total := slack
+	for i, name := range columns {
+		at := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
+		enc, err := values[i].Append(nil)
+		switch {
+		case at < 0 || err != nil:
+		case values[i].IsKnown():
+			total += len(enc) + len(name) + slack
+		case t.Columns[at].Type == value.TypeInteger.String(), t.Columns[at].Type == value.TypeDecimal.String(), t.Columns[at].Type == value.TypeBool.String():
+			total += value.StoredBits/8 + len(name) + slack
+		default:
+			return table.MaxRowBytes
+		}
+	}
+	return total
+}
+
+// Update implements lang.Ledger.
+func (f *foresight) Update(of *lang.Table, row lang.Row, columns []string, values []lang.Value) error {
+	t := f.tables[of]
+	var ids []string
+	for _, name := range columns {
+		id, _ := t.ID(name)
+		ids = append(ids, id)
+	}
+	return f.change(t, row, ids, t.growth(columns, values))
+}
+
+func (f *foresight) change(t *opened, row lang.Row, ids []string, grows int) error {
+	at := row.(lang.Foreseen)
+	if len(at.Key) < len(t.Table.Key) || t.set != nil && t.set.Keeps(ids) {
+		return errAnything
+	}
+	tuple, ok, err := t.Tuple(at.Key)
+	if err != nil || !ok {
+		return err
+	}
+	k := key.RowFromEncoded(t.Name, tuple)
+	f.writes(k, grows)
+	if len(ids) == 0 && t.set != nil {
+		t.set.DeclareEnd(k, f.add)
+	}
+	return nil
+}
+
+// Delete implements lang.Ledger.
+func (f *foresight) Delete(of *lang.Table, row lang.Row) error {
+	return f.change(f.tables[of], row, nil, 0)
+}
+
+// Emit implements lang.Ledger.
+func (f *foresight) Emit(string, []lang.Value) error { return nil }
+
+// Call implements lang.Ledger.
+func (f *foresight) Call(name, fn string, args []lang.Value, _ int) (lang.Value, int, error) {
+	found, err := f.enter(f.Self(), name, fn)
+	if err != nil {
+		return lang.Value{}, 0, err
+	}
+	defer f.leave()
+	return lang.Value{}, 0, f.run(found, args)
+}
+
+// Block implements lang.Ledger. What a call touches is the same in whichever block it comes.
+func (f *foresight) Block() (height, time lang.Value) {
+	return lang.OfUnknown(), lang.OfUnknown()
+}
+
+// Member implements lang.Ledger. Membership depends on the time.
+func (f *foresight) Member(string) lang.Member {
+	return lang.Member{Key: lang.OfUnknown(), Roles: lang.OfUnknown(), Permission: lang.OfUnknown()}
+}
+
+// Mark implements lang.Ledger. What is undone has been touched all the same.
+func (f *foresight) Mark() lang.Mark { return 0 }
+
+// Keep implements lang.Ledger.
+func (f *foresight) Keep(lang.Mark) (int, error) { return 0, nil }
+
+// Revert implements lang.Ledger.
+func (f *foresight) Revert(lang.Mark) {}
+
+// Reach implements lang.Ledger.
+func (f *foresight) Reach(int, int) {}

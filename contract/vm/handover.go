@@ -1,0 +1,97 @@
+package vm
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract/lang"
+	"aergo/contract/relation"
+	"aergo/contract/rule"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// handoverField returns the field of a schema that says which rows other ledgers have got.
+func handoverField() string { return table.RuleField(string(rule.HandedOver)) }
+
+// handsOver returns the table whose rows a call may hand over, and nothing if there is none.
+func (c *Contract) handsOver(f *lang.Function, args []lang.Value) string {
+	if c.builtin == nil || !c.builtin.HandsOver(f) || len(args) == 0 {
+		return ""
+	}
+	return args[0].Text()
+}
+
+// HandOver implements builtin.Host.
+func (w *work) HandOver(of *lang.Table, ledger, condition string, visit func(row lang.Row, leaves bool) error) error {
+	t := w.tables[of]
+	var before []rule.Handover
+	if t.set != nil {
+		before = t.set.Handovers
+	}
+	if t.Name == ContractTable || t.set != nil && w.rt.IsBuiltin(t.set.By) {
+		return refuse("table %s %s, and stays where it is", t.Name, BuiltIn)
+	}
+	to, err := rule.NewHandover(t.Table, ledger, condition)
+	if err != nil {
+		return refuse("that is no condition on the rows of %s", t.Name)
+	}
+
+	err = w.scan(t, key.TablePrefix(t.Name), func(row *relation.Row) (bool, error) {
+		leaves, err := to.Takes(row)
+		if err != nil {
+			return false, err
+		}
+		if leaves {
+			k := key.RowFromEncoded(t.Name, row.Tuple)
+			w.changes.set(&workRow{key: k, tuple: row.Tuple, before: row.Data, now: row.Data, existed: true, exists: true}, nil)
+		}
+		return true, visit(row, leaves)
+	})
+	if err != nil {
+		return err
+	}
+	return w.setRule(t.Name, rule.HandoverRule(append(slices.Clone(before), to)))
+}
+
+// setRule gives a table a rule, in place of the one of that ID.
+func (w *work) setRule(name string, r *rule.Rule) error {
+	k, err := key.Schema(name)
+	if err != nil {
+		return err
+	}
+	before, _, err := w.view.Row(k)
+	if err != nil {
+		return err
+	}
+
+	f := value.Field{Name: table.RuleField(r.ID), Enc: r.Field().Enc}
+	fields := slices.DeleteFunc(table.FieldList(before), func(o value.Field) bool { return o.Name == f.Name })
+	at, _ := slices.BinarySearchFunc(fields, f, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
+	now, err := table.AppendRow(nil, slices.Insert(fields, at, f))
+	if err != nil {
+		return refuse("table %s has too many rules", name)
+	}
+	w.changes.set(&workRow{key: k, before: before, now: before, existed: true, exists: true}, now)
+	return nil
+}
+
+// keepsHandovers says why an effect on a schema cannot be: rows could come back that other ledgers have. It
+// says nothing otherwise.
+func (rt *Runtime) keepsHandovers(view execution.View, name string, e *execution.Effect) (string, error) {
+	changes := func(field string) bool {
+		return slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Name == field })
+	}
+	if rt.Edition() < guardEdition || !changes(handoverField()) && !changes(table.KeyField) {
+		return "", nil
+	}
+
+	_, has, err := view.Field(e.Key, handoverField())
+	if err != nil || !has {
+		return "", err
+	}
+	return fmt.Sprintf("%s: rows have been %s other ledgers, so the table keeps its key and the rule that says which", name, rule.HasGone), nil
+}

@@ -1,0 +1,152 @@
+package vm
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"sort"
+
+	"aergo/contract/lang"
+	"aergo/contract/relation"
+	"aergo/repo/state/key"
+	"aergo/table/execution"
+)
+
+// index is the rows below a prefix, as they were before a call, sorted for searches of one form: by the
+// columns that they set equal to something, then by their order, or else by a column of which they want a
+// range.
+type index struct {
+	columns  []lang.Sorting
+	equal    int  // how many of them are set equal
+	hasRange bool // the one behind those is not of the order
+
+	asked    int // how often a search has wanted it
+	isFilled bool
+	entries  []entry
+}
+
+// entry is a row of an index.
+type entry struct {
+	key, tuple, data []byte
+	by               []lang.Value // in the columns of the index
+}
+
+// indexes are those of one call.
+type indexes struct {
+	byForm  map[string]*index
+	entries int // of all together
+}
+
+// maxEntries is from how many entries on a call forgets its indexes before it makes another one.
+const maxEntries = 1 << 21
+
+// of returns the index for a search below a prefix. A new one is not filled.
+func (all *indexes) of(below []byte, s lang.Search) *index {
+	x := &index{}
+	for _, c := range s.Where {
+		if c.Relation == lang.Equal {
+			x.columns = append(x.columns, lang.Sorting{Column: c.Column})
+		}
+	}
+	x.equal, x.columns = len(x.columns), append(x.columns, s.Order...)
+	if at := slices.IndexFunc(s.Where, isRange); at >= 0 && len(s.Order) == 0 {
+		x.columns, x.hasRange = append(x.columns, lang.Sorting{Column: s.Where[at].Column}), true
+	}
+
+	form := fmt.Sprint(x.columns, x.equal, x.hasRange, string(below))
+	if had := all.byForm[form]; had != nil {
+		return had
+	}
+	if all.byForm == nil || all.entries > maxEntries {
+		all.byForm, all.entries = map[string]*index{}, 0
+	}
+	all.byForm[form] = x
+	return x
+}
+
+func isRange(c lang.Condition) bool { return c.Relation != lang.Equal }
+
+// fill gives an index its rows, unless it has them.
+func (all *indexes) fill(x *index, view execution.View, t *opened, below []byte) error {
+	if x.isFilled {
+		return nil
+	}
+
+	err := view.Rows(below, func(k, data []byte) (bool, error) {
+		k = bytes.Clone(k)
+		_, _, tuple, err := key.Split(k)
+		if err != nil {
+			return false, err
+		}
+		e, err := x.entryOf(k, &relation.Row{Table: t.Table, Tuple: tuple, Data: data, HasFiles: true})
+		x.entries = append(x.entries, e)
+		return err == nil, err
+	})
+	if err != nil {
+		return err
+	}
+
+	slices.SortFunc(x.entries, x.compare)
+	x.isFilled, all.entries = true, all.entries+len(x.entries)
+	return nil
+}
+
+func (x *index) entryOf(k []byte, r *relation.Row) (e entry, err error) {
+	e = entry{key: k, tuple: r.Tuple, data: r.Data, by: make([]lang.Value, len(x.columns))}
+	for i := 0; i < len(e.by) && err == nil; i++ {
+		e.by[i], err = readable(r, x.columns[i].Column)
+	}
+	return e, err
+}
+
+// compare is the order of the index.
+func (x *index) compare(a, b entry) int {
+	for i := range x.columns {
+		if c := x.compareAt(i, a.by[i], b.by[i]); c != 0 {
+			return c
+		}
+	}
+	return byKey(a, b)
+}
+
+func (x *index) compareAt(column int, a, b lang.Value) int {
+	if x.columns[column].Descending {
+		a, b = b, a
+	}
+	return lang.Compare(a, b)
+}
+
+func byKey(a, b entry) int { return bytes.Compare(a.key, b.key) }
+
+// find returns entries among which are all that a search of the index's form finds.
+func (x *index) find(s lang.Search) []entry {
+	found, column := x.entries, 0
+	for _, c := range s.Where {
+		if !isRange(c) {
+			found, column = x.narrow(found, column, c), column+1
+		}
+	}
+	for _, c := range s.Where {
+		if isRange(c) && c.Column == x.columns[column].Column {
+			found = x.narrow(found, column, c)
+		}
+	}
+	return found
+}
+
+// narrow returns the entries that are on the right side of a condition. They are sorted by its column.
+func (x *index) narrow(entries []entry, column int, c lang.Condition) []entry {
+	from := sort.Search(len(entries), func(i int) bool { return x.compareAt(column, entries[i].by[column], c.Value) >= 0 })
+	to := sort.Search(len(entries), func(i int) bool { return x.compareAt(column, entries[i].by[column], c.Value) > 0 })
+	if c.Relation == lang.Equal {
+		return entries[from:to]
+	}
+
+	if c.Relation == lang.Less || c.Relation == lang.Greater {
+		from, to = to, from
+	}
+	if wantsLess := c.Relation == lang.Less || c.Relation == lang.AtMost; wantsLess != x.columns[column].Descending {
+		return entries[:to]
+	}
+	return entries[from:]
+}

@@ -1,0 +1,135 @@
+package vm
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"aergo/contract/lang"
+	"aergo/repo/state/key"
+)
+
+// Input is a contract or a table on which the answer of a function depends. It need not exist: creating it
+// changes the answer, too.
+type Input struct {
+	// Name is empty for the contracts that a function calls through a variable, which can be any.
+	Name    string
+	IsTable bool
+	// IsOpen reports whether every writer can change the input, or create it.
+	IsOpen bool
+}
+
+// Prefixes returns the prefixes of the state keys that hold the input.
+func (in Input) Prefixes() [][]byte {
+	if in.IsTable {
+		schema, err := key.Schema(in.Name)
+		if err != nil {
+			return nil // no table can have the name
+		}
+		return [][]byte{schema, key.TablePrefix(in.Name)}
+	}
+	if in.Name == "" {
+		return [][]byte{key.TablePrefix(ContractTable)}
+	}
+	row, err := contractKey(in.Name)
+	if err != nil {
+		return nil
+	}
+	return [][]byte{row}
+}
+
+// Holds reports whether a state key belongs to the input.
+func (in Input) Holds(stateKey []byte) bool {
+	return slices.ContainsFunc(in.Prefixes(), func(prefix []byte) bool { return bytes.HasPrefix(stateKey, prefix) })
+}
+
+// Inputs returns the contracts and tables that some functions of a contract can use, whatever their arguments
+// and the rows are. The contract itself comes first. Built-in contracts are left out.
+func (rt *Runtime) Inputs(view rowReader, contractName string, functions []string) ([]Input, error) {
+	search := inputSearch{rt: rt, view: view}
+	for _, name := range functions {
+		search.addCall(lang.Outside{Contract: contractName, Function: name})
+	}
+	for i := 0; i < len(search.calls); i++ { // the list grows
+		if err := search.followCall(search.calls[i]); err != nil {
+			return nil, err
+		}
+	}
+	return search.inputs, nil
+}
+
+type inputSearch struct {
+	rt     *Runtime
+	view   rowReader
+	calls  []lang.Outside
+	inputs []Input
+}
+
+func (s *inputSearch) addCall(call lang.Outside) {
+	if !slices.Contains(s.calls, call) {
+		s.calls = append(s.calls, call)
+	}
+}
+
+// addInput reports whether the input is new.
+func (s *inputSearch) addInput(in Input) bool {
+	if slices.Contains(s.inputs, in) {
+		return false
+	}
+	s.inputs = append(s.inputs, in)
+	return true
+}
+
+func (s *inputSearch) followCall(call lang.Outside) error {
+	if s.rt.IsBuiltin(call.Contract) {
+		return nil
+	}
+	c, err := s.rt.Find(s.view, call.Contract)
+	if err != nil {
+		return err
+	}
+	if c == nil {
+		s.addInput(Input{Name: call.Contract, IsOpen: true})
+		return nil
+	}
+	isClosed, err := s.rt.IsClosed(s.view, c)
+	if err != nil {
+		return err
+	}
+	s.addInput(Input{Name: c.Name, IsOpen: !isClosed})
+
+	f := c.Function(call.Function)
+	if f == nil {
+		return nil
+	}
+	for _, name := range slices.Concat(f.Reads, f.Writes) {
+		if err := s.addTable(name); err != nil {
+			return err
+		}
+	}
+	for _, next := range f.Calls {
+		s.addCall(next)
+	}
+	if f.CallsAny && s.addInput(Input{IsOpen: true}) {
+		return s.addAllFunctions()
+	}
+	return nil
+}
+
+func (s *inputSearch) addTable(name string) error {
+	t, err := s.rt.open(s.view, name)
+	if err != nil && !errors.As(err, new(*lang.Refusal)) {
+		return err
+	}
+	isClosed := t != nil && t.set != nil && t.set.By != ""
+	s.addInput(Input{Name: name, IsTable: true, IsOpen: !isClosed})
+	return nil
+}
+
+func (s *inputSearch) addAllFunctions() error {
+	return s.rt.eachContract(s.view, func(c *Contract) {
+		for _, f := range c.Functions {
+			s.addCall(lang.Outside{Contract: c.Name, Function: f.Name})
+		}
+	})
+}

@@ -1,0 +1,104 @@
+package vm
+
+import (
+	"fmt"
+	"slices"
+
+	"aergo/contract/rule"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/roweffect"
+	"aergo/table/value"
+)
+
+// maxMended bounds how many fields of a transaction merge logic mends.
+const maxMended = 64
+
+// hold holds what a transaction does to the rules of tables. In a merge, the target's merge logic may say
+// what a field has instead of what breaks one. It returns what stays broken, or nil.
+func (rt *Runtime) hold(view execution.View, m *execution.Merging, out *execution.Outcome) (*rule.Broken, error) {
+	made := len(out.Effects)
+	var asked []string
+	for {
+		broken, err := rt.book.Hold(view, out, "")
+		if err != nil || broken == nil || m == nil || m.Resolver == nil || len(asked) == maxMended {
+			return broken, err
+		}
+		out.Effects = out.Effects[:made] // without what lies beside the rows
+		at := slices.IndexFunc(out.Effects, func(e execution.Effect) bool { return string(e.Key) == string(broken.Key) })
+		kind, name, tuple, err := key.Split(broken.Key)
+		if err != nil || at < 0 || kind != key.KindRow || !m.Resolver.Mends(name) {
+			return broken, nil //nolint:nilerr // merge logic is about rows of tables alone
+		}
+		mended := false
+		for _, field := range broken.Columns {
+			id := string(broken.Key) + "\x00" + field
+			if mended || slices.Contains(asked, id) {
+				continue
+			}
+			asked = append(asked, id)
+			c := &execution.Conflict{Table: name, Tuple: tuple, Field: field, Author: m.Author, TimeMillis: m.TimeMillis, Broken: true}
+			if mended, err = rt.mend(view, m.Resolver, c, out, &out.Effects[at]); err != nil || out.Exclusion != nil && len(out.Effects) == 0 {
+				return nil, err
+			}
+		}
+		if !mended {
+			return broken, nil
+		}
+	}
+}
+
+// mend asks merge logic what a field has instead of what an effect gives it, and has the effect say so. It is
+// false if there is no rule about it.
+func (rt *Runtime) mend(view execution.View, by execution.Resolver, c *execution.Conflict, out *execution.Outcome, e *execution.Effect) (bool, error) {
+	schemaKey, err := key.Schema(c.Table)
+	if err != nil {
+		return false, err
+	}
+	if c.Schema, _, err = view.Row(schemaKey); err != nil {
+		return false, err
+	}
+	schema, err := table.ParseSchema(c.Schema)
+	if err != nil || slices.Contains(schema.Key, c.Field) {
+		return false, err
+	}
+	before, exists, err := view.Row(e.Key)
+	if err != nil {
+		return false, err
+	}
+	if exists {
+		c.Ours = before
+	}
+	if c.Theirs, _, err = roweffect.Apply(nil, before, exists, e); err != nil {
+		return false, err
+	}
+	answer, err := by.Resolve(c)
+	switch {
+	case err != nil || answer.Unruled:
+		return false, err
+	case answer.Exclude:
+		out.Exclude(object.Exclusion{Reason: object.ReasonResolver, Op: e.Op, Key: slices.Clone(e.Key), Field: c.Field, Found: []byte(answer.Words())})
+		return false, nil
+	}
+	if reason := schema.FitsIn(rt.Edition(), c.Field, answer.Value); reason != object.ReasonNone {
+		return false, fmt.Errorf("%w: %s.%s: the answer %s does not fit: %v", execution.ErrResolver, c.Table, c.Field, value.AppendJSON(nil, answer.Value), reason)
+	}
+	set := execution.Effect{Kind: execution.EffectFields, Ensure: true}
+	roweffect.AddField(&set, c.Field, answer.Value)
+	if e.Kind == execution.EffectPut {
+		e.Row, _, err = roweffect.Apply(nil, e.Row, true, &set)
+	} else {
+		fields := slices.DeleteFunc(slices.Clone(e.Fields), func(f execution.FieldEffect) bool { return f.Name == c.Field })
+		at := 0
+		for at < len(fields) && fields[at].Name < c.Field {
+			at++
+		}
+		e.Fields = slices.Insert(fields, at, set.Fields[0])
+	}
+	if out.Verdict == object.VerdictApplied {
+		out.Verdict = object.VerdictResolved
+	}
+	return true, err
+}

@@ -1,0 +1,113 @@
+package vm
+
+import (
+	"bytes"
+
+	"aergo/contract/lang"
+	"aergo/contract/wasm"
+	"aergo/repo/state/key"
+	"aergo/table/execution"
+)
+
+var _ wasm.Ledger = (*work)(nil)
+
+// Session implements wasm.Ledger.
+func (w *work) Session() *wasm.Session { return &w.session }
+
+// Offers implements wasm.Ledger.
+func (w *work) Offers(name string) (*lang.Interface, error) {
+	c, err := w.rt.Find(w.view, name)
+	if c == nil {
+		return nil, err
+	}
+	return c.Interface, nil
+}
+
+// Emitted implements wasm.Ledger.
+func (w *work) Emitted(since lang.Mark) []execution.Event { return w.events[w.marks[since].events:] }
+
+// First implements wasm.Ledger.
+func (w *work) First(of *lang.Table, from, to string, last bool) (_ lang.Row, passed int, err error) {
+	t := w.tables[of]
+	s := span{key.Append(key.TablePrefix(t.Name), key.Text(from)), key.Append(key.TablePrefix(t.Name), key.Text(to)), last}
+	if from >= to {
+		return nil, 0, nil
+	}
+
+	var k, data []byte
+	err = s.each(w.view, func(stored, row []byte) bool {
+		own, isChanged := w.changes.rows.Get(string(stored))
+		if isChanged && !own.exists {
+			passed++
+			return true
+		}
+		k, data = bytes.Clone(stored), row
+		return false
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+
+	// A row of the call's own counts unless it lies behind that one.
+	walk, start := w.changes.rows.Ascend, s.from
+	if last {
+		walk, start = w.changes.rows.Descend, s.to
+	}
+	walk(string(start), func(_ string, own *workRow) bool {
+		switch {
+		case !s.has(own.key):
+			return last && bytes.Equal(own.key, s.to)
+		case k != nil && s.isBefore(k, own.key):
+		case !own.exists:
+			if !own.existed { // others are counted above
+				passed++
+			}
+			return true
+		default:
+			k, data = own.key, own.now
+		}
+		return false
+	})
+	if k == nil {
+		return nil, passed, nil
+	}
+	_, _, tuple, err := key.Split(k)
+	return w.row(t, tuple, data), passed, err
+}
+
+// span is the state keys from one on and below another, in one direction.
+type span struct {
+	from, to     []byte
+	isDescending bool
+}
+
+func (s span) has(k []byte) bool { return bytes.Compare(k, s.from) >= 0 && bytes.Compare(k, s.to) < 0 }
+
+func (s span) isBefore(a, b []byte) bool {
+	if s.isDescending {
+		a, b = b, a
+	}
+	return bytes.Compare(a, b) < 0
+}
+
+// each calls fn for the rows of a view in the span, until it returns false. It reads the prefix that both
+// ends have, so that the call waits for no other one which changes rows outside of that.
+func (s span) each(view execution.View, fn func(k, row []byte) bool) error {
+	common := 0
+	for s.from[common] == s.to[common] && common+1 < len(s.from) {
+		common++
+	}
+	seek := &execution.Seek{Key: s.from}
+	if s.isDescending {
+		seek = &execution.Seek{Key: s.to, Back: true}
+	}
+
+	hasSought := false
+	return view.Rows(s.from[:common], func(k, row []byte) (bool, error) {
+		if !hasSought {
+			hasSought = true
+			return false, seek
+		}
+		return s.has(k) && fn(k, row), nil
+	})
+}

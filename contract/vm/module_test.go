@@ -1,0 +1,54 @@
+package vm
+
+import (
+	"testing"
+
+	"aergo/contract/lang"
+	"aergo/contract/languages"
+	"aergo/contract/wasm"
+	"aergo/internal/test/modules"
+	"aergo/internal/test/must"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// unpacking counts how often a module is read.
+type unpacking struct {
+	*wasm.Language
+	count int
+}
+
+func (u *unpacking) Unpack(packed []byte) (string, bool) {
+	u.count++
+	return u.Language.Unpack(packed)
+}
+
+var _ lang.Packer = (*unpacking)(nil)
+
+// A change of a few bytes must not have all who verify it read a module of megabytes.
+func TestAModuleIsReadOnlyForWhoeverSendsIt(t *testing.T) {
+	rt, reads := New(), &unpacking{Language: &wasm.Language{}}
+	rt.languages = languages.Register{{Number: languages.WebAssembly, Language: reads}}
+	source, err := SourceFields(modules.Puppet, rt.languages[0])
+	must.Do(t, err)
+	row := func(kind, note string) []byte {
+		row, err := table.AppendRow(nil, []value.Field{
+			source[0], {Name: KindField, Enc: value.AppendText(nil, kind)}, {Name: LanguageField, Enc: value.AppendUint(nil, languages.WebAssembly)},
+			{Name: "note", Enc: value.AppendText(nil, note)}, source[1],
+		})
+		must.Do(t, err)
+		return row
+	}
+
+	sent := row(KindProgram, "a")
+	if !rt.isSound(nil, sent) || !rt.isSound(sent, row(KindProgram, "b")) || rt.isSound(row("other", "a"), sent) {
+		t.Error("a module is sound if it is sent or stays one, and not if another row is called so")
+	}
+	source[0].Enc = value.AppendText(nil, "another checksum")
+	if rt.isSound(sent, row(KindProgram, "a")) {
+		t.Error("a module gets another checksum")
+	}
+	if reads.count != 1 {
+		t.Errorf("it is read %d times", reads.count)
+	}
+}

@@ -1,0 +1,209 @@
+package vm
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"strings"
+	"sync"
+
+	"aergo/contract/lang"
+	"aergo/contract/languages"
+	"aergo/contract/rule"
+	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/execution"
+)
+
+// Runtime runs all transactions of a block of edition 1 or later. It is safe for concurrent use.
+type Runtime struct {
+	*table.Runtime
+	book      rule.Book
+	languages languages.Register
+	builtins  []languages.Builtin
+	compiled  cache
+	// made has the built-in contracts, as *Contract by name. None is ever dropped or replaced: Ethereum's
+	// knows which of its runs wait, and a call back that found another one would have another outcome.
+	made sync.Map
+}
+
+// New returns a runtime by the rules of the newest edition.
+func New() *Runtime { return over(table.NewRuntime()) }
+
+// Of returns a runtime by the rules of an edition, 1 or later.
+func Of(edition uint64) *Runtime { return over(table.RuntimeOf(edition)) }
+
+func over(tables *table.Runtime) *Runtime {
+	edition := tables.Edition()
+	return &Runtime{
+		Runtime: tables, languages: languages.Of(edition), builtins: languages.Builtins(edition),
+		book: rule.Book{AllowsMixed: edition >= 2},
+	}
+}
+
+// Languages returns those that the runtime knows.
+func (rt *Runtime) Languages() languages.Register { return rt.languages }
+
+// Run decides a transaction on a view.
+func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
+	if tx.Kind == object.TransactionCall {
+		if m != nil && m.Ruling != nil && m.Ruling.Exclusion != nil { // the merge has found that it waits
+			out.Reset()
+			out.Exclude(*m.Ruling.Exclusion)
+			return nil
+		}
+		w := rt.newWork(view, nil)
+		w.isMoved = m != nil && m.IsMoved
+		return w.decide(tx, dict, out)
+	}
+	if err := rt.Runtime.Run(tx, dict, view, m, out); err != nil || len(out.Effects) == 0 {
+		return err
+	}
+	if why, err := rt.closed(view, out.Effects); err != nil || why != nil {
+		if why != nil {
+			out.Exclude(*why)
+		}
+		return err
+	}
+	if !out.Ruled {
+		return nil
+	}
+	broken, err := rt.hold(view, m, out)
+	if err == nil && broken != nil {
+		out.Exclude(object.Exclusion{Reason: object.ReasonRule, Op: broken.Op, Key: broken.Key, Field: broken.Field, Found: []byte(broken.Words)})
+	}
+	return err
+}
+
+// Trace decides a call as Run does, and tells each of its steps, unless tell is nil.
+func (rt *Runtime) Trace(tx *object.Transaction, dict any, view execution.View, out *execution.Outcome, tell func(Step)) error {
+	if tell == nil {
+		return rt.newWork(view, nil).decide(tx, dict, out)
+	}
+	return rt.newWork(view, &tracer{tell}).decide(tx, dict, out)
+}
+
+// decide decides a call.
+func (w *work) decide(tx *object.Transaction, dict any, out *execution.Outcome) error {
+	out.Reset()
+	c, err := ReadCall(tx, dict)
+	if err != nil {
+		out.Exclude(object.Exclusion{Reason: object.ReasonMalformed})
+		return nil //nolint:nilerr // that is its verdict
+	}
+	err = w.call(c, w.rt.limit(tx, w.view), out)
+	if refused := new(lang.Refusal); errors.As(err, &refused) {
+		out.Exclude(object.Exclusion{Reason: object.ReasonContract, Found: []byte(words(c, refused.Words))})
+		out.Place = execution.Place{Contract: cmp.Or(refused.Contract, c.Contract), Line: refused.Line}
+		return nil
+	}
+	return err
+}
+
+// words returns why a call does nothing, as far as an exclusion has room for it.
+func words(c *Call, why string) string {
+	return cut(c.Contract + "." + c.Function + ": " + why)
+}
+
+// cut bounds words to what an exclusion takes.
+func cut(s string) string {
+	if len(s) > object.MaxReasonBytes {
+		s = strings.ToValidUTF8(s[:object.MaxReasonBytes-3], "") + "..."
+	}
+	return strings.ToValidUTF8(s, "?")
+}
+
+// Words that say why a call is refused before it runs.
+const (
+	Changed     = "the function has changed since the call was signed"
+	KeyReplaced = "the key that has signed the call has been replaced"
+	SignedLater = "the call is signed later than its block"
+)
+
+// call runs the call of a transaction in at most so many steps.
+func (w *work) call(call *Call, limit int, out *execution.Outcome) error {
+	c, f, err := w.rt.function(w.view, call.Contract, call.Function)
+	if err != nil {
+		return err
+	}
+	if f.Digest != call.Digest {
+		return refuse(Changed)
+	}
+	if at := w.view.Block().TimeMillis; w.rt.Edition() >= guardEdition && at != 0 && call.TimeMillis > at {
+		return refuse(SignedLater)
+	}
+	caller, isTimed, err := w.rt.callerName(w.view, call)
+	if out.Timed, w.isKeyReplaced = isTimed, isTimed; err != nil {
+		return err
+	}
+	args, err := call.values(c)
+	if err != nil || c.HasRun(f) { // two branches have made the same upgrade
+		return err
+	}
+	if err := c.isReady(f); err != nil {
+		return err
+	}
+	if f.Upgrade {
+		if err := w.upgrade(c, f); err != nil {
+			return err
+		}
+	}
+	going, err := w.define(c, f, args)
+	if err != nil {
+		return err
+	}
+
+	w.begin(c, caller, call)
+	answer, steps, err := w.run(f, args, limit)
+	out.CostUnits, out.Timed = uint64(steps), isTimed || w.isTimed
+	if err == nil {
+		err = w.undefine(going)
+	}
+	if err != nil {
+		return err
+	}
+	return w.finish(answer, out)
+}
+
+// finish makes the outcome of a call that has run to its end, and holds it to the rules of tables.
+func (w *work) finish(answer lang.Value, out *execution.Outcome) (err error) {
+	if answer.Kind() != lang.Null {
+		if out.Result, err = answer.Append(nil); err != nil {
+			return err
+		}
+	}
+	out.Events = w.events
+	addEffects(out, w.changes.order)
+
+	broken, err := w.rt.book.Hold(w.view, out, rule.Anyone)
+	if err == nil && broken != nil {
+		out.Exclude(object.Exclusion{Reason: object.ReasonRule, Found: []byte(broken.Words)})
+	}
+	return err
+}
+
+func refuse(format string, args ...any) error { return lang.Refuse(format, args...) }
+
+// callerName returns who a call says it is from, and refuses one that somebody else has signed. isTimed says
+// that the key has been replaced, so that it counts only in blocks up to some time.
+func (rt *Runtime) callerName(view execution.View, c *Call) (name string, isTimed bool, err error) {
+	name, signed, err := view.Identity(c.Caller)
+	switch {
+	case err != nil:
+		return "", false, err
+	case !signed:
+		return "", false, refuse("the call names another key than the one that has signed it")
+	}
+
+	if rt.Edition() >= guardEdition {
+		var until uint64
+		name, until = view.Bearer(c.Caller)
+		if isTimed = until != math.MaxUint64; view.Block().TimeMillis > until {
+			return "", true, refuse(KeyReplaced)
+		}
+	}
+	if name == "" {
+		name = keyName(c.Caller)
+	}
+	return name, isTimed, nil
+}

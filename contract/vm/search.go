@@ -1,0 +1,161 @@
+package vm
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"aergo/contract/lang"
+	"aergo/contract/relation"
+	"aergo/repo/state/key"
+)
+
+// What a search finds, and in which order, is fixed by lang.Search. How it is found is not: here rows are
+// read by the beginning of their keys, and a call that sorts, or asks in one way again and again, makes an
+// index for itself.
+
+// scansBeforeIndex is how often a call reads all rows for searches of one form before it makes an index for
+// them.
+const scansBeforeIndex = 2
+
+// Rows implements lang.Ledger.
+func (w *work) Rows(of *lang.Table, s lang.Search, fn func(lang.Row) (bool, error)) error {
+	t := w.tables[of]
+	tuple, ok, err := t.Tuple(s.Key)
+	if err != nil || !ok {
+		return err
+	}
+	below, fn := key.RowFromEncoded(t.Name, tuple), w.guarded(t, fn)
+
+	if len(s.Where)+len(s.Order) > 0 {
+		x := w.indexes.of(below, s)
+		if x.asked++; x.asked > scansBeforeIndex || len(s.Order) > 0 {
+			return w.byIndex(t, below, x, s, fn)
+		}
+	}
+	return w.scan(t, below, func(r *relation.Row) (bool, error) {
+		if meets, err := meetsAll(r, s.Where); err != nil || !meets {
+			return err == nil, err
+		}
+		return fn(r)
+	})
+}
+
+// readable returns the content of a column, and NULL for one that programs cannot look at: no index would
+// have it.
+func readable(r *relation.Row, column int) (lang.Value, error) {
+	v, err := r.Value(column)
+	if err != nil && errors.As(err, new(*lang.Refusal)) {
+		return lang.Value{}, nil
+	}
+	return v, err
+}
+
+func meetsAll(r *relation.Row, conditions []lang.Condition) (bool, error) {
+	for _, c := range conditions {
+		if v, err := readable(r, c.Column); err != nil || !c.IsMetBy(v) {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// byIndex calls fn for the rows that a search finds: those of an index of the view, with the call's own in
+// their places.
+func (w *work) byIndex(t *opened, below []byte, x *index, s lang.Search, fn func(lang.Row) (bool, error)) error {
+	if err := w.indexes.fill(x, w.view, t, below); err != nil {
+		return err
+	}
+	stored, compare := x.find(s), x.compare
+	if len(s.Order) == 0 && x.hasRange {
+		compare = byKey
+		stored = slices.SortedFunc(slices.Values(stored), byKey)
+	}
+	own, err := w.ownEntries(t, below, x, s)
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(own, compare)
+
+	for len(stored)+len(own) > 0 {
+		var e entry
+		if len(stored) == 0 || len(own) > 0 && compare(own[0], stored[0]) < 0 {
+			e, own = own[0], own[1:]
+		} else if e, stored = stored[0], stored[1:]; w.changes.has(e.key) {
+			continue
+		}
+
+		row := w.row(t, e.tuple, e.data)
+		meets, err := meetsAll(row, s.Where)
+		if err != nil {
+			return err
+		}
+		if !meets {
+			continue
+		}
+		if more, err := fn(row); err != nil || !more {
+			return err
+		}
+	}
+	return nil
+}
+
+// ownEntries returns the rows that the call has changed and a search finds, as an index would have them.
+func (w *work) ownEntries(t *opened, below []byte, x *index, s lang.Search) (own []entry, err error) {
+	for _, r := range w.changes.below(below) {
+		if !r.exists {
+			continue
+		}
+		row := w.row(t, r.tuple, r.now)
+		meets, err := meetsAll(row, s.Where)
+		if err == nil && meets {
+			var e entry
+			e, err = x.entryOf(r.key, row)
+			own = append(own, e)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return own, nil
+}
+
+// scan calls fn for the rows below a prefix, the call's own on top of those of the view, in the order of
+// keys.
+func (w *work) scan(t *opened, below []byte, fn func(*relation.Row) (bool, error)) error {
+	own := w.changes.below(below)
+	// ownUntil gives the call's own rows that come before a key; nil is behind all.
+	ownUntil := func(k []byte) (bool, error) {
+		for len(own) > 0 && (k == nil || bytes.Compare(own[0].key, k) < 0) {
+			r := own[0]
+			own = own[1:]
+			if !r.exists {
+				continue
+			}
+			if more, err := fn(w.row(t, r.tuple, r.now)); err != nil || !more {
+				return false, err
+			}
+		}
+		return true, nil
+	}
+
+	more := true
+	err := w.view.Rows(below, func(k, row []byte) (_ bool, err error) {
+		if more, err = ownUntil(k); err != nil || !more {
+			return false, err
+		}
+		if len(own) > 0 && bytes.Equal(own[0].key, k) {
+			return true, nil // it comes with the next ones
+		}
+		_, _, tuple, err := key.Split(k)
+		if err != nil {
+			return false, err
+		}
+		more, err = fn(w.row(t, bytes.Clone(tuple), row))
+		return more, err
+	})
+	if err == nil && more {
+		_, err = ownUntil(nil)
+	}
+	return err
+}

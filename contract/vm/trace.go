@@ -1,0 +1,109 @@
+package vm
+
+import (
+	"errors"
+	"strings"
+
+	"aergo/contract/lang"
+	"aergo/repo/state/key"
+)
+
+// StepKind says what happens in a Step.
+type StepKind string
+
+// The kinds of step.
+const (
+	StepCall   StepKind = "call"   // a function of a contract begins
+	StepLine   StepKind = "line"   // it reaches a line of its source
+	StepInsert StepKind = "insert" // a row
+	StepUpdate StepKind = "update"
+	StepDelete StepKind = "delete"
+	StepEmit   StepKind = "emit"
+	StepUndo   StepKind = "undo"   // it has caught a refusal, and what led to that is undone
+	StepReturn StepKind = "return" // it ends, with an answer
+	StepRefuse StepKind = "refuse" // it ends, refused
+)
+
+// Step is one thing that a call does.
+type Step struct {
+	Kind     StepKind
+	Depth    int // how many contracts wait
+	Contract string
+	Line     int    // of StepLine
+	Steps    int    // that the contract's function has taken so far; of StepLine, StepReturn and StepRefuse
+	Text     string // for people: the function, row or event with its values, the answer, or the words
+}
+
+// tracer tells somebody the steps of a call. The nil tracer tells nobody.
+type tracer struct{ tell func(Step) }
+
+func (t *tracer) step(s *stack, step Step) {
+	step.Depth, step.Contract = len(s.frames)-1, s.top().Name
+	t.tell(step)
+}
+
+func (t *tracer) called(s *stack, f *lang.Function, args []lang.Value) {
+	if t != nil {
+		t.step(s, Step{Kind: StepCall, Text: written(f.Name, args)})
+	}
+}
+
+func (t *tracer) reached(s *stack, line, steps int) {
+	if t != nil {
+		t.step(s, Step{Kind: StepLine, Line: line, Steps: steps})
+	}
+}
+
+func (t *tracer) changed(s *stack, of *opened, r *workRow, now []byte) {
+	if t == nil {
+		return
+	}
+
+	step := Step{Kind: StepUpdate, Text: of.Name}
+	switch {
+	case now == nil:
+		step.Kind = StepDelete
+	case !r.exists:
+		step.Kind = StepInsert
+	}
+	components, _ := key.Decode(r.tuple) // which the call has encoded or read
+	for _, c := range components {
+		step.Text += "/" + c.String()
+	}
+	t.step(s, step)
+}
+
+func (t *tracer) emitted(s *stack, event string, args []lang.Value) {
+	if t != nil {
+		t.step(s, Step{Kind: StepEmit, Text: written(event, args)})
+	}
+}
+
+func (t *tracer) reverted(s *stack) {
+	if t != nil {
+		t.step(s, Step{Kind: StepUndo})
+	}
+}
+
+func (t *tracer) ended(s *stack, answer lang.Value, steps int, err error) {
+	if t == nil {
+		return
+	}
+
+	var refused *lang.Refusal
+	switch {
+	case err == nil:
+		t.step(s, Step{Kind: StepReturn, Steps: steps, Text: answer.String()})
+	case errors.As(err, &refused):
+		t.step(s, Step{Kind: StepRefuse, Steps: steps, Text: refused.Words})
+	}
+}
+
+// written returns a function or an event with its values, as a program writes it.
+func written(name string, args []lang.Value) string {
+	texts := make([]string, len(args))
+	for i, v := range args {
+		texts[i] = v.String()
+	}
+	return name + "(" + strings.Join(texts, ", ") + ")"
+}

@@ -1,0 +1,72 @@
+package autoconvert
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/format/locale"
+	"aergo/table/normalize"
+)
+
+// A layout says how a file writes all texts of a column: dates by a layout of package time or as numbers of
+// days, and codes without their zeros in front, by as many zeros as they have digits.
+
+// inDays is the layout of dates as numbers of days.
+const inDays = "days"
+
+func firstDay() time.Time { return time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC) }
+
+// IsCodes says whether a layout is that of codes.
+func IsCodes(layout string) bool { return layout != "" && strings.Trim(layout, "0") == "" }
+
+// Plain returns a text in a layout as tables have it, 2024-01-13 or 00150, and false if it is not in it.
+func Plain(layout, text string) (string, bool) {
+	switch {
+	case IsCodes(layout):
+		whole, ok := locale.Zeros(len(layout)).AppendPlain(nil, []byte(text))
+		return string(whole), ok
+	case layout == inDays:
+		n, err := strconv.Atoi(text)
+		return firstDay().AddDate(0, 0, n).Format(time.DateOnly), err == nil && n > 60
+	}
+	at, err := time.Parse(layout, text)
+	return at.Format(time.DateOnly), err == nil
+}
+
+// In returns a date or a code in a layout, and any other text as it is.
+func In(layout, plain string) string {
+	at, err := time.Parse(time.DateOnly, plain)
+	switch {
+	case IsCodes(layout):
+		plain, _ = normalize.Bare(plain)
+		return plain
+	case err != nil:
+		return plain
+	case layout == inDays:
+		return strconv.Itoa(int(at.Sub(firstDay()).Hours() / 24))
+	}
+	return at.Format(layout)
+}
+
+// Width is the number of digits that a column's codes have: 0 before any is seen, and -1 if they differ.
+type Width int
+
+// See looks at a text, which may be a code.
+func (w *Width) See(text string) {
+	switch {
+	case !normalize.IsCode(text):
+	case *w == 0:
+		*w = Width(len(text))
+	case int(*w) != len(text):
+		*w = -1
+	}
+}
+
+// Layout returns the layout of the codes; empty if they have none.
+func (w Width) Layout() string {
+	if w < 2 || int(w) > locale.MaxZeros {
+		return ""
+	}
+	return strings.Repeat("0", int(w))
+}

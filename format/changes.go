@@ -1,0 +1,159 @@
+package format
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"aergo/format/arena"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Change is how a row differs between two readings of a table.
+type Change struct {
+	Tuple          []byte // the encoded key
+	Added, Removed bool
+	// Fields are those that differ, ascending by name; of a row that is added or removed, all that are not
+	// empty.
+	Fields []FieldChange
+}
+
+// FieldChange has the encoded values of a field, nil for an empty or missing one.
+type FieldChange struct {
+	Name          string
+	Before, After []byte
+}
+
+// Changes calls fn for every row that differs between two sorted tables, ascending by key. It compares only
+// the columns that both have, so leaving a column out of a file changes nothing. An empty cell, null and an
+// empty text are equal, and so are equal numbers. It stops at the first error and returns it.
+func Changes(a, b *Table, fn func(Change) error) error {
+	c := newComparison(a, b)
+	for i, j := 0, 0; i < a.Len() || j < b.Len(); {
+		if i < a.Len() && j < b.Len() && c.alike && sameCells(a, i, b, j) {
+			i, j = i+1, j+1
+			continue
+		}
+		change, err := c.next(&i, &j)
+		if err != nil {
+			return err
+		}
+		if change.Added || change.Removed || len(change.Fields) > 0 {
+			if err := fn(change); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// comparison is where two tables are compared.
+type comparison struct {
+	a, b   rowEncoder
+	common []string // fields of both, ascending
+	alike  bool     // equal cells mean equal rows
+}
+
+func newComparison(a, b *Table) *comparison {
+	c := &comparison{a: rowEncoder{t: a}, b: rowEncoder{t: b}, common: []string{}}
+	inB, names := columnNames(b.columns[b.keys:]), columnNames(a.columns[a.keys:])
+	for _, name := range names {
+		if slices.Contains(inB, name) {
+			c.common = append(c.common, name)
+		}
+	}
+	c.alike = !a.bodied && !b.bodied && len(c.common) == len(names) && len(names) == len(inB) && a.keys == b.keys &&
+		slices.Equal(a.types, b.types) && slices.Equal(a.readings, b.readings)
+	return c
+}
+
+// sameCells says whether two rows have the same cells.
+func sameCells(a *Table, i int, b *Table, j int) bool {
+	_, x := arena.TakeLine(a.rows.At(a.rows.Starts[i]))
+	_, y := arena.TakeLine(b.rows.At(b.rows.Starts[j]))
+	for range a.columns {
+		var p, q []byte
+		var null, other bool
+		p, null, x = arena.TakeCell(x)
+		q, other, y = arena.TakeCell(y)
+		if null != other || !bytes.Equal(p, q) {
+			return false
+		}
+	}
+	return true
+}
+
+// next compares row i of a with row j of b, or finds that one of them stands alone, and moves on.
+func (c *comparison) next(i, j *int) (Change, error) {
+	order := 0
+	var left, right []value.Field
+	var err error
+	if *i < c.a.t.Len() {
+		if left, err = c.a.fields(*i); err != nil {
+			return Change{}, err
+		}
+	} else {
+		order = 1
+	}
+	if *j < c.b.t.Len() {
+		if right, err = c.b.fields(*j); err != nil {
+			return Change{}, err
+		}
+	} else {
+		order = -1
+	}
+	if order == 0 {
+		order = bytes.Compare(c.a.tuple, c.b.tuple)
+	}
+	switch {
+	case order < 0:
+		*i++
+		return Change{Tuple: bytes.Clone(c.a.tuple), Removed: true, Fields: differing(left, nil, nil)}, nil
+	case order > 0:
+		*j++
+		return Change{Tuple: bytes.Clone(c.b.tuple), Added: true, Fields: differing(nil, right, nil)}, nil
+	}
+	*i, *j = *i+1, *j+1
+	return Change{Tuple: bytes.Clone(c.a.tuple), Fields: differing(left, right, c.common)}, nil
+}
+
+// fields returns the fields of row i that are not empty.
+func (e *rowEncoder) fields(i int) ([]value.Field, error) {
+	_, row, err := e.encode(e.t.rows.Starts[i])
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(table.FieldList(row), func(f value.Field) bool {
+		text, isText := value.AsText(f.Enc)
+		return isText && len(text) == 0 || value.KindOf(f.Enc) == value.KindNull
+	}), nil
+}
+
+// differing returns the fields in which two rows differ, of all if no names are given.
+func differing(a, b []value.Field, names []string) []FieldChange {
+	var out []FieldChange
+	for len(a) > 0 || len(b) > 0 {
+		var order int
+		switch {
+		case len(a) == 0:
+			order = 1
+		case len(b) == 0:
+			order = -1
+		default:
+			order = strings.Compare(a[0].Name, b[0].Name)
+		}
+		var c FieldChange
+		if order <= 0 {
+			c.Name, c.Before, a = a[0].Name, a[0].Enc, a[1:]
+		}
+		if order >= 0 {
+			c.Name, c.After, b = b[0].Name, b[0].Enc, b[1:]
+		}
+		if _, known := slices.BinarySearch(names, c.Name); (known || names == nil) && !value.Equal(c.Before, c.After) {
+			c.Before, c.After = bytes.Clone(c.Before), bytes.Clone(c.After)
+			out = append(out, c)
+		}
+	}
+	return out
+}

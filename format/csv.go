@@ -1,0 +1,299 @@
+package format
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/format/arena"
+	"aergo/format/jsonscan"
+	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// ReadCSV reads a table from CSV. It parses the input once. It fails with an *Error where
+// the input is not as it should be; an input without a header is one.
+func ReadCSV(r io.Reader, opt Options) (*Table, error) {
+	if opt.Delimiter >= utf8.RuneSelf || strings.IndexByte("\"\r\n", opt.Delimiter) >= 0 && opt.Delimiter != 0 {
+		return nil, Because(ErrSyntax, "%q cannot separate cells", opt.Delimiter)
+	}
+	if err := opt.checkKey(); err != nil {
+		return nil, err
+	}
+	s := newCSVScanner(r, opt)
+	c := &csvReader{scanner: s, opt: opt, trim: opt.Trim}
+	if opt.Null != nil {
+		c.hasNull, c.null = true, []byte(*opt.Null)
+		if err := checkNull(*opt.Null); err != nil {
+			return nil, err
+		}
+	}
+	if err := c.lay(); err != nil {
+		return nil, err
+	}
+
+	if more, err := s.scan(); err != nil {
+		return nil, err
+	} else if !more {
+		return nil, &Error{Line: s.line, Err: Because(ErrHeader, "input is empty, want a header line with the columns' names")}
+	}
+	if err := c.takeHeader(); err != nil {
+		return nil, err
+	}
+
+	for {
+		more, err := s.scan()
+		if err != nil {
+			return nil, err
+		}
+		if !more || opt.LastRow > 0 && s.line > opt.LastRow {
+			break
+		}
+		if err := c.row(); err != nil {
+			return nil, err
+		}
+	}
+	return c.finish()
+}
+
+// checkNull says whether a null word can stand in a cell without quotes.
+func checkNull(word string) error {
+	if strings.ContainsAny(word, "\",\n\r") || !utf8.ValidString(word) {
+		return Because(ErrSyntax, "null word %q would need quotes", word)
+	}
+	return nil
+}
+
+// csvReader puts records into a table.
+type csvReader struct {
+	scanner *csvScanner
+	opt     Options
+	dialect Dialect
+	blanks  bool // cells without content are no values of a sheet
+	notes   []string
+	trim    bool
+	hasNull bool
+	null    []byte
+
+	t        *Table
+	order    []int // for each cell in a row of the table, its place in a record
+	width    int   // of a record
+	nameless []int // places of columns without a name, whose cells must be empty
+	seen     []csvColumn
+	checked  []byte
+}
+
+// takeHeader takes the columns' names from the current record.
+func (c *csvReader) takeHeader() error {
+	names := c.opt.known(c.names(c.opt.Types))
+	if c.dialect.ShortHeader {
+		names = append([]string{""}, names...)
+	}
+	if above := c.scanner.line - 1; above > 0 && strings.TrimSpace(c.dialect.Preamble) != "" {
+		c.note("the column names are on line %d; what is above them is left out", above+1)
+	}
+
+	first := make(map[string]int, len(names))
+	for i, name := range names {
+		if name == "" && len(names) > 1 {
+			c.nameless = append(c.nameless, i)
+			continue
+		}
+		if err := checkColumn(name, i, first); err != nil {
+			return &Error{Line: c.scanner.line, Column: i + 1, Name: name, Err: err}
+		}
+	}
+	if len(names) > table.MaxFields {
+		return &Error{Line: c.scanner.line, Err: Because(ErrLimit, "%d columns are above the limit of %d", len(names), table.MaxFields)}
+	}
+	c.scanner.names, c.width = names, len(names)
+	if c.opt.keyIsIndex(names) {
+		return c.nameIndex()
+	}
+	return c.layOut(names)
+}
+
+// names returns the names in the current record. Spaces behind a name are no part of it; those in
+// front are, unless there are some in front of each, as in a file that is aligned by hand: then they
+// belong to the separator, in all rows. Names that the table has are taken as they are.
+func (c *csvReader) names(known map[string]value.Type) []string {
+	names, spaced := []string{}, len(c.scanner.cells) > 1
+	for i, cell := range c.scanner.cells {
+		name := string(c.content(cell))
+		if _, ok := known[name]; !ok && !cell.quoted {
+			name = strings.TrimRight(name, " \t\u00a0")
+		} else if ok {
+			spaced = spaced && i == 0
+		}
+		spaced = spaced && (i == 0 || !cell.quoted && len(name) > 1 && name[0] == ' ')
+		names = append(names, name)
+	}
+	if spaced {
+		c.trim, c.dialect.SpaceAfter = true, true
+		for i := range names {
+			names[i] = strings.TrimLeft(names[i], " ")
+		}
+	}
+	return names
+}
+
+// note keeps something that people should know.
+func (c *csvReader) note(format string, args ...any) {
+	c.notes = append(c.notes, fmt.Sprintf(format, args...))
+}
+
+// checkColumns says whether columns can have these names.
+func checkColumns(names []string) error {
+	first := make(map[string]int, len(names))
+	for i, name := range names {
+		if err := checkColumn(name, i, first); err != nil {
+			return &Error{Column: i + 1, Name: name, Err: err}
+		}
+	}
+	return nil
+}
+
+// checkColumn says whether column i can have a name. first has the columns before it by their names.
+func checkColumn(name string, i int, first map[string]int) error {
+	if name == "" {
+		return Because(ErrSyntax, "column has no name")
+	}
+	if at, twice := first[name]; twice {
+		return Because(ErrSyntax, "column %q is already in column %d", name, at+1)
+	}
+	first[name] = i
+	return value.CheckName(name)
+}
+
+// layOut decides how rows lie in the table: the key's cells first, then the others by name.
+func (c *csvReader) layOut(names []string) error {
+	opt := &c.opt
+	t := &Table{keys: len(opt.Key)}
+	for _, name := range opt.Key {
+		i := slices.Index(names, name)
+		if i < 0 {
+			return &Error{Line: c.scanner.line, Err: noKeyColumn(name, names)}
+		}
+		t.columns = append(t.columns, Column{Name: name, Position: i, Key: true})
+	}
+	for i, name := range names {
+		if !slices.Contains(opt.Key, name) && !slices.Contains(c.nameless, i) {
+			t.columns = append(t.columns, Column{Name: name, Position: i})
+		}
+	}
+	slices.SortFunc(t.columns[t.keys:], func(a, b Column) int { return strings.Compare(a.Name, b.Name) })
+	c.t, c.order, c.seen = t, nil, make([]csvColumn, len(t.columns))
+	for i := range t.columns {
+		col := &t.columns[i]
+		col.Type, c.seen[i].stated = opt.Types[col.Name]
+		c.order = append(c.order, col.Position)
+		if !col.Key {
+			name := object.AppendText(nil, col.Name)
+			t.names = append(t.names, name)
+		}
+	}
+	return nil
+}
+
+// content returns what a cell holds.
+func (c *csvReader) content(cell cell) []byte {
+	if c.trim && !cell.quoted {
+		return bytes.Trim(cell.data, " \t")
+	}
+	return cell.data
+}
+
+// row keeps the scanner's current record.
+func (c *csvReader) row() error {
+	s := c.scanner
+	if len(s.cells) != c.width || len(c.nameless) > 0 {
+		if isRow, err := c.fit(); !isRow || err != nil {
+			return err
+		}
+	}
+	sizeBytes := 0
+	for i := range s.cells {
+		sizeBytes += len(s.cells[i].data)
+	}
+	if c.t.keys == 0 && sizeBytes == 0 { // as spreadsheets write empty rows
+		return nil
+	}
+	if c.t.keys > 0 && len(s.cells[c.order[0]].data) == 0 {
+		if isRow, err := c.keyed(sizeBytes); !isRow || err != nil {
+			return err
+		}
+	}
+	dst := c.t.rows.Room(sizeBytes + 4*len(s.cells) + arena.MaxHead)
+	dst = arena.AppendLine(dst, s.line)
+	for i, at := range c.order {
+		cell := s.cells[at]
+		data := c.content(cell)
+		null := c.hasNull && !cell.quoted && bytes.Equal(data, c.null)
+		if s.isSheet || cell.isText {
+			null = null || c.told(i, cell)
+		}
+		if (cell.isError || len(data) > 0 && data[0] == '#') && !null && c.isError(cell) {
+			if null = true; i < c.t.keys {
+				return s.fault(at, Because(ErrType, "key is %s, an error of a spreadsheet", data))
+			}
+			c.seen[i].errors.Add(s.line, data)
+		}
+		if !null || i < c.t.keys {
+			if err := c.observe(i, data, null); err != nil {
+				return s.fault(at, err)
+			}
+		}
+		dst = arena.AppendCell(dst, data, null)
+	}
+	c.t.rows.Commit(dst)
+	return nil
+}
+
+// fit holds the record against the header where they may differ: it leaves out empty cells that
+// have no column. It returns false if the record is no row but a line of spaces.
+func (c *csvReader) fit() (isRow bool, err error) {
+	s := c.scanner
+	blank := func(cell cell) bool { return !cell.quoted && len(bytes.TrimSpace(cell.data)) == 0 }
+	for len(s.cells) > c.width && blank(s.cells[len(s.cells)-1]) {
+		s.cells = s.cells[:len(s.cells)-1]
+	}
+	if len(s.cells) == 1 && c.width > 1 && blank(s.cells[0]) {
+		return false, nil
+	}
+	if len(s.cells) == 1 && c.width > 1 && string(s.cells[0].data) == jsonscan.Fence {
+		return false, &Error{Line: s.line, Err: Because(ErrLayout, jsonscan.FenceCause)}
+	}
+	if len(s.cells) != c.width {
+		return false, &Error{Line: s.line, Err: Because(ErrLayout, "cells in the row: %d, in the header: %d", len(s.cells), c.width)}
+	}
+	if len(c.nameless) > 0 && c.nameless[0] == 0 && c.t.Len() == 0 && !blank(s.cells[0]) {
+		if err := c.nameIndex(); err != nil {
+			return false, err
+		}
+	}
+	for _, i := range c.nameless {
+		if !blank(s.cells[i]) {
+			return false, s.fault(i, Because(ErrHeader, "column has no name, and holds %s", Short(fmt.Sprintf("%q", s.cells[i].data))))
+		}
+	}
+	return true, nil
+}
+
+// keyed looks at a record whose first cell of the key is empty. It returns false if all cells are,
+// as spreadsheets write empty rows, and an error if the whole key is. In quotes an empty key is one.
+func (c *csvReader) keyed(sizeBytes int) (isRow bool, err error) {
+	s := c.scanner
+	for _, at := range c.order[:c.t.keys] {
+		if cell := s.cells[at]; cell.quoted || len(cell.data) > 0 {
+			return true, nil
+		}
+	}
+	if sizeBytes == 0 && !slices.ContainsFunc(s.cells, func(c cell) bool { return c.quoted }) {
+		return false, nil
+	}
+	return false, s.fault(c.order[0], Because(ErrLayout, "key is empty"))
+}

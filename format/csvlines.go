@@ -1,0 +1,279 @@
+package format
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format/locale"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// ErrNoColumn says that a row has a field that is none of the columns which are written.
+var ErrNoColumn = errors.New("is not a column")
+
+// csvLines makes lines of rows. A copy of it can make others at the same time.
+type csvLines struct {
+	dialect   Dialect
+	comma     byte
+	lineEnd   string
+	special   string // characters that a bare cell cannot have
+	order     []int  // of the columns in the file
+	notations []*locale.Written
+
+	null    *string
+	columns []Column
+	keys    int
+	byName  []int // the columns that are fields
+
+	// Of the row at hand.
+	keyless bool // its key is empty
+	cells   []outCell
+	text    []byte // that cells hold
+}
+
+func newCSVLines(columns []Column, opt CSVOptions) (*csvLines, error) {
+	c := &csvLines{null: opt.Null, columns: columns, dialect: opt.Dialect}
+	c.comma, c.lineEnd = cmp.Or(c.dialect.Delimiter, ",")[0], cmp.Or(c.dialect.LineEnd, "\n")
+	c.special = "\"\r\n" + string(rune(c.comma))
+	if opt.Null != nil {
+		if err := checkNull(*opt.Null); err != nil {
+			return nil, err
+		}
+	}
+	if err := checkColumns(columnNames(columns)); err != nil {
+		return nil, err
+	}
+	for i, col := range columns {
+		if col.Key {
+			c.keys++
+		} else {
+			c.byName = append(c.byName, i)
+		}
+	}
+	slices.SortFunc(c.byName, func(a, b int) int { return strings.Compare(columns[a].Name, columns[b].Name) })
+	c.arrange()
+	return c, nil
+}
+
+// header returns what stands before the first row.
+func (c *csvLines) header() []byte {
+	var text []byte
+	if c.dialect.Mark {
+		text = append(text, byteOrderMark...)
+	}
+	if c.dialect.SeparatorLine {
+		text = append(append(append(text, "sep="...), c.comma), c.lineEnd...)
+	}
+	text = append(text, c.dialect.Preamble...)
+	order := c.order
+	nameless := len(order) > 1 && order[0] >= 0 && c.columns[order[0]].Name == c.dialect.Nameless
+	if nameless && c.dialect.ShortHeader && (c.comma == '\t' || c.dialect.Quotes != QuoteNeeded) {
+		order, nameless = order[1:], false
+	}
+	for place, i := range order {
+		switch {
+		case place == 0 && nameless && c.dialect.Quotes != QuoteNeeded:
+			text = appendQuoted(text, nil)
+		case i < 0, place == 0 && nameless:
+			text = c.appendCell(text, place, outCell{}, nil)
+		case needsQuotes(c.columns[i].Name):
+			text = appendQuoted(c.separate(text, place), []byte(c.columns[i].Name))
+		default:
+			text = c.appendCell(text, place, outCell{state: cellText, isText: true}, []byte(c.columns[i].Name))
+		}
+	}
+	if !c.dialect.Unended {
+		text = append(text, c.lineEnd...)
+	}
+	return text
+}
+
+// arrange puts the columns in the order of the dialect, new ones behind it. -1 has no name.
+func (c *csvLines) arrange() {
+	for _, name := range c.dialect.Columns {
+		i := Place(c.columns, name)
+		if i >= 0 || name == "" {
+			c.order = append(c.order, i)
+		}
+	}
+	for i := range c.columns {
+		if !slices.Contains(c.order, i) {
+			c.order = append(c.order, i)
+		}
+	}
+	c.notations = make([]*locale.Written, len(c.columns))
+	for i, col := range c.columns {
+		if n, ok := c.dialect.Notations[col.Name]; ok {
+			if !col.Type.IsDate() { // it has become text, and is read letter by letter
+				n.Date = ""
+			}
+			c.notations[i] = &n
+		}
+	}
+}
+
+// needsQuotes says whether spaces around a name would be taken for padding.
+func needsQuotes(name string) bool {
+	return strings.TrimRight(name, " \t\u00a0") != name || len(name) > 1 && name[0] == ' ' && name[1] != ' '
+}
+
+func columnNames(columns []Column) []string {
+	names := make([]string, len(columns))
+	for i, c := range columns {
+		names[i] = c.Name
+	}
+	return names
+}
+
+// outCell is a cell to be written: a part of the writer's text, unless it has none.
+type outCell struct {
+	state  cellState
+	isText bool // and no number, boolean or other value
+	text   span
+}
+
+// span is a part of a text: from <= offset < to.
+type span struct{ from, to int }
+
+func (p span) of(text []byte) []byte { return text[p.from:p.to:p.to] }
+
+type cellState uint8
+
+const (
+	cellMissing cellState = iota
+	cellNull
+	cellText
+)
+
+// fill makes the lines of a batch.
+func (c csvLines) fill(b *csvBatch) {
+	c.cells, c.text = make([]outCell, len(c.columns)), nil
+	from := 0
+	for i := 0; i < len(b.ends); i += 2 {
+		tuple, row := b.data[from:b.ends[i]], b.data[b.ends[i]:b.ends[i+1]]
+		if b.err = c.read(tuple, row); b.err != nil {
+			return
+		}
+		from = b.ends[i+1]
+		if c.dialect.Unended { // the last line is to have no end
+			b.lines = append(b.lines, c.lineEnd...)
+		}
+		for place, at := range c.order {
+			if at < 0 {
+				b.lines = c.separate(b.lines, place)
+				continue
+			}
+			b.lines = c.appendCell(b.lines, place, c.cells[at], c.cells[at].text.of(c.text))
+		}
+		if !c.dialect.Unended {
+			b.lines = append(b.lines, c.lineEnd...)
+		}
+	}
+}
+
+// read puts the plain forms of a row into the cells.
+func (c *csvLines) read(tuple, row []byte) error {
+	comps, err := key.Decode(tuple)
+	if err != nil {
+		return err
+	}
+	comps = keyFor(comps, c.keys)
+	c.text, c.keyless = c.text[:0], true
+	for i := range c.cells {
+		c.cells[i] = outCell{}
+		if c.columns[i].Key && len(comps) > 0 {
+			from := len(c.text)
+			c.text = appendWrittenKey(c.text, c.notations[i], comps[0])
+			c.cells[i] = outCell{cellText, comps[0].Type() == key.TypeText, span{from, len(c.text)}}
+			c.keyless = c.keyless && from == len(c.text)
+			comps = comps[1:]
+		}
+	}
+	at := 0
+	for name, enc := range table.Fields(row) {
+		for at < len(c.byName) && c.columns[c.byName[at]].Name < string(name) {
+			at++
+		}
+		if at == len(c.byName) || c.columns[c.byName[at]].Name != string(name) {
+			return fmt.Errorf("key %s: field %q %w", describe(tuple), name, ErrNoColumn)
+		}
+		if value.IsLong(enc) {
+			return fmt.Errorf("key %s: field %q: %w: its long value has not been read", describe(tuple), name, ErrType)
+		}
+		cell := &c.cells[c.byName[at]]
+		if cell.state = cellNull; value.KindOf(enc) != value.KindNull {
+			from, kind := len(c.text), value.KindOf(enc)
+			n, small := value.AsUint(enc)
+			switch written := c.notations[c.byName[at]]; {
+			case written != nil:
+				c.text = appendWritten(c.text, written, c.columns[c.byName[at]].Type, enc)
+			case small:
+				c.text = strconv.AppendUint(c.text, n, 10)
+			default:
+				c.text = value.AppendPlain(c.text, enc)
+			}
+			*cell = outCell{cellText, kind == value.KindText, span{from, len(c.text)}}
+		}
+	}
+	return nil
+}
+
+// keyFor returns the components of a key for so many columns. One that has not as many, since its row was
+// made when the table had another key, stands in the first column as a whole.
+func keyFor(comps []key.Component, columns int) []key.Component {
+	if len(comps) == columns {
+		return comps
+	}
+	return []key.Component{key.Text(FormatKey(comps))}
+}
+
+// separate appends what stands before the cell at a place of the line.
+func (c *csvLines) separate(dst []byte, place int) []byte {
+	if place == 0 {
+		return dst
+	}
+	if dst = append(dst, c.comma); c.dialect.SpaceAfter {
+		dst = append(dst, ' ')
+	}
+	return dst
+}
+
+// appendCell appends a cell of a row, in quotes if it would else be read as something else.
+func (c *csvLines) appendCell(dst []byte, place int, cell outCell, text []byte) []byte {
+	dst = c.separate(dst, place)
+	alone := len(c.order) == 1 // then an empty cell makes a blank line, which is no row
+	switch {
+	case cell.state == cellNull && c.null != nil && !(alone && *c.null == ""):
+		return append(dst, *c.null...)
+	case cell.state != cellText && !alone:
+		return dst
+	case c.null != nil && string(text) == *c.null,
+		len(text) == 0 && (alone || c.keyless && c.order[place] >= 0 && c.columns[c.order[place]].Key), // a row without a key is none
+		bytes.ContainsAny(text, c.special), locale.IsFailure(text),
+		place == 0 && bytes.HasPrefix(text, byteOrderMark),
+		c.dialect.Quotes == QuoteAll, c.dialect.Quotes == QuoteTexts && (cell.isText || place == 0 && c.dialect.Nameless != ""),
+		c.dialect.SpaceAfter && len(bytes.Trim(text, " \t")) < len(text):
+		return appendQuoted(dst, text)
+	}
+	return append(dst, text...)
+}
+
+func appendQuoted(dst, text []byte) []byte {
+	dst = append(dst, '"')
+	for {
+		i := bytes.IndexByte(text, '"')
+		if i < 0 {
+			break
+		}
+		dst = append(append(dst, text[:i+1]...), '"')
+		text = text[i+1:]
+	}
+	return append(append(dst, text...), '"')
+}

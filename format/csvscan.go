@@ -1,0 +1,301 @@
+package format
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"unicode/utf8"
+
+	"aergo/table/value"
+)
+
+const (
+	// MaxCellBytes is the length of the longest cell of CSV: a text of it is a value.
+	MaxCellBytes = value.MaxLongBytes
+	// MaxRecordBytes is the length of the longest row of CSV, quotes and line ends included.
+	MaxRecordBytes = 192 << 20
+)
+
+// cell is one cell of a record. data is valid until the scanner's next record.
+type cell struct {
+	data    []byte
+	quoted  bool
+	isText  bool // by the word of the file, even if it looks like a number
+	isEmpty bool // there is none in the sheet
+	isError bool // the sheet says so
+}
+
+// csvScanner splits CSV into records. It is our own rather than encoding/csv because it tells quoted cells
+// from bare ones, keeps \r\n inside them, bounds what it buffers, and takes half the time.
+type csvScanner struct {
+	in      *input
+	comma   byte // what stands between cells
+	lineEnd byte
+	unended bool   // the last line has no end
+	isSheet bool   // line counts rows of a sheet
+	line    int    // where the current record begins, from 1
+	next    int    // where the next one does
+	cells   []cell // of the current record
+	scratch []byte // what cells with doubled quotes hold
+	longest int    // of a cell, in bytes
+	names   []string
+}
+
+func newCSVScanner(r io.Reader, opt Options) *csvScanner {
+	in := newInput(r, cmp.Or(opt.RecordBytes, MaxRecordBytes)+2)
+	return &csvScanner{in: in, longest: cmp.Or(opt.CellBytes, MaxCellBytes), comma: ',', lineEnd: '\n', next: 1}
+}
+
+// scanText returns a scanner of a text as a whole.
+func scanText(text []byte, comma, lineEnd byte) *csvScanner {
+	return &csvScanner{in: &input{buf: text, to: len(text), limit: len(text) + 1, eof: true}, longest: MaxCellBytes, comma: comma, lineEnd: lineEnd, next: 1}
+}
+
+// scan reads the next record that is not blank into s.cells. It returns false at the end.
+func (s *csvScanner) scan() (bool, error) {
+	for {
+		raw, quotes, err := s.record()
+		if raw == nil || err != nil {
+			return false, err
+		}
+		if n := len(raw); n > 0 && raw[n-1] == '\r' {
+			raw = raw[:n-1]
+		}
+		if len(raw) == 0 {
+			continue
+		}
+		if quotes {
+			err = s.splitQuoted(raw)
+		} else {
+			err = s.split(raw)
+		}
+		if err == nil && (!utf8.Valid(raw) || s.in.decoded && bytes.Contains(raw, replacement)) {
+			err = s.foreign()
+		}
+		return err == nil, err
+	}
+}
+
+// record returns the bytes up to a line end outside quotes, and whether there are quotes in them; nil at the
+// end.
+func (s *csvScanner) record() (raw []byte, quotes bool, err error) {
+	s.line = s.next
+	open, lineStart, scanned := false, 0, 0
+	for {
+		w := s.in.window()
+		for {
+			i := bytes.IndexByte(w[scanned:], s.lineEnd)
+			if i < 0 {
+				break
+			}
+			end := scanned + i
+			if first := bytes.IndexByte(w[lineStart:end], '"'); first >= 0 {
+				quotes, open = true, s.endsInQuotes(w[lineStart:end], first, open)
+			}
+			s.next++
+			lineStart, scanned = end+1, end+1
+			if !open {
+				s.in.from += end + 1
+				return w[:end:end], quotes, nil
+			}
+		}
+		scanned = len(w)
+		switch {
+		case s.in.eof && len(w) == 0:
+			return nil, false, nil
+		case s.in.eof:
+			s.in.from, s.unended = s.in.to, true
+			return w, quotes || bytes.IndexByte(w[lineStart:], '"') >= 0, nil
+		case s.in.full():
+			return nil, false, s.overlong(w)
+		}
+		if err := s.in.fill(); err != nil {
+			return nil, false, err
+		}
+	}
+}
+
+// endsInQuotes says whether a line ends within a quoted cell. first is its first quote, and open says whether
+// it begins within one. A quote opens a cell only at its beginning: elsewhere it is a character, as in Rack
+// 19" wide.
+func (s *csvScanner) endsInQuotes(line []byte, first int, open bool) bool {
+	for i := first; i < len(line); i++ {
+		next := bytes.IndexByte(line[i:], '"')
+		if next < 0 {
+			break
+		}
+		switch i += next; {
+		case open && i+1 < len(line) && line[i+1] == '"':
+			i++
+		case open:
+			open = false
+		default:
+			before := i - 1
+			for before >= 0 && line[before] != s.comma && (line[before] == ' ' || line[before] == '\t') {
+				before--
+			}
+			open = before < 0 || line[before] == s.comma
+		}
+	}
+	return open
+}
+
+var quoteMark = []byte{'"'}
+
+// split takes a record without quotes apart.
+func (s *csvScanner) split(raw []byte) error {
+	s.cells = s.cells[:0]
+	sizeBytes := len(raw)
+	for {
+		i := bytes.IndexByte(raw, s.comma)
+		if i < 0 {
+			break
+		}
+		s.cells = append(s.cells, cell{data: raw[:i]})
+		raw = raw[i+1:]
+	}
+	s.cells = append(s.cells, cell{data: raw})
+	if sizeBytes <= s.longest {
+		return nil
+	}
+	return s.checkSizes()
+}
+
+// splitQuoted takes any record apart. Spaces around the quotes of a cell are no part of it.
+func (s *csvScanner) splitQuoted(raw []byte) error {
+	s.cells, s.scratch = s.cells[:0], s.scratch[:0]
+	for pos := 0; ; pos++ {
+		var c cell
+		var end int
+		if from := pos + s.spaces(raw[pos:]); from < len(raw) && raw[from] == '"' {
+			data, length := s.quotedCell(raw[from:])
+			if length == 0 {
+				return s.syntax(raw[:from], fmt.Sprintf("quoted cell has no closing quote in %d bytes", len(raw)-from))
+			}
+			c = cell{data: data, quoted: true}
+			end = from + length
+			if end += s.spaces(raw[end:]); end < len(raw) && raw[end] != s.comma {
+				return s.unclosed(raw[:from], raw[from:end])
+			}
+		} else {
+			if i := bytes.IndexByte(raw[pos:], s.comma); i >= 0 {
+				end = pos + i
+			} else {
+				end = len(raw)
+			}
+			if c = (cell{data: raw[pos:end]}); isTextFormula(c.data) {
+				c = cell{data: c.data[2 : len(c.data)-1], quoted: true, isText: true}
+			}
+		}
+		s.cells = append(s.cells, c)
+		if end == len(raw) {
+			return s.checkSizes()
+		}
+		pos = end
+	}
+}
+
+// isTextFormula says whether a cell is like ="00123", which programs write so that spreadsheets keep the
+// text.
+func isTextFormula(c []byte) bool {
+	return len(c) > 2 && c[0] == '=' && c[1] == '"' && bytes.IndexByte(c[2:], '"') == len(c)-3
+}
+
+// unclosed reports a quoted cell behind which text follows. If it has run over lines, its own quote is
+// missing.
+func (s *csvScanner) unclosed(before, quoted []byte) error {
+	if lines := bytes.Count(quoted, []byte{s.lineEnd}); lines > 0 {
+		next := s.line + bytes.Count(before, []byte{s.lineEnd}) + lines
+		return s.syntax(before, fmt.Sprintf("quoted cell has no closing quote: the one on line %d does not end a cell", next))
+	}
+	return s.syntax(before, "text after the closing quote: a quote inside a quoted cell is doubled")
+}
+
+// spaces counts the spaces and tabs that text begins with, unless they separate cells.
+func (s *csvScanner) spaces(text []byte) int {
+	for i, c := range text {
+		if c != ' ' && c != '\t' || c == s.comma {
+			return i
+		}
+	}
+	return len(text)
+}
+
+// quotedCell reads the cell that begins with the quote raw[0] and returns what it holds and
+// its length in raw, 0 if it has no closing quote.
+func (s *csvScanner) quotedCell(raw []byte) (data []byte, length int) {
+	mark := len(s.scratch)
+	for pos := 1; ; {
+		i := bytes.IndexByte(raw[pos:], '"')
+		if i < 0 {
+			return nil, 0
+		}
+		end := pos + i
+		doubled := end+1 < len(raw) && raw[end+1] == '"'
+		if !doubled && pos == 1 {
+			return raw[1:end], end + 1
+		}
+		if !doubled {
+			// An append may move scratch; cells before this one keep the old memory.
+			s.scratch = append(s.scratch, raw[pos:end]...)
+			return s.scratch[mark:], end + 1
+		}
+		s.scratch = append(s.scratch, raw[pos:end+1]...)
+		pos = end + 2
+	}
+}
+
+// syntax reports a mistake in the cell after those already split, right behind before.
+func (s *csvScanner) syntax(before []byte, why string) error {
+	column := len(s.cells) + 1
+	return &Error{
+		Line: s.line + bytes.Count(before, []byte{s.lineEnd}), Column: column, Name: s.name(column - 1),
+		Err: Because(ErrSyntax, "%s", why),
+	}
+}
+
+// fault reports what is wrong with cell i of the current record.
+func (s *csvScanner) fault(i int, err error) error {
+	line := s.line
+	for _, c := range s.cells[:i] {
+		if !s.isSheet {
+			line += bytes.Count(c.data, newline)
+		}
+	}
+	return &Error{Line: line, Column: i + 1, Name: s.name(i), Err: err}
+}
+
+func (s *csvScanner) name(i int) string {
+	if i < len(s.names) {
+		return s.names[i]
+	}
+	return ""
+}
+
+func (s *csvScanner) checkSizes() error {
+	for i, c := range s.cells {
+		if len(c.data) > s.longest {
+			return s.fault(i, Because(ErrLimit, "cell of %d bytes is above the limit of %d", len(c.data), s.longest))
+		}
+	}
+	return nil
+}
+
+// foreign finds the cell that is not in the encoding of the input.
+func (s *csvScanner) foreign() error {
+	for i, c := range s.cells {
+		if !utf8.Valid(c.data) || s.in.decoded && bytes.Contains(c.data, replacement) {
+			return s.fault(i, s.in.foreign("cell", c.data))
+		}
+	}
+	return &Error{Line: s.line, Err: Because(ErrEncoding, "row is not valid UTF-8")}
+}
+
+// overlong tells why a record that begins with w does not end.
+func (s *csvScanner) overlong(w []byte) error {
+	if err := s.splitQuoted(w); err != nil {
+		return err
+	}
+	return &Error{Line: s.line, Err: Because(ErrLimit, "row is above the limit of %d bytes", s.in.limit-2)}
+}

@@ -1,0 +1,211 @@
+package format
+
+import (
+	"errors"
+	"slices"
+
+	"aergo/format/arena"
+	"aergo/format/infer"
+	"aergo/format/locale"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// suspect is a column whose cells are not all in the plain form of one type, or may not be meant so.
+type suspect struct {
+	*infer.Survey
+	at int // among the table's columns
+
+	exceptions, errors infer.Listed
+}
+
+// suspect returns column i as one to be examined, with what the options say of it.
+func (t *Table) suspect(i int, opt *Options, c infer.Column) *suspect {
+	c.Name, c.Key, c.Layout = t.columns[i].Name, t.columns[i].Key, opt.Layouts[t.columns[i].Name]
+	if c.Type, c.Stated = opt.Types[c.Name]; !c.Stated {
+		c.Type = opt.Found[c.Name]
+	}
+	return &suspect{at: i, Survey: infer.NewSurvey(c, infer.Rules{Typed: opt.Typed, Decimal: opt.Decimal, Order: opt.DateOrder})}
+}
+
+// examine shows the suspects their cells, and adds to the evidence. A column of texts is left after a few
+// rows.
+func (t *Table) examine(suspects []*suspect, e *infer.Evidence) {
+	t.eachCell(suspects, func(s *suspect, line int, cell []byte) bool { return s.Observe(line, cell) })
+	for _, s := range suspects {
+		e.Add(s.Survey)
+	}
+}
+
+// eachCell calls fn with the cells of some columns that are not null, row by row, until it has returned false
+// for each column. The suspects ascend by their places.
+func (t *Table) eachCell(suspects []*suspect, fn func(s *suspect, line int, cell []byte) (more bool)) {
+	open := slices.Clone(suspects)
+	var plain []byte
+	for row := 0; row < t.Len() && len(open) > 0; row++ {
+		t.rows.Passed(row)
+		line, rest := arena.TakeLine(t.rows.At(t.rows.Starts[row]))
+		if t.bodied {
+			open = slices.DeleteFunc(open, func(s *suspect) bool {
+				var there bool
+				plain, there = t.appendPlainOf(plain[:0], rest, s.at)
+				return there && !fn(s, line, plain)
+			})
+			continue
+		}
+		for i, next := 0, 0; next < len(open); i++ {
+			var cell []byte
+			var null bool
+			if cell, null, rest = arena.TakeCell(rest); open[next].at != i {
+				continue
+			}
+			if null || fn(open[next], line, cell) {
+				next++
+			} else {
+				open = slices.Delete(open, next, next+1)
+			}
+		}
+	}
+}
+
+// appendPlainOf appends the plain form of column i in a row that has a body, and says whether it has a value
+// there.
+func (t *Table) appendPlainOf(dst, row []byte, i int) ([]byte, bool) {
+	tuple, _, rest := arena.TakeCell(row)
+	if i < t.keys {
+		comps, err := key.Decode(tuple)
+		if err != nil || i >= len(comps) {
+			return dst, false
+		}
+		return append(dst, comps[i].String()...), true
+	}
+	body, _, _ := arena.TakeCell(rest)
+	enc, there := table.Lookup(body, t.columns[i].Name)
+	return value.AppendPlain(dst, enc), there && value.KindOf(enc) != value.KindNull
+}
+
+// settle decides how the suspects are read. It names the cells that do not fit, or refuses the first where a
+// column has no exceptions. A column of which nothing is decided keeps the type that it has.
+func (t *Table) settle(suspects []*suspect, e infer.Evidence) error {
+	var odd []*suspect
+	for _, s := range suspects {
+		d, q := s.Decide(e)
+		if q != nil {
+			return t.fault(q.Line, s.at, Because(sentinelOf(q), "%s", q.Text))
+		}
+		if s.Plain && d.Way != locale.Comma {
+			continue
+		}
+		if t.notes = append(t.notes, d.Notes...); d.Type == value.TypeText {
+			continue
+		}
+		t.setReading(s.at, d.Reading)
+		if t.columns[s.at].Type = d.Type; d.Blanks && d.Digits > 0 {
+			t.columns[s.at].Digits = d.Digits
+		}
+		t.setWritten(s.Name, d.Written)
+		if d.Odd {
+			odd = append(odd, s)
+		}
+	}
+	return t.listOdd(odd)
+}
+
+func sentinelOf(q *infer.Question) error {
+	switch {
+	case errors.Is(q.About, infer.ErrDecimal):
+		return ErrDecimal
+	case errors.Is(q.About, infer.ErrMarks):
+		return ErrMarks
+	case errors.Is(q.About, infer.ErrOrder):
+		return ErrDateOrder
+	}
+	return ErrType
+}
+
+// listOdd notes the cells that are no values of their columns.
+func (t *Table) listOdd(suspects []*suspect) (err error) {
+	var e cellEncoder
+	var enc []byte
+	t.eachCell(suspects, func(s *suspect, line int, cell []byte) bool {
+		r := &t.readings[s.at]
+		var fits bool
+		if enc, fits = e.appendFitting(enc[:0], r, cell); fits || err != nil {
+			return err == nil
+		}
+		switch {
+		case !s.Key && len(cell) == 0:
+		case r.IsNothing(cell):
+			if locale.IsError(cell) {
+				s.errors.Add(line, cell)
+			}
+		case r.Lenient:
+			s.exceptions.Add(line, cell)
+		default:
+			err = t.fault(line, s.at, Misfit(r.Type, cell))
+		}
+		return true
+	})
+	for _, s := range suspects {
+		if s.exceptions.Len() > 0 {
+			t.notes = append(t.notes, s.exceptions.AsExceptions(s.Name, t.columns[s.at].Type))
+		}
+		if s.errors.Len() > 0 {
+			t.notes = append(t.notes, s.errors.AsErrors(s.Name))
+		}
+	}
+	return err
+}
+
+func (t *Table) setReading(i int, r infer.Reading) {
+	if t.readings == nil {
+		t.readings = make([]infer.Reading, len(t.columns))
+	}
+	t.readings[i] = r
+}
+
+func (t *Table) setWritten(name string, w locale.Written) {
+	if w == (locale.Written{}) {
+		return
+	}
+	if t.dialect.Notations == nil {
+		t.dialect.Notations = map[string]locale.Written{}
+	}
+	t.dialect.Notations[name] = w
+}
+
+// cellEncoder makes values of cells that are not in plain form, reusing its memory.
+type cellEncoder struct{ plain []byte }
+
+// appendFitting appends the value of a cell, and says whether it has one of the column's type.
+func (e *cellEncoder) appendFitting(dst []byte, r *infer.Reading, cell []byte) ([]byte, bool) {
+	if r.IsCanonical(cell) {
+		return value.AppendText(dst, string(cell)), true
+	}
+	var ok bool
+	if e.plain, ok = r.AppendPlain(e.plain[:0], cell); !ok {
+		return dst, false
+	}
+	if r.Type.IsDate() {
+		return value.AppendText(dst, string(e.plain)), true
+	}
+	out, err := parseCell(dst, r.Type, e.plain)
+	return out, err == nil
+}
+
+// appendRead appends what a cell stands for: its value, null, or its text as an exception.
+func (e *cellEncoder) appendRead(dst []byte, r *infer.Reading, cell []byte) ([]byte, bool) {
+	if len(cell) == 0 && r.Type != value.TypeText {
+		return value.AppendNull(dst), true
+	}
+	out, ok := e.appendFitting(dst, r, cell)
+	switch {
+	case ok:
+		return out, true
+	case r.IsNothing(cell):
+		return value.AppendNull(dst), true
+	}
+	out, err := value.ParsePlain(dst, value.TypeText, cell)
+	return out, err == nil && (r.Lenient || r.Type == value.TypeText)
+}

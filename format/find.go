@@ -1,0 +1,65 @@
+package format
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"sort"
+
+	"aergo/format/arena"
+	"aergo/repo/state/key"
+	"aergo/table/value"
+)
+
+// Find returns the number of the row with an encoded key, after Sort.
+func (t *Table) Find(tuple []byte) (i int, ok bool) {
+	var buf []byte
+	return sort.Find(t.Len(), func(i int) int {
+		line, rest := arena.TakeLine(t.rows.At(t.rows.Starts[i]))
+		buf, _, _ = t.appendTuple(buf[:0], line, rest) // Sort has encoded them all
+		return bytes.Compare(tuple, buf)
+	})
+}
+
+// Keys yields the encoded keys in ascending order, after Sort. Each is valid until the next.
+func (t *Table) Keys(yield func(tuple []byte) bool) {
+	var buf []byte
+	for _, start := range t.rows.Starts {
+		line, rest := arena.TakeLine(t.rows.At(start))
+		if buf, _, _ = t.appendTuple(buf[:0], line, rest); !yield(buf) { // Sort has encoded them all
+			return
+		}
+	}
+}
+
+// InputOrder returns the numbers of the rows in the order of the input, whether the table is sorted or not.
+func (t *Table) InputOrder() []int {
+	order := make([]int, t.Len())
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(t.rows.Starts[a], t.rows.Starts[b]) })
+	return order
+}
+
+// Twice returns the error that two rows have one key, written differently: an *Error wrapping
+// ErrDuplicate, at the one that comes second in the input.
+func (t *Table) Twice(i, j int) error {
+	if t.Line(i) > t.Line(j) {
+		i, j = j, i
+	}
+	name := func(row int) (key string) {
+		_ = t.EachIn(row, row+1, func(_ int, tuple, _ []byte) error { key = describe(tuple); return nil })
+		return key
+	}
+	return &Error{Line: t.Line(j), Err: Because(ErrDuplicate, "key %s is already on line %d, written as %s", name(j), t.Line(i), name(i))}
+}
+
+// KeyOf returns the key component that a field's value is in a column of a type, and whether it can be one.
+func KeyOf(t value.Type, enc []byte) (key.Component, bool) {
+	if value.Absent(enc) || value.KindOf(enc) == value.KindNull {
+		return key.Component{}, false
+	}
+	c, err := keyFromJSON(t, enc)
+	return c, err == nil
+}

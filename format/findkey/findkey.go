@@ -1,0 +1,140 @@
+// Package findkey finds the column of a file that names its rows: one whose name suggests a key, in any of
+// several languages, or else the first in which no value occurs twice.
+//
+// It refuses to take amounts for a key, since each correction would make another row of them. Where no column
+// fits, the key is that of package keyless.
+package findkey
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/formats"
+	"aergo/format/keyless"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Found is the key of a file.
+type Found struct {
+	Key   string // keyless.Column if no column fits
+	Sheet string // that has the table, in a workbook
+	Named bool   // the column is called like a key
+	// Note says why a column that is called like a key is not it, or what else people should know; it may be
+	// empty.
+	Note string
+
+	cells int // of the table
+}
+
+// In finds the key of a file that is to become the table tableName. opt.Key is ignored. Of several sheets it
+// takes the first with a column named like a key, or else the largest. It fails only if the file cannot be
+// read.
+func In(formatName string, data []byte, opt format.Options, tableName string) (Found, error) {
+	sheets, err := formats.Headings(formatName, data)
+	if err != nil {
+		return Found{}, err
+	}
+	if opt.Sheet != "" || len(sheets) == 0 {
+		return inSheet(formatName, data, opt, tableName)
+	}
+
+	var best Found
+	var fault error
+	for _, s := range sheets {
+		opt.Sheet = s.Sheet
+		found, err := inSheet(formatName, data, opt, tableName)
+		// A sheet that has such a name and cannot be read is more likely the table than the notes behind it.
+		if found.Named || err != nil && slices.ContainsFunc(s.Texts, func(name string) bool { return rank(name, tableName) == 0 }) {
+			return found, err
+		}
+		if fault = cmp.Or(fault, err); err == nil && (best.Key == "" || found.cells > best.cells) {
+			best = found
+		}
+	}
+	if best.Key == "" {
+		return best, fault
+	}
+	return best, nil
+}
+
+func inSheet(formatName string, data []byte, opt format.Options, tableName string) (Found, error) {
+	opt.Types, opt.Found, opt.Null = map[string]value.Type{}, nil, nil
+	opt, header := keyless.Options(formatName, data, opt)
+	for _, name := range header {
+		opt.Types[name] = value.TypeText // what is odd in a column is not the question here
+	}
+	t, err := formats.Read(formatName, bytes.NewReader(data), opt)
+	if err != nil {
+		return Found{}, err
+	}
+
+	names := namesOf(t, data, header == nil && (formatName == "" || formats.IsJSON(formatName)))
+	out := Found{Key: keyless.Column, Sheet: opt.Sheet, cells: len(names) * t.Len()}
+	if keyless.IsExported(t) {
+		out.Key, out.Named = "id", true
+		return out, nil
+	}
+	if slices.Contains(names, keyless.Column) {
+		return out, nil
+	}
+	first := ""
+	if len(names) > 0 {
+		first = names[0]
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return rank(a, tableName) - rank(b, tableName) })
+	for _, name := range names {
+		r := rank(name, tableName)
+		if r == unnamed && isAmount(name) {
+			continue
+		}
+		c, err := survey(t, name)
+		if err != nil {
+			return Found{}, err
+		}
+		why := c.objection(r, name == first)
+		if why == "" {
+			out.Key, out.Named = name, r != unnamed
+			break
+		}
+		if r < likeTable && out.Note == "" {
+			out.Note = fmt.Sprintf("%s is not the key: %s", name, why)
+		}
+	}
+	if out.Key == keyless.Column {
+		out.Note = cmp.Or(out.Note, totals(t))
+	}
+	return out, nil
+}
+
+// totals returns a note if the last row seems to sum up the others. With a key, whoever reads the file sees
+// that.
+func totals(t *format.Table) (note string) {
+	_ = t.EachIn(max(t.Len()-1, 0), t.Len(), func(i int, _, row []byte) error { // whoever reads the file meets the same error
+		for _, enc := range table.Fields(row) {
+			if text, _ := value.AsText(enc); format.IsTotal(string(text)) {
+				note = fmt.Sprintf("%q on line %d is a row of the table; if it sums up the others, line %d is the last", text, t.Line(i), t.Line(i)-1)
+			}
+		}
+		return nil
+	})
+	return note
+}
+
+// namesOf returns the columns in the order of the file. JSON has none, so there it is that in which they are
+// first named.
+func namesOf(t *format.Table, data []byte, isJSON bool) (names []string) {
+	at := map[string]int{}
+	for _, c := range t.Columns() {
+		names = append(names, c.Name)
+		if isJSON {
+			path := value.SplitPath(c.Name)
+			at[c.Name] = bytes.Index(data, []byte(`"`+path[len(path)-1]+`"`))
+		}
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(uint(at[a]), uint(at[b])) })
+	return names
+}

@@ -1,0 +1,121 @@
+package findkey
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/xuri/excelize/v2"
+
+	"aergo/format"
+	"aergo/format/keyless"
+	"aergo/internal/test/must"
+)
+
+const none = keyless.Column
+
+func TestTheKeyIsFound(t *testing.T) {
+	for _, c := range []struct{ format, table, data, want string }{
+		// By its name, wherever it stands.
+		{"csv", "stock", "name,article,left\ntea,A1,5\nrye,A2,6\n", "article"},
+		{"csv", "lager", "Name;Artikel-Nr.;Preis\nTee;1;2,50\nBrot;2;3,10\n", "Artikel-Nr."},
+		{"csv", "lager", "Name;Artikelnummer\nTee;1\nBrot;2\n", "Artikelnummer"},
+		{"csv", "stock", "name,SKU\ntea,A\nrye,B\n", "SKU"},
+		{"csv", "stock", "Nom;Référence\nthé;A\nriz;B\n", "Référence"},
+		{"csv", "stock", "Nom;Code article\nthé;A\nriz;B\n", "Code article"},
+		{"csv", "x", "Nombre;Nº de cliente\nAna;1\nBo;2\n", "Nº de cliente"},
+		{"csv", "orders", "Customer ID,Order #\n7,1\n8,2\n", "Order #"},
+		{"csv", "members", "email,Member ID\na@b,1\nc@d,2\n", "Member ID"},
+		{"csv", "prices", "price,id\n2.50,1\n3.10,2\n", "id"},
+		{"csv", "causes", "name,code\na,250.1\nb,V70.0\n", "code"},
+		{"csv", "zips", "town,zip\nBoston,02134\nNew York,10001\n", "zip"},
+		{"csv", "towns", "size,town\n", "town"},
+		{"jsonl", "x", `{"key":1,"fields":{"a":1}}` + "\n", "id"},
+		{"json", "x", `{"data":[{"name":"a","id":1},{"name":"b","id":2}]}`, "id"},
+
+		// The first without repetitions.
+		{"csv", "x", "shelf,what,phone number\n1,tea,5\n1,rye,6\n", "what"},
+		{"csv", "x", "id,what\n1,tea\n1,rye\n", "what"},
+		{"csv", "x", "note,what\n,tea\nold,rye\n", "what"},
+		{"csv", "x", "qty,what\n1,tea\n2,rye\n", "what"},
+		{"csv", "x", "Stock of March\n\nwhat,where\ntea,1\nrye,1\n", "what"},
+		{"csv", "x", "Konto:;DE1\nVon:;1.3.\n\nTag;Text;Betrag;Art\n1.3.2026;a, b, c, d, e;1,50;x\n2.3.2026;f;2,50;x\n", "Tag"},
+		{"csv", "versions", "version,day\n1.2.3,Mon\n1.2.4,Tue\n", "version"},
+		{"json", "x", `[{"who":"ada","at":"x"},{"who":"bo","at":"y"}]`, "who"},
+		{"csv", "x", "who\nada\nbo\n", "who"},
+
+		{"csv", "x", "what,where\ngr\u00fcn,a\ngru\u0308n,b\n", "where"},
+
+		// Amounts never are.
+		{"csv", "prices", "shop,price\na,2.50\na,3.10\n", none},
+		{"csv", "temps", "day;Temp\nMon;-1,5\nMon;12\n", none},
+		{"csv", "x", "a,b\nx,\"2,50\"\nx,\"1.200,00 €\"\n", none},
+		{"csv", "x", "a,b\nx,2.00\nx,3.00\n", none},
+		{"csv", "prices", "shop,price\na,2\na,3\n", none},
+		{"csv", "fees", "shop,fee\na,$2\na,$3\n", none},
+		{"csv", "x", "a,b\nx,2.50\nx,on request\n", none},
+		{"csv", "temps", "day,temp\nMon,21.5 °C\nMon,+3.0\n", none},
+		{"tsv", "doses", "who\tdose\nada\t1.5E-03\nada\t.25\n", none},
+		{"csv", "parts", "id,name\n1.5,nut\n2,bolt\n", "name"},
+		{"csv", "parts", "number,name\n1.5,nut\n\"\",bolt\n", "name"},
+		{"json", "x", `[{"a":"x","b":2.5},{"a":"x","b":3}]`, none},
+		{"json", "parts", `[{"id":1.5,"sku":"A"}]`, "sku"},
+		{"jsonl", "parts", `{"id":0.5,"n":1}` + "\n" + `{"id":1.5,"n":1}` + "\n", none},
+		{"csv", "bank", "day,text,amount\n2026-03-01,coffee,-3\n2026-03-01,coffee,-3\n", none},
+	} {
+		got, err := In(c.format, []byte(c.data), format.Options{}, c.table)
+		if got.Key != c.want || err != nil {
+			t.Errorf("%q: the key is %q, want %q: %v", c.data, got.Key, c.want, err)
+		}
+	}
+}
+
+func TestItIsSaidWhyANameWasPassedOver(t *testing.T) {
+	got, err := In("csv", []byte("id,what\n7,tea\n7,rye\n"), format.Options{}, "x")
+	if want := `id is not the key: line 3 has "7" again`; got.Note != want || err != nil {
+		t.Errorf("it says %q, want %q: %v", got.Note, want, err)
+	}
+}
+
+func TestTotalsAreNoRowInSilence(t *testing.T) {
+	got, err := In("csv", []byte("what,sku\na,1\nb,2\nc,3\nTotal,\n"), format.Options{}, "x")
+	if got.Key != "sku" || err != nil { // whose reader refuses the line
+		t.Errorf("the key is %q: %v", got.Key, err)
+	}
+	got, err = In("csv", []byte("what,n\na,1\na,1\nTotal,2\n"), format.Options{}, "x")
+	if !strings.HasPrefix(got.Note, `"Total" on line 4`) || err != nil {
+		t.Errorf("it says %q: %v", got.Note, err)
+	}
+}
+
+// One row that is too wide is a mistake, and not the header below a title.
+func TestAWideRowMakesNoTitles(t *testing.T) {
+	_, err := In("csv", []byte("who,n\nada,1\nbo,2,3\ncy,4\n"), format.Options{}, "x")
+	if !errors.Is(err, format.ErrLayout) {
+		t.Errorf("the error is %v", err)
+	}
+}
+
+func TestTheSheetIsFound(t *testing.T) {
+	book := excelize.NewFile()
+	defer book.Close()
+	for _, c := range []struct {
+		sheet string
+		rows  [2][]any
+		want  string
+	}{
+		{"Sheet1", [2][]any{{"note"}, {"none"}}, "Sheet1/note"},
+		{"larger", [2][]any{{"price", "what"}, {2.5, "tea"}}, "larger/what"},
+		{"named", [2][]any{{"sku"}, {"T1"}}, "named/sku"},
+	} {
+		_, err := book.NewSheet(c.sheet)
+		must.Do(t, errors.Join(err, book.SetSheetRow(c.sheet, "A1", &c.rows[0]), book.SetSheetRow(c.sheet, "A2", &c.rows[1])))
+		var file bytes.Buffer
+		must.Do(t, book.Write(&file))
+		found, err := In("xlsx", file.Bytes(), format.Options{}, "prices")
+		if got := found.Sheet + "/" + found.Key; got != c.want || err != nil {
+			t.Errorf("the key is %s, want %s: %v", got, c.want, err)
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package form
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strings"
+	"unicode"
+
+	"aergo/format"
+	"aergo/format/formats"
+)
+
+// Difference is what two versions of a file show of their forms.
+type Difference struct {
+	// Changed says that a person has changed the form. Separators, encodings and the ways to write numbers do
+	// not count, and of a workbook that another program has saved neither do its looks.
+	Changed bool
+	// Before and After are digests of what counts in every program.
+	Before, After string
+}
+
+// Compare compares the forms of two versions of a file. inA and inB map each version's column names to common
+// ones; they may lack the key's.
+func Compare(a, b File, inA, inB map[string]string) (d Difference, err error) {
+	if formats.IsSeparated(a.Format) {
+		before, after := orderOf(a, inA), orderOf(b, inB)
+		// A column that is left out is no change, nor is a new one behind the last.
+		before = slices.DeleteFunc(before, func(name string) bool { return !slices.Contains(after, name) })
+		d.Before, d.After = gistOf(a, before), gistOf(b, after[:min(len(before), len(after))])
+		d.Changed = d.Before != d.After
+		return d, nil
+	}
+	if !formats.HasForm(a.Format) {
+		return d, nil
+	}
+	before, err := a.workbook()
+	if err != nil {
+		return d, err
+	}
+	after, err := b.workbook()
+	d.Before, d.After = before.Gist, after.Gist
+	d.Changed = before.Gist != after.Gist || before.Program == after.Program && before.Digest != after.Digest
+	return d, err
+}
+
+// orderOf returns the columns as they stand in a file.
+func orderOf(file File, names map[string]string) (order []string) {
+	columns := file.Rows.Columns()
+	for i := range columns {
+		if columns[i].Key { // whatever it is called in this version
+			columns[i].Name = strings.Repeat("\x00", i+1)
+		} else {
+			columns[i].Name = names[columns[i].Name]
+		}
+	}
+	slices.SortStableFunc(columns, func(a, b format.Column) int { return a.Position - b.Position })
+	for _, c := range columns {
+		if c.Name != "" {
+			order = append(order, c.Name)
+		}
+	}
+	return order
+}
+
+// gistOf returns a digest of an order of columns, and of the words above them. Spreadsheets fill up titles
+// with separators, and put them in quotes.
+func gistOf(file File, order []string) string {
+	words := strings.FieldsFunc(file.Rows.Dialect().Preamble, func(r rune) bool {
+		return unicode.IsSpace(r) || strings.ContainsRune(`,;|"`, r)
+	})
+	sum := sha256.Sum256([]byte(strings.Join(words, " ") + "\n" + strings.Join(order, "\n")))
+	return hex.EncodeToString(sum[:16])
+}

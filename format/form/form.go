@@ -1,0 +1,167 @@
+// Package form describes everything in a file except its table's values: how CSV is written, with its titles
+// and its order of columns, and a workbook with its formulas, looks and other sheets. A form is stored in two
+// fields of a row, so that every clone can write the file as its authors know it.
+//
+// A file that a program has merely saved in its own way does not count as having another form. The package
+// knows no repository.
+package form
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/formats"
+	"aergo/format/keyless"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// The fields of a row that hold a form. A file that is as aergo writes new ones has neither.
+const (
+	LayoutField   = "layout"   // Layout, as JSON in a text
+	WorkbookField = "workbook" // bytes
+)
+
+// Form is the form of one file. The zero value is that of a new one.
+type Form struct {
+	Layout
+	Workbook []byte // without the table's values; nil for other formats
+}
+
+// Layout is how CSV is written, or where a workbook has its table.
+type Layout struct {
+	format.Dialect
+	Decimal   string `json:"decimal,omitempty"` // the mark before decimals, if somebody has stated it
+	Sheet     string `json:"sheet,omitempty"`
+	HeaderRow int    `json:"header_row,omitempty"`
+	Below     int    `json:"below,omitempty"` // rows below the table
+	// Fields are the fields of rows that the form's columns stand for, where they are called otherwise.
+	// Fields keep their names when columns are renamed.
+	Fields map[string]string `json:"fields,omitempty"`
+}
+
+// File is a file as it was read. Rows is sorted.
+type File struct {
+	Format  string
+	Data    []byte // only a workbook needs it
+	Rows    *format.Table
+	Options format.Options
+}
+
+// Has says whether files of a format have a form.
+func Has(formatName string) bool {
+	return formats.IsSeparated(formatName) || formats.HasForm(formatName)
+}
+
+// Of returns the form of a file, whose columns have the names of the schema.
+func Of(file File, schema *table.Schema) (f Form, err error) {
+	switch opt := file.Options; {
+	case formats.IsSeparated(file.Format):
+		f.Dialect, f.Unsorted = file.Rows.Dialect(), false
+		if opt.Decimal != 0 {
+			f.Decimal = string(opt.Decimal)
+		}
+		if slices.Equal(f.Columns, shown(schema)) {
+			f.Columns = nil
+		}
+		if file.Format == "tsv" && f.Delimiter == "\t" {
+			f.Delimiter = ""
+		} else if file.Format == "tsv" && f.Delimiter == "" && len(file.Rows.Columns()) > 1 {
+			f.Delimiter = ","
+		}
+		if len(f.Columns)+len(f.Notations) == 0 {
+			return f, nil
+		}
+	case formats.HasForm(file.Format):
+		if err := f.takeWorkbook(file); err != nil {
+			return f, err
+		}
+	default:
+		return f, nil
+	}
+
+	f.Fields = map[string]string{}
+	for _, c := range schema.Columns {
+		if c.Field() != c.Name {
+			f.Fields[c.Name] = c.Field()
+		}
+	}
+	return f, nil
+}
+
+func (f *Form) takeWorkbook(file File) error {
+	book, err := file.workbook()
+	if err != nil {
+		return err
+	}
+	opt := file.Options
+	f.Workbook, f.Sheet, f.HeaderRow = book.Data, opt.Sheet, opt.HeaderRow
+	if opt.LastRow > 0 {
+		last, err := formats.LastLine(file.Format, opt.Sheet, file.Data)
+		f.Below = max(last-opt.LastRow, 0)
+		return err
+	}
+	return nil
+}
+
+func (file File) workbook() (formats.Form, error) {
+	opt := file.Options
+	if keyless.Is(opt.Key) && file.Rows.Columns()[0].Position < 0 {
+		opt, _ = keyless.Options(file.Format, file.Data, opt)
+	}
+	return formats.FormOf(file.Format, file.Data, file.Rows, opt)
+}
+
+// shown returns the columns that a new file of a table has.
+func shown(schema *table.Schema) (names []string) {
+	for _, c := range format.SchemaColumns(schema) {
+		if c.Name != keyless.Column || !c.Key {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// Store adds the fields to put that replace the form in row with f. row is nil if there is none yet.
+func (f *Form) Store(put *table.Spec, row []byte) error {
+	layout, err := json.Marshal(f.Layout)
+	for _, field := range []struct {
+		value.Field
+		isNone bool
+	}{
+		{value.Field{Name: LayoutField, Enc: value.AppendText(nil, string(layout))}, string(layout) == "{}"},
+		{value.Field{Name: WorkbookField, Enc: value.AppendBytes(nil, f.Workbook)}, f.Workbook == nil},
+	} {
+		switch old, had := table.Lookup(row, field.Name); {
+		case field.isNone && had:
+			put.Unset = append(put.Unset, field.Name)
+		case !field.isNone && string(old) != string(field.Enc):
+			put.Fields = append(put.Fields, field.Field)
+		}
+	}
+	return err
+}
+
+// In returns the form that a row holds. whole returns all of a value that may be a long one.
+func In(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err error) {
+	for _, name := range []string{LayoutField, WorkbookField} {
+		enc, there := table.Lookup(row, name)
+		if !there {
+			continue
+		}
+		if enc, err = whole(enc); err != nil {
+			return f, err
+		}
+		text, isText := value.AsText(enc)
+		book, isBytes := value.AsBytes(enc)
+		switch {
+		case name == WorkbookField && isBytes:
+			f.Workbook = book
+		case name == WorkbookField || !isText || json.Unmarshal(text, &f.Layout) != nil:
+			return f, fmt.Errorf("its field %s holds no form", name)
+		}
+	}
+	return f, nil
+}

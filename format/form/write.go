@@ -1,0 +1,86 @@
+package form
+
+import (
+	"cmp"
+	"io"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/format/formats"
+	"aergo/format/keyless"
+	"aergo/format/locale"
+	"aergo/table"
+)
+
+// NewWriter returns a writer of a table in this form. The schema is the table's, whose columns may have other
+// names by now.
+func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, schema *table.Schema) (format.RowWriter, error) {
+	return keyless.Hide(t, func(t format.Output) (format.RowWriter, error) {
+		if f.Workbook != nil && formats.HasForm(formatName) {
+			return formats.Fill(formatName, out, f.Workbook, t, f.renamed(schema))
+		}
+		if !formats.IsSeparated(formatName) {
+			plain, err := formats.Named(formatName)
+			if err != nil {
+				return nil, err
+			}
+			return plain.NewWriter(out, t)
+		}
+		d := f.dialect(schema)
+		if formatName == "tsv" {
+			d.Delimiter = cmp.Or(d.Delimiter, "\t")
+		}
+		return t.NewCSVWriter(out, d)
+	})
+}
+
+// renamed returns the names that columns have now, by those that they have in the form, where the two differ.
+func (f *Form) renamed(schema *table.Schema) map[string]string {
+	then := map[string]string{}
+	for name, field := range f.Fields {
+		then[field] = name
+	}
+	out := map[string]string{}
+	for _, c := range schema.Columns {
+		old, known := then[c.Field()]
+		if _, isOther := f.Fields[c.Field()]; !known && !isOther {
+			old = c.Field()
+		}
+		if old != "" && old != c.Name {
+			out[old] = c.Name
+		}
+	}
+	return out
+}
+
+// dialect returns how CSV is written, by the present names of columns.
+func (f *Form) dialect(schema *table.Schema) format.Dialect {
+	d, renamed := f.Dialect, f.renamed(schema)
+	d.Columns, d.Notations = slices.Clone(d.Columns), map[string]locale.Written{}
+	for i, name := range d.Columns {
+		d.Columns[i] = cmp.Or(renamed[name], name)
+	}
+	for name, written := range f.Notations {
+		d.Notations[cmp.Or(renamed[name], name)] = written
+	}
+	return d
+}
+
+// LayoutsIn returns how the form writes dates, by the present names of columns.
+func (f *Form) LayoutsIn(schema *table.Schema) map[string]locale.Layout {
+	d := f.dialect(schema)
+	return d.Layouts()
+}
+
+// Over returns own, a CSV file's form, with the titles and the column order of f. The rest is kept, since the
+// user's spreadsheet may read nothing else.
+func (f *Form) Over(own Form, schema *table.Schema) Form {
+	d := f.dialect(schema)
+	own.Columns = d.Columns
+	own.Preamble = strings.ReplaceAll(d.Preamble, cmp.Or(d.LineEnd, "\n"), cmp.Or(own.LineEnd, "\n"))
+	if !strings.Contains(own.Preamble, `"`) {
+		own.Preamble = strings.ReplaceAll(own.Preamble, cmp.Or(d.Delimiter, ","), cmp.Or(own.Delimiter, ","))
+	}
+	return own
+}

@@ -1,0 +1,72 @@
+package formats
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/format"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Days as spreadsheets count them, from 1954 to 2064: what a date is likely to be.
+const (
+	firstDay = 20000
+	lastDay  = 60000
+	someRows = 200
+)
+
+// Doubts returns notes on columns that are named like dates and hold numbers, which may be a spreadsheet's
+// serial days.
+func Doubts(t *format.Table) (notes []string) {
+	for _, c := range t.Columns() {
+		if !c.Key && isDateName(c.Name) {
+			if days, ok := onlyDays(t, c.Name); ok {
+				at := time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC).AddDate(0, 0, days)
+				notes = append(notes, fmt.Sprintf("%s: %d may be the date %s, which spreadsheets write that way unless the cells are formatted as dates", c.Name, days, at.Format(time.DateOnly)))
+			}
+		}
+	}
+	return notes
+}
+
+// isDateName says whether a column is called like one that holds dates.
+func isDateName(name string) bool {
+	name = strings.ToLower(name)
+	for _, part := range []string{"date", "datum", "fecha", "birth", "since", "until"} {
+		if strings.Contains(name, part) {
+			return true
+		}
+	}
+	for _, word := range strings.FieldsFunc(name, func(r rune) bool { return r == ' ' || r == '_' || r == '-' || r == '.' }) {
+		switch word {
+		case "day", "at", "on", "from", "to", "start", "end", "due", "born", "created", "updated", "expires", "when", "timestamp":
+			return true
+		}
+	}
+	return false
+}
+
+var errOther = errors.New("value is no day")
+
+// onlyDays says whether the first rows have nothing but days in a column, and returns the first.
+func onlyDays(t *format.Table, name string) (first int, ok bool) {
+	err := t.EachIn(0, min(t.Len(), someRows), func(_ int, _, row []byte) error {
+		enc, there := table.Lookup(row, name)
+		if plain := string(value.AppendPlain(nil, enc)); there && plain != "" && value.KindOf(enc) != value.KindNull {
+			days, _, _ := strings.Cut(plain, ".") // what follows is the time of day
+			n, err := strconv.Atoi(days)
+			if err != nil || n < firstDay || n > lastDay {
+				return errOther
+			}
+			if first == 0 {
+				first = n
+			}
+		}
+		return nil
+	})
+	return first, err == nil && first > 0
+}

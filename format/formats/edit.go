@@ -1,0 +1,164 @@
+package formats
+
+import (
+	"bytes"
+	"io"
+
+	"aergo/format"
+	"aergo/format/jsonedit"
+	"aergo/format/workbook"
+)
+
+// editor is a format in whose files rows and columns can be changed while the rest stays as it is.
+type editor interface {
+	Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) (data []byte, notes []string, err error)
+	Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error)
+}
+
+// as returns the format of a name if it can do what T asks.
+func as[T any](name string) (can T, ok bool) {
+	f, _ := Named(name)
+	can, ok = f.(T)
+	return can, ok
+}
+
+// separated makes an editor of a format with separators between its cells.
+type separated struct{ format.Format }
+
+func (separated) Edit(file []byte, rows *format.Table, changes []format.Change, _ format.Options) ([]byte, []string, error) {
+	data, err := format.EditCSV(file, rows, changes)
+	return data, nil, err
+}
+
+func (separated) Reshape(file []byte, rows *format.Table, s format.Shape, _ format.Options) ([]byte, error) {
+	return format.ReshapeCSV(file, rows, s)
+}
+
+// objects makes an editor of a format whose rows are objects of JSON.
+type objects struct{ format.Format }
+
+func (objects) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
+	data, err := jsonedit.Edit(file, rows, changes, opt)
+	return data, nil, err
+}
+
+func (objects) Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
+	return jsonedit.Reshape(file, rows, s, opt)
+}
+
+// IsSeparated says whether a format is text with separators between its cells, like CSV.
+func IsSeparated(name string) bool {
+	_, ok := as[separated](name)
+	return ok
+}
+
+// IsJSON says whether the rows of a format are JSON objects.
+func IsJSON(name string) bool {
+	_, ok := as[objects](name)
+	return ok
+}
+
+// CanEdit says whether rows of a file in a format can be changed while the rest of it stays as it is.
+func CanEdit(name string) bool {
+	_, ok := as[editor](name)
+	return ok
+}
+
+func writtenWhole(name string) error {
+	return format.Because(format.ErrRefused, "files of format %s are written as a whole", name)
+}
+
+// Edit returns a file with some rows changed, and notes for the user. Everything else stays as it is. rows is
+// the sorted result of reading file with opt.
+func Edit(name string, file []byte, rows *format.Table, changes []format.Change, opt format.Options) (data []byte, notes []string, err error) {
+	if len(changes) == 0 {
+		return file, nil, nil
+	}
+	e, ok := as[editor](name)
+	if !ok {
+		return nil, nil, writtenWhole(name)
+	}
+	return e.Edit(file, rows, changes, opt)
+}
+
+// Reshape is like Edit, but changes the file's columns.
+func Reshape(name string, file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
+	e, ok := as[editor](name)
+	if !ok {
+		return nil, writtenWhole(name)
+	}
+	return e.Reshape(file, rows, s, opt)
+}
+
+// NotesOf returns a closed writer's notes for the user.
+func NotesOf(w format.RowWriter) []string {
+	if noting, ok := w.(interface{ Notes() []string }); ok {
+		return noting.Notes()
+	}
+	return nil
+}
+
+// Heading is what the first rows of a table have, its columns' names among them.
+type Heading = workbook.Heading
+
+// Headings returns the first rows of each sheet of a workbook, and nothing for other formats.
+func Headings(name string, file []byte) ([]Heading, error) {
+	w, ok := as[workbook.Format](name)
+	if !ok {
+		return nil, nil
+	}
+	b, err := w.OpenBytes(file)
+	if err != nil {
+		return nil, err
+	}
+	return workbook.Headings(b.Sheets())
+}
+
+// LastLine returns the number of the last line, or row of a sheet, that has anything on it: 0 where a format
+// has none.
+func LastLine(name, sheet string, file []byte) (int, error) {
+	if w, ok := as[workbook.Format](name); ok {
+		b, err := w.OpenBytes(file)
+		if err != nil {
+			return 0, err
+		}
+		return workbook.LastRow(b.Sheets(), sheet)
+	}
+	if !IsSeparated(name) {
+		return 0, nil
+	}
+	file = bytes.TrimRight(file, " \t\r\n\x00")
+	if n := bytes.Count(file, []byte("\n")); n > 0 {
+		return n + 1, nil
+	}
+	return bytes.Count(file, []byte("\r")) + 1, nil
+}
+
+// Form is a workbook without the values of its table, from which a colleague's file is made.
+type Form = workbook.Form
+
+// HasForm says whether files of a format are workbooks, and so have a Form.
+func HasForm(name string) bool {
+	_, ok := as[workbook.Format](name)
+	return ok
+}
+
+// FormOf returns the form of a file. The arguments are as for Edit.
+func FormOf(name string, file []byte, rows *format.Table, opt format.Options) (Form, error) {
+	f, ok := as[workbook.Format](name)
+	if !ok {
+		return Form{}, writtenWhole(name)
+	}
+	return f.Form(file, rows, opt)
+}
+
+// Fill returns a writer that makes a file of a form and a table. Rows stand where they stood, and new ones
+// below them; columns come and go with those of the table. renamed has the present names of columns by those
+// in the form.
+func Fill(name string, out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
+	f, ok := as[workbook.Format](name)
+	if !ok {
+		return nil, writtenWhole(name)
+	}
+	return f.Fill(out, form, t, renamed)
+}

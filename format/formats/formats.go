@@ -1,0 +1,120 @@
+// Package formats knows all formats in which tables are read from files and written to them. Each is a
+// format.Format of its own; this list is the only place that names them. The package refuses to open files.
+package formats
+
+import (
+	"io"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/format/ods"
+	"aergo/format/parquet"
+	"aergo/format/sqlite"
+	"aergo/format/workbook"
+	"aergo/format/xlsx"
+)
+
+// All returns the formats, the usual one first, and those whose beginning says more before others.
+func All() []format.Format {
+	return []format.Format{
+		separated{format.CSV{}}, separated{format.TSV{}}, objects{format.JSON{}}, objects{format.JSONLines{}},
+		workbook.Format{Kind: ods.Kind{}}, workbook.Format{Kind: xlsx.Kind{}}, parquet.Format{}, sqlite.Format{},
+	}
+}
+
+// Names returns what people call them.
+func Names() []string {
+	var names []string
+	for _, f := range All() {
+		names = append(names, f.Name())
+	}
+	return names
+}
+
+// Named returns the format of a name.
+func Named(name string) (format.Format, error) {
+	for _, f := range All() {
+		if f.Name() == name {
+			return f, nil
+		}
+	}
+	return nil, format.Because(format.ErrFormat, "no format is called %q", name)
+}
+
+// OfFile returns the format that a file's name tells, nil if it tells none.
+func OfFile(name string) format.Format {
+	name = strings.ToLower(name)
+	for _, f := range All() {
+		if slices.ContainsFunc(f.Suffixes(), func(s string) bool { return strings.HasSuffix(name, s) }) {
+			return f
+		}
+	}
+	return nil
+}
+
+// headBytes is how much of a file shows its format.
+const headBytes = 96
+
+// Read reads a table in the format of a name, or in the one that the input begins like if that is empty.
+func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) {
+	head, in, err := format.Head(in, headBytes)
+	if err != nil {
+		return nil, err
+	}
+	if kind := foreign(string(head)); kind != "" {
+		return nil, &format.Error{Err: format.Because(format.ErrForeign, "file is %s, which is not read", kind)}
+	}
+	if strings.HasPrefix(string(head), "version https://git-lfs.github.com/spec/") {
+		return nil, &format.Error{Line: 1, Err: format.Because(format.ErrSyntax, "file is a pointer of Git LFS; git lfs pull fetches its content")}
+	}
+	shown := shows(head)
+	if name == "" && shown != nil {
+		return shown.Read(in, opt)
+	}
+	if name == "" {
+		name = All()[0].Name()
+	}
+	f, err := Named(name)
+	if err != nil {
+		return nil, err
+	}
+	if !IsSeparated(name) && len(head) < headBytes && strings.Trim(string(head), "\ufeff \t\r\n") == "" {
+		return nil, &format.Error{Line: 1, Err: format.Because(format.ErrFormat, "input is empty, so it is not a table")}
+	}
+	if shown != nil && shown.Begins(head) && shown.Name() != name {
+		return nil, &format.Error{Line: 1, Err: format.Because(format.ErrFormat, "file is of format %s, not %s", shown.Name(), name)}
+	}
+	return f.Read(in, opt)
+}
+
+// foreign names the unsupported file type that head indicates, or returns "".
+func foreign(head string) string {
+	for _, known := range [][2]string{
+		{"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", "a workbook of the old kind (XLS)"}, {"%PDF-", "a PDF"},
+		{"\x1f\x8b", "packed by gzip"}, {"BZh91AY&SY", "packed by bzip2"}, {"\xfd7zXZ\x00", "packed by xz"}, {"\x28\xb5\x2f\xfd", "packed by zstd"}, {"7z\xbc\xaf", "packed by 7-Zip"},
+	} {
+		if strings.HasPrefix(head, known[0]) {
+			return known[1]
+		}
+	}
+	if strings.HasPrefix(head, "PK") && strings.Contains(head, "mimetypeapplication/vnd.oasis") && !(ods.Kind{}).Begins([]byte(head)) {
+		return "an OpenDocument file without sheets"
+	}
+	return ""
+}
+
+// shows returns the format that a file's first bytes indicate, or nil.
+func shows(head []byte) format.Format {
+	for _, f := range All() {
+		if f.Begins(head) {
+			return f
+		}
+	}
+	const space = " \t\r\n"
+	text := strings.TrimLeft(string(head), "\ufeff"+space)
+	if strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[") && strings.HasPrefix(strings.TrimLeft(text[1:], space), "{") {
+		return format.JSON{}
+	}
+	return nil
+}

@@ -1,0 +1,307 @@
+package infer
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/format/locale"
+	"aergo/table/value"
+)
+
+// What a Question is about.
+var (
+	// ErrDecimal says that a cell is one number with a decimal point and another with a decimal comma.
+	ErrDecimal = errors.New("decimal mark")
+	// ErrMarks says that some numbers of a column have a decimal point and others a decimal comma.
+	ErrMarks = errors.New("two decimal marks")
+	// ErrOrder says that nothing shows whether the day or the month comes first in a column of dates.
+	ErrOrder = errors.New("order of day and month")
+	// ErrRounded says that a spreadsheet has rounded a key.
+	ErrRounded = errors.New("rounded key")
+)
+
+// Question is a cell that cannot be read without a word from a person.
+type Question struct {
+	Line  int
+	Text  string
+	About error // one of the sentinels
+}
+
+func ask(about error, line int, text string, args ...any) *Question {
+	return &Question{Line: line, Text: fmt.Sprintf(text, args...), About: about}
+}
+
+// Decision is how a column is read.
+type Decision struct {
+	Reading
+	// Digits is how many decimals all numbers have, 0 if that differs.
+	Digits int
+	// Written is how the column writes its values.
+	Written locale.Written
+	// Odd says that some cells may not fit.
+	Odd bool
+	// Notes are what people should know. Those on how cells are read begin with the column's name and a
+	// colon.
+	Notes []string
+}
+
+func (d *Decision) note(text string, args ...any) {
+	d.Notes = append(d.Notes, fmt.Sprintf(text, args...))
+}
+
+// Decide returns how the column is read, after all cells that Observe has asked for; or else a question.
+func (s *Survey) Decide(e Evidence) (Decision, *Question) {
+	d := Decision{Reading: Reading{Type: value.TypeText}}
+	_, dates := s.dates.Type()
+	var q *Question
+	switch {
+	case s.Type.IsDate() || dates > max(s.numbers.N, s.truths.N):
+		q = s.decideDates(&d, e)
+	case s.Type == value.TypeBool || s.truths.N > s.numbers.N:
+		s.decideTruths(&d)
+	default:
+		q = s.decideNumbers(&d, e)
+	}
+	d.Lenient = s.lenient() && d.Type != value.TypeText
+	d.Blanks = s.rules.Typed && !s.Key && d.Type != value.TypeText
+	return d, q
+}
+
+// holds says whether the column has a type that so many cells fit. It notes why not where that may surprise.
+func (s *Survey) holds(d *Decision, values int, what string) bool {
+	switch {
+	case !s.tolerates(values):
+		if s.others.N > 0 && values >= 2*(s.cells-values) && !s.codes {
+			d.note("%s is text, not %s, as line %d has %s", s.Name, what, s.others.First.Line, quoted(s.others.First.Text))
+		}
+		return false
+	case s.Texts > 0 && !s.keeps() && !(s.lenient() && s.tolerates(values-s.Texts)):
+		d.note("%s is text, as its cells are, though they look like numbers", s.Name)
+		return false
+	}
+	d.Odd = values < s.cells
+	return true
+}
+
+func (s *Survey) decideTruths(d *Decision) {
+	if s.Key && !s.Stated || !s.holds(d, s.truths.N, "true or false") {
+		return
+	}
+	d.Type, d.Way = value.TypeBool, locale.Words
+	if yes, no := locale.WordsOf(s.words); yes != "true" {
+		d.Written = locale.Written{True: yes, False: no}
+	}
+	if first := s.truths.First.Text; s.truths.N > 0 && !value.IsBool([]byte(first)) {
+		plain, _ := d.AppendPlain(nil, []byte(first))
+		d.note("%s: %s is read as %s", s.Name, quoted(first), plain)
+	}
+}
+
+func (s *Survey) decideNumbers(d *Decision, e Evidence) *Question {
+	c := &s.numbers
+	unit, foreign := c.Unit()
+	if foreign > 0 && !s.keeps() || !s.tolerates(c.N) {
+		s.holds(d, c.N-foreign, "a number")
+		return nil
+	}
+	way, q := s.way(e)
+	if q != nil {
+		return q
+	}
+	either := way == locale.Comma && s.rules.Decimal == ',' && s.rules.Typed
+	values := c.N - foreign
+	if !either {
+		values -= c.Only[locale.Point+locale.Comma-way].N
+	}
+	if !s.Plain && !s.holds(d, values, "a number") {
+		return nil
+	}
+
+	typ, q := s.numberType(d, way)
+	if typ == value.TypeText {
+		return q
+	}
+	d.Reading = Reading{Type: typ, Way: way, Unit: unit, Exact: s.Exact, Either: either}
+	if d.Written = c.Written(way); typ == value.TypeDecimal {
+		_, _, d.Digits = c.Decimals(way)
+	}
+	s.noteNumbers(d)
+	return nil
+}
+
+// way returns the mark with which the numbers are read.
+func (s *Survey) way(e Evidence) (locale.Way, *Question) {
+	only := &s.numbers.Only
+	most, fewest := locale.Point, locale.Comma
+	if only[fewest].N > only[most].N {
+		most, fewest = fewest, most
+	}
+	switch doubt := only[locale.Plain].First; {
+	case s.Plain && only[locale.Point].N > 0, s.rules.Decimal == '.':
+		return locale.Point, nil
+	case s.rules.Decimal == ',':
+		return locale.Comma, nil
+	case only[fewest].N > 0 && s.rules.Typed && !s.Key:
+		odd, names := only[fewest].First, map[locale.Way]string{locale.Point: "point", locale.Comma: "comma"}
+		return 0, ask(ErrMarks, odd.Line, "%q has a decimal %s, and %q on line %d a decimal %s",
+			odd.Text, names[fewest], only[most].First.Text, only[most].First.Line, names[most])
+	case only[most].N > 0:
+		return most, nil
+	case e.HasComma() && !s.Key, e.HasComma() && doubt.Line > 0:
+		return locale.Comma, nil
+	case doubt.Line == 0, e.marks[locale.Point] && !e.marks[locale.Comma], s.numbers.Unusual.N == 0 && !e.CommaLikely:
+		return locale.Point, nil
+	default:
+		point, _ := locale.Point.AppendPlain(nil, []byte(doubt.Text))
+		comma, _ := locale.Comma.AppendPlain(nil, []byte(doubt.Text))
+		return 0, ask(ErrDecimal, doubt.Line, "%q is %s or %s, by the mark before decimals", doubt.Text, point, comma)
+	}
+}
+
+// numberType returns the type of a column of numbers; text where they are better kept as they are written.
+func (s *Survey) numberType(d *Decision, way locale.Way) (value.Type, *Question) {
+	c := &s.numbers
+	decimals, fraction, _ := c.Decimals(way)
+	switch {
+	case s.Stated:
+		return s.Type, nil
+	case s.Key && c.Rounded.N > 0:
+		return value.TypeText, ask(ErrRounded, c.Rounded.First.Line, "key has been rounded, as spreadsheets do with long numbers: %s", c.Rounded.First.Text)
+	case s.Key && decimals && c.Unusual.N == 0:
+		d.note("%s is text, as keys with decimals are", s.Name)
+		return value.TypeText, nil
+	case s.Key && (decimals || c.Signed > 0):
+		return value.TypeText, nil
+	case !decimals && !s.keeps() && c.MayBeTexts():
+		if c.Signed > 0 {
+			d.note("%s is text, as %s may be a code; --type %s=integer reads it as a number", s.Name, quoted(c.Unusual.First.Text), s.Name)
+		}
+		return value.TypeText, nil
+	case s.Type == value.TypeDecimal, fraction, decimals && s.Type != value.TypeInteger:
+		return value.TypeDecimal, nil
+	}
+	return value.TypeInteger, nil
+}
+
+// noteNumbers says how numbers are read that are not what they look like.
+func (s *Survey) noteNumbers(d *Decision) {
+	// roundedDigits is from how many digits on spreadsheets write whole numbers with an exponent.
+	const roundedDigits = 12
+	c := &s.numbers
+	example := c.Unusual.First.Text
+	if example == "" && d.Way == locale.Comma {
+		example = c.Only[locale.Plain].First.Text
+	}
+	if plain, ok := d.AppendPlain(nil, []byte(example)); ok && example != c.Cut.First.Text {
+		doubt := ""
+		if c.Rounded.N > 0 && len(plain) >= roundedDigits {
+			doubt = "; a spreadsheet has rounded it if it had other digits there"
+		}
+		d.note("%s: %s is read as %s%s", s.Name, quoted(example), plain, doubt)
+	}
+	if c.Cut.N > 0 {
+		d.note("%s: %s", s.Name, CutNote(c.Cut))
+	}
+}
+
+// CutNote says that numbers had more decimals than a value has.
+func CutNote(cut locale.Tally) string {
+	more := " is"
+	if cut.N > 1 {
+		more = fmt.Sprintf(" and %d more are", cut.N-1)
+	}
+	return fmt.Sprintf("%s on line %d%s rounded to the %d decimals that a number can have",
+		quoted(cut.First.Text), cut.First.Line, more, value.MaxScale)
+}
+
+func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
+	typ, values := s.dates.Type()
+	if s.Type.IsDate() {
+		// Observe has counted the dates of all types: the cells tell later which do not fit.
+		grows := !s.Stated && s.Type == value.TypeDate && s.dates.HasTimes()
+		if values = s.dates.Len() + s.counted; !s.keeps() && s.dates.Len() > 0 && s.Type.Join(typ) == value.TypeText {
+			return nil
+		}
+		if typ = s.Type; grows && s.Key {
+			return nil // as timestamps its rows would have other keys
+		} else if grows {
+			typ = value.TypeTimestamp
+		}
+	}
+	if !s.tolerates(values) {
+		s.holds(d, values, "a date")
+		return nil
+	}
+	order, agreed := s.order(e)
+	if !agreed {
+		return s.askOrder(d)
+	}
+	if order != locale.NoOrder {
+		values -= s.dates.Only[locale.DayFirst+locale.MonthFirst-order].N
+	}
+	if !s.holds(d, values, "a date") {
+		return nil
+	}
+
+	d.Type, d.Dates = typ, s.dates.Reading(typ, order)
+	d.Canonical = !d.Odd && s.counted == 0 && s.dates.AllCanonical(typ)
+	d.Odd = d.Odd || s.Type.IsDate() && !d.Canonical
+	if d.Written.Date = d.Dates.Layout; values == 0 {
+		d.Written.Date = s.Layout
+	}
+	example := s.dates.Only[locale.NoOrder].First.Text
+	if example == "" {
+		example = s.dates.First.Text
+	}
+	iso, ok := d.AppendPlain(nil, []byte(example))
+	if ok && d.Written.Date != s.Layout && string(iso) != strings.Replace(example, " ", "T", 1) {
+		d.note("%s: %s is read as %s", s.Name, quoted(example), iso)
+	}
+	return nil
+}
+
+// order returns the order of day and month: the one that is asked for, or else what the column, the file's
+// past and its other columns show, in that order. One cell does not turn a known column around.
+func (s *Survey) order(e Evidence) (locale.Order, bool) {
+	only, before := &s.dates.Only, s.Layout.Order()
+	day, month := only[locale.DayFirst].N, only[locale.MonthFirst].N
+	own, agreed := s.dates.Order()
+	if doubt := only[locale.NoOrder].First.Text; doubt != "" && !s.Layout.Resembles(doubt) {
+		before = locale.NoOrder // another program has saved the file
+	}
+	switch {
+	case s.rules.Order != locale.NoOrder:
+		return s.rules.Order, true
+	case before != locale.NoOrder && only[locale.DayFirst+locale.MonthFirst-before].N <= max(only[before].N, 1) && (day+month == 0 || s.dates.Len() > 1):
+		return before, true
+	case agreed && own != locale.NoOrder:
+		return own, true
+	case day != month && s.keeps():
+		if day > month {
+			return locale.DayFirst, true
+		}
+		return locale.MonthFirst, true
+	case day == 0 && e.orders[locale.DayFirst] != e.orders[locale.MonthFirst]:
+		if e.orders[locale.DayFirst] {
+			return locale.DayFirst, true
+		}
+		return locale.MonthFirst, true
+	}
+	return own, agreed
+}
+
+// askOrder asks whether the day or the month comes first: by a note where the column can stay text.
+func (s *Survey) askOrder(d *Decision) *Question {
+	only := &s.dates.Only
+	doubt := only[locale.NoOrder].First
+	why := fmt.Sprintf("%q may have the day or the month first", doubt.Text)
+	if day, month := only[locale.DayFirst].First, only[locale.MonthFirst].First; day.Text != "" {
+		doubt, why = month, fmt.Sprintf("%q has the month first, and %q on line %d the day", month.Text, day.Text, day.Line)
+	}
+	if s.Type.IsDate() {
+		return ask(ErrOrder, doubt.Line, "%s", why)
+	}
+	d.note("%s is text, not a date: on line %d, %s; --dates dmy or --dates mdy says which comes first", s.Name, doubt.Line, why)
+	return nil
+}

@@ -1,0 +1,118 @@
+package infer
+
+import (
+	"fmt"
+	"strings"
+
+	"aergo/format/locale"
+	"aergo/table/value"
+)
+
+// Reading is how the cells of a column become values. The zero value takes them in plain form.
+type Reading struct {
+	Type  value.Type
+	Way   locale.Way
+	Dates locale.DateReading
+	// Unit is the currency of the column. An amount in another one does not fit.
+	Unit string
+	// Exact says that a number in plain form is what it seems, Either that a decimal point is taken where a
+	// comma is wanted.
+	Exact, Either bool
+	// Canonical says that all cells are blank, or dates in their canonical form.
+	Canonical bool
+	// Lenient says that a cell which does not fit is an exception, Blanks that spaces alone are no value.
+	Lenient, Blanks bool
+}
+
+// IsCanonical says whether a cell is known to be a date in its canonical form.
+func (r *Reading) IsCanonical(cell []byte) bool { return r.Canonical && !isBlank(cell) }
+
+// AppendPlain appends the plain form of a cell, and says whether it has one.
+func (r *Reading) AppendPlain(dst, cell []byte) ([]byte, bool) {
+	switch {
+	case r.Type.IsDate() && !r.IsCanonical(cell):
+		return r.Dates.AppendISO(dst, cell)
+	case r.Way != locale.Point && r.Way != locale.Comma:
+		return r.Way.AppendPlain(dst, cell)
+	case (r.Exact || r.Way == locale.Point) && value.IsDecimal(cell):
+		return append(dst, cell...), true
+	}
+	n, ok := locale.ReadNumeral(cell, r.Way.Mark())
+	if !ok && r.Either {
+		n, ok = locale.ReadNumeral(cell, '.')
+	}
+	if !ok || n.Unit != "" && n.Unit != r.Unit && !n.Dash {
+		return dst, false
+	}
+	return n.AppendPlain(dst), true
+}
+
+// IsNothing says whether a cell that has no plain form stands for null: spaces, or an error of a spreadsheet.
+func (r *Reading) IsNothing(cell []byte) bool {
+	return r.Blanks && (isBlank(cell) || locale.IsError(cell))
+}
+
+// Listed counts cells, and keeps the first few for a note.
+type Listed struct {
+	n     int
+	first []locale.Cell
+	gaps  int // that are the same as the first
+}
+
+// Add counts a cell. It keeps no reference to it.
+func (l *Listed) Add(line int, cell []byte) {
+	const named = 3
+	if l.n++; l.n <= named {
+		l.first = append(l.first, locale.Cell{Line: line, Text: string(cell)})
+	}
+	if string(cell) == l.first[0].Text && locale.IsGap(cell) {
+		l.gaps++
+	}
+}
+
+// Len returns how many cells were counted.
+func (l *Listed) Len() int { return l.n }
+
+// String names the cells: "n/a" on line 3, "?" on line 9, "?" on line 12 and 2 more.
+func (l *Listed) String() string {
+	var names []string
+	for _, c := range l.first {
+		names = append(names, fmt.Sprintf("%s on line %d", quoted(c.Text), c.Line))
+	}
+	if l.n > len(names) {
+		names = append(names, fmt.Sprintf("%d more", l.n-len(names)))
+	}
+	if last := len(names) - 1; last > 0 {
+		return strings.Join(names[:last], ", ") + " and " + names[last]
+	}
+	return strings.Join(names, "")
+}
+
+// AsExceptions says that the cells are exceptions in a column of a type.
+func (l *Listed) AsExceptions(name string, t value.Type) string {
+	if l.n == 1 {
+		return fmt.Sprintf("%s: %s is an exception in a column of type %v", name, l, t)
+	}
+	hint := ""
+	if l.gaps == l.n {
+		hint = fmt.Sprintf("; import --null '%s' reads them as empty", l.first[0].Text)
+	}
+	return fmt.Sprintf("%s: %s are exceptions in a column of type %v%s", name, l, t, hint)
+}
+
+// AsErrors says that the cells are errors of a spreadsheet.
+func (l *Listed) AsErrors(name string) string {
+	if l.n == 1 {
+		return fmt.Sprintf("%s: %s is an error of a spreadsheet, and is read as empty", name, l)
+	}
+	return fmt.Sprintf("%s: %s are errors of a spreadsheet, and are read as empty", name, l)
+}
+
+// quoted returns a cell for a message: in quotes, and cut if it is long.
+func quoted(cell string) string {
+	const most = 58
+	if text := fmt.Sprintf("%.*q", most, cell); len([]rune(cell)) > most {
+		return strings.TrimSuffix(text, `"`) + "..."
+	}
+	return fmt.Sprintf("%q", cell)
+}

@@ -1,0 +1,78 @@
+package format
+
+import (
+	"fmt"
+
+	"aergo/format/arena"
+	"aergo/table/value"
+)
+
+// Part is one of several files that make a table together.
+type Part struct {
+	Name  string
+	Table *Table
+
+	from int // lines of the parts before it
+}
+
+// Join returns one table with the rows of all parts, which have the same key. A column has the type that
+// all parts give it, the wider of two types of numbers or dates, or any. Errors of the table name the part.
+func Join(parts []Part) (*Table, error) {
+	t := &Table{bodied: true, parts: parts, keys: parts[0].Table.keys}
+	lines := 0
+	for i := range parts {
+		p := &t.parts[i]
+		p.from = lines
+		for _, n := range p.Table.notes {
+			t.notes = append(t.notes, p.Name+": "+n)
+		}
+		for _, c := range p.Table.Columns() {
+			at := Place(t.columns, c.Name)
+			if at < 0 {
+				c.Position = len(t.columns)
+				t.columns = append(t.columns, c)
+				continue
+			}
+			has := &t.columns[at]
+			if wider := has.Type.Join(c.Type); has.Type != c.Type && wider.HasExceptions() {
+				has.Type = wider
+			} else if has.Type != c.Type {
+				has.Type = value.TypeAny
+			}
+		}
+		last := 0
+		err := p.Table.Each(func(row int, tuple, body []byte) error {
+			line := p.Table.Line(row)
+			last = max(last, line)
+			dst := t.rows.Room(len(tuple) + len(body) + 3*arena.MaxHead)
+			dst = arena.AppendCell(arena.AppendLine(dst, p.from+line), tuple, false)
+			t.rows.Commit(arena.AppendCell(dst, body, false))
+			return nil
+		})
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", p.Name, err)
+		}
+		lines += last
+		p.Table = nil // its rows are held once
+	}
+	return t, nil
+}
+
+// place returns the part that a line stands in, and its number there.
+func (t *Table) place(line int) (part string, number int) {
+	i := len(t.parts) - 1
+	for i > 0 && t.parts[i].from >= line {
+		i--
+	}
+	return t.parts[i].Name, line - t.parts[i].from
+}
+
+// twice says that the key on a line stands on an earlier one already.
+func (t *Table) twice(line, first int, key, more string) error {
+	if t.parts == nil {
+		return &Error{Line: line, Err: Because(ErrDuplicate, "key %s is already on line %d%s", key, first, more)}
+	}
+	name, line := t.place(line)
+	other, first := t.place(first)
+	return fmt.Errorf("%s: %w", name, &Error{Line: line, Err: Because(ErrDuplicate, "key %s is already on line %d of %s%s", key, first, other, more)})
+}

@@ -1,0 +1,343 @@
+package jsonedit
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"slices"
+	"unicode/utf8"
+
+	"aergo/format"
+	"aergo/format/jsonscan"
+	"aergo/repo/state/key"
+	"aergo/table/largevalue"
+	"aergo/table/value"
+)
+
+// Edit returns a file with some rows changed. rows is what format.ReadJSON has made of it with the options,
+// sorted.
+func Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, error) {
+	e, err := open(file, rows, opt)
+	if err != nil {
+		return nil, err
+	}
+	for i := range changes {
+		if err := e.change(&changes[i]); err != nil {
+			return nil, err
+		}
+	}
+	return e.join(), nil
+}
+
+// Reshape is like Edit, but changes the file's columns.
+func Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
+	e, err := open(file, rows, opt)
+	if err != nil {
+		return nil, err
+	}
+
+	// A column may take the name that another one gives up. So drops come first, and each renamed member goes
+	// by way of a name that no column can have.
+	var away, back [][2][]string
+	for _, old := range slices.Sorted(maps.Keys(s.Names)) {
+		between := e.path(old)
+		between[len(between)-1] += "\x00"
+		away, back = append(away, [2][]string{e.path(old), between}), append(back, [2][]string{between, e.path(s.Names[old])})
+	}
+	steps := append(away, back...)
+
+	for i := range e.texts {
+		for _, name := range s.Drop {
+			e.texts[i] = drop(e.texts[i], e.path(name))
+		}
+		for _, step := range steps {
+			e.texts[i] = rename(e.texts[i], step[0], step[1])
+		}
+		for _, name := range s.Add {
+			e.texts[i] = set(e.texts[i], e.path(name), null)
+		}
+	}
+	return e.join(), nil
+}
+
+var null = []byte("null")
+
+// editor has the rows of a file apart from each other.
+type editor struct {
+	opt      format.Options
+	rows     *format.Table
+	file     []byte
+	array    bool
+	begin    int // of the rows
+	objects  []object
+	texts    [][]byte         // of the objects, nil for one that is gone
+	added    map[int][][]byte // new ones, by the object that they stand in front of
+	exported bool             // rows are {"key":K,"fields":{...}}
+	ordered  bool             // by their keys
+	objectOf []int            // for each row of the table
+}
+
+// open finds the rows in a file: they are as many as the table has, on the same lines.
+func open(file []byte, rows *format.Table, opt format.Options) (*editor, error) {
+	if !utf8.Valid(file) {
+		return nil, format.Because(format.ErrEncoding, "a JSON file is changed in UTF-8 only")
+	}
+	order := rows.InputOrder()
+	e := &editor{opt: opt, rows: rows, file: file, added: map[int][][]byte{}, ordered: slices.IsSorted(order), objectOf: make([]int, len(order))}
+	lines := make([]int, len(order))
+	for at, row := range order {
+		lines[at], e.objectOf[row] = rows.Line(row), at
+	}
+	found := false
+	isArray := bytes.HasPrefix(bytes.TrimLeft(bytes.TrimPrefix(file, []byte("\ufeff")), space), []byte("["))
+	for _, s := range sequences(file) {
+		if found || isArray && !s.array || len(s.objects) != len(lines) {
+			continue
+		}
+		found = true
+		for i, o := range s.objects {
+			found = found && o.line == lines[i]
+		}
+		e.array, e.begin, e.objects = s.array, s.begin, s.objects
+	}
+	if !found {
+		return nil, format.Because(format.ErrSyntax, "the rows are not in one place in the file")
+	}
+	for _, o := range e.objects {
+		e.texts = append(e.texts, file[o.from:o.to])
+	}
+	if len(e.texts) > 0 {
+		first := members(e.texts[0])
+		at := slices.IndexFunc(first, func(m member) bool { return m.name == "fields" })
+		e.exported = len(first) == 2 && at >= 0 && first[at].isObject && first[1-at].name == "key"
+	}
+	return e, nil
+}
+
+// path returns the members that lead to a column.
+func (e *editor) path(column string) []string {
+	if e.exported {
+		return append([]string{"fields"}, value.SplitPath(column)...)
+	}
+	return value.SplitPath(column)
+}
+
+// json returns a value of a column as the file writes it.
+func (e *editor) json(column string, enc []byte) []byte {
+	return value.AppendJSON(nil, e.rows.InLayout(column, enc))
+}
+
+func (e *editor) change(c *format.Change) error {
+	row, there := e.rows.Find(c.Tuple)
+	if !there || c.Added {
+		return e.add(row, c)
+	}
+	at := e.objectOf[row]
+	if c.Removed {
+		e.texts[at] = nil
+		return nil
+	}
+	for _, f := range c.Fields {
+		e.texts[at] = set(e.texts[at], e.path(f.Name), e.json(f.Name, f.After))
+	}
+	return nil
+}
+
+// add puts a new row in front of row next, or behind the last one. It looks like its neighbour.
+func (e *editor) add(next int, c *format.Change) error {
+	at := len(e.objects)
+	if e.ordered && next < e.rows.Len() {
+		at = e.objectOf[next]
+	}
+	comps, err := key.Decode(c.Tuple)
+	if err != nil {
+		return err
+	}
+	if len(e.objects) == 0 {
+		text, err := e.first(c)
+		e.added[at] = append(e.added[at], text)
+		return err
+	}
+	model := e.objects[min(at, len(e.objects)-1)]
+	text := e.file[model.from:model.to]
+	var r value.JSONReader
+	rounded, _ := jsonscan.RoundTiny(text)
+	r.Begin(rounded)
+	fields, err := r.Fields()
+	if err != nil { // a comma too many, which only this row would repeat
+		return format.Because(format.ErrSyntax, "line %d: %v", model.line, err)
+	}
+	for _, f := range fields {
+		if !e.exported || len(f.Name) > 7 && f.Name[:7] == "fields." {
+			text = set(text, value.SplitPath(f.Name), null)
+		}
+	}
+	for i, name := range e.opt.Key {
+		if !e.exported && i < len(comps) {
+			enc, err := format.ValueOf(nil, comps[i])
+			if err != nil {
+				return err
+			}
+			text = set(text, e.path(name), e.json(name, enc))
+		}
+	}
+	if e.exported {
+		text = set(text, []string{"key"}, format.AppendKeyJSON(nil, comps))
+	}
+	for _, f := range c.Fields {
+		text = set(text, e.path(f.Name), e.json(f.Name, f.After))
+	}
+	e.added[at] = append(e.added[at], text)
+	return nil
+}
+
+// first returns a row of a file that has none.
+func (e *editor) first(c *format.Change) ([]byte, error) {
+	var fields []value.Field
+	for _, f := range c.Fields {
+		fields = append(fields, value.Field{Name: f.Name, Enc: f.After})
+	}
+	var out bytes.Buffer
+	w := format.NewJSONWriter(&out, e.opt.Key)
+	if err := w.WriteRow(c.Tuple, largevalue.AppendGiven(nil, fields)); err != nil {
+		return nil, err
+	}
+	err := w.Close()
+	return bytes.Trim(out.Bytes(), "[]\n"), err
+}
+
+// join puts the file together again.
+func (e *editor) join() []byte {
+	usual := []byte("\n")
+	if e.array {
+		usual = []byte(",\n")
+	}
+	if len(e.objects) > 1 {
+		usual = e.file[e.objects[0].to:e.objects[1].from]
+	} else if e.array && len(e.objects) == 1 {
+		usual = append([]byte(","), e.file[e.begin:e.objects[0].from]...)
+	}
+	from, to := e.begin, e.begin
+	if len(e.objects) > 0 {
+		from, to = e.objects[0].from, e.objects[len(e.objects)-1].to
+	} else if !e.array {
+		from, to = len(e.file), len(e.file)
+	}
+	out := append(make([]byte, 0, len(e.file)+len(e.file)/8), e.file[:from]...)
+	begun := false
+	if len(e.objects) == 0 && e.array && len(e.added) > 0 {
+		out = append(out, '\n')
+	}
+	put := func(text, gap []byte) {
+		if begun {
+			out = append(out, gap...)
+		}
+		out, begun = append(out, text...), true
+	}
+	for i := range len(e.texts) + 1 {
+		for _, text := range e.added[i] {
+			put(text, usual)
+		}
+		if i == len(e.texts) || e.texts[i] == nil {
+			continue
+		}
+		gap := usual
+		if i > 0 {
+			gap = e.file[e.objects[i-1].to:e.objects[i].from]
+		}
+		put(e.texts[i], gap)
+	}
+	if len(e.objects) == 0 && begun {
+		out = append(out, '\n')
+	}
+	return append(out, e.file[to:]...)
+}
+
+// set returns an object with another value of a member, which is there then.
+func set(object []byte, path []string, to []byte) []byte {
+	all := members(object)
+	at := slices.IndexFunc(all, func(m member) bool { return m.name == path[0] })
+	if at >= 0 {
+		old := all[at]
+		if len(path) > 1 {
+			inner := []byte("{}")
+			if old.isObject {
+				inner = object[old.value.from:old.value.to]
+			} else if bytes.Equal(to, null) {
+				return object
+			}
+			to = set(inner, path[1:], to)
+		}
+		return replace(object, old.value, to)
+	}
+	if bytes.Equal(to, null) && len(path) > 1 {
+		return object
+	}
+	name, _ := json.Marshal(path[0]) // of a text
+	if len(path) > 1 {
+		to = set([]byte("{}"), path[1:], to)
+	}
+	if len(all) == 0 {
+		return slices.Concat([]byte("{"), name, []byte(":"), to, []byte("}"))
+	}
+	last := all[len(all)-1]
+	begin := 1
+	if len(all) > 1 {
+		before := all[len(all)-2].value.to
+		begin = before + bytes.IndexByte(object[before:], ',') + 1
+	}
+	nameEnd := endOfString(object, last.at)
+	text := slices.Concat([]byte(","), object[begin:last.at], name, object[nameEnd:last.value.from], to)
+	return replace(object, span{last.value.to, last.value.to}, text)
+}
+
+func replace(text []byte, at span, with []byte) []byte {
+	return slices.Concat(text[:at.from], with, text[at.to:])
+}
+
+// drop returns an object without a member.
+func drop(object []byte, path []string) []byte {
+	all := members(object)
+	at := slices.IndexFunc(all, func(m member) bool { return m.name == path[0] })
+	switch {
+	case at < 0:
+		return object
+	case len(path) > 1:
+		if !all[at].isObject {
+			return object
+		}
+		return replace(object, all[at].value, drop(object[all[at].value.from:all[at].value.to], path[1:]))
+	case at > 0:
+		return replace(object, span{all[at-1].value.to, all[at].value.to}, nil)
+	case len(all) > 1:
+		return replace(object, span{all[0].at, all[1].at}, nil)
+	}
+	return []byte("{}")
+}
+
+// rename gives a member another name, where it stands if it stays in its object.
+func rename(object []byte, old, name []string) []byte {
+	all := members(object)
+	at := slices.IndexFunc(all, func(m member) bool { return m.name == old[0] })
+	if at < 0 {
+		return object
+	}
+	m := all[at]
+	inner := object[m.value.from:m.value.to]
+	switch {
+	case len(old) == 1 && len(name) == 1:
+		quoted, _ := json.Marshal(name[0]) // of a text
+		return replace(object, span{m.at, endOfString(object, m.at)}, quoted)
+	case len(old) > 1 && len(name) > 1 && old[0] == name[0] && m.isObject:
+		return replace(object, m.value, rename(inner, old[1:], name[1:]))
+	}
+	for _, part := range old[1:] {
+		found := members(inner)
+		at := slices.IndexFunc(found, func(m member) bool { return m.name == part })
+		if at < 0 {
+			return object
+		}
+		inner = inner[found[at].value.from:found[at].value.to]
+	}
+	return set(drop(object, old), name, bytes.Clone(inner))
+}

@@ -1,0 +1,81 @@
+package format
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"aergo/format/jsonscan"
+	"aergo/table/value"
+)
+
+// recognise finds out how objects stand in an input that begins with one: each on a line, one
+// after the other over several lines, or in an array that is a member of the first.
+func (s *jsonSplitter) recognise(opt Options) error {
+	text, err := s.in.sample(layoutBytes)
+	if err != nil {
+		return err
+	}
+	var b jsonscan.Brackets
+	n, closed := b.Scan(text)
+	alone := len(opt.Key) == 0 && len(bytes.TrimSpace(text[min(n, len(text)):])) == 0 // it may hold the rows
+	if closed && !alone && opt.Sheet == "" && hasKey(text[:n], opt) {
+		s.stream = !jsonscan.IsLine(text, n)
+		return nil
+	}
+	arrays := jsonscan.FindArrays(text, func(object []byte) bool { return hasKey(object, opt) })
+	if opt.Sheet != "" {
+		arrays = slices.DeleteFunc(arrays, func(a jsonscan.Array) bool { return a.Path != opt.Sheet })
+		if len(arrays) == 0 {
+			return s.at.Fault("", Because(ErrSheet, "no member %q is an array of objects with the key", opt.Sheet))
+		}
+	}
+	switch len(arrays) {
+	case 0:
+		// What is wrong with the objects will be said of the first.
+		s.stream = closed && !jsonscan.IsLine(text, n) || !closed && bytes.IndexByte(text, '\n') >= 0
+		return nil
+	case 1:
+	default:
+		return s.at.Fault("", Because(ErrSheet, "the rows may be those of %q or of %q", arrays[0].Path, arrays[1].Path))
+	}
+	s.envelope, s.array = arrays[0].Depth, true
+	s.note = fmt.Sprintf("the rows are those of %q", arrays[0].Path)
+	s.consume(arrays[0].Offset)
+	return nil
+}
+
+// hasKey says whether an object is a row: it has the members of the key, or is an exported row.
+func hasKey(text []byte, opt Options) bool {
+	text, _ = jsonscan.RoundTiny(text)
+	jsonscan.BlankCommas(text)
+	j := newJSONReader(opt)
+	if j.isExported(text) {
+		return true
+	}
+	j.reader.Begin(text)
+	fields, err := j.reader.Fields()
+	return err == nil && !slices.ContainsFunc(opt.Key, func(name string) bool {
+		return !slices.ContainsFunc(fields, func(f value.Field) bool { return f.Name == name })
+	})
+}
+
+// closeEnvelope reads what follows the rows' array in the objects that it stands in.
+func (s *jsonSplitter) closeEnvelope() error {
+	b := jsonscan.Brackets{Depth: s.envelope}
+	for {
+		w := s.in.window()
+		n, closed := b.Scan(w)
+		if closed {
+			s.consume(n)
+			return nil
+		}
+		s.consume(len(w))
+		if s.in.eof {
+			return s.at.Fault("", Because(ErrSyntax, "object around the rows has no end"))
+		}
+		if err := s.in.fill(); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,31 @@
+package format
+
+import (
+	"errors"
+	"unicode/utf8"
+
+	"aergo/format/jsonscan"
+	"aergo/table/value"
+)
+
+// FaultJSON puts what is wrong in a text that begins here to its place.
+func (p Position) FaultJSON(text []byte, err error) error {
+	var fault *value.JSONError
+	if !errors.As(err, &fault) {
+		return err // it has a place, or is no fault of the text
+	}
+	err = fault.Err
+	switch cause := jsonscan.Foreign(text[min(fault.Offset, len(text)):]); {
+	case errors.Is(err, value.ErrSyntax) && cause != "":
+		err = &reason{cause, errors.Join(ErrSyntax, err)}
+	case errors.Is(err, value.ErrSyntax) && !utf8.Valid(text):
+		err = &reason{err.Error(), errors.Join(ErrEncoding, err)}
+	case errors.Is(err, value.ErrSyntax):
+		err = &reason{err.Error(), errors.Join(ErrSyntax, err)}
+	case errors.Is(err, value.ErrRange):
+		err = Because(err, "a number has 77 digits at most, %d of them behind the point; in quotes it is a text", value.MaxScale)
+	case errors.Is(err, value.ErrLimit):
+		err = &reason{err.Error(), errors.Join(ErrLimit, err)}
+	}
+	return p.At(text, fault.Offset).Fault("", err)
+}

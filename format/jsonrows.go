@@ -1,0 +1,307 @@
+package format
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"aergo/format/arena"
+	"aergo/format/infer"
+	"aergo/format/jsonscan"
+	"aergo/format/locale"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/largevalue"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// ReadJSON reads a table from an array of objects or from JSON lines; the package comment
+// tells the forms. An input without any object is a table without rows. It fails with an
+// *Error where the input is not as it should be.
+func ReadJSON(r io.Reader, opt Options) (*Table, error) {
+	if err := opt.checkKey(); err != nil {
+		return nil, err
+	}
+	s, err := newJSONSplitter(r, opt)
+	if err != nil {
+		return nil, err
+	}
+	j := newJSONReader(opt)
+	for {
+		text, at, err := s.next()
+		if err != nil {
+			return nil, err
+		}
+		if text == nil {
+			if s.note != "" {
+				j.t.notes = append(j.t.notes, s.note)
+			}
+			return j.finish()
+		}
+		err = j.row(text, at)
+		if err != nil && jsonscan.BlankCommas(text) {
+			err = j.row(text, at)
+		}
+		if errors.Is(err, value.ErrRange) {
+			if rounded, tiny := jsonscan.RoundTiny(text); tiny != "" {
+				j.tiny.Add(at.Line, []byte(tiny))
+				err = j.row(rounded, at)
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+// jsonReader puts objects into a table.
+type jsonReader struct {
+	opt      Options
+	t        *Table
+	decided  bool // whether rows are exported ones is known
+	exported bool
+	keyTypes []value.Type // TypeAny where none is stated
+	keyKinds []value.KindSet
+	guesses  []table.ColumnGuess    // of the texts in K
+	columns  map[string]*jsonColumn // the fields
+	tiny     locale.Tally           // rows with numbers that are rounded
+	reader   value.JSONReader
+	k        []byte // the value of K
+	tuple    []byte
+	body     []byte
+	comps    []key.Component
+}
+
+func newJSONReader(opt Options) *jsonReader {
+	n := len(opt.Key)
+	j := &jsonReader{
+		opt: opt, t: &Table{keys: n, bodied: true}, keyTypes: make([]value.Type, n),
+		keyKinds: make([]value.KindSet, n), guesses: make([]table.ColumnGuess, n), columns: map[string]*jsonColumn{},
+	}
+	for i, name := range opt.Key {
+		if j.keyTypes[i] = opt.Types[name]; j.keyTypes[i].IsDate() {
+			j.keyTypes[i] = value.TypeText // until all rows have shown the layout
+		}
+	}
+	return j
+}
+
+// row keeps the row that text, which begins at the place, stands for.
+func (j *jsonReader) row(text []byte, at Position) error {
+	if !j.decided {
+		jsonscan.BlankCommas(text)
+		j.decided, j.exported = true, j.isExported(text)
+	}
+	j.reader.Begin(text)
+	if j.exported {
+		return j.exportedRow(text, at)
+	}
+	return j.plainRow(text, at)
+}
+
+// isExported says whether text is an object of the form {"key":K,"fields":{...}}.
+func (j *jsonReader) isExported(text []byte) bool {
+	members, known := 0, 0
+	j.reader.Begin(text)
+	err := j.reader.Members(func(name []byte, _ int) error {
+		members++
+		if string(name) == "key" || string(name) == "fields" && j.reader.Kind() == '{' {
+			known++
+		}
+		return j.reader.Skip()
+	})
+	return err == nil && members == 2 && known == 2
+}
+
+// plainRow keeps a row whose key is among its fields.
+func (j *jsonReader) plainRow(text []byte, at Position) error {
+	fields, err := j.reader.Fields()
+	if err == nil {
+		err = j.reader.End()
+	}
+	if err != nil {
+		return at.FaultJSON(text, err)
+	}
+	if j.t.Len() == 0 && len(j.opt.Key) == 0 && byColumns(fields) {
+		return at.Fault("", errByColumns())
+	}
+	return j.fieldsRow(text, at, fields)
+}
+
+// fieldsRow keeps the row of a text, which is nil if there is none.
+func (j *jsonReader) fieldsRow(text []byte, at Position, fields []value.Field) error {
+	j.comps = j.comps[:0]
+	for i, name := range j.opt.Key {
+		n, ok := slices.BinarySearchFunc(fields, name, func(f value.Field, name string) int { return strings.Compare(f.Name, name) })
+		if !ok && j.t.Len() == 0 && (byColumns(fields) || hasColumn(fields, name)) {
+			return at.Fault("", errByColumns())
+		} else if !ok {
+			return at.Fault("", Because(ErrHeader, "object has no member %q, the key", name))
+		}
+		c, err := keyFromJSON(j.keyTypes[i], fields[n].Enc)
+		if err != nil {
+			return at.At(text, jsonscan.Locate(text, value.SplitPath(name)...)).Fault(name, err)
+		}
+		j.comps = append(j.comps, c)
+		fields = slices.Delete(fields, n, n+1)
+	}
+	return j.keep(text, at, fields)
+}
+
+var errNotExported = Because(ErrSyntax, `object is not of the form {"key":K,"fields":{...}}, which the first is`)
+
+// exportedRow keeps a row of the form {"key":K,"fields":{...}}.
+func (j *jsonReader) exportedRow(text []byte, at Position) error {
+	var fields []value.Field
+	hasFields, keyAt := false, -1
+	j.k = j.k[:0]
+	err := j.reader.Members(func(name []byte, _ int) (err error) {
+		switch {
+		case string(name) == "key":
+			j.k, err = j.reader.Value(j.k)
+			keyAt = j.reader.Last()
+		case string(name) == "fields" && j.reader.Kind() == '{':
+			hasFields = true
+			fields, err = j.reader.Fields()
+		default:
+			err = errNotExported
+		}
+		return err
+	})
+	if err == nil {
+		err = j.reader.End()
+	}
+	if errors.Is(err, errNotExported) || err == nil && (keyAt < 0 || !hasFields) {
+		return at.Fault("", errNotExported)
+	}
+	if err != nil {
+		return at.FaultJSON(text, err)
+	}
+	if j.comps, err = KeyOfJSON(j.keyTypes, j.k); err != nil {
+		return at.At(text, keyAt).Fault("key", err)
+	}
+	return j.keep(text, at, fields)
+}
+
+// checkFields holds the fields of a row against the stated types, and notes what the others are.
+func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field) error {
+	for _, f := range fields {
+		if t := j.opt.Types[f.Name]; !suits(t, f.Enc) {
+			path := value.SplitPath(f.Name)
+			if j.exported {
+				path = append([]string{"fields"}, path...)
+			}
+			return at.At(text, jsonscan.Locate(text, path...)).Fault(f.Name, misfitJSON(t, f.Enc))
+		}
+		seen := j.columns[f.Name]
+		if seen == nil {
+			seen = new(jsonColumn)
+			j.columns[f.Name] = seen
+		}
+		kind := value.KindOf(f.Enc)
+		if j.opt.Found[f.Name] == value.TypeInteger && suits(value.TypeInteger, f.Enc) {
+			kind = value.KindInteger // 7.00 is no reason to grow
+		}
+		seen.observe(kind, f.Enc)
+	}
+	return nil
+}
+
+// keep puts the row of j.comps and the fields into the table.
+func (j *jsonReader) keep(text []byte, at Position, fields []value.Field) error {
+	err := j.checkFields(text, at, fields)
+	if err != nil {
+		return err
+	}
+	if j.tuple, err = key.Encode(j.comps...); err != nil {
+		return at.Fault("", fmt.Errorf("key: %w", err))
+	}
+	j.body = largevalue.AppendGiven(j.body[:0], fields)
+	for i, c := range j.comps[:len(j.keyKinds)] { // exported rows have a key even where none is asked for
+		j.keyKinds[i].Add(kindOfComponent(c))
+		if s, ok := c.Text(); ok && j.keyTypes[i] == value.TypeAny {
+			j.guesses[i].Observe([]byte(s))
+		}
+	}
+	dst := j.t.rows.Room(len(j.tuple) + len(j.body) + 3*arena.MaxHead)
+	dst = arena.AppendLine(dst, at.Line)
+	dst = arena.AppendCell(dst, j.tuple, false)
+	j.t.rows.Commit(arena.AppendCell(dst, j.body, false))
+	return nil
+}
+
+func kindOfComponent(c key.Component) value.Kind {
+	switch c.Type() {
+	case key.TypeInt:
+		return value.KindInteger
+	case key.TypeBytes:
+		return value.KindBytes
+	}
+	return value.KindText
+}
+
+// finish settles the types.
+func (j *jsonReader) finish() (*Table, error) {
+	t := j.t
+	for i, name := range j.opt.Key {
+		typ, stated := j.opt.Types[name]
+		if !stated {
+			typ = j.keyKinds[i].Type()
+			// Texts and integers in one column are written alike: as integers if all of them are ones.
+			mixed := j.keyKinds[i] == 1<<value.KindText|1<<value.KindInteger
+			if (j.exported || mixed) && j.keyKinds[i].Has(value.KindText) && j.guesses[i].Type() == value.TypeInteger {
+				typ = value.TypeInteger
+			} else if mixed {
+				typ = value.TypeText
+			}
+			if before, ok := j.opt.Found[name]; ok && (typ == value.TypeInteger || typ == value.TypeText) {
+				typ, mixed = j.guesses[i].TypeFrom(before), true
+				if j.keyKinds[i].Has(value.KindInteger) {
+					typ = typ.Join(value.TypeInteger)
+				}
+				if typ != value.TypeInteger {
+					typ = value.TypeText
+				}
+			}
+			if mixed || typ == value.TypeInteger && j.keyKinds[i].Has(value.KindText) {
+				if t.retyped == nil {
+					t.retyped = make([]value.Type, len(j.opt.Key))
+				}
+				t.retyped[i] = typ
+			}
+		}
+		t.columns = append(t.columns, Column{Name: name, Type: typ, Key: true})
+	}
+	for name, seen := range j.columns {
+		kinds := seen.kinds
+		typ, stated := j.opt.Types[name]
+		if !stated {
+			typ = kinds.Type()
+		}
+		if before, ok := j.opt.Found[name]; ok && !stated {
+			typ = kinds.Grow(before)
+		}
+		t.columns = append(t.columns, Column{Name: name, Type: typ})
+	}
+	slices.SortFunc(t.columns[t.keys:], func(a, b Column) int { return strings.Compare(a.Name, b.Name) })
+	for i := range t.columns {
+		t.columns[i].Position = i
+	}
+	if j.tiny.N > 0 {
+		t.notes = append(t.notes, infer.CutNote(j.tiny))
+	}
+	return t, j.examine()
+}
+
+// suits says whether a value may be written in a column of a type: a number or a bool in one of texts, too,
+// 7.00 in one of integers, and any text in one of dates until its layout is known.
+func suits(t value.Type, enc []byte) bool {
+	if t.IsDate() && value.KindOf(enc) == value.KindText || t.Fits(enc) || t.Join(value.TypeOf(enc)) == t {
+		return true
+	}
+	_, isWhole := normalize.Whole(string(value.AppendPlain(nil, enc)))
+	return isWhole && t == value.TypeInteger && value.KindOf(enc) == value.KindDecimal
+}

@@ -1,0 +1,114 @@
+package format
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/format/infer"
+	"aergo/table"
+	"aergo/table/largevalue"
+	"aergo/table/value"
+)
+
+// jsonColumn is what the first pass over the rows learns of a field.
+type jsonColumn struct {
+	kinds value.KindSet
+	blank bool // a text is empty, or begins with a space
+	texts int  // that look like numbers or booleans
+}
+
+// observe takes a value into account.
+func (c *jsonColumn) observe(kind value.Kind, enc []byte) {
+	c.kinds.Add(kind)
+	switch text, isText := value.AsText(enc); {
+	case !isText:
+	case len(text) == 0 || text[0] <= ' ':
+		c.blank = true
+	case value.IsDecimal(text) || value.IsBool(text):
+		c.texts++
+	}
+}
+
+// examine looks again at the columns that have texts, which may be dates or exceptions.
+func (j *jsonReader) examine() error {
+	const scalars = 1<<value.KindNull | 1<<value.KindBool | 1<<value.KindInteger | 1<<value.KindDecimal | 1<<value.KindText
+	t := j.t
+	var suspects []*suspect
+	for i, col := range t.columns {
+		var seen jsonColumn
+		if col.Key {
+			seen.kinds = j.keyKinds[i]
+		} else {
+			seen = *j.columns[col.Name]
+		}
+		had, stated := j.opt.Types[col.Name]
+		found, wasFound := j.opt.Found[col.Name]
+		if !stated {
+			had = found
+		}
+		onlyTexts := seen.kinds.Type() == value.TypeText
+		switch {
+		case seen.kinds&^scalars != 0:
+			continue
+		case had.IsDate():
+		case stated, !j.opt.Typed, wasFound && !had.HasExceptions(), col.Type.HasExceptions():
+			continue
+		case col.Key && (!onlyTexts || wasFound):
+			continue
+		}
+		known := infer.Column{Exact: true, Texts: seen.texts, OnlyDates: onlyTexts && had == value.TypeAny}
+		suspects = append(suspects, t.suspect(i, &j.opt, known))
+	}
+	var e infer.Evidence
+	t.examine(suspects, &e)
+	if err := t.settle(suspects, e); err != nil {
+		return err
+	}
+
+	for i, r := range t.readings {
+		if i >= t.keys && r.Type != value.TypeAny && (!r.Canonical || j.columns[t.columns[i].Name].blank) {
+			t.recast = append(t.recast, i)
+		} else if i < t.keys && r.Type.IsDate() && !r.Canonical {
+			t.retyped = append(t.retyped, make([]value.Type, t.keys-len(t.retyped))...)
+			t.retyped[i] = r.Type
+		}
+		if w, ok := t.dialect.Notations[t.columns[i].Name]; ok && w.Date == "" {
+			delete(t.dialect.Notations, t.columns[i].Name) // JSON has one way to write numbers
+		}
+	}
+	return nil
+}
+
+// recast appends a body with the values that its columns' readings make of it.
+func (e *rowEncoder) recast(dst, body []byte) []byte {
+	fields := table.FieldList(body)
+	for _, i := range e.t.recast {
+		at, there := slices.BinarySearchFunc(fields, e.t.columns[i].Name, func(f value.Field, name string) int { return strings.Compare(f.Name, name) })
+		if there && value.KindOf(fields[at].Enc) != value.KindNull {
+			// settle has refused what cannot be read.
+			fields[at].Enc, _ = e.appendRead(nil, &e.t.readings[i], value.AppendPlain(nil, fields[at].Enc))
+		}
+	}
+	return largevalue.AppendGiven(dst, fields)
+}
+
+// byColumns says whether the fields of a file's first object are whole columns, as pandas writes them
+// unasked: {"name":{"0":"Ada","1":"Bo"}}, or with orient="split".
+func byColumns(fields []value.Field) bool {
+	if len(fields) == 3 && fields[0].Name == "columns" && fields[1].Name == "data" && fields[2].Name == "index" {
+		return true
+	}
+	return len(fields) > 1 && !slices.ContainsFunc(fields, func(f value.Field) bool {
+		path := value.SplitPath(f.Name)
+		return len(path) != 2 || !value.IsInteger([]byte(path[1]))
+	})
+}
+
+// hasColumn says whether a member that is to be a key holds an object instead.
+func hasColumn(fields []value.Field, name string) bool {
+	return slices.ContainsFunc(fields, func(f value.Field) bool { return strings.HasPrefix(f.Name, name+".") })
+}
+
+func errByColumns() error {
+	return Because(ErrSyntax, `the object has columns, not rows; in pandas, to_json(orient="records") writes rows`)
+}

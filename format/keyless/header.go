@@ -1,0 +1,181 @@
+package keyless
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"aergo/format"
+	"aergo/format/formats"
+	"aergo/table/value"
+)
+
+// Options returns opt for reading and editing a file without a key. The header is the first line that has the
+// columns which opt knows of; without such a line it is found by the shape of the file. names are its cells,
+// nil in formats that have no header.
+func Options(formatName string, data []byte, opt format.Options) (_ format.Options, names []string) {
+	var lines []line
+	opt.Key, opt.AnyCase = []string{}, true
+	look := opt
+	look.Heads = func(separator byte, cells []string) bool {
+		lines = append(lines, line{separator, slices.Clone(cells)})
+		return false
+	}
+	if hasHeader(formatName, data) {
+		look.LastRow = max(opt.HeaderRow, 1) + topLines
+		if opt.LastRow > 0 {
+			look.LastRow = min(look.LastRow, opt.LastRow)
+		}
+		_, _ = formats.Read(formatName, bytes.NewReader(data), look) // whoever reads the file hears what is wrong
+	}
+
+	header := byNames(lines, opt.Types, opt.Found)
+	if header == nil {
+		header = byShape(lines)
+	}
+	if header == nil {
+		opt.Heads = func(byte, []string) bool { return true }
+		return opt, nil
+	}
+	names = header.cells[:header.width()]
+	opt.Heads = func(separator byte, cells []string) bool {
+		l := line{separator, cells}
+		return separator == header.separator && slices.EqualFunc(cells[:l.width()], names, strings.EqualFold)
+	}
+	return opt, names
+}
+
+// topLines is how many lines are looked at for the header.
+const topLines = 100
+
+// hasHeader says whether a file may be text with separators, or a workbook.
+func hasHeader(formatName string, data []byte) bool {
+	return len(data) > 0 && (formatName == "" || formats.IsSeparated(formatName) || formats.HasForm(formatName))
+}
+
+// line is a line at the top of a file, cut at one of the usual separators.
+type line struct {
+	separator byte
+	cells     []string
+}
+
+// width counts the cells up to the last that holds something.
+func (l *line) width() int {
+	n := len(l.cells)
+	for n > 0 && l.cells[n-1] == "" {
+		n--
+	}
+	return n
+}
+
+// isWords says whether all cells could be names of columns.
+func (l *line) isWords() bool {
+	return !slices.ContainsFunc(l.cells[:l.width()], func(cell string) bool {
+		return !strings.ContainsFunc(cell, unicode.IsLetter)
+	})
+}
+
+// byNames returns the first line with the most of the known columns, if that is two or half of them.
+func byNames(lines []line, known ...map[string]value.Type) (header *line) {
+	all := map[string]bool{}
+	for _, types := range known {
+		for name := range types {
+			all[name] = true
+		}
+	}
+	if !all[Column] { // somebody has stated a few types for a new table
+		return nil
+	}
+	most := 0
+	for i := range lines {
+		n := 0
+		for _, cell := range lines[i].cells {
+			if all[cell] {
+				n++
+			}
+		}
+		if n > most && (n > 1 || len(all) <= 3) {
+			header, most = &lines[i], n
+		}
+	}
+	return header
+}
+
+// byShape returns the header for the separator with which the most lines have as many cells as it.
+func byShape(lines []line) (header *line) {
+	var separators []byte
+	for _, l := range lines {
+		if !slices.Contains(separators, l.separator) {
+			separators = append(separators, l.separator)
+		}
+	}
+	most := -1
+	for _, separator := range separators {
+		cut := slices.DeleteFunc(slices.Clone(lines), func(l line) bool { return l.separator != separator || l.width() == 0 })
+		if len(cut) == 0 {
+			continue
+		}
+		cut = cut[belowTitles(cut):]
+		alike := 0
+		for _, l := range cut {
+			if len(l.cells) == len(cut[0].cells) && len(l.cells) > 1 {
+				alike++
+			}
+		}
+		if header == nil || cmp.Or(alike-most, cut[0].width()-header.width()) > 0 {
+			header, most = &cut[0], alike
+		}
+	}
+	return header
+}
+
+// belowTitles returns the first line that is no title. Titles are narrower than the table; but one row that
+// is too wide, and is refused later, makes no titles of those above it.
+func belowTitles(lines []line) (at int) {
+	for i := range lines {
+		width := lines[at].width()
+		if lines[i].width() <= width {
+			continue
+		}
+		wider := 0
+		for _, l := range lines[at+1:] {
+			if l.width() > width {
+				wider++
+			}
+		}
+		if 2*wider > len(lines)-at-1 || lines[i].isWords() && lines[i].width() > width+1 {
+			at = i
+		}
+	}
+	return at
+}
+
+// Read reads a file of a table without a key, and returns the options with which it is edited. Its rows are
+// in the order of the file, and have no keys until Identify; unless the file shows them, as an export into a
+// database does.
+func Read(formatName string, data []byte, opt format.Options) (*format.Table, format.Options, error) {
+	bare, _ := Options(formatName, data, opt)
+	if formatName == "jsonl" && len(bytes.TrimSpace(data)) == 0 { // a table without rows
+		t, err := format.ReadJSON(bytes.NewReader(data), bare)
+		return t, bare, err
+	}
+	t, err := formats.Read(formatName, bytes.NewReader(data), bare)
+	if err != nil || format.Place(t.Columns(), Column) < 0 && !IsExported(t) {
+		return t, bare, err
+	}
+	opt.Key = []string{Column}
+	t, err = formats.Read(formatName, bytes.NewReader(data), opt)
+	return t, opt, err
+}
+
+// IsExported says whether rows that were read without a key have one, as those of the form
+// {"key":K,"fields":{...}} do.
+func IsExported(t *format.Table) (is bool) {
+	_ = t.EachIn(0, min(t.Len(), 1), func(_ int, tuple, _ []byte) error { // whoever reads the rows meets the same error
+		is = len(tuple) > 0
+		return nil
+	})
+	return is
+}

@@ -1,0 +1,200 @@
+package keyless
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"hash/fnv"
+	"slices"
+
+	"aergo/format"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Known is rows with their keys, in an order, and with a hash of each cell in place of the cell. The zero
+// value has no rows.
+type Known struct {
+	keys    []string
+	columns []string
+	cells   [][]uint64 // by column, then by row; 0 for an empty one
+}
+
+// Remember returns the rows of a table that Identify has seen, in the order of its file.
+func Remember(t *format.Table) (*Known, error) {
+	order := make([]int, t.Len())
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return t.Line(a) - t.Line(b) })
+	k := withColumns(t.Columns())
+	for _, i := range order {
+		if err := t.EachIn(i, i+1, func(_ int, tuple, row []byte) error { return k.Add(tuple, row) }); err != nil {
+			return nil, err
+		}
+	}
+	return k, nil
+}
+
+// Of returns an empty Known for a table's columns.
+func Of(schema *table.Schema) *Known { return withColumns(format.SchemaColumns(schema)) }
+
+func withColumns(columns []format.Column) *Known {
+	k := &Known{}
+	for _, c := range columns {
+		if !c.Key {
+			k.columns = append(k.columns, c.Name)
+		}
+	}
+	k.cells = make([][]uint64, len(k.columns))
+	return k
+}
+
+// Add appends a row, given by its encoded key and its fields with their long values read. It keeps neither.
+func (k *Known) Add(tuple, row []byte) error {
+	name, err := nameIn(tuple)
+	if err != nil {
+		return err
+	}
+	k.keys = append(k.keys, name)
+	for c := range k.cells {
+		k.cells[c] = append(k.cells[c], 0)
+	}
+	for field, enc := range table.Fields(row) {
+		if c := slices.Index(k.columns, string(field)); c >= 0 {
+			k.cells[c][len(k.keys)-1] = hashOf(enc)
+		}
+	}
+	return nil
+}
+
+// After returns the rows as they are after some changes. An added row stands behind the one with the next
+// lower key.
+func (k *Known) After(changes []format.Change) (*Known, error) {
+	changed := make(map[string]*format.Change, len(changes))
+	sorted, behind := slices.Sorted(slices.Values(k.keys)), map[string][]string{}
+	for i := range changes {
+		name, err := nameIn(changes[i].Tuple)
+		if err != nil {
+			return nil, err
+		}
+		changed[name] = &changes[i]
+		if at, there := slices.BinarySearch(sorted, name); !there && changes[i].Added {
+			lower := ""
+			if at > 0 {
+				lower = sorted[at-1]
+			}
+			behind[lower] = append(behind[lower], name)
+		}
+	}
+
+	out := &Known{columns: k.columns, cells: make([][]uint64, len(k.columns))}
+	add := func(name string, was int) {
+		change := changed[name]
+		if change != nil && change.Removed {
+			return
+		}
+		out.keys = append(out.keys, name)
+		for c, column := range k.columns {
+			var h uint64
+			if was >= 0 {
+				h = k.cells[c][was]
+			}
+			for i := 0; change != nil && i < len(change.Fields); i++ {
+				if change.Fields[i].Name == column {
+					h = hashOf(change.Fields[i].After)
+				}
+			}
+			out.cells[c] = append(out.cells[c], h)
+		}
+	}
+	addBehind := func(lower string) {
+		slices.Sort(behind[lower])
+		for _, name := range behind[lower] {
+			add(name, -1)
+		}
+		delete(behind, lower)
+	}
+	addBehind("")
+	for i, name := range k.keys {
+		add(name, i)
+		addBehind(name)
+	}
+	return out, nil
+}
+
+// nameIn returns the text of an encoded key, which is empty for none.
+func nameIn(tuple []byte) (string, error) {
+	comps, err := key.Decode(tuple)
+	if err != nil || len(comps) == 0 {
+		return "", err
+	}
+	return comps[0].String(), nil
+}
+
+// hashOf returns the same for values that look alike in a file, whatever type their column has.
+func hashOf(enc []byte) uint64 {
+	var buf [64]byte
+	text := value.AppendPlain(buf[:0], enc)
+	if len(text) == 0 || value.KindOf(enc) == value.KindNull {
+		return 0
+	}
+	if bytes.IndexByte(text, '.') >= 0 && value.IsDecimal(text) {
+		text = bytes.TrimSuffix(bytes.TrimRight(text, "0"), []byte("."))
+	}
+	h := fnv.New64a()
+	_, _ = h.Write(text) // which cannot fail
+	return max(h.Sum64(), 1)
+}
+
+// Bytes returns what Parse reads.
+func (k *Known) Bytes() (out []byte) {
+	for _, texts := range [][]string{k.columns, k.keys} {
+		out = binary.AppendUvarint(out, uint64(len(texts)))
+		for _, s := range texts {
+			out = append(binary.AppendUvarint(out, uint64(len(s))), s...)
+		}
+	}
+	for _, column := range k.cells {
+		for _, h := range column {
+			out = binary.LittleEndian.AppendUint64(out, h)
+		}
+	}
+	return out
+}
+
+var errDamaged = errors.New("the list of a file's rows is damaged")
+
+// Parse reads the result of Bytes.
+func Parse(data []byte) (*Known, error) {
+	k := &Known{}
+	next := func() (int, bool) {
+		n, size := binary.Uvarint(data)
+		data = data[max(size, 0):]
+		return int(n), size > 0 && n <= uint64(len(data))
+	}
+	for _, texts := range []*[]string{&k.columns, &k.keys} {
+		count, ok := next()
+		for i := 0; ok && i < count; i++ {
+			var n int
+			if n, ok = next(); ok {
+				*texts, data = append(*texts, string(data[:n])), data[n:]
+			}
+		}
+		if !ok {
+			return nil, errDamaged
+		}
+	}
+	if len(data) != 8*len(k.columns)*len(k.keys) {
+		return nil, errDamaged
+	}
+	for range k.columns {
+		column := make([]uint64, len(k.keys))
+		for i := range column {
+			column[i], data = binary.LittleEndian.Uint64(data), data[8:]
+		}
+		k.cells = append(k.cells, column)
+	}
+	return k, nil
+}

@@ -1,0 +1,81 @@
+package keyless
+
+import (
+	"cmp"
+	"io"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/formats"
+	"aergo/table/value"
+)
+
+// NewWriter returns the format's writer of a table, which leaves out the key if that is Column. Only JSON
+// lines, whose rows have their keys apart from the fields, keep it.
+func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWriter, error) {
+	if f.Name() == (format.JSONLines{}).Name() {
+		return f.NewWriter(out, t)
+	}
+	return Hide(t, func(t format.Output) (format.RowWriter, error) {
+		if columns, err := t.Columns(); err == nil && len(format.KeyNames(columns)) == 0 && t.Before != nil {
+			if form := emptied(f.Name(), t, columns); form != nil {
+				return formats.Fill(f.Name(), out, form, t, nil)
+			}
+		}
+		return f.NewWriter(out, t)
+	})
+}
+
+// emptied returns the workbook that is written over without the table's rows, since those cannot be changed
+// by their keys; nil if it has no such table.
+func emptied(formatName string, t format.Output, columns []format.Column) []byte {
+	if !formats.HasForm(formatName) {
+		return nil
+	}
+	data, err := io.ReadAll(io.NewSectionReader(t.Before, 0, t.Before.Size()))
+	if err != nil {
+		return nil
+	}
+	opt := format.Options{Sheet: cmp.Or(t.Sheet, t.Table), Types: map[string]value.Type{Column: value.TypeText}}
+	for _, c := range columns {
+		opt.Types[c.Name] = value.TypeText
+	}
+	rows, opt, err := Read(formatName, data, opt)
+	isKnown := func(c format.Column) bool { return format.Place(columns, c.Name) >= 0 }
+	if err != nil || len(opt.Key) > 0 || !slices.ContainsFunc(rows.Columns(), isKnown) || Identify(rows, nil, Whole) != nil {
+		return nil
+	}
+	form, _ := formats.FormOf(formatName, data, rows, opt) // without it, the format says what is wrong
+	return form.Data
+}
+
+// Hide calls begin to make a writer, and hides the table's key from it if that is Column.
+func Hide(t format.Output, begin func(format.Output) (format.RowWriter, error)) (format.RowWriter, error) {
+	columns, err := t.Columns()
+	if err != nil {
+		return nil, err
+	}
+	shown := t
+	shown.Columns = func() ([]format.Column, error) { return columns, nil }
+	if !Is(format.KeyNames(columns)) {
+		return begin(shown)
+	}
+
+	columns = slices.DeleteFunc(slices.Clone(columns), func(c format.Column) bool { return c.Key })
+	shown.Rows = func(fn func(tuple, row []byte) error) error {
+		return t.Rows(func(_, row []byte) error { return fn(nil, row) })
+	}
+	w, err := begin(shown)
+	if err != nil {
+		return nil, err
+	}
+	return writer{w}, nil
+}
+
+// writer passes on rows without their keys.
+type writer struct{ format.RowWriter }
+
+func (w writer) WriteRow(_, row []byte) error { return w.RowWriter.WriteRow(nil, row) }
+
+// Notes passes on those of the format's writer: see formats.NotesOf.
+func (w writer) Notes() []string { return formats.NotesOf(w.RowWriter) }

@@ -1,0 +1,120 @@
+package format
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/repo/state/key"
+	"aergo/table/value"
+)
+
+// ParseKey reads a row's key as it stands on a command line. types are those of the table's
+// key columns in order; none if they are not stated.
+//
+// With one type the text as a whole is the component, in plain form: 42, or 2024-01-01, or hex digits for
+// bytes. With several it is a JSON array of as many strings or numbers: '["eu","42"]'. With none it is such
+// an array if it is JSON of one that is not empty, whose numbers are integers, and otherwise one text.
+func ParseKey(text string, types []value.Type) ([]key.Component, error) {
+	if !utf8.ValidString(text) {
+		return nil, Because(ErrSyntax, "key is not valid UTF-8")
+	}
+	if len(types) == 1 {
+		c, ok := parseComponent(types[0], []byte(text))
+		if !ok {
+			return nil, fmt.Errorf("key: %w", Misfit(types[0], []byte(text)))
+		}
+		return []key.Component{c}, nil
+	}
+	isArray := strings.HasPrefix(strings.TrimLeft(text, " "), "[")
+	if len(types) == 0 && !isArray {
+		return []key.Component{key.Text(text)}, nil
+	}
+	enc, err := value.ParseJSON([]byte(text))
+	if len(types) == 0 && (err != nil || !keyLike(enc)) {
+		return []key.Component{key.Text(text)}, nil
+	}
+	if !isArray || err != nil {
+		return nil, Because(ErrSyntax, "key %s: want a JSON array of %d, as in '%s'", Short(text), len(types), sampleKey(len(types)))
+	}
+	return KeyOfJSON(types, enc)
+}
+
+// keyLike says whether a value is a list that can be a key.
+func keyLike(list []byte) bool {
+	n := 0
+	for e := range value.Elements(list) {
+		if _, ok := componentOf(e); !ok {
+			return false
+		}
+		n++
+	}
+	return n > 0
+}
+
+func sampleKey(n int) string {
+	parts := make([]string, n)
+	for i := range parts {
+		parts[i] = fmt.Sprintf("%q", string(rune('a'+i%26)))
+	}
+	return "[" + strings.Join(parts, ",") + "]"
+}
+
+// KeyOfJSON reads K: a string or number, or a list of them for a composite key.
+func KeyOfJSON(types []value.Type, enc []byte) ([]key.Component, error) {
+	elements := [][]byte{enc}
+	if value.KindOf(enc) == value.KindList {
+		elements = slices.Collect(value.Elements(enc))
+	}
+	if len(elements) == 0 {
+		return nil, Because(ErrSyntax, "key is empty")
+	}
+	if len(types) > 0 && len(elements) != len(types) {
+		return nil, Because(ErrType, "key has %d components, the table's keys have %d", len(elements), len(types))
+	}
+	comps := make([]key.Component, len(elements))
+	for i, e := range elements {
+		t := value.TypeAny
+		if len(types) > 0 {
+			t = types[i]
+		}
+		var err error
+		if comps[i], err = keyFromJSON(t, e); err != nil {
+			return nil, err
+		}
+	}
+	return comps, nil
+}
+
+// FormatKey writes a row's key for people and command lines: one component in plain form,
+// several as a JSON array. ParseKey reads it with the columns' types.
+func FormatKey(comps []key.Component) string {
+	if len(comps) == 1 {
+		return comps[0].String()
+	}
+	return string(AppendKeyJSON(nil, comps))
+}
+
+// AppendKeyJSON appends K: a string, or an array of strings if there are several components.
+// Integers are written in digits, bytes as {"$bytes":"base64"}.
+func AppendKeyJSON(dst []byte, comps []key.Component) []byte {
+	if len(comps) == 1 {
+		return appendComponentJSON(dst, comps[0])
+	}
+	dst = append(dst, '[')
+	for i, c := range comps {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = appendComponentJSON(dst, c)
+	}
+	return append(dst, ']')
+}
+
+func appendComponentJSON(dst []byte, c key.Component) []byte {
+	if b, ok := c.Bytes(); ok {
+		return value.AppendJSON(dst, value.AppendBytes(nil, b))
+	}
+	return value.AppendJSON(dst, value.AppendText(nil, c.String()))
+}

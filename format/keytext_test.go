@@ -1,0 +1,75 @@
+package format
+
+import (
+	"slices"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/repo/state/key"
+	"aergo/table/value"
+)
+
+func TestParseKey(t *testing.T) {
+	text, integer := value.TypeText, value.TypeInteger
+	for _, c := range []struct {
+		in    string
+		types []value.Type
+		want  []key.Component
+	}{
+		{"a", nil, []key.Component{key.Text("a")}},
+		{"5", nil, []key.Component{key.Text("5")}},
+		{"", nil, []key.Component{key.Text("")}},
+		{`["a",5]`, nil, []key.Component{key.Text("a"), key.Int(5)}},
+		{"[x]", nil, []key.Component{key.Text("[x]")}},
+		{"[]", nil, []key.Component{key.Text("[]")}},
+		{"[true]", nil, []key.Component{key.Text("[true]")}},
+		{`["a"]`, []value.Type{text}, []key.Component{key.Text(`["a"]`)}},
+		{"5", []value.Type{text}, []key.Component{key.Text("5")}},
+		{"5", []value.Type{value.TypeAny}, []key.Component{key.Text("5")}},
+		{"-5", []value.Type{integer}, []key.Component{key.Int(-5)}},
+		{"101.0", []value.Type{integer}, []key.Component{key.Int(101)}},
+		{`["a",5]`, []value.Type{text, text}, []key.Component{key.Text("a"), key.Text("5")}},
+		{"00ff", []value.Type{value.TypeBytes}, []key.Component{key.Bytes([]byte{0, 255})}},
+		{"1.50", []value.Type{value.TypeDecimal}, []key.Component{key.Text("1.50")}},
+		{` ["a","5"]`, []value.Type{text, integer}, []key.Component{key.Text("a"), key.Int(5)}},
+		{`["a",5]`, []value.Type{text, integer}, []key.Component{key.Text("a"), key.Int(5)}},
+	} {
+		got, err := ParseKey(c.in, c.types)
+		if err != nil || !slices.Equal(got, c.want) {
+			t.Errorf("%s as %v is %v, %v", c.in, c.types, got, err)
+		}
+	}
+	for _, c := range []struct {
+		in    string
+		types []value.Type
+		want  string
+	}{
+		{"x", []value.Type{integer}, `key: "x" is not an integer`},
+		{"05", []value.Type{integer}, `key: "05" is not an integer`},
+		{"a,b", []value.Type{text, text}, `key a,b: want a JSON array of 2, as in '["a","b"]'`},
+		{`["a"`, []value.Type{text, text}, `key ["a": want a JSON array of 2, as in '["a","b"]'`},
+		{`["a"]`, []value.Type{text, text}, "key has 1 components, the table's keys have 2"},
+		{`["a",[5]]`, []value.Type{text, text}, "[5] is not a text"},
+		{"\xff", nil, "key is not valid UTF-8"},
+	} {
+		if got, err := ParseKey(c.in, c.types); err == nil || err.Error() != c.want {
+			t.Errorf("%s as %v is %v, %v, want %s", c.in, c.types, got, err, c.want)
+		}
+	}
+}
+
+func TestFormatKeyParsesBack(t *testing.T) {
+	r := random.New(t)
+	for range 2000 {
+		types := make([]value.Type, 1+r.IntN(3))
+		for i := range types {
+			types[i] = keyTypeChoices[r.IntN(3)]
+		}
+		comps, err := key.Decode(randomTuple(r, types))
+		must.Do(t, err)
+		if got, err := ParseKey(FormatKey(comps), types); err != nil || !slices.Equal(got, comps) {
+			t.Fatalf("%v is written %s and read as %v, %v", comps, FormatKey(comps), got, err)
+		}
+	}
+}

@@ -1,0 +1,177 @@
+package format
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+const (
+	// layoutBytes is how much of a CSV file shows how it is laid out.
+	layoutBytes = 64 << 10
+	// maxTitleLines is how many lines may stand above the columns' names.
+	maxTitleLines = 100
+)
+
+// delimiters are what may stand between cells if the file and the caller do not say it.
+const delimiters = ",;\t|"
+
+// Character returns the single character in text, or 0 if text is empty. Unless allowed is empty, it must
+// contain the character. what names it in errors.
+func Character(what, text, allowed string) (byte, error) {
+	switch {
+	case text == "":
+		return 0, nil
+	case len(text) > 1 || allowed != "" && !strings.Contains(allowed, text):
+		return 0, Because(ErrSyntax, "%q is not a valid %s", text, what)
+	}
+	return text[0], nil
+}
+
+// lay finds out how the file is laid out: its line ends, what separates its cells, and where the
+// columns' names stand. It leaves the scanner at them. The names of the key's columns tell:
+// among the lines at the top and the usual separators, the first with which they are cells.
+func (c *csvReader) lay() error {
+	s, opt := c.scanner, &c.opt
+	if err := s.in.begin(opt.Encoding); err != nil {
+		return err
+	}
+	sample, err := s.in.sample(layoutBytes)
+	if err != nil {
+		return err
+	}
+	if EndsInCR(sample) {
+		s.lineEnd, c.dialect.LineEnd = '\r', "\r"
+	} else if i := bytes.IndexByte(sample, '\n'); i > 0 && sample[i-1] == '\r' {
+		c.dialect.LineEnd = "\r\n"
+	}
+	candidates := delimiters
+	if told := c.separatorLine(sample); told != 0 {
+		candidates, c.dialect.SeparatorLine = string(told), true
+		if _, _, err := s.in.line(s.lineEnd); err != nil {
+			return err
+		}
+		s.next++
+	}
+	if opt.Delimiter != 0 {
+		candidates = string(opt.Delimiter)
+	}
+	for s.next < opt.HeaderRow {
+		if _, more, err := s.in.line(s.lineEnd); err != nil || !more {
+			return cmp.Or[error](err, &Error{Line: opt.HeaderRow, Err: Because(ErrHeader, "input ends above, on line %d", s.next-1)})
+		}
+		s.next++
+	}
+	if sample, err = s.in.sample(layoutBytes); err != nil {
+		return err
+	}
+	lines := maxTitleLines
+	if opt.HeaderRow > 0 {
+		lines = 1
+	}
+	return c.findHeader(sample, candidates, lines)
+}
+
+// separatorLine returns the separator that a first line of sep=; tells, as Excel reads it.
+func (c *csvReader) separatorLine(sample []byte) byte {
+	first, _, _ := bytes.Cut(sample, []byte{c.scanner.lineEnd})
+	first = bytes.Trim(first, "\"\r")
+	if len(first) == 5 && strings.EqualFold(string(first[:4]), "sep=") {
+		return first[4]
+	}
+	return 0
+}
+
+// findHeader looks for the names of the key's columns in so many lines. Where they are not
+// found, the widest line stands for the header, and an error will name its cells.
+func (c *csvReader) findHeader(sample []byte, candidates string, lines int) error {
+	s, opt := c.scanner, &c.opt
+	widest, line := 0, s.next
+	best := struct {
+		comma        byte
+		offset, line int
+	}{candidates[0], 0, line}
+	for at := 0; lines > 0 && at < len(sample); lines-- {
+		end := len(sample)
+		if i := bytes.IndexByte(sample[at:], s.lineEnd); i >= 0 {
+			end = at + i + 1
+		}
+		for i := range len(candidates) {
+			record := scanText(sample[at:], candidates[i], s.lineEnd)
+			if more, err := record.scan(); !more || err != nil || record.line > 1 {
+				continue // a blank line, or one that is no row
+			}
+			names := record.texts()
+			isShort := opt.isShortHeader(record)
+			if opt.isHeader(candidates[i], names) || isShort && opt.isHeader(candidates[i], append([]string{""}, names...)) {
+				c.dialect.ShortHeader = isShort
+				s.comma, c.dialect.Preamble = candidates[i], string(sample[:at])
+				c.dialect.Quotes = quotingOf(sample[at:], s.comma, s.lineEnd)
+				s.in.from += at
+				s.next = line
+				return nil
+			}
+			if len(names) > widest {
+				widest, best.comma, best.offset, best.line = len(names), candidates[i], at, line
+			}
+		}
+		at = end
+		line++
+	}
+	s.comma, s.next = best.comma, best.line
+	s.in.from += best.offset
+	return nil
+}
+
+// texts returns what the cells of the current record hold, without spaces around it.
+func (s *csvScanner) texts() []string {
+	texts := make([]string, len(s.cells))
+	for i, c := range s.cells {
+		texts[i] = strings.TrimSpace(string(c.data))
+	}
+	return texts
+}
+
+// namesKey says whether all columns of the key are among the names.
+func namesKey(names, key []string) bool {
+	for _, k := range key {
+		if !slices.Contains(names, strings.TrimSpace(k)) {
+			return false
+		}
+	}
+	return true
+}
+
+// known returns names as the table has them.
+func (opt *Options) known(names []string) []string {
+	var known []string
+	for _, types := range []map[string]value.Type{opt.Types, opt.Found} {
+		for name := range types {
+			if opt.AnyCase || slices.Contains(opt.Key, name) {
+				known = append(known, name)
+			}
+		}
+	}
+	return normalize.KnownNames(names, known)
+}
+
+// noKeyColumn says that a header does not have a column of the key.
+func noKeyColumn(name string, names []string) error {
+	for _, n := range names {
+		if strings.EqualFold(strings.TrimSpace(n), name) {
+			return Because(ErrHeader, "no column is called %q, the key, but one is called %q", name, n)
+		}
+	}
+	shown := fmt.Sprintf("%q", names)
+	if len(names) > maxShownNames {
+		shown = fmt.Sprintf("%q and %d more", names[:maxShownNames], len(names)-maxShownNames)
+	}
+	return Because(ErrHeader, "no column is called %q, the key: the columns are %s", name, shown)
+}
+
+const maxShownNames = 20

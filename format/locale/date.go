@@ -1,0 +1,389 @@
+package locale
+
+import (
+	"bytes"
+	"strings"
+	"time"
+
+	"aergo/table/value"
+)
+
+// Order says whether the day or the month comes first in a date such as 01/02/2024.
+type Order uint8
+
+const (
+	NoOrder Order = iota // it is not known, or does not matter
+	DayFirst
+	MonthFirst
+)
+
+// ParseOrder returns the order that is called dmy or mdy, and NoOrder for an empty name.
+func ParseOrder(name string) (Order, bool) {
+	order, ok := map[string]Order{"": NoOrder, "dmy": DayFirst, "mdy": MonthFirst}[strings.ToLower(name)]
+	return order, ok
+}
+
+func (o Order) String() string { return [...]string{"", "dmy", "mdy"}[o] }
+
+// firstShortYear is the first of the hundred years that two digits stand for, as in POSIX.
+const firstShortYear = 1969
+
+// moment is what a cell says of a date, a time or both, before it is known which number is the day.
+type moment struct {
+	typ    value.Type
+	year   int
+	pair   [2]int // day and month, as they stand in the cell
+	order  Order  // of the pair if the form tells it: the year comes first, or the month has a name
+	clock  time.Duration
+	offset int // seconds east of UTC
+
+	dotted       bool  // points stand between day and month
+	padded, bare parts // numbers below ten with a zero in front, and without
+}
+
+// parts is a set of the numbers of a moment that may have one digit.
+type parts uint8
+
+const (
+	firstPart parts = 1 << iota
+	secondPart
+	hourPart
+)
+
+// dayAndMonth returns them, and whether the calendar has such a day.
+func (m *moment) dayAndMonth(o Order) (day, month int, ok bool) {
+	if m.order != NoOrder {
+		o = m.order
+	}
+	if day, month = m.pair[0], m.pair[1]; o == MonthFirst {
+		day, month = month, day
+	}
+	if month < 1 || month > 12 || day < 1 || o == NoOrder && day != month {
+		return 0, 0, false
+	}
+	isLeap := m.year%4 == 0 && (m.year%100 != 0 || m.year%400 == 0)
+	return day, month, day <= [...]int{31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31}[month-1] || day == 29 && isLeap
+}
+
+// appendISO appends the canonical text of the moment in a column of a type, and says whether there is such a
+// day.
+func (m *moment) appendISO(dst []byte, t value.Type, o Order) ([]byte, bool) {
+	day, month, ok := m.dayAndMonth(o)
+	if !ok {
+		return dst, false
+	}
+	if m.offset != 0 || m.clock%time.Second != 0 || t == value.TypeTime {
+		at := time.Date(m.year, time.Month(month), day, 0, 0, 0, 0, time.FixedZone("", m.offset))
+		return value.AppendDate(dst, t, at.Add(m.clock)), true
+	}
+
+	// Nearly all come here, since package time takes five times as long.
+	dst = appendTwo(appendTwo(dst, m.year/100), m.year%100)
+	dst = appendTwo(append(appendTwo(append(dst, '-'), month), '-'), day)
+	if seconds := int(m.clock / time.Second); t != value.TypeDate {
+		dst = appendTwo(append(dst, 'T'), seconds/3600)
+		dst = appendTwo(append(appendTwo(append(dst, ':'), seconds/60%60), ':'), seconds%60)
+	}
+	if t == value.TypeTimestampZ {
+		dst = append(dst, 'Z')
+	}
+	return dst, true
+}
+
+func appendTwo(dst []byte, n int) []byte { return append(dst, byte('0'+n/10), byte('0'+n%10)) }
+
+// fits says whether a column of type t holds the moment without loss. A date is its midnight, and the
+// reverse.
+func (m *moment) fits(t value.Type) bool {
+	return m.typ == t || m.typ == value.TypeDate && t == value.TypeTimestamp ||
+		m.typ == value.TypeTimestamp && t == value.TypeDate && m.clock == 0
+}
+
+// dateScanner takes a cell apart. After a failure its results mean nothing.
+type dateScanner struct {
+	moment
+	rest   []byte
+	failed bool
+	// form is the cell's layout with %1 and %2 for the pair. It is kept only if it is not nil.
+	form []byte
+}
+
+// maxDateBytes bounds a cell that is a date.
+const maxDateBytes = 60
+
+// scan reads a cell as a whole, and says whether it has the form of a date, a time or both.
+func (s *dateScanner) scan(cell []byte) bool {
+	if len(cell) < len("1:00") || len(cell) > maxDateBytes {
+		return false
+	}
+	if s.form == nil && s.readUsual(cell) {
+		return true
+	}
+	s.rest = bytes.Trim(cell, " \t")
+	if i := bytes.IndexByte(s.rest, ':'); i == 1 || i == 2 {
+		s.typ, s.year, s.pair = value.TypeTime, 1970, [2]int{1, 1}
+		s.timeOfDay()
+		return !s.failed && len(s.rest) == 0
+	}
+
+	s.typ = value.TypeDate
+	if s.date(); !s.failed && len(s.rest) > 0 {
+		s.typ = value.TypeTimestamp
+		s.expect("T", ", ", "  ", " ")
+		s.timeOfDay()
+	}
+	if !s.failed && len(s.rest) > 0 {
+		s.typ = value.TypeTimestampZ
+		s.zone()
+	}
+	return !s.failed && len(s.rest) == 0 && s.year > 0
+}
+
+// readUsual is the fast way for 2024-01-13 and 13.01.2024, alone or before 08:30:00 and Z. What it does not
+// take may still be a date.
+func (m *moment) readUsual(c []byte) bool {
+	const day, stamp = len("2024-01-13"), len("2024-01-13 08:30:00")
+	read := moment{typ: value.TypeDate}
+	if len(c) != day {
+		if read.typ = value.TypeTimestamp; len(c) == stamp+1 && c[stamp] == 'Z' {
+			read.typ = value.TypeTimestampZ
+		} else if len(c) != stamp {
+			return false
+		}
+		hour, minute, second := twoDigits(c[11:]), twoDigits(c[14:]), twoDigits(c[17:])
+		if c[day] != ' ' && c[day] != 'T' || c[13] != ':' || c[16] != ':' || hour > 23 || minute > 59 || second > 59 {
+			return false
+		}
+		read.clock = time.Duration(hour*3600+minute*60+second) * time.Second
+	}
+	switch {
+	case c[4] == '-' && c[7] == '-':
+		read.year, read.pair, read.order = twoDigits(c)*100+twoDigits(c[2:]), [2]int{twoDigits(c[5:]), twoDigits(c[8:])}, MonthFirst
+	case c[2] == c[5] && (c[2] == '.' || c[2] == '/'):
+		read.year, read.pair, read.dotted = twoDigits(c[6:])*100+twoDigits(c[8:]), [2]int{twoDigits(c), twoDigits(c[3:])}, c[2] == '.'
+	}
+	if read.year < 1 || read.year >= noDigits || max(read.pair[0], read.pair[1]) > 31 {
+		return false
+	}
+	if read.pair[0] < 10 {
+		read.padded = firstPart
+	}
+	if read.pair[1] < 10 {
+		read.padded |= secondPart
+	}
+	*m = read
+	return true
+}
+
+// noDigits is what twoDigits returns for other characters: more than any part of a date.
+const noDigits = 10000
+
+func twoDigits(c []byte) int {
+	if c[0]-'0' > 9 || c[1]-'0' > 9 {
+		return noDigits
+	}
+	return int(c[0]-'0')*10 + int(c[1]-'0')
+}
+
+func (s *dateScanner) note(form string) {
+	if s.form != nil {
+		s.form = append(s.form, form...)
+	}
+}
+
+// skip passes over the first of some texts that is next, and returns it; "" if none is.
+func (s *dateScanner) skip(oneOf ...string) string {
+	for _, text := range oneOf {
+		if len(s.rest) >= len(text) && string(s.rest[:len(text)]) == text {
+			s.rest = s.rest[len(text):]
+			return text
+		}
+	}
+	return ""
+}
+
+// expect is skip for what must be there, and belongs to the layout.
+func (s *dateScanner) expect(oneOf ...string) string {
+	text := s.skip(oneOf...)
+	s.failed = s.failed || text == ""
+	s.note(text)
+	return text
+}
+
+// digits counts those that are next.
+func (s *dateScanner) digits() int {
+	n := 0
+	for n < len(s.rest) && s.rest[n]-'0' <= 9 {
+		n++
+	}
+	return n
+}
+
+// number reads exactly so many digits.
+func (s *dateScanner) number(digits, most int) int {
+	if len(s.rest) < digits {
+		s.failed = true
+		return 0
+	}
+	n := 0
+	for _, c := range s.rest[:digits] {
+		n, s.failed = n*10+int(c-'0'), s.failed || c-'0' > 9
+	}
+	s.rest, s.failed = s.rest[digits:], s.failed || n > most
+	return n
+}
+
+// part reads a number of one or two digits.
+func (s *dateScanner) part(which parts, form string) int {
+	digits := min(max(s.digits(), 1), 2)
+	n := s.number(digits, 31)
+	if digits == 1 {
+		s.bare |= which
+	} else if n < 10 {
+		s.padded |= which
+	}
+	s.note(form)
+	return n
+}
+
+// date reads 2024-01-13, 13.01.2024, 1/13/24, 13-Jan-2024, January 13, 2024 and their like.
+func (s *dateScanner) date() {
+	switch s.digits() {
+	case 4:
+		s.order = MonthFirst
+		s.yearNumber()
+		between := s.expect("-", "/", ".")
+		s.pair[0] = s.part(firstPart, "%1")
+		s.expect(between)
+		s.pair[1] = s.part(secondPart, "%2")
+	case 0:
+		s.order, s.pair[0] = MonthFirst, s.monthName()
+		s.expect(" ")
+		s.pair[1] = s.part(secondPart, "%2")
+		s.expect(", ", " ")
+		s.failed = s.failed || s.digits() != 4
+		s.yearNumber()
+	default:
+		s.pair[0] = s.part(firstPart, "%1")
+		between := s.expect(". ", ".", "/", "-", " ")
+		if s.digits() == 0 {
+			s.order, s.pair[1] = DayFirst, s.monthName()
+			s.expect(between, " ")
+			s.yearNumber()
+			return
+		}
+		s.pair[1] = s.part(secondPart, "%2")
+		s.expect(between)
+		s.dotted = strings.HasPrefix(between, ".")
+		// 1.2.10 is a version, and 12-10-05 the code of a bank.
+		isOther := s.digits() == 2 && (between == "-" || s.dotted && s.bare != 0)
+		s.failed = s.failed || between == " " || isOther
+		s.yearNumber()
+	}
+}
+
+func (s *dateScanner) yearNumber() {
+	if s.digits() != 2 {
+		s.year = s.number(4, 9999)
+		s.note("%Y")
+		return
+	}
+	s.year = firstShortYear + (s.number(2, 99)+100-firstShortYear%100)%100
+	s.note("%y")
+}
+
+// monthName reads the English name of a month, or its first three letters.
+func (s *dateScanner) monthName() int {
+	n := 0
+	for n < len(s.rest) && s.rest[n]|0x20-'a' < 26 {
+		n++
+	}
+	for month := time.January; month <= time.December && n >= 3; month++ {
+		name := month.String()
+		isShort := n == 3 || n == 4 && month == time.September
+		if (isShort || n == len(name)) && strings.EqualFold(string(s.rest[:n]), name[:n]) {
+			if s.rest = s.rest[n:]; isShort {
+				s.note("%b")
+			} else {
+				s.note("%B")
+			}
+			return int(month)
+		}
+	}
+	s.failed = true
+	return 0
+}
+
+// timeOfDay reads 08:30, 8:30:15.25 or 8:30 PM.
+func (s *dateScanner) timeOfDay() {
+	hour := s.part(hourPart, "%H")
+	s.expect(":")
+	s.clock = time.Duration(s.number(2, 59)) * time.Minute
+	s.note("%M")
+	if s.skip(":") != "" {
+		s.clock += time.Duration(s.number(2, 59)) * time.Second
+		s.note(":%S")
+		s.fraction()
+	}
+
+	before := s.rest
+	space := s.skip(" ", "\u202f")
+	if half := s.skip("AM", "PM", "am", "pm"); half == "" {
+		s.rest = before
+	} else {
+		s.failed = s.failed || hour < 1 || hour > 12
+		if hour %= 12; half[0]|0x20 == 'p' {
+			hour += 12
+		}
+		if s.note(space); half[1] == 'M' {
+			s.note("%p")
+		} else {
+			s.note("%P")
+		}
+	}
+	s.failed = s.failed || hour > 23
+	s.clock += time.Duration(hour) * time.Hour
+}
+
+func (s *dateScanner) fraction() {
+	mark := s.skip(".", ",")
+	if mark == "" {
+		return
+	}
+	digits := min(max(s.digits(), 1), 9)
+	part := time.Duration(s.number(digits, int(time.Second)))
+	for range 9 - digits {
+		part *= 10
+	}
+	s.clock += part
+	s.note(mark)
+	s.note("%")
+	s.note("0123456789"[digits : digits+1])
+	s.note("f")
+}
+
+// zone reads Z, UTC, +01:00, +0100 or +01.
+func (s *dateScanner) zone() {
+	s.note(s.skip(" "))
+	sign := s.skip("Z", "UTC", "+", "-")
+	switch sign {
+	case "":
+		s.failed = true
+	case "Z":
+		s.note("%Ez")
+	case "UTC":
+		s.note("%Z")
+	default:
+		minutes, form := 60*s.number(2, 23), "%:z"
+		if s.digits() > 0 {
+			form = "%z"
+		}
+		if s.skip(":") != "" || s.digits() > 0 {
+			minutes += s.number(2, 59)
+		}
+		if s.offset = 60 * minutes; sign == "-" {
+			s.offset = -s.offset
+		}
+		s.note(form)
+	}
+}

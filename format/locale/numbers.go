@@ -1,0 +1,223 @@
+package locale
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/table/value"
+)
+
+// Numbers is what the cells of a column tell of how it writes numbers. The zero value has seen none.
+type Numbers struct {
+	// Whole says that the column takes whole numbers alone, so that 1,234 has no decimals.
+	Whole bool
+	// Exact says that numbers in plain form are what they seem, as those of JSON and of workbooks are.
+	Exact bool
+
+	N int // cells that are numbers with one mark at least
+	// Only are those that are numbers in one way alone, by Point and Comma. Only[Plain] are those that are
+	// two different ones, such as 1,234.
+	Only    [3]Tally
+	Unusual Tally // not in plain form
+	Rounded Tally // see Numeral
+	Cut     Tally
+	Signed  int // with a plus, a minus behind them, or a percent sign
+
+	ways               [3]scales // by Point and Comma
+	units              map[string]Tally
+	group              rune
+	grouped, ungrouped int // of those with thousands
+	percent            Tally
+	minus              Tally // in brackets, or with the minus behind them
+	dash               Tally
+	brackets, plus     int
+	positive, negative int
+}
+
+// scales is what is known of the decimals of some numbers.
+type scales struct {
+	n, least, most int
+	fraction       bool // one is not whole
+}
+
+func (s *scales) add(scale int, fraction bool) {
+	if s.n++; s.n == 1 || scale < s.least {
+		s.least = scale
+	}
+	s.most, s.fraction = max(s.most, scale), s.fraction || fraction
+}
+
+// Observe takes a cell into account, and says whether it is a number. It keeps no reference to it.
+func (c *Numbers) Observe(line int, cell []byte) bool {
+	isPlain := value.IsDecimal(cell)
+	if isPlain && c.observePlain(line, cell) {
+		return true
+	}
+	typed := cell
+	if bytes.IndexByte(cell, 0xef) >= 0 {
+		cell = []byte(halfWidth(string(cell)))
+	}
+	point, isPoint := c.read(cell, Point)
+	comma, isComma := point, isPoint
+	marked := bytes.ContainsAny(cell, ".,")
+	if marked {
+		comma, isComma = c.read(cell, Comma)
+	}
+	switch {
+	case !isPoint && !isComma:
+		return false
+	case !isComma:
+		c.Only[Point].Add(line, cell)
+		comma = point
+	case !isPoint:
+		c.Only[Comma].Add(line, cell)
+		point = comma
+	case marked:
+		c.Only[Plain].Add(line, cell)
+	}
+	c.N++
+	c.ways[Point].add(point.Scale, !point.IsWhole())
+	c.ways[Comma].add(comma.Scale, !comma.IsWhole())
+	if !isPlain {
+		c.Unusual.Add(line, typed)
+	}
+	if point.Group == 0 { // of a cell that is two numbers, the reading with thousands
+		point = comma
+	}
+	c.observeForm(line, cell, &point)
+	return true
+}
+
+// observePlain is the fast way for a number in plain form. It returns false where the point may stand between
+// thousands.
+func (c *Numbers) observePlain(line int, cell []byte) bool {
+	whole, decimals, marked := bytes.Cut(cell, []byte("."))
+	fraction := len(bytes.TrimLeft(decimals, "0")) > 0
+	if len(decimals) == 3 && !c.Exact || c.Whole && fraction {
+		return false
+	}
+	if c.N++; marked {
+		c.Only[Point].Add(line, cell)
+	}
+	c.ways[Point].add(len(decimals), fraction)
+	c.ways[Comma].add(len(decimals), fraction)
+	switch {
+	case cell[0] == '-':
+		whole = whole[1:]
+		c.negative++
+	case cell[0] != '0' || fraction:
+		c.positive++
+	}
+	if len(whole) > 3 {
+		c.ungrouped++
+	}
+	return true
+}
+
+// read returns the number that a cell is in one way, if a column like this one holds it.
+func (c *Numbers) read(cell []byte, way Way) (Numeral, bool) {
+	const usual = 60
+	n, ok := ReadNumeral(cell, way.Mark())
+	if ok && c.Whole && (!n.IsWhole() || n.Scale == 3) {
+		return n, false
+	}
+	return n, ok && (max(len(n.Digits), n.Scale) < usual || value.IsDecimal(n.AppendPlain(nil)))
+}
+
+// observeForm counts what a number has apart from its digits.
+func (c *Numbers) observeForm(line int, cell []byte, n *Numeral) {
+	if n.Unit != "" && !n.Dash {
+		if c.units == nil {
+			c.units = map[string]Tally{}
+		}
+		t := c.units[n.Unit]
+		t.Add(line, cell)
+		c.units[n.Unit] = t
+	}
+	if n.Group != 0 {
+		c.group, c.grouped = n.Group, c.grouped+1
+	} else if len(n.Digits)-n.Scale > 3 && !n.Rounded {
+		c.ungrouped++
+	}
+	tallyIf := func(applies bool, t *Tally) {
+		if applies {
+			t.Add(line, cell)
+		}
+	}
+	tallyIf(n.Rounded, &c.Rounded)
+	tallyIf(n.Cut, &c.Cut)
+	tallyIf(n.Percent, &c.percent)
+	tallyIf(n.Dash, &c.dash)
+	tallyIf(n.Brackets || n.Behind, &c.minus)
+	c.brackets += count(n.Brackets)
+	c.plus += count(n.Plus)
+	c.Signed += count(n.Plus || n.Behind || n.Percent)
+	c.negative += count(n.Negative)
+	c.positive += count(!n.Negative && len(bytes.Trim(n.Digits, "0")) > 0)
+}
+
+func count(yes bool) int {
+	if yes {
+		return 1
+	}
+	return 0
+}
+
+// Unit returns the currency of most numbers that have one, and how many have another.
+func (c *Numbers) Unit() (unit string, others int) {
+	for _, u := range slices.Sorted(maps.Keys(c.units)) {
+		if others += c.units[u].N; c.units[u].N > c.units[unit].N {
+			unit = u
+		}
+	}
+	return unit, others - c.units[unit].N
+}
+
+// Decimals says, of the numbers as they are read in a way, whether one has decimals, whether one is not
+// whole, and how many decimals each has; 0 if that differs.
+func (c *Numbers) Decimals(way Way) (some, fraction bool, digits int) {
+	s := c.ways[way]
+	return s.most > 0 || s.fraction, s.fraction, s.most * count(s.least == s.most)
+}
+
+// MayBeTexts says whether whole numbers look like something else: like 030 123 456, (1) and (2), +44 and +49,
+// or 2019-.
+func (c *Numbers) MayBeTexts() bool {
+	return len(c.units) == 0 && (c.group == ' ' || c.minus.N > c.brackets) || c.brackets == c.N || c.plus == c.N
+}
+
+// Written returns how most of the numbers are written, if that is the way to read them.
+func (c *Numbers) Written(way Way) Written {
+	w := Written{Plus: 2*c.plus > c.positive, Zero: c.dash.First.Text}
+	if way == Comma {
+		w.Decimal = ","
+	}
+	if c.grouped > 0 && c.grouped >= c.ungrouped && c.group != rune(way.Mark()) {
+		w.Group = string(c.group)
+	}
+	unit, foreign := c.Unit()
+	with := c.units[unit]
+	if c.percent.N > with.N && foreign == 0 {
+		unit, with = "%", c.percent
+	}
+	if with.N > 0 && (foreign > 0 || 2*with.N >= c.positive+c.negative) {
+		before, after, _ := strings.Cut(with.First.Text, unit)
+		if strings.ContainsAny(after, digits) {
+			w.Before = unit + after[:len(after)-len(strings.TrimLeft(after, spaces))]
+		} else {
+			w.After = before[len(strings.TrimRight(before, spaces)):] + unit
+		}
+	}
+	if c.minus.N > 0 && 2*c.minus.N >= c.negative {
+		text := strings.Trim(c.minus.First.Text, spaces)
+		minus := text[:strings.IndexAny(text, digits+".,")] + "0" + text[strings.LastIndexAny(text, digits)+1:]
+		if strings.Trim(minus, "0()-"+spaces) == strings.Trim(w.Before+w.After, spaces) { // it has the column's unit
+			w.Minus = minus
+		}
+	}
+	return w
+}
+
+const digits = "0123456789"

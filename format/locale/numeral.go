@@ -1,0 +1,331 @@
+package locale
+
+import (
+	"bytes"
+	"math/big"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/table/value"
+)
+
+// Way is how the cells of a column say numbers and booleans that are not in plain form.
+type Way uint8
+
+const (
+	Plain Way = iota
+	Point     // numbers with a decimal point: 1,234.50 or 2.4E+03 or $5
+	Comma     // numbers with a decimal comma: 1.234,50
+	Words     // booleans as spreadsheets say them: TRUE, WAHR
+
+	zeros Way = 0x80 // with a number of digits: see Zeros
+)
+
+// MaxZeros is the largest number of digits that Zeros takes.
+const MaxZeros = int(zeros) - 1
+
+// Zeros is the way of a column of codes that have as many digits, and have lost the zeros in front, as in
+// spreadsheets.
+func Zeros(digits int) Way { return zeros | Way(digits) }
+
+// AppendPlain appends the plain form of a cell, and says whether there is one.
+func (w Way) AppendPlain(dst, cell []byte) ([]byte, bool) {
+	if missing := int(w&^zeros) - len(cell); w&zeros != 0 {
+		if missing <= 0 || len(cell) == 0 || !onlyDigits(string(cell)) {
+			return dst, false
+		}
+		return append(append(dst, bytes.Repeat([]byte("0"), missing)...), cell...), true
+	}
+	switch w {
+	case Point, Comma:
+		n, ok := ReadNumeral(cell, w.Mark())
+		return n.AppendPlain(dst), ok
+	case Words:
+		yes, ok := Truth(cell)
+		if yes {
+			return append(dst, "true"...), ok
+		}
+		return append(dst, "false"...), ok
+	}
+	return append(dst, cell...), true
+}
+
+// Mark returns what stands before decimals.
+func (w Way) Mark() byte {
+	if w == Comma {
+		return ','
+	}
+	return '.'
+}
+
+// pairs are what spreadsheets write for true and false, in their languages. One that stands in
+// capitals is a word of other meaning otherwise.
+var pairs = []string{
+	"true", "false", "True", "False", "TRUE", "FALSE", "WAHR", "FALSCH", "VRAI", "FAUX", "VERDADERO", "FALSO", "VERDADEIRO", "FALSO",
+	"VERO", "FALSO", "WAAR", "ONWAAR", "SANT", "FALSKT", "SAND", "FALSK", "SANN", "USANN", "PRAWDA", "FAŁSZ", "PRAVDA", "NEPRAVDA",
+	"ИСТИНА", "ЛОЖЬ", "TOSI", "EPÄTOSI", "IGAZ", "HAMIS", "DOĞRU", "YANLIŞ",
+}
+
+// Truth returns the boolean that a cell says, and whether it says one.
+func Truth(cell []byte) (yes, ok bool) {
+	const longest = 20
+	if len(cell) > longest {
+		return false, false
+	}
+	i := slices.Index(pairs, string(bytes.TrimSpace(cell)))
+	return i&1 == 0, i >= 0
+}
+
+// Numeral is a number that a cell says, taken apart.
+type Numeral struct {
+	Digits   []byte // of the whole part, then the decimals
+	Scale    int    // how many of them are decimals
+	Negative bool
+	Unit     string // a currency
+	Group    rune   // between thousands; 0 if there is none
+	Rounded  bool   // it says more digits than it has, by its exponent
+	Cut      bool   // it had more than value.MaxScale decimals, and is rounded to those
+
+	Brackets bool // which make it negative
+	Behind   bool // its minus stands behind it
+	Plus     bool
+	Percent  bool // Digits and Scale are those of the fraction: 0.15 for 15%
+	Dash     bool // it is zero as accountants write it: $ -
+}
+
+// currencies are signs and codes that may stand before or behind an amount.
+var currencies = []string{"$", "€", "£", "¥", "₩", "₹", "₽", "₺", "zł", "USD", "EUR", "GBP", "CHF", "JPY", "KRW", "CNY", "INR"}
+
+// phoneDigits is from how many digits on a whole number with a plus is a telephone's.
+const phoneDigits = 7
+
+// ReadNumeral reads a number with this mark before its decimals. Zeros in front make a code and no number,
+// and so does a plus before as many digits as a telephone has. Zero has no sign.
+func ReadNumeral(cell []byte, mark byte) (n Numeral, ok bool) {
+	if whole, decimals, between := cutSimple(cell); between == mark {
+		return Numeral{Digits: slices.Concat(whole, decimals), Scale: len(decimals)}, true
+	} else if between != 0 && len(decimals) != 3 {
+		return n, false
+	}
+	text, ok := n.strip(halfWidth(string(cell)), mark)
+	if !ok || n.Dash {
+		return n, ok
+	}
+	exponent := 0
+	i := strings.IndexAny(text, "eE")
+	if i > 0 {
+		if exponent, ok = readExponent(text[i+1:], strings.IndexByte(text[:i], mark) > 0); !ok {
+			return n, false
+		}
+		text = text[:i]
+	}
+	whole, decimals, marked := strings.Cut(text, string(mark))
+	if marked && decimals == "" || !onlyDigits(decimals) {
+		return n, false
+	}
+	digits, ok := n.ungroup(whole)
+	if !ok || len(digits) == 0 && !marked || len(digits) > 1 && digits[0] == '0' || i > 0 && n.Group != 0 { // 2.500E+01 has no thousands
+		return n, false
+	}
+	if n.Plus && !marked && len(digits) >= phoneDigits && n.Group != ',' && n.Unit == "" && !n.Percent {
+		return n, false
+	}
+
+	n.Digits, n.Scale = append(digits, decimals...), len(decimals)
+	if n.Percent {
+		exponent -= 2
+	}
+	n.shift(exponent)
+	n.Negative = n.Negative && len(bytes.Trim(n.Digits, "0")) > 0
+	return n, true
+}
+
+// cutSimple is the fast way for a short cell like 8,70 or 8.70. It returns what stands between the digits,
+// and 0 for any other cell.
+func cutSimple(cell []byte) (whole, decimals []byte, between byte) {
+	const longest = 20
+	at := 0
+	for i, c := range cell {
+		if c-'0' > 9 {
+			if at > 0 || i == 0 || c != '.' && c != ',' {
+				return nil, nil, 0
+			}
+			at = i
+		}
+	}
+	if at == 0 || at == len(cell)-1 || at > 1 && cell[0] == '0' || len(cell) > longest {
+		return nil, nil, 0
+	}
+	return cell[:at], cell[at+1:], cell[at]
+}
+
+// halfWidth returns a text with the usual digits and signs in place of the wide ones that East Asian
+// keyboards give.
+func halfWidth(text string) string {
+	if strings.IndexByte(text, 0xef) < 0 { // with which they all begin
+		return text
+	}
+	return strings.Map(func(r rune) rune {
+		if r >= '！' && r <= '９' {
+			return r - '！' + '!'
+		}
+		return r
+	}, text)
+}
+
+const spaces = " \t\u00a0\u202f"
+
+// strip takes off what stands around the digits: signs, brackets, a currency, a percent sign. Each may stand
+// once.
+func (n *Numeral) strip(text string, mark byte) (string, bool) {
+	signs, closed := 0, false
+	for text = strings.Trim(text, spaces); text != "" && text[0]-'0' > 9 && text[0] != mark; text = strings.TrimLeft(text, spaces) {
+		r, size := utf8.DecodeRuneInString(text)
+		switch r {
+		case '(':
+			n.Negative, n.Brackets, signs = true, true, signs+1
+		case '-', '\u2212':
+			n.Negative, signs = true, signs+1
+		case '+':
+			n.Plus, signs = true, signs+1
+		default:
+			if size = n.unit(text, strings.HasPrefix); size == 0 {
+				return "", false
+			}
+		}
+		text = text[size:]
+	}
+	if text == "" {
+		n.Dash, n.Negative = n.Negative && !n.Brackets && n.Unit != "" && signs == 1, false
+		return "", n.Dash
+	}
+
+	for ; text != "" && text[len(text)-1]-'0' > 9; text = strings.TrimRight(text, spaces) {
+		size := 1
+		switch last := text[len(text)-1]; {
+		case last == ')' && !closed:
+			closed = true
+		case last == '%' && !n.Percent:
+			n.Percent = true
+		case last == '-' && len(text) > 2 && text[len(text)-2] == mark && strings.IndexByte(text, mark) == len(text)-2:
+			size = 2 // 7,- has no cents
+		case last == '-':
+			n.Negative, n.Behind, signs = true, true, signs+1
+		default:
+			if size = n.unit(text, strings.HasSuffix); size == 0 {
+				return "", false
+			}
+		}
+		text = text[:len(text)-size]
+	}
+	return text, signs <= 1 && closed == n.Brackets && !(n.Percent && n.Unit != "")
+}
+
+// unit takes the currency that a text has at one of its ends, and returns its length; 0 if there is none, or
+// a second.
+func (n *Numeral) unit(text string, has func(text, part string) bool) int {
+	i := slices.IndexFunc(currencies, func(unit string) bool { return has(text, unit) })
+	if i < 0 || n.Unit != "" {
+		return 0
+	}
+	n.Unit = currencies[i]
+	return len(n.Unit)
+}
+
+// readExponent reads what follows an E. Without a sign it is one only behind decimals: 1E5 may be a code.
+func readExponent(text string, decimals bool) (int, bool) {
+	digits := strings.TrimLeft(text, "+-")
+	if len(text)-len(digits) > 1 || digits == text && !decimals || digits == "" || len(digits) > 3 || !onlyDigits(digits) {
+		return 0, false
+	}
+	e := 0
+	for _, d := range digits {
+		e = 10*e + int(d-'0')
+	}
+	if text[0] == '-' {
+		e = -e
+	}
+	return e, true
+}
+
+func onlyDigits(text string) bool {
+	for i := range len(text) {
+		if text[i] < '0' || text[i] > '9' {
+			return false
+		}
+	}
+	return true
+}
+
+// ungroup returns the digits before the mark, without what stands between thousands.
+func (n *Numeral) ungroup(whole string) ([]byte, bool) {
+	if onlyDigits(whole) {
+		return []byte(whole), true
+	}
+	first := strings.IndexFunc(whole, func(r rune) bool { return r < '0' || r > '9' })
+	n.Group, _ = utf8.DecodeRuneInString(whole[first:])
+	if !strings.ContainsRune(".,'\u2019 \u00a0\u202f", n.Group) || first == 0 || first > 3 || whole[0] == '0' {
+		return nil, false
+	}
+	parts := strings.Split(whole, string(n.Group))
+	for _, p := range parts[1:] {
+		if len(p) != 3 || !onlyDigits(p) {
+			return nil, false
+		}
+	}
+	return []byte(strings.Join(parts, "")), true
+}
+
+// shift moves the decimal mark by an exponent.
+func (n *Numeral) shift(exponent int) {
+	n.Scale -= exponent
+	if n.Scale < 0 {
+		n.Digits = append(n.Digits, bytes.Repeat([]byte("0"), -n.Scale)...)
+		n.Scale, n.Rounded = 0, true
+	}
+	// A number that is tiny is rounded. One that is merely long would lose what it was written for.
+	const mostDigits = 40
+	if n.Scale <= value.MaxScale || len(bytes.TrimLeft(n.Digits, "0")) > mostDigits {
+		return
+	}
+	digits, _ := new(big.Int).SetString(string(n.Digits), 10)
+	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(min(n.Scale-value.MaxScale, mostDigits+1))), nil)
+	digits.Quo(digits.Add(digits, new(big.Int).Rsh(unit, 1)), unit)
+	n.Digits, n.Scale, n.Cut = digits.Append(nil, 10), value.MaxScale, true
+	if digits.Sign() == 0 {
+		n.Scale = 0
+	}
+}
+
+// IsWhole says whether all decimals are zeros.
+func (n Numeral) IsWhole() bool {
+	return !n.Cut && len(bytes.TrimLeft(n.Digits[max(0, len(n.Digits)-n.Scale):], "0")) == 0
+}
+
+// AppendPlain appends the plain form.
+func (n Numeral) AppendPlain(dst []byte) []byte {
+	digits := n.Digits
+	if short := n.Scale + 1 - len(digits); short > 0 {
+		digits = append(bytes.Repeat([]byte("0"), short), digits...)
+	}
+	for len(digits) > n.Scale+1 && digits[0] == '0' {
+		digits = digits[1:]
+	}
+	if n.Negative {
+		dst = append(dst, '-')
+	}
+	point := len(digits) - n.Scale
+	dst = append(dst, digits[:point]...)
+	if n.Scale > 0 {
+		dst = append(append(dst, '.'), digits[point:]...)
+	}
+	return dst
+}
+
+// IsCode says whether a cell is digits that begin with a zero, as in postal codes, or a telephone's with a
+// plus.
+func IsCode(cell []byte) bool {
+	isPhone := len(cell) > phoneDigits && cell[0] == '+'
+	return (isPhone || len(cell) > 1 && cell[0] == '0') && onlyDigits(string(cell[1:]))
+}

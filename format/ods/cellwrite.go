@@ -1,0 +1,175 @@
+package ods
+
+import (
+	"bytes"
+	"encoding/xml"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/format"
+	"aergo/format/workbook"
+	"aergo/format/xmledit"
+	"aergo/table/value"
+)
+
+// Check implements workbook.Book.
+func (*book) Check(tuple []byte, column string, enc []byte) error {
+	text, _ := value.AsText(enc)
+	if bytes.ContainsFunc(text, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' || r == 0xfffe || r == 0xffff }) {
+		return format.Refuse(tuple, column, "text has a control character, which a spreadsheet cannot hold")
+	}
+	return nil
+}
+
+// content is how a cell holds a value.
+type content struct {
+	attributes string // each behind a space
+	inner      []byte
+	moment     value.Type // of a date or a time
+}
+
+// firstYear is the first that LibreOffice counts wholly in today's calendar.
+const firstYear = 1583
+
+// contentOf returns how a cell holds a value. A number is one of a kind: float, percentage or currency. A
+// text is never a formula, and with dates one in ISO 8601 is a date.
+func contentOf(enc []byte, dates bool, numbers string) content {
+	plain := string(value.AppendPlain(nil, enc))
+	typed := func(kind, name, text, shown string) content {
+		return content{attributes: fmt.Sprintf(` office:value-type="%s" office:%s="%s"`, kind, name, text), inner: []byte("<text:p>" + shown + "</text:p>")}
+	}
+	switch {
+	case workbook.IsNothing(enc):
+		return content{}
+	case value.KindOf(enc) == value.KindBool:
+		return typed("boolean", "boolean-value", plain, strings.ToUpper(plain))
+	case workbook.AsNumber(enc) != "":
+		v := typed(numbers, "value", plain, plain)
+		if !workbook.IsExact(plain) {
+			v.inner = append(v.inner, "<!--"+exactComment+"-->"...)
+		}
+		return v
+	}
+
+	if m, ok := workbook.AsMoment(enc); dates && ok && m.At.Year() >= firstYear {
+		iso := string(value.AppendDate(nil, m.Type, m.At))
+		v := typed("date", "date-value", iso, strings.Replace(iso, "T", " ", 1))
+		if m.Type == value.TypeTime {
+			v = typed("time", "time-value", m.At.Format("PT15H04M05.999S"), iso)
+		}
+		v.moment = m.Type
+		return v
+	}
+	if length, ok := workbook.AsDuration(plain); dates && ok && length >= 24*time.Hour {
+		return typed("time", "time-value", "PT"+strings.ToUpper(length.String()), plain)
+	}
+	v := content{attributes: ` office:value-type="string"`}
+	for line := range strings.SplitSeq(plain, "\n") {
+		v.inner = append(appendLine(append(v.inner, "<text:p>"...), line), "</text:p>"...)
+	}
+	return v
+}
+
+// appendLine appends a line of text. Spaces that a reader would leave out have elements of their own.
+func appendLine(out []byte, line string) []byte {
+	for line != "" {
+		plain := strings.IndexFunc(line, func(r rune) bool { return r == ' ' || r == '\t' })
+		if plain < 0 {
+			plain = len(line)
+		}
+		out = xmledit.Escape(out, line[:plain])
+		if line = line[plain:]; strings.HasPrefix(line, "\t") {
+			out, line = append(out, "<text:tab/>"...), line[1:]
+			continue
+		}
+		rest := strings.TrimLeft(line, " ")
+		switch n := len(line) - len(rest); {
+		case n == 0:
+		case n == 1 && plain > 0 && rest != "":
+			out = append(out, ' ')
+		default:
+			out = append(out, `<text:s text:c="`+strconv.Itoa(n)+`"/>`...)
+		}
+		line = rest
+	}
+	return out
+}
+
+// empty takes the value out of a cell. Its looks, its formula, its note and its drawings stay.
+func empty(c *xmledit.Node) {
+	if formulaOf(c) == "" {
+		c.Raw = xmledit.Without(c.Raw, "formula")
+	}
+	c.Raw = xmledit.Without(c.Raw, "office:value-type", "value-type", "office:value", "date-value", "time-value", "boolean-value", "string-value", "currency")
+	c.Children = slices.DeleteFunc(slices.Clone(c.Children), func(e *xmledit.Node) bool { return isParagraph(e) || e.Name == "" })
+}
+
+// put gives a cell without a formula a value. like says what kind of numbers or dates the cell is for.
+// It returns the type of a date that it has written.
+func put(c *xmledit.Node, enc []byte, dates bool, like *xmledit.Node) value.Type {
+	numbers, currency := like.Get("office:value-type"), like.Get("currency")
+	if numbers != "percentage" && numbers != "currency" {
+		numbers = "float"
+	}
+	v := contentOf(enc, dates, numbers)
+	empty(c)
+	open := bytes.TrimSuffix(c.Raw[:len(c.Raw)-1], []byte("/"))
+	if c.Raw = slices.Concat(open, []byte(v.attributes+">")); currency != "" && c.Get("office:value-type") == "currency" {
+		c.Set("office:currency", currency)
+	}
+	inner, _ := xmledit.Parse(v.inner) // which is well-formed
+	c.Children = append(c.Children, inner.Children...)
+	return v.moment
+}
+
+// read returns what a cell holds. One that is damaged holds nothing.
+func read(c *xmledit.Node) workbook.Cell {
+	d := xml.NewDecoder(bytes.NewReader(c.Append(nil)))
+	token, _ := d.Token()
+	if start, ok := token.(xml.StartElement); ok {
+		if cell, err := readCell(d, start); err == nil {
+			return cell
+		}
+	}
+	return workbook.Empty()
+}
+
+// hasResult says whether a spreadsheet has calculated a formula's cell.
+func hasResult(c *xmledit.Node) bool {
+	return c.Get("value-type") != "" || slices.ContainsFunc(c.Children, isParagraph)
+}
+
+func isParagraph(e *xmledit.Node) bool { return e.Name == "p" }
+
+// remember takes the result out of a formula's cell, and has it read as something else until a spreadsheet
+// calculates it. LibreOffice shows a result for good, and calculates only what has none.
+func remember(c *xmledit.Node, as workbook.Cell) {
+	if empty(c); as.NoResult {
+		return
+	}
+	kind := "n"
+	switch {
+	case as.IsEmpty:
+		kind = "0"
+	case as.IsError:
+		kind = "e"
+	case as.IsMoment:
+		kind = "m"
+	case as.IsText:
+		kind = "s"
+	}
+	text := bytes.ReplaceAll(xmledit.Escape(nil, as.Text), []byte("-"), []byte("&#45;")) // two of them would end the comment
+	c.Children = append(c.Children, &xmledit.Node{Raw: fmt.Appendf(nil, "<!--%s%s%s-->", wasComment, kind, text)})
+}
+
+// cellWith returns a cell as it is read that holds a value.
+func cellWith(enc []byte) workbook.Cell {
+	if workbook.IsNothing(enc) {
+		return workbook.Empty()
+	}
+	isText := workbook.AsNumber(enc) == "" && value.KindOf(enc) != value.KindBool
+	return workbook.Cell{SheetCell: format.SheetCell{Text: string(value.AppendPlain(nil, enc)), IsText: isText}}
+}

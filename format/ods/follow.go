@@ -1,0 +1,152 @@
+package ods
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"aergo/format/formula"
+	"aergo/format/xmledit"
+)
+
+// charts returns the contents of the objects in the spreadsheet.
+func (b *book) charts() (all []*xmledit.Node) {
+	for _, name := range b.Names("") {
+		if strings.HasSuffix(name, "/"+contentPart) && b.Tree(name).Find("chart") != nil {
+			all = append(all, b.Tree(name))
+		}
+	}
+	return all
+}
+
+// set gives an element's attribute what fn makes of it, if it has one.
+func set(e *xmledit.Node, attribute string, fn func(string) string) {
+	if text := e.Get(attribute); text != "" {
+		e.Set(attribute, fn(text))
+	}
+}
+
+// eachReference replaces the references to the table's sheet in the formulas of cells that stay, in names and
+// in charts. fn is given where one would be after the move, and where it stands.
+func (p *patch) eachReference(fn func(r, moved formula.Ref, where string) formula.Ref) {
+	m := &p.Move
+	following := func(on string, copiedTo int, where string) func(formula.Ref) string {
+		return func(r formula.Ref) string {
+			if !m.Concerns(r, on) {
+				return r.String()
+			}
+			return fn(r, m.Ref(r, on, copiedTo), where).String()
+		}
+	}
+
+	for _, c := range formulasIn(p.all) {
+		column, row, copiedTo := c.area.Left.N, c.area.Top.N, 0
+		inRow := c.area.Sheet == p.SheetName && m.Holds(row) && !c.spansRows()
+		if inRow && m.IsGone(row) {
+			continue
+		}
+		if inRow && p.isPatterned(c.Node, column, row) {
+			copiedTo = row
+		}
+		where := fmt.Sprintf("the formula in %s of sheet %q", formula.Cell(column, row), c.area.Sheet)
+		set(c.Node, "formula", func(text string) string { return formula.RewriteODF(text, following(c.area.Sheet, copiedTo, where)) })
+	}
+	for e := range p.root.All("named-range", "named-expression") {
+		follow := following("", 0, "the name "+e.Get("name"))
+		set(e, "cell-range-address", func(text string) string { return formula.RewriteAddresses(text, follow) })
+		set(e, "expression", func(text string) string { return formula.RewriteODF(text, follow) })
+	}
+	for _, chart := range p.book.charts() {
+		for e := range chart.All() {
+			for _, name := range []string{"cell-range-address", "values-cell-range-address", "label-cell-address"} {
+				set(e, name, func(text string) string { return formula.RewriteAddresses(text, following("", 0, "a chart")) })
+			}
+		}
+	}
+}
+
+// follow changes whatever in the spreadsheet names rows that move, but for the rows themselves.
+func (p *patch) follow() {
+	m := &p.Move
+	p.eachReference(func(_, moved formula.Ref, _ string) formula.Ref { return moved })
+
+	areas := func(text string) string {
+		return formula.RewriteAddresses(text, func(r formula.Ref) string { return m.Area(r, true).String() })
+	}
+	p.root.Remove(func(e *xmledit.Node, emptied bool) bool {
+		if e.Name == "table-cell" || e.Name == "table-row" || isParagraph(e) {
+			return false
+		}
+		for _, name := range []string{"print-ranges", "notify-on-update-of-ranges"} {
+			set(e, name, areas)
+		}
+		switch e.Name {
+		case "source-cell-range":
+			set(e, "cell-range-address", areas)
+		case "conditional-format", "database-range", "data-pilot-table":
+			before := e.Get("target-range-address")
+			set(e, "target-range-address", areas)
+			return before != "" && e.Get("target-range-address") == ""
+		case "condition", "content-validation", "map":
+			p.followRule(e)
+		}
+		return emptied && e.Name == "conditional-formats"
+	})
+
+	// A drawing stands in its first cell, and names its last.
+	for row, r := range rowsIn(p.own) {
+		for e := range r.All() {
+			set(e, "end-cell-address", func(text string) string {
+				return formula.RewriteAddresses(text, func(end formula.Ref) string {
+					end.Top.N = max(1, end.Top.N+m.Row(row)-row)
+					end.Bottom = end.Top
+					return end.String()
+				})
+			})
+		}
+	}
+}
+
+// followRule moves what the formula of a conditional format or a validation reads. That is the formula of a
+// cell which the rule names, and stays right for it wherever the rule applies.
+func (p *patch) followRule(e *xmledit.Node) {
+	on := ""
+	formula.RewriteAddresses(e.Get("base-cell-address"), func(r formula.Ref) string {
+		on = r.Sheet
+		return ""
+	})
+	for _, name := range []string{"condition", "value"} {
+		set(e, name, func(text string) string {
+			return formula.RewriteODF(text, func(r formula.Ref) string {
+				if r = p.Move.Carry(r, on, 0, 0); r.IsEmpty() {
+					r.Bottom.N = r.Top.N
+				}
+				return r.String()
+			})
+		})
+	}
+}
+
+// moveArrays gives arrays their new sizes. The formula of one whose first row goes moves to the next.
+func (p *patch) moveArrays() {
+	m := &p.Move
+	for _, a := range p.arrays {
+		area, c := m.Area(a.area, a.spansRows()), a.Node
+		if !a.spansRows() || area.IsEmpty() {
+			continue
+		}
+		heir := a.area.Top.N
+		for m.IsGone(heir) {
+			heir++
+		}
+		if heir != a.area.Top.N {
+			if heir > m.Last { // only new rows are left, which get their values as they are
+				continue
+			}
+			c = cellAt(p.rows[heir], a.area.Left.N)
+			c.Set("table:formula", formulaOf(a.Node))
+			c.Set("table:"+matrixColumns, a.Get(matrixColumns))
+		}
+		c.Set("table:"+matrixRows, strconv.Itoa(area.Bottom.N-area.Top.N+1))
+	}
+}

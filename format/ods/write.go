@@ -1,0 +1,110 @@
+package ods
+
+import (
+	"archive/zip"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/workbook"
+	"aergo/format/xmledit"
+	"aergo/format/zipedit"
+)
+
+const (
+	office  = "urn:oasis:names:tc:opendocument:xmlns:"
+	xmlHead = `<?xml version="1.0" encoding="UTF-8"?>` + "\n"
+)
+
+// SheetName implements workbook.Kind.
+func (Kind) SheetName(name string) string { return name }
+
+// New implements workbook.Kind.
+func (Kind) New() workbook.Book {
+	b := &book{Archive: zipedit.New(nil, damaged)}
+	b.Put(manifestPart, []byte(xmlHead+`<manifest:manifest xmlns:manifest="`+office+`manifest:1.0" manifest:version="1.3">`+
+		`<manifest:file-entry manifest:full-path="/" manifest:media-type="`+mediaType+`"/>`+
+		`<manifest:file-entry manifest:full-path="`+contentPart+`" manifest:media-type="text/xml"/></manifest:manifest>`))
+	b.Put(contentPart, []byte(xmlHead+`<office:document-content xmlns:office="`+office+`office:1.0" xmlns:table="`+office+`table:1.0" `+
+		`xmlns:text="`+office+`text:1.0" office:version="1.3"><office:body><office:spreadsheet/></office:body></office:document-content>`))
+	return b
+}
+
+// AddSheet implements workbook.Book. All sheets share one file, so w gets what precedes and follows the new
+// rows.
+func (b *book) AddSheet(w *workbook.Writer, name string, columns []format.Column) (file string, err error) {
+	root, body, err := b.body()
+	if err == nil && b.content == nil {
+		err = writeMediaType(w.Archive)
+	}
+	if err != nil {
+		return "", err
+	}
+
+	const rows = "\x00" // which no XML has
+	text := append(xmledit.Escape([]byte(`<table:table table:name="`), name), `">`...)
+	for _, c := range columns {
+		if !c.Type.IsDate() {
+			text = append(text, "<table:table-column/>"...)
+			continue
+		}
+		addDateStyles(root)
+		text = fmt.Appendf(text, `<table:table-column table:style-name="aergo-wide-%d"/>`, workbook.Width(c.Type))
+	}
+
+	at := 0
+	for i, e := range body.Children {
+		if slices.Contains([]string{"table", "calculation-settings", "content-validations", "label-ranges", "tracked-changes"}, e.Name) {
+			at = i + 1
+		}
+	}
+	body.Children = slices.Insert(body.Children, at, &xmledit.Node{Raw: append(text, rows+"</table:table>"...)})
+	above, rest, _ := bytes.Cut(root.Append(nil), []byte(rows))
+	b.Put(contentPart, nil)
+	w.Text, w.End, w.Append = above, string(rest), b.appendRow(columns)
+	return contentPart, nil
+}
+
+func writeMediaType(archive *zip.Writer) error {
+	first, err := archive.CreateHeader(&zip.FileHeader{Name: "mimetype", Method: zip.Store})
+	if err == nil {
+		_, err = io.WriteString(first, mediaType)
+	}
+	return err
+}
+
+// body returns the contents, and the element that has the sheets.
+func (b *book) body() (root, body *xmledit.Node, err error) {
+	root = b.Tree(contentPart).Find("document-content")
+	if err := b.Err(); err != nil {
+		return nil, nil, err
+	}
+	for _, prefix := range []string{"office", "table", "text"} {
+		if root.Get("xmlns:"+prefix) == "" || root.Find("spreadsheet") == nil {
+			return nil, nil, damaged(errors.New("its XML does not have the usual names"))
+		}
+	}
+	return b.Tree(contentPart), root.Find("spreadsheet"), nil
+}
+
+// appendRow returns what appends a row of a new sheet.
+func (b *book) appendRow(columns []format.Column) func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
+	return func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
+		text = append(text, "<table:table-row>"...)
+		for i, enc := range row {
+			if err := b.Check(tuple, columns[i].Name, enc); err != nil {
+				return text, err
+			}
+			v := contentOf(enc, tuple != nil && columns[i].Type.IsDate(), "float")
+			open := "<table:table-cell" + v.attributes
+			if v.moment.IsDate() {
+				open += ` table:style-name="` + dateStyle(v.moment) + `"`
+			}
+			text = xmledit.AppendElement(text, []byte(open+">"), v.inner)
+		}
+		return append(text, "</table:table-row>"...), nil
+	}
+}

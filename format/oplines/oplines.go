@@ -1,0 +1,450 @@
+// Package oplines reads operations on tables as JSON lines, as `aergo apply` takes them. It checks their form
+// and refuses to look at state: whether an operation can apply is for table to say.
+package oplines
+
+import (
+	"bytes"
+	"cmp"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"unicode/utf8"
+
+	"aergo/format"
+	"aergo/internal/inorder"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// KeyTypes returns the types of a table's key columns, in order; none if they are not stated.
+type KeyTypes func(table string) ([]value.Type, error)
+
+// Read reads operations as JSON lines and calls fn with the number of each line and the operations of the
+// transaction that it is. They are fn's to keep. Blank lines are skipped. A line is
+//
+//	{"op":OP,"table":T,"key":K,"fields":{...},"unset":["NAME",...],"create":true,"exact":true,"force":true}
+//
+// or {"tx":[{...},...]} with one or more of those, which apply together or not at all. OP is put, insert,
+// replace, del, incr, append or remove; table and key are needed. A member null in fields is the value null;
+// unset, with put, takes fields away. create goes with incr, append and remove; exact and force do not go
+// together, and force not with those three. With append and remove each field's value is the element.
+// "saw":{...}, with put and replace, is table.Spec.Saw. Members of other names are refused. keyTypes may be
+// nil.
+//
+// A line {"call":"CONTRACT.FUNCTION","args":[...],"steps":N,"digest":D} is a call of a contract, a
+// transaction of its own. steps bounds what it may cost, digest names the version of the function; both can
+// be left out.
+//
+// Read stops at the first error, fn's included, and returns it; an *format.Error where a line
+// is not as it should be. Lines before it have been given to fn already.
+func Read(r io.Reader, keyTypes KeyTypes, fn func(line int, specs []table.Spec) error) error {
+	s, err := format.NewLines(r)
+	if err != nil {
+		return err
+	}
+	var failed error
+	if keyTypes != nil {
+		keyTypes = oneAtATime(keyTypes)
+	}
+	sent := inorder.New(func(b *opBatch) { b.read(keyTypes) }, func(b *opBatch) {
+		for i := 0; i < len(b.specs) && failed == nil; i++ {
+			failed = fn(b.at[i].Line, b.specs[i])
+		}
+		failed = cmp.Or(failed, b.err)
+	})
+	b := &opBatch{}
+	for more := true; more && failed == nil; b = b.like() {
+		if more = b.fill(s); more && len(b.text) < largeBatchBytes {
+			sent.Give(b)
+		} else {
+			sent.Now(b)
+		}
+	}
+	sent.Finish()
+	return failed
+}
+
+// Line returns the operations of one line as Read does; none if it is blank. An error names the column, and
+// no line.
+func Line(text []byte, keyTypes KeyTypes) ([]table.Spec, error) {
+	text = bytes.TrimPrefix(text, []byte("\ufeff"))
+	if len(bytes.TrimSpace(text)) == 0 {
+		return nil, nil
+	}
+	if !utf8.Valid(text) {
+		return nil, format.Because(format.ErrSyntax, "the line is not in UTF-8")
+	}
+
+	p := opParser{keyTypes: keyTypes, text: text, at: format.Position{Line: 1, Column: 1}}
+	specs, err := p.line()
+	if err != nil {
+		return nil, inLine{p.at.FaultJSON(text, err)}
+	}
+	return specs, nil
+}
+
+// inLine is an error in a line of which only the caller knows the number.
+type inLine struct{ err error }
+
+func (e inLine) Error() string { return strings.TrimPrefix(e.err.Error(), "line 1, ") }
+func (e inLine) Unwrap() error { return e.err }
+
+// oneAtATime lets several goroutines ask for key types.
+func oneAtATime(keyTypes KeyTypes) KeyTypes {
+	var mu sync.Mutex
+	return func(table string) ([]value.Type, error) {
+		mu.Lock()
+		defer mu.Unlock()
+		return keyTypes(table)
+	}
+}
+
+const (
+	// batchBytes is how much is read beside what goes on; less is not worth a second thread.
+	batchBytes = 64 << 10
+	// largeBatchBytes is from how much on several batches would take too much memory.
+	largeBatchBytes = 4 << 20
+)
+
+// opBatch is lines of operations that are read together.
+type opBatch struct {
+	text  []byte
+	ends  []int             // of the lines in it
+	at    []format.Position // of each
+	specs [][]table.Spec
+	err   error // of the line behind those
+}
+
+// like returns an empty batch with room for as many lines: what grows takes three times the memory.
+func (b *opBatch) like() *opBatch {
+	room := len(b.ends) + len(b.ends)/8
+	return &opBatch{text: make([]byte, 0, cap(b.text)), ends: make([]int, 0, room), at: make([]format.Position, 0, room)}
+}
+
+// fill takes the next lines, and says whether there may be more.
+func (b *opBatch) fill(s format.Lines) bool {
+	for len(b.text) < batchBytes {
+		text, at, err := s.Next()
+		if text == nil || err != nil {
+			b.err = err
+			return false
+		}
+		b.text, b.at = append(b.text, text...), append(b.at, at)
+		b.ends = append(b.ends, len(b.text))
+	}
+	return true
+}
+
+// read reads the lines up to the first that is not as it should be.
+func (b *opBatch) read(keyTypes KeyTypes) {
+	p := opParser{keyTypes: keyTypes}
+	b.specs = make([][]table.Spec, 0, len(b.ends))
+	from := 0
+	for i, end := range b.ends {
+		p.text, p.at = b.text[from:end], b.at[i]
+		specs, err := p.line()
+		if err != nil {
+			b.err = p.at.FaultJSON(p.text, err)
+			return
+		}
+		b.specs, from = append(b.specs, specs), end
+	}
+}
+
+// opParser reads the operations in one line.
+type opParser struct {
+	keyTypes KeyTypes
+	text     []byte
+	at       format.Position // of the text
+	reader   value.JSONReader
+	scratch  []byte
+
+	// The operation that is being read.
+	spec                       table.Spec
+	begins                     int // its offset
+	hasOp, hasTable, hasFields bool
+	key                        []byte // its value
+	keyAt                      int    // its offset, -1 if there is none
+}
+
+// fault reports what is wrong at an offset of the text, if anything is.
+func (p *opParser) fault(offset int, name string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return p.at.At(p.text, offset).Fault(name, err)
+}
+
+// begin begins an operation.
+func (p *opParser) begin() {
+	p.spec, p.begins, p.keyAt = table.Spec{}, p.reader.At(), -1
+	p.hasOp, p.hasTable, p.hasFields = false, false, false
+}
+
+// line reads the transaction that the text is.
+func (p *opParser) line() (specs []table.Spec, err error) {
+	p.reader.Begin(p.text)
+	p.begin()
+	members, isTx := 0, false
+	err = p.reader.Members(func(name []byte, at int) error {
+		if members++; isTx {
+			return p.fault(at, "", format.Because(format.ErrSyntax, "member %q stands beside tx", name))
+		}
+		if isTx = members == 1 && string(name) == "tx"; isTx {
+			specs, err = p.transaction()
+			return err
+		}
+		return p.member(name, at)
+	})
+	if err == nil {
+		err = p.reader.End()
+	}
+	if err != nil || isTx {
+		return specs, err
+	}
+	err = p.finish()
+	return []table.Spec{p.spec}, err
+}
+
+// transaction reads the array of operations in tx.
+func (p *opParser) transaction() ([]table.Spec, error) {
+	var specs []table.Spec
+	at := p.reader.At()
+	if p.reader.Kind() == '[' {
+		err := p.reader.Elements(func() error {
+			p.begin()
+			if err := p.reader.Members(p.member); err != nil {
+				return err
+			}
+			err := p.finish()
+			if p.spec.Call != nil {
+				err = p.fault(p.begins, "", format.Because(format.ErrSyntax, "a call is a transaction of its own"))
+			}
+			specs = append(specs, p.spec)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	if len(specs) == 0 {
+		return nil, p.fault(at, "tx", format.Because(format.ErrSyntax, "want an array of one or more operations"))
+	}
+	return specs, nil
+}
+
+// member reads the value of a member whose name is at an offset.
+func (p *opParser) member(name []byte, at int) error {
+	switch string(name) {
+	case "call", "args", "steps", "digest":
+		return p.call(string(name))
+	case "op":
+		word, err := p.word("op")
+		if err != nil {
+			return err
+		}
+		p.hasOp = true
+		if p.spec.Code, err = table.ParseCode(word); err != nil || p.spec.Code == table.Define {
+			return p.fault(p.reader.Last(), "op", format.Because(format.ErrSyntax, "no operation is called %.40q: want put, insert, replace, del, incr, append or remove", word))
+		}
+		return nil
+	case "table":
+		word, err := p.word("table")
+		if err != nil {
+			return err
+		}
+		p.hasTable, p.spec.Table = true, word
+		return p.fault(p.reader.Last(), "table", key.CheckTable(word))
+	case "key":
+		var err error
+		p.key, err = p.reader.Value(p.key[:0])
+		p.keyAt = p.reader.Last()
+		return err
+	case "fields":
+		var err error
+		p.hasFields = true
+		p.spec.Fields, err = p.reader.Fields()
+		p.reader.Release()
+		return err
+	case "saw":
+		var err error
+		p.spec.Saw, err = p.reader.Fields()
+		p.reader.Release()
+		return err
+	case "unset":
+		return p.unset()
+	case "create":
+		return p.flag("create", table.Create)
+	case "exact":
+		return p.flag("exact", table.Exact)
+	case "force":
+		return p.flag("force", table.Force)
+	}
+	return p.fault(at, "", format.Because(format.ErrSyntax, "unknown member %q", name))
+}
+
+// word reads a text that belongs to a member.
+func (p *opParser) word(name string) (string, error) {
+	text, ok, err := p.reader.Text()
+	if err == nil && !ok {
+		err = p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want a text"))
+	}
+	return string(text), err
+}
+
+func (p *opParser) flag(name string, f table.Flags) error {
+	var err error
+	if p.scratch, err = p.reader.Value(p.scratch[:0]); err != nil {
+		return err
+	}
+	set, ok := value.AsBool(p.scratch)
+	if !ok {
+		return p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want true or false"))
+	}
+	if set {
+		p.spec.Flags |= f
+	}
+	return nil
+}
+
+func (p *opParser) unset() error {
+	at := p.reader.At()
+	if p.reader.Kind() != '[' {
+		return p.fault(at, "unset", format.Because(format.ErrSyntax, "want an array of field names"))
+	}
+	p.spec.Unset = []string{}
+	return p.reader.Elements(func() error {
+		if len(p.spec.Unset) == table.MaxFields {
+			return p.fault(at, "unset", format.Because(format.ErrLimit, "more than %d fields", table.MaxFields))
+		}
+		name, err := p.word("unset")
+		if err != nil {
+			return err
+		}
+		p.spec.Unset = append(p.spec.Unset, name)
+		return p.fault(p.reader.Last(), "unset", value.CheckName(name))
+	})
+}
+
+// finish reads the key and checks the operation when all members have been read.
+func (p *opParser) finish() error {
+	if c := p.spec.Call; c != nil {
+		if p.hasOp || p.hasTable || p.hasFields || p.keyAt >= 0 || c.Function == "" {
+			return p.fault(p.begins, "", format.Because(format.ErrSyntax, "a call has the members call, args and steps alone"))
+		}
+		return nil
+	}
+	missing := ""
+	switch {
+	case !p.hasOp:
+		missing = "op"
+	case !p.hasTable:
+		missing = "table"
+	case p.keyAt < 0:
+		missing = "key"
+	}
+	if missing != "" {
+		return p.fault(p.begins, "", format.Because(format.ErrSyntax, "operation has no member %q", missing))
+	}
+	var types []value.Type
+	var err error
+	if p.keyTypes != nil {
+		types, err = p.keyTypes(p.spec.Table)
+	}
+	if err == nil {
+		p.spec.Key, err = format.KeyOfJSON(types, p.key)
+	}
+	if err == nil {
+		_, err = key.Encode(p.spec.Key...)
+	}
+	if err != nil {
+		return p.fault(p.keyAt, "key", err)
+	}
+	return p.fault(p.begins, "", checkSpec(&p.spec, p.hasFields))
+}
+
+// checkSpec says whether the parts of an operation go together.
+func checkSpec(s *table.Spec, hasFields bool) error {
+	delta := s.Code == table.Incr || s.Code == table.Append || s.Code == table.Remove
+	switch {
+	case s.Code == table.Del && hasFields:
+		return format.Because(format.ErrSyntax, "del takes no fields")
+	case delta && len(s.Fields) == 0:
+		return format.Because(format.ErrSyntax, "%v needs fields", s.Code)
+	case s.Code != table.Put && len(s.Unset) > 0:
+		return format.Because(format.ErrSyntax, "unset goes with put only")
+	case s.Code != table.Put && s.Code != table.Replace && len(s.Saw) > 0:
+		return format.Because(format.ErrSyntax, "saw goes with put and replace only")
+	case !delta && s.Flags&table.Create != 0:
+		return format.Because(format.ErrSyntax, "create goes with incr, append and remove only")
+	case delta && s.Flags&table.Force != 0:
+		return format.Because(format.ErrSyntax, "force does not go with %v, which has no preconditions", s.Code)
+	case s.Flags&table.Exact != 0 && s.Flags&table.Force != 0:
+		return format.Because(format.ErrSyntax, "exact and force do not go together")
+	}
+	for _, f := range s.Fields {
+		if s.Code == table.Incr && !value.IsNumber(f.Enc) {
+			return format.Because(format.ErrType, "incr: field %q: %s is not a number", f.Name, format.Short(string(value.AppendJSON(nil, f.Enc))))
+		}
+	}
+	return checkUnset(s)
+}
+
+// checkUnset makes sure that no field is unset twice, or set as well.
+func checkUnset(s *table.Spec) error {
+	if len(s.Unset) == 0 {
+		return nil // names of Fields are distinct
+	}
+	names := slices.Clone(s.Unset)
+	for _, f := range s.Fields {
+		names = append(names, f.Name)
+	}
+	slices.SortFunc(names, strings.Compare)
+	for i := 1; i < len(names); i++ {
+		if names[i-1] == names[i] {
+			return format.Because(format.ErrSyntax, "field %q stands twice", names[i])
+		}
+	}
+	return nil
+}
+
+// call reads a member of a call.
+func (p *opParser) call(name string) error {
+	if p.spec.Call == nil {
+		p.spec.Call = &table.Call{}
+	}
+	c := p.spec.Call
+	switch name {
+	case "call":
+		word, err := p.word(name)
+		dot := strings.LastIndexByte(word, '.') // built-in contracts have one in their names
+		contract, function := word[:max(dot, 0)], word[dot+1:]
+		if err == nil && (contract == "" || function == "") {
+			err = p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want CONTRACT.FUNCTION"))
+		}
+		c.Contract, c.Function = contract, function
+		return err
+	case "digest":
+		word, err := p.word(name)
+		c.Digest = word
+		return err
+	case "args":
+		if p.reader.Kind() != '[' {
+			return p.fault(p.reader.At(), name, format.Because(format.ErrSyntax, "want an array of arguments"))
+		}
+		return p.reader.Elements(func() error {
+			enc, err := p.reader.Value(nil)
+			c.Args = append(c.Args, enc)
+			return err
+		})
+	}
+	enc, err := p.reader.Value(nil)
+	steps, ok := value.AsUint(enc)
+	if err == nil && (!ok || steps == 0) {
+		err = p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want a number of steps"))
+	}
+	c.Steps = steps
+	return err
+}

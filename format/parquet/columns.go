@@ -1,0 +1,123 @@
+package parquet
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/deprecated"
+	layout "github.com/parquet-go/parquet-go/format"
+
+	"aergo/format"
+	"aergo/table/value"
+)
+
+// role is what a leaf of the schema gives to a row.
+type role uint8
+
+const (
+	single   role = iota // a field
+	elements             // a field that is a list
+	mapKeys              // the names of the entries of a map
+	mapValue             // a field of each entry
+)
+
+// column is a leaf of the schema.
+type column struct {
+	name string // of its field, or of its map
+	typ  parquet.Type
+	role role
+	// isDated says that the table has dates there, and not texts.
+	isDated bool
+	// entry is the definition level of an element of its list or map. One less says that there is none, and
+	// less than that says that the list or map itself is null.
+	entry int
+
+	path, below []string // of a map's value: that of the map, and the rest below an entry
+}
+
+// schemaWalk goes through a schema. The library's tree has the levels, the file's list what groups mean.
+type schemaWalk struct {
+	rest    []layout.SchemaElement
+	columns []column
+}
+
+// repetition is the list or map that a leaf is in.
+type repetition struct {
+	depth, level int // the length of the path to its repeated node, and that node's definition level
+	isMap        bool
+	first        int // its first column
+}
+
+func columnsOf(file *parquet.File) ([]column, error) {
+	w := schemaWalk{rest: file.Metadata().Schema}
+	err := w.visit(file.Root(), nil, false)
+	return w.columns, err
+}
+
+// visit adds the leaves below a node. in is nil outside lists and maps.
+func (w *schemaWalk) visit(node *parquet.Column, in *repetition, isEntry bool) error {
+	element, path := w.rest[0], node.Path()
+	w.rest = w.rest[1:]
+	if node.Repeated() && len(path) > 0 {
+		if in != nil {
+			kind := map[bool]string{false: "lists", true: "maps"}
+			return unread(path[0], kind[isEntry]+" in "+kind[in.isMap])
+		}
+		in = &repetition{depth: len(path), level: node.MaxDefinitionLevel(), isMap: isEntry, first: len(w.columns)}
+	}
+	if node.Leaf() {
+		return w.add(node, in)
+	}
+	_, isMap := element.LogicalType.Value.(*layout.MapType)
+	if t := element.ConvertedType; t.Valid && (t.V == deprecated.Map || t.V == deprecated.MapKeyValue) {
+		isMap = true
+	}
+	for _, child := range node.Columns() {
+		if err := w.visit(child, in, isMap && !node.Repeated() && len(path) > 0); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *schemaWalk) add(leaf *parquet.Column, in *repetition) error {
+	c, path := column{typ: leaf.Type()}, leaf.Path()
+	switch {
+	case in == nil:
+	case !in.isMap:
+		c.role, c.entry, path = elements, in.level, withoutWrappers(path, in.depth)
+	case len(w.columns) > in.first:
+		c.role, c.entry, c.path, c.below = mapValue, in.level, path[:in.depth-1], path[in.depth+1:]
+		path = c.path
+	case len(path) == in.depth+1:
+		c.role, c.entry, path = mapKeys, in.level, path[:in.depth-1]
+	default:
+		return unread(path[0], "maps whose keys are groups")
+	}
+	if c.name = value.JoinPath(path...); len(path) == 1 {
+		c.name = path[0] // a path that a name says is one
+	}
+	if strings.EqualFold(c.typ.String(), "INTERVAL") {
+		return unread(c.name, "intervals")
+	}
+	w.columns = append(w.columns, c)
+	return nil
+}
+
+// unread is the error about a column that has no place in a table.
+func unread(name, what string) error {
+	return &format.Error{Err: format.Because(format.ErrType, "column %q has %s, which are not read: leave it out, or write it as JSON or text", name, what)}
+}
+
+// withoutWrappers returns the path of a leaf in a list without "list.element" and its like, which begin at a
+// depth.
+func withoutWrappers(path []string, depth int) []string {
+	wrappers := []string{"list", "element", "item", "array", "bag", "array_element"}
+	from := max(depth-1, 1)
+	to := from
+	for to < min(len(path), depth+1) && slices.Contains(wrappers, path[to]) {
+		to++
+	}
+	return slices.Concat(path[:from], path[to:])
+}

@@ -1,0 +1,177 @@
+package parquet
+
+import (
+	"math"
+	"math/big"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/deprecated"
+	layout "github.com/parquet-go/parquet-go/format"
+
+	"aergo/format"
+	"aergo/table/value"
+)
+
+const daySeconds = 24 * 60 * 60
+
+// Timestamps are given as columns of text have always had them.
+const (
+	zoned   = "2006-01-02T15:04:05.999999999Z"
+	unzoned = "2006-01-02 15:04:05.999999999"
+)
+
+// plainOf returns a value in plain form, and its type. Bytes and floating-point numbers are left to the
+// caller.
+func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
+	var logical any
+	if l := t.LogicalType(); l != nil {
+		logical = l.Value
+	}
+	switch l := logical.(type) {
+	case *layout.DecimalType:
+		return decimal(v, int(l.Scale)), value.TypeDecimal, nil
+	case *layout.DateType:
+		if word := endless(int64(v.Int32()), math.MaxInt32); word != "" {
+			return word, value.TypeText, nil
+		}
+		return time.Unix(int64(v.Int32())*daySeconds, 0).UTC().Format(time.DateOnly), value.TypeText, nil
+	case *layout.TimestampType:
+		if word := endless(v.Int64(), math.MaxInt64); word != "" {
+			return word, value.TypeText, nil
+		}
+		at := moment(v.Int64(), l.Unit)
+		if l.IsAdjustedToUTC {
+			return at.Format(zoned), value.TypeText, nil
+		}
+		return at.Format(unzoned), value.TypeText, nil
+	case *layout.TimeType:
+		n := v.Int64()
+		if v.Kind() == parquet.Int32 {
+			n = int64(v.Int32())
+		}
+		if moment(n, l.Unit).Equal(time.Unix(daySeconds, 0)) {
+			return "24:00:00", value.TypeText, nil // the end of a day, which some databases have
+		}
+		return moment(n, l.Unit).Format("15:04:05.999999999"), value.TypeText, nil
+	case *layout.IntType:
+		if !l.IsSigned && v.Kind() == parquet.Int32 {
+			return strconv.FormatUint(uint64(v.Uint32()), 10), value.TypeInteger, nil
+		} else if !l.IsSigned {
+			return strconv.FormatUint(v.Uint64(), 10), value.TypeInteger, nil
+		}
+	case *layout.StringType, *layout.EnumType:
+		return string(v.ByteArray()), value.TypeText, nil
+	case *layout.JsonType:
+		if strings.HasPrefix(string(v.ByteArray()), "[") {
+			return string(v.ByteArray()), value.TypeList, nil
+		}
+		return string(v.ByteArray()), value.TypeText, nil
+	case *layout.UUIDType:
+		text := strconv.Quote(string(v.ByteArray()))
+		if b := v.ByteArray(); len(b) == 16 {
+			h := new(big.Int).SetBytes(b).Text(16)
+			h = strings.Repeat("0", 32-len(h)) + h
+			text = h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
+		}
+		return text, value.TypeText, nil
+	case *layout.Float16Type, *layout.VariantType:
+		return "", 0, format.Because(format.ErrType, "values of type %v are not read", t)
+	}
+	return physical(t, v)
+}
+
+// dateType returns the type of dates that a column has, and any if it has none.
+func dateType(t parquet.Type) value.Type {
+	if l := t.LogicalType(); l != nil {
+		switch l := l.Value.(type) {
+		case *layout.DateType:
+			return value.TypeDate
+		case *layout.TimeType:
+			return value.TypeTime
+		case *layout.TimestampType:
+			if l.IsAdjustedToUTC {
+				return value.TypeTimestampZ
+			}
+			return value.TypeTimestamp
+		}
+	}
+	if t.Kind() == parquet.Int96 {
+		return value.TypeTimestamp
+	}
+	return value.TypeAny
+}
+
+// physical returns a value of a column that says nothing of what it means.
+func physical(t parquet.Type, v parquet.Value) (string, value.Type, error) {
+	switch v.Kind() {
+	case parquet.Boolean:
+		return strconv.FormatBool(v.Boolean()), value.TypeBool, nil
+	case parquet.Int32:
+		return strconv.Itoa(int(v.Int32())), value.TypeInteger, nil
+	case parquet.Int64:
+		return strconv.FormatInt(v.Int64(), 10), value.TypeInteger, nil
+	case parquet.Int96:
+		return int96(v.Int96()), value.TypeText, nil
+	case parquet.ByteArray, parquet.FixedLenByteArray:
+		return "", value.TypeBytes, nil
+	}
+	return "", 0, format.Because(format.ErrType, "values of type %v are not read", t)
+}
+
+// endless returns what databases mean by the largest date and its negative; empty for all others.
+func endless(n, largest int64) string {
+	switch {
+	case n == largest:
+		return "infinity"
+	case n <= -largest:
+		return "-infinity"
+	}
+	return ""
+}
+
+// moment returns a time since the beginning of 1970.
+func moment(n int64, unit layout.TimeUnit) time.Time {
+	per := int64(time.Second / unit.Value.Duration())
+	seconds, rest := n/per, n%per
+	return time.Unix(seconds, rest*int64(time.Second)/per).UTC()
+}
+
+// int96 returns a time as older programs wrote it: nanoseconds of the day, and the day in the Julian
+// calendar.
+func int96(v deprecated.Int96) string {
+	const julian1970 = 2440588
+	nanoseconds := int64(uint64(v[1])<<32 | uint64(v[0]))
+	return time.Unix((int64(v[2])-julian1970)*daySeconds, nanoseconds).UTC().Format(unzoned)
+}
+
+// decimal returns a number with so many decimals.
+func decimal(v parquet.Value, scale int) string {
+	n := new(big.Int)
+	switch v.Kind() {
+	case parquet.Int32:
+		n.SetInt64(int64(v.Int32()))
+	case parquet.Int64:
+		n.SetInt64(v.Int64())
+	default:
+		b := v.ByteArray()
+		n.SetBytes(b)
+		if len(b) > 0 && b[0] >= 0x80 { // in two's complement
+			n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(b))))
+		}
+	}
+	digits, sign := n.String(), ""
+	if rest, negative := strings.CutPrefix(digits, "-"); negative {
+		digits, sign = rest, "-"
+	}
+	if scale <= 0 {
+		return sign + digits
+	}
+	if short := scale + 1 - len(digits); short > 0 {
+		digits = strings.Repeat("0", short) + digits
+	}
+	point := len(digits) - scale
+	return sign + digits[:point] + "." + digits[point:]
+}

@@ -1,0 +1,221 @@
+package parquet
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/parquet-go/parquet-go"
+
+	"aergo/format"
+	"aergo/format/typed"
+	"aergo/table/value"
+)
+
+// Format is that of Parquet files.
+type Format struct{}
+
+// Name implements format.Format.
+func (Format) Name() string { return "parquet" }
+
+// Suffixes implements format.Format.
+func (Format) Suffixes() []string { return []string{".parquet", ".pq"} }
+
+// Begins implements format.Format.
+func (Format) Begins(head []byte) bool { return strings.HasPrefix(string(head), "PAR1") }
+
+// rowsAtOnce is how many rows are read or written together.
+const rowsAtOnce = 1024
+
+func damaged(err any) error {
+	return &format.Error{Err: format.Because(format.ErrFormat, "Parquet file cannot be read: %v", err)}
+}
+
+// Read implements format.Format.
+func (Format) Read(in io.Reader, opt format.Options) (t *format.Table, err error) {
+	defer func() {
+		if fault := recover(); fault != nil { // the library does so where a page is not what the file says
+			t, err = nil, damaged(fault)
+		}
+	}()
+	whole, err := format.Whole(in)
+	if err != nil {
+		return nil, err
+	}
+	file, err := parquet.OpenFile(whole, whole.Size())
+	if err != nil {
+		return nil, damaged(err)
+	}
+	r := reader{floats: typed.Floats{Null: opt.Null}}
+	if r.columns, err = columnsOf(file); err != nil {
+		return nil, err
+	}
+	if err := r.begin(opt); err != nil {
+		return nil, err
+	}
+	for _, group := range file.RowGroups() {
+		if err := r.group(group.Rows()); err != nil {
+			return nil, err
+		}
+	}
+	for _, note := range r.floats.Notes() {
+		r.rows.Note(note)
+	}
+	return r.rows.Table()
+}
+
+type reader struct {
+	columns []column
+	rows    *format.TypedRows
+	floats  typed.Floats
+	byName  []int // the columns in the order of their names
+	hasMaps bool
+	number  int
+
+	// Of the row at hand.
+	values [][][]byte // by column; none for an empty list or map, and for one that is null
+	isNull []bool     // its list or map is
+	fields []value.Field
+}
+
+// begin names the columns, and begins the table.
+func (r *reader) begin(opt format.Options) (err error) {
+	var names []string
+	var named []*column
+	for i := range r.columns {
+		if c := &r.columns[i]; c.role == single || c.role == elements {
+			names, named = append(names, c.name), append(named, c)
+		} else {
+			r.hasMaps = true
+		}
+		r.byName = append(r.byName, i)
+	}
+	names = typed.Names(names, opt)
+	if r.rows, err = format.NewTypedRows(names, opt); err != nil {
+		return err
+	}
+	for i, c := range named {
+		if c.name = names[i]; c.role == single && dateType(c.typ).IsDate() {
+			r.rows.Declare(c.name, dateType(c.typ))
+			known, isKnown := opt.Types[c.name]
+			if !isKnown {
+				known, isKnown = opt.Found[c.name]
+			}
+			c.isDated = known.IsDate() || !isKnown && opt.Typed
+		}
+	}
+	slices.SortStableFunc(r.byName, func(a, b int) int { return strings.Compare(r.columns[a].name, r.columns[b].name) })
+	r.values, r.isNull = make([][][]byte, len(r.columns)), make([]bool, len(r.columns))
+	return nil
+}
+
+func (r *reader) group(rows parquet.Rows) error {
+	defer rows.Close()
+	buf := make([]parquet.Row, rowsAtOnce)
+	for {
+		n, err := rows.ReadRows(buf)
+		for _, row := range buf[:n] {
+			r.number++
+			if err := r.row(row); err != nil {
+				return err
+			}
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return damaged(err)
+		}
+	}
+}
+
+// row adds a row, whose values come column by column.
+func (r *reader) row(row parquet.Row) error {
+	for at := range r.values {
+		r.values[at] = r.values[at][:0]
+	}
+	for _, v := range row {
+		at := v.Column()
+		c := &r.columns[at]
+		if r.isNull[at] = v.DefinitionLevel() < c.entry-1; v.DefinitionLevel() < c.entry {
+			continue
+		}
+		enc, err := r.value(c, v)
+		if err != nil {
+			return &format.Error{Line: r.number, Column: at + 1, Name: c.name, Err: err}
+		}
+		r.values[at] = append(r.values[at], enc)
+	}
+
+	r.fields = r.fields[:0]
+	var keys [][]byte // of the map at hand, whose values follow them
+	for _, at := range r.byName {
+		switch c, values := &r.columns[at], r.values[at]; {
+		case c.role == single:
+			r.add(c.name, values[0])
+		case c.role == mapValue:
+			for i, enc := range values {
+				r.add(value.JoinPath(slices.Concat(c.path, []string{string(value.AppendPlain(nil, keys[i]))}, c.below)...), enc)
+			}
+		case c.role == elements && r.isNull[at]:
+			r.add(c.name, value.AppendNull(nil))
+		case c.role == elements:
+			r.add(c.name, value.AppendList(nil, values...))
+		default:
+			if keys = values; len(keys) == 0 && !r.isNull[at] {
+				r.add(c.name, value.AppendEmptyRecord(nil))
+			}
+		}
+	}
+	if err := r.sort(); err != nil {
+		return err
+	}
+	return r.rows.Add(r.number, r.fields)
+}
+
+func (r *reader) add(name string, enc []byte) {
+	r.fields = append(r.fields, value.Field{Name: name, Enc: enc})
+}
+
+// sort brings the entries of maps into the order of names, in which all other fields are.
+func (r *reader) sort() error {
+	if !r.hasMaps {
+		return nil
+	}
+	slices.SortFunc(r.fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
+	for i := 1; i < len(r.fields); i++ {
+		if name := r.fields[i].Name; name == r.fields[i-1].Name {
+			return &format.Error{Line: r.number, Name: name, Err: format.Because(format.ErrType, "a map has this name twice")}
+		}
+	}
+	return nil
+}
+
+// value returns an encoded value.
+func (r *reader) value(c *column, v parquet.Value) ([]byte, error) {
+	switch {
+	case v.IsNull():
+		return value.AppendNull(nil), nil
+	case v.Kind() == parquet.Float:
+		return r.floats.Value(c.name, float64(v.Float()), 32)
+	case v.Kind() == parquet.Double:
+		return r.floats.Value(c.name, v.Double(), 64)
+	}
+	text, kind, err := plainOf(c.typ, v)
+	if err != nil {
+		return nil, err
+	}
+	if kind == value.TypeBytes {
+		return value.AppendBytes(nil, v.ByteArray()), nil
+	}
+	if c.isDated {
+		text = strings.Replace(text, " ", "T", 1)
+	}
+	enc, err := value.ParsePlain(nil, kind, []byte(text))
+	if err != nil {
+		return nil, fmt.Errorf("%.40q: %w", text, err)
+	}
+	return enc, nil
+}

@@ -1,0 +1,163 @@
+package parquet
+
+import (
+	"errors"
+	"math"
+	"math/big"
+	"strconv"
+	"time"
+
+	"github.com/parquet-go/parquet-go"
+
+	"aergo/format"
+	"aergo/format/typed"
+	"aergo/table/value"
+)
+
+const (
+	maxDigits   = 38 // of a decimal in 16 bytes
+	longDigits  = 18 // in 8
+	decimalSize = 16
+)
+
+// shape is what a column holds.
+type shape struct {
+	stated value.Type
+	kind   value.Kind // of all values; KindDecimal if some numbers have decimals
+
+	scale    int
+	digits   int  // before the point
+	notFloat bool // some number is none that floating point has
+
+	hasNanos bool // some time needs nanoseconds
+	isFar    bool // some timestamp is too far from 1970 for them
+}
+
+var errMixed = errors.New("a column has values of one type, and this one has others")
+
+func isNull(kind value.Kind) bool {
+	return kind == value.KindInvalid || kind == value.KindAbsent || kind == value.KindNull
+}
+
+// observe takes a value into account, or says why the column cannot hold it beside the others.
+func (s *shape) observe(enc []byte) error {
+	kind := value.KindOf(enc)
+	if isNull(kind) {
+		return nil
+	}
+	if s.stated.IsDate() {
+		return s.observeDate(enc)
+	}
+	if n, ok := value.AsNumber(enc); ok {
+		all := len(new(big.Int).Abs(n.Coefficient).String())
+		s.scale, s.digits = max(s.scale, n.Scale), max(s.digits, all-n.Scale, 1)
+		const sureDigits = 15 // that floating point keeps of any number
+		s.notFloat = s.notFloat || all > sureDigits && !typed.Keeps(floatOf(enc), enc)
+		if s.kind == value.KindDecimal {
+			kind = value.KindDecimal
+		} else if s.kind == value.KindInteger && kind == value.KindDecimal {
+			s.kind = value.KindDecimal
+		}
+		if s.isFloat() && s.notFloat {
+			return format.Because(format.ErrRefused, "number needs more than %d digits", maxDigits)
+		}
+	}
+	if s.kind != 0 && s.kind != kind {
+		return errMixed
+	}
+	s.kind = kind
+	return nil
+}
+
+func (s *shape) observeDate(enc []byte) error {
+	if !s.stated.Fits(enc) {
+		return errMixed
+	}
+	at := timeOf(enc)
+	s.hasNanos = s.hasNanos || at.Nanosecond()%int(time.Microsecond) != 0
+	s.isFar = s.isFar || at.Before(time.Unix(0, math.MinInt64)) || at.After(time.Unix(0, math.MaxInt64))
+	if s.hasNanos && s.isFar {
+		return errors.New("a column has timestamps with nanoseconds only from the year 1678 to 2261")
+	}
+	return nil
+}
+
+// isFloat says whether the numbers lie too far apart for decimals of one scale.
+func (s *shape) isFloat() bool { return s.scale+s.digits > maxDigits }
+
+func floatOf(enc []byte) float64 {
+	f, _ := strconv.ParseFloat(string(value.AppendPlain(nil, enc)), 64) // no value is beyond its range
+	return f
+}
+
+func timeOf(enc []byte) time.Time {
+	text, _ := value.AsText(enc)
+	at, _, _ := value.ParseDate(text)
+	return at
+}
+
+// node returns the column of the schema.
+func (s *shape) node() parquet.Node {
+	unit := parquet.Microsecond
+	if s.hasNanos {
+		unit = parquet.Nanosecond
+	}
+	switch {
+	case s.stated == value.TypeDate:
+		return parquet.Date()
+	case s.stated == value.TypeTime:
+		return parquet.TimeAdjusted(unit, false)
+	case s.stated.IsDate():
+		return parquet.TimestampAdjusted(unit, s.stated == value.TypeTimestampZ)
+	case s.kind == value.KindBool || s.kind == 0 && s.stated == value.TypeBool:
+		return parquet.Leaf(parquet.BooleanType)
+	case s.kind == value.KindInteger && s.digits <= longDigits || s.kind == 0 && s.stated == value.TypeInteger:
+		return parquet.Int(64)
+	case s.isFloat():
+		return parquet.Leaf(parquet.DoubleType)
+	case s.kind == value.KindInteger || s.kind == value.KindDecimal || s.kind == 0 && s.stated == value.TypeDecimal:
+		if s.scale+s.digits <= longDigits {
+			return parquet.Decimal(s.scale, longDigits, parquet.Int64Type)
+		}
+		return parquet.Decimal(s.scale, maxDigits, parquet.FixedLenByteArrayType(decimalSize))
+	case s.kind == value.KindBytes:
+		return parquet.Leaf(parquet.ByteArrayType)
+	case s.kind == value.KindList:
+		return parquet.JSON()
+	}
+	return parquet.String()
+}
+
+// value returns what stands in the column for an encoded value that was observed.
+func (s *shape) value(enc []byte) parquet.Value {
+	switch kind := value.KindOf(enc); {
+	case isNull(kind):
+		return parquet.NullValue()
+	case s.stated == value.TypeDate:
+		return parquet.Int32Value(int32(timeOf(enc).Unix() / daySeconds))
+	case s.stated.IsDate() && s.hasNanos:
+		return parquet.Int64Value(timeOf(enc).UnixNano())
+	case s.stated.IsDate():
+		return parquet.Int64Value(timeOf(enc).UnixMicro())
+	case kind == value.KindBool:
+		is, _ := value.AsBool(enc)
+		return parquet.BooleanValue(is)
+	case kind == value.KindBytes:
+		b, _ := value.AsBytes(enc)
+		return parquet.ByteArrayValue(b)
+	case s.isFloat():
+		return parquet.DoubleValue(floatOf(enc))
+	case value.IsNumber(enc):
+		n, _ := value.AsNumber(enc)
+		scaled := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(s.scale-n.Scale)), nil)
+		scaled.Mul(scaled, n.Coefficient)
+		if s.scale+s.digits <= longDigits {
+			return parquet.Int64Value(scaled.Int64())
+		}
+		if scaled.Sign() < 0 { // in two's complement
+			scaled.Add(scaled, new(big.Int).Lsh(big.NewInt(1), 8*decimalSize))
+		}
+		return parquet.FixedLenByteArrayValue(scaled.FillBytes(make([]byte, decimalSize)))
+	}
+	return parquet.ByteArrayValue(value.AppendPlain(nil, enc))
+}

@@ -1,0 +1,53 @@
+package format
+
+import (
+	"slices"
+
+	"aergo/format/arena"
+	"aergo/format/infer"
+	"aergo/repo/state/key"
+	"aergo/table/value"
+)
+
+// isHeader says whether cells are the columns' names.
+func (opt *Options) isHeader(separator byte, cells []string) bool {
+	if len(opt.Key) == 0 {
+		return opt.Heads(separator, opt.known(cells))
+	}
+	if cells = opt.known(cells); opt.keyIsIndex(cells) {
+		cells = append([]string{indexName(cells)}, cells[1:]...)
+	}
+	return namesKey(cells, opt.Key)
+}
+
+// SetKeys gives a table that was read without a key a column of texts for one, and row i the key keys[i]. The
+// file does not have that column: its Position is -1.
+func (t *Table) SetKeys(name string, keys []string) {
+	var rows arena.Rows
+	for i, ref := range t.rows.Starts {
+		line, all := arena.TakeLine(t.rows.At(ref))
+		first, cells := []byte(keys[i]), len(t.columns)
+		if t.bodied {
+			_, _, all = arena.TakeCell(all)
+			first, cells = key.Append(nil, key.Text(keys[i])), 1
+		}
+		rest := all
+		for range cells {
+			_, _, rest = arena.TakeCell(rest)
+		}
+		all = all[:len(all)-len(rest)]
+		head := arena.AppendLine(rows.Room(len(first)+len(all)+2*arena.MaxHead), line)
+		rows.Commit(append(arena.AppendCell(head, first, false), all...))
+		t.rows.Passed(i)
+	}
+
+	t.rows, t.keys = rows, 1
+	t.columns = slices.Insert(t.columns, 0, Column{Name: name, Type: value.TypeText, Key: true, Position: -1})
+	t.types = slices.Insert(t.types, 0, value.TypeText)
+	if t.readings != nil {
+		t.readings = slices.Insert(t.readings, 0, infer.Reading{})
+	}
+	for i := range t.recast {
+		t.recast[i]++
+	}
+}

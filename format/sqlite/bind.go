@@ -1,0 +1,62 @@
+package sqlite
+
+import (
+	"math/big"
+	"strconv"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/format"
+	"aergo/format/typed"
+	"aergo/table/value"
+)
+
+// bind gives a statement the value of a field. It refuses a number that SQLite would round, and a text that
+// would become such a number by the type of its column.
+func bind(st *sqlite3.Stmt, i int, tuple []byte, f field, enc []byte) error {
+	switch value.KindOf(enc) {
+	case value.KindInvalid, value.KindAbsent, value.KindNull:
+		return st.BindNull(i)
+	case value.KindBytes:
+		b, _ := value.AsBytes(enc)
+		if b == nil {
+			return st.BindZeroBlob(i, 0)
+		}
+		return st.BindBlob(i, b)
+	}
+	plain := string(value.AppendPlain(nil, enc))
+	_, isNumber := value.AsNumber(enc)
+	switch {
+	case value.KindOf(enc) == value.KindBool && f.affinity != "TEXT":
+		return st.BindBool(i, plain == "true")
+	case f.affinity == "TEXT", !isNumber && (f.affinity == "BLOB" || !isRounded(plain, f.affinity)):
+		return st.BindText(i, plain)
+	case isNumber:
+		if n, err := strconv.ParseInt(plain, 10, 64); err == nil && (f.affinity != "REAL" || typed.Keeps(float64(n), enc)) {
+			return st.BindInt64(i, n)
+		}
+		if n, err := strconv.ParseFloat(plain, 64); err == nil && typed.Keeps(n, enc) {
+			return st.BindFloat(i, n)
+		}
+	}
+	return format.Refuse(tuple, f.Name, "%s would be rounded", plain)
+}
+
+// isRounded says whether a column for numbers makes another number of a text than it says.
+func isRounded(text, affinity string) bool {
+	text = strings.TrimSpace(text)
+	if strings.Trim(text, "+-.0123456789") != "" {
+		return false
+	}
+	if _, err := strconv.ParseInt(text, 10, 64); err == nil && affinity != "REAL" {
+		return false
+	}
+	exact, ok := new(big.Rat).SetString(text)
+	if !ok {
+		return false // it stays a text
+	}
+	near, _ := strconv.ParseFloat(text, 64)
+	back, ok := new(big.Rat).SetString(strconv.FormatFloat(near, 'f', -1, 64))
+	return !ok || back.Cmp(exact) != 0
+}

@@ -1,0 +1,219 @@
+package sqlite
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+	"github.com/ncruces/go-sqlite3/vfs/readervfs"
+
+	"aergo/format"
+	"aergo/format/typed"
+	"aergo/table/value"
+)
+
+// Format is that of SQLite databases.
+type Format struct{}
+
+// Name implements format.Format.
+func (Format) Name() string { return "sqlite" }
+
+// Suffixes implements format.Format.
+func (Format) Suffixes() []string { return []string{".sqlite", ".sqlite3", ".db"} }
+
+// Begins implements format.Format.
+func (Format) Begins(head []byte) bool { return strings.HasPrefix(string(head), "SQLite format 3\x00") }
+
+func damaged(err error) error {
+	return &format.Error{Err: format.Because(format.ErrFormat, "database cannot be read: %v", err)}
+}
+
+// sized is a file as the library wants it.
+type sized struct{ *io.SectionReader }
+
+func (s sized) Size() (int64, error) { return s.SectionReader.Size(), nil }
+
+// Read implements format.Format.
+func (Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
+	file, err := format.Whole(in)
+	if err != nil {
+		return nil, err
+	}
+	logged, err := checkHead(file)
+	if err != nil {
+		return nil, err
+	}
+	name := fmt.Sprintf("%p.db", file)
+	readervfs.Create(name, sized{file})
+	defer readervfs.Delete(name)
+	db, err := sqlite3.Open("file:" + name + "?vfs=reader&immutable=1")
+	if err != nil {
+		return nil, damaged(err)
+	}
+	defer func() { _ = db.Close() }() // nothing was written
+	table, columns, err := choose(db, opt)
+	if err != nil {
+		return nil, err
+	}
+	return read(db, table, columns, logged, opt)
+}
+
+// checkHead says whether a database keeps a log beside it, and refuses one that is cut off.
+func checkHead(file *io.SectionReader) (logged bool, err error) {
+	head := make([]byte, 100)
+	if _, err := file.ReadAt(head, 0); err != nil || !(Format{}).Begins(head) {
+		return false, damaged(errors.New("it has no head"))
+	}
+	pageBytes, pages := int64(binary.BigEndian.Uint16(head[16:])), int64(binary.BigEndian.Uint32(head[28:]))
+	if pageBytes == 1 {
+		pageBytes = 1 << 16
+	}
+	isCounted := string(head[24:28]) == string(head[92:96]) // by the version that wrote it last
+	if isCounted && file.Size() < pageBytes*pages {
+		return false, damaged(errors.New("it is cut off"))
+	}
+	return head[18] == 2, nil
+}
+
+// column is one of a table.
+type column struct {
+	name   string
+	isBool bool // as its declaration says; there are integers in it
+}
+
+// query calls fn for each row of an answer.
+func query(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt) error) error {
+	st, _, err := db.Prepare(sql)
+	if err != nil {
+		return damaged(err)
+	}
+	defer func() { _ = st.Close() }() // which says again what Err says
+	for st.Step() {
+		if err := fn(st); err != nil {
+			return err
+		}
+	}
+	if err := st.Err(); err != nil {
+		return damaged(err)
+	}
+	return nil
+}
+
+// tables returns the names of all tables but virtual ones, which cannot be read without their modules.
+func tables(db *sqlite3.Conn) (names []string, err error) {
+	err = query(db, `SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT LIKE 'sqlite\_%' ESCAPE '\' ORDER BY rowid`, func(st *sqlite3.Stmt) error {
+		names = append(names, st.ColumnText(0))
+		return nil
+	})
+	return names, err
+}
+
+func columnsOf(db *sqlite3.Conn, table string) (columns []column, err error) {
+	err = query(db, "SELECT name, type FROM pragma_table_info("+sqlite3.Quote(table)+")", func(st *sqlite3.Stmt) error {
+		columns = append(columns, column{st.ColumnText(0), strings.Contains(strings.ToUpper(st.ColumnText(1)), "BOOL")})
+		return nil
+	})
+	return columns, err
+}
+
+// choose returns the table that is named, or the only one with the key's columns.
+func choose(db *sqlite3.Conn, opt format.Options) (string, []column, error) {
+	all, err := tables(db)
+	if err != nil {
+		return "", nil, err
+	}
+	var found []string
+	for _, name := range all {
+		columns, err := columnsOf(db, name)
+		if err != nil {
+			return "", nil, err
+		}
+		names := namesOf(columns, opt)
+		hasKey := !slices.ContainsFunc(opt.Key, func(k string) bool { return !slices.Contains(names, k) })
+		if name == opt.Sheet || opt.Sheet == "" && hasKey {
+			found = append(found, name)
+		}
+	}
+	switch {
+	case len(found) == 0 && opt.Sheet != "":
+		return "", nil, format.Because(format.ErrSheet, "no table is called %q: there are %q", opt.Sheet, all)
+	case len(found) == 0:
+		return "", nil, format.Because(format.ErrSheet, "no table has the columns %q, the key: there are %q", opt.Key, all)
+	case len(found) > 1:
+		return "", nil, format.Because(format.ErrSheet, "the table may be %q or %q", found[0], found[1])
+	}
+	columns, err := columnsOf(db, found[0])
+	return found[0], columns, err
+}
+
+// namesOf returns what the table that is read calls columns.
+func namesOf(columns []column, opt format.Options) []string {
+	names := make([]string, len(columns))
+	for i, c := range columns {
+		names[i] = c.name
+	}
+	return typed.Names(names, opt)
+}
+
+func read(db *sqlite3.Conn, table string, columns []column, logged bool, opt format.Options) (*format.Table, error) {
+	names, quoted := namesOf(columns, opt), make([]string, len(columns))
+	for i, c := range columns {
+		quoted[i] = sqlite3.QuoteIdentifier(c.name)
+	}
+	rows, err := format.NewTypedRows(names, opt)
+	if err != nil {
+		return nil, err
+	}
+	if logged {
+		rows.Note("changes in a log beside the database are not read: close the programs that use it first")
+	}
+	byName := make([]int, len(columns))
+	for i := range byName {
+		byName[i] = i
+	}
+	slices.SortFunc(byName, func(a, b int) int { return strings.Compare(names[a], names[b]) })
+	floats := typed.Floats{Null: opt.Null}
+	number, fields := 0, make([]value.Field, 0, len(columns))
+	err = query(db, "SELECT "+strings.Join(quoted, ", ")+" FROM "+sqlite3.QuoteIdentifier(table), func(st *sqlite3.Stmt) error {
+		number++
+		fields = fields[:0]
+		for _, i := range byName {
+			enc, err := valueOf(st, i, columns[i], &floats)
+			if err != nil {
+				return &format.Error{Line: number, Column: i + 1, Name: names[i], Err: err}
+			}
+			fields = append(fields, value.Field{Name: names[i], Enc: enc})
+		}
+		return rows.Add(number, fields)
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, note := range floats.Notes() {
+		rows.Note(note)
+	}
+	return rows.Table()
+}
+
+// valueOf returns a value of the present row.
+func valueOf(st *sqlite3.Stmt, i int, c column, floats *typed.Floats) ([]byte, error) {
+	switch st.ColumnType(i) {
+	case sqlite3.INTEGER:
+		n := st.ColumnInt64(i)
+		if c.isBool && (n == 0 || n == 1) {
+			return value.AppendBool(nil, n == 1), nil
+		}
+		return value.AppendInt(nil, n), nil
+	case sqlite3.FLOAT:
+		return floats.Value(c.name, st.ColumnFloat(i), 64)
+	case sqlite3.TEXT:
+		return value.ParsePlain(nil, value.TypeText, []byte(st.ColumnText(i)))
+	case sqlite3.BLOB:
+		return value.AppendBytes(nil, st.ColumnBlob(i, nil)), nil
+	}
+	return value.AppendNull(nil), nil
+}

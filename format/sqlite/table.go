@@ -1,0 +1,331 @@
+package sqlite
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/format"
+	"aergo/format/typed"
+	"aergo/table/value"
+)
+
+// table is one that is being written. The rows of one that was there are collected in the temporary table
+// "fresh", whose columns are called c0, c1 and so on.
+type table struct {
+	db     *sqlite3.Conn
+	name   string
+	values *format.Values
+	fields []field // that are written
+	insert *sqlite3.Stmt
+	done   Updated
+
+	asText, asNull typed.Tally // exceptions
+
+	// Of a table that was there:
+	stored   []stored
+	isStrict bool
+	rowid    string // an expression for the number of a row; empty if rows have none that can be named
+	alias    int    // the place in stored of the column that is that number, or -1
+}
+
+// stored is a column in the database.
+type stored struct {
+	name, declared string
+	isPrimary      bool
+	isComputed     bool
+}
+
+// field is a column that is written.
+type field struct {
+	format.Column
+	at       int    // among the values of a row
+	stored   int    // its place in table.stored
+	affinity string // what SQLite converts its values to
+	isDated  bool   // it holds dates, and its column may write them in a way of its own
+}
+
+// folded returns a name as SQLite compares it, which knows the case of ASCII letters only.
+func folded(name string) string {
+	return strings.Map(func(r rune) rune {
+		if 'A' <= r && r <= 'Z' {
+			return r + 'a' - 'A'
+		}
+		return r
+	}, name)
+}
+
+// declared is the type that a column is made with. Numbers with decimals have none, so that what is
+// stored is not rounded. A strict table has other words for some.
+func declared(t value.Type, isStrict bool) string {
+	switch {
+	case t == value.TypeInteger, t == value.TypeBool && isStrict:
+		return "INTEGER"
+	case t == value.TypeText, t == value.TypeList, t.IsDate() && isStrict:
+		return "TEXT"
+	case t == value.TypeTimestamp:
+		return "DATETIME"
+	case t.IsDate():
+		return strings.ToUpper(t.String())
+	case t == value.TypeBool:
+		return "BOOLEAN"
+	case t == value.TypeBytes:
+		return "BLOB"
+	case isStrict:
+		return "ANY"
+	}
+	return ""
+}
+
+// affinity returns what SQLite converts values to in a column of a declared type. BLOB converts nothing.
+func affinity(declared string, isStrict bool) string {
+	has := func(parts ...string) bool {
+		return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(folded(declared), p) })
+	}
+	switch {
+	case has("int"):
+		return "INTEGER"
+	case has("char", "clob", "text"):
+		return "TEXT"
+	case has("blob"), declared == "", isStrict && has("any"):
+		return "BLOB"
+	case has("real", "floa", "doub"): //nolint:misspell // the letters that SQLite looks for
+		return "REAL"
+	}
+	return "NUMERIC"
+}
+
+// in returns the table's name for statements, where a temporary table may have the same.
+func (t *table) in() string { return "main." + sqlite3.QuoteIdentifier(t.name) }
+
+func (t *table) note(text string, args ...any) {
+	t.done.Notes = append(t.done.Notes, fmt.Sprintf(text, args...))
+}
+
+// refusal names the table in an error by which SQLite refuses a statement.
+func (t *table) refusal(err error) error {
+	if said, ok := objection(err); ok {
+		return refused(t.name, "%s", said)
+	}
+	return err
+}
+
+// open makes the table, or the temporary one for the rows of a table that is there.
+func (t *table) open(columns []format.Column) (err error) {
+	if t.values, err = format.NewValues(columns); err != nil {
+		return err
+	}
+	if err := t.checkNames(columns); err != nil {
+		return err
+	}
+	if err := t.describe(); err != nil {
+		return err
+	}
+	t.done.Created = len(t.stored) == 0
+	for i, c := range columns {
+		if err := t.place(i, c); err != nil {
+			return err
+		}
+	}
+	if !slices.ContainsFunc(t.fields, func(f field) bool { return f.Key }) {
+		return refused(t.name, "it has no key")
+	}
+	into, unique, name := "temp.fresh", "UNIQUE", func(i int, _ field) string { return fmt.Sprint("c", i) }
+	kind := func(f field) string { return f.affinity } // so that values are compared as they would be stored
+	if t.done.Created {
+		into, unique, name = t.in(), "PRIMARY KEY", func(_ int, f field) string { return sqlite3.QuoteIdentifier(f.Name) }
+		kind = func(f field) string { return t.stored[f.stored].declared }
+	}
+	defined := t.list(", ", anyField, func(i int, f field) string { return strings.TrimSpace(name(i, f) + " " + kind(f)) })
+	if err := t.db.Exec("CREATE TABLE " + into + " (" + defined + ", " + unique + " (" + t.list(", ", keyField, name) + "))"); err != nil {
+		return err
+	}
+	t.insert, _, err = t.db.Prepare("INSERT INTO " + into + " VALUES (?" + strings.Repeat(", ?", len(t.fields)-1) + ")")
+	return err
+}
+
+func anyField(field) bool     { return true }
+func keyField(f field) bool   { return f.Key }
+func otherField(f field) bool { return !f.Key }
+
+// list joins a text for each of some fields.
+func (t *table) list(between string, which func(field) bool, text func(i int, f field) string) string {
+	var all []string
+	for i, f := range t.fields {
+		if which(f) {
+			all = append(all, text(i, f))
+		}
+	}
+	return strings.Join(all, between)
+}
+
+// checkNames refuses names that SQLite cannot have, or cannot tell apart.
+func (t *table) checkNames(columns []format.Column) error {
+	seen := map[string]string{}
+	for _, c := range columns {
+		if strings.ContainsRune(t.name+c.Name, 0) {
+			return format.Because(format.ErrRefused, "table %q, column %q: a name has a zero byte", t.name, c.Name)
+		}
+		if other, ok := seen[folded(c.Name)]; ok {
+			return format.Because(format.ErrRefused, "table %s: SQLite takes the columns %s and %s for one", t.name, other, c.Name)
+		}
+		seen[folded(c.Name)] = c.Name
+	}
+	return nil
+}
+
+// describe reads what the database says about the table, if it is there.
+func (t *table) describe() error {
+	name := sqlite3.Quote(t.name)
+	kind := ""
+	err := each(t.db, "SELECT iif(type = 'table' AND rootpage = 0, 'virtual table', type) FROM main.sqlite_schema "+
+		"WHERE type <> 'trigger' AND name = "+name+" COLLATE NOCASE", func(st *sqlite3.Stmt) { kind = st.ColumnText(0) })
+	switch {
+	case err != nil || kind == "":
+		return err
+	case kind != "table":
+		return refused(t.name, "the database's %s of this name cannot be written", kind)
+	case strings.HasPrefix(folded(t.name), "sqlite_"):
+		return refused(t.name, "it is SQLite's own")
+	}
+	err = each(t.db, "SELECT name, type, pk, hidden FROM pragma_table_xinfo("+name+", 'main')", func(st *sqlite3.Stmt) {
+		t.stored = append(t.stored, stored{st.ColumnText(0), st.ColumnText(1), st.ColumnBool(2), st.ColumnBool(3)})
+	})
+	if err != nil {
+		return err
+	}
+	t.alias = -1
+	isNumbered := false
+	err = each(t.db, "SELECT wr, strict, EXISTS (SELECT 1 FROM pragma_index_list("+name+", 'main') WHERE origin = 'pk') "+
+		"FROM pragma_table_list("+name+") WHERE schema = 'main'", func(st *sqlite3.Stmt) {
+		isNumbered, t.isStrict = !st.ColumnBool(0), st.ColumnBool(1)
+		if isNumbered && !st.ColumnBool(2) { // the only primary key without an index is the number of the row
+			t.alias = slices.IndexFunc(t.stored, func(c stored) bool { return c.isPrimary })
+		}
+	})
+	if isNumbered {
+		t.rowid = t.nameOfNumber()
+	}
+	return err
+}
+
+// nameOfNumber returns a name for the number of a row that no column hides.
+func (t *table) nameOfNumber() string {
+	if t.alias >= 0 {
+		return sqlite3.QuoteIdentifier(t.stored[t.alias].name)
+	}
+	for _, name := range []string{"_rowid_", "rowid", "oid"} {
+		if t.find(name) < 0 {
+			return name
+		}
+	}
+	return ""
+}
+
+func (t *table) find(name string) int {
+	return slices.IndexFunc(t.stored, func(c stored) bool { return folded(c.name) == folded(name) })
+}
+
+// place finds where a column goes, and adds it to a table that lacks it.
+func (t *table) place(at int, c format.Column) error {
+	i := t.find(c.Name)
+	switch {
+	case i < 0:
+		i = len(t.stored)
+		t.stored = append(t.stored, stored{name: c.Name, declared: declared(c.Type, t.isStrict)})
+		if err := t.addColumn(c, t.stored[i].declared); err != nil {
+			return err
+		}
+	case t.stored[i].isComputed && c.Key:
+		return refused(t.name, "the database computes column %s, which is part of the key", c.Name)
+	case t.stored[i].isComputed:
+		t.note("column %s is computed by the database, and was not written", c.Name)
+		return nil
+	}
+	f := field{c, at, i, affinity(t.stored[i].declared, t.isStrict), c.Type.IsDate() && !t.done.Created}
+	if t.fields = append(t.fields, f); f.isDated {
+		return t.learnDates(len(t.fields)-1, f)
+	}
+	return nil
+}
+
+func (t *table) addColumn(c format.Column, declared string) error {
+	if t.done.Created {
+		return nil
+	}
+	if c.Key {
+		if rows, err := number(t.db, "SELECT EXISTS (SELECT 1 FROM "+t.in()+")"); err != nil {
+			return err
+		} else if rows > 0 {
+			return refused(t.name, "its rows in the database have no column %s, which is part of the key", c.Name)
+		}
+	}
+	if t.alias < 0 && t.rowid != "" { // the new column may hide the name
+		t.rowid = t.nameOfNumber()
+	}
+	t.note("column %s is new in the database", c.Name)
+	return t.db.Exec("ALTER TABLE " + t.in() + " ADD COLUMN " + sqlite3.QuoteIdentifier(c.Name) + " " + declared)
+}
+
+// add takes a row.
+func (t *table) add(tuple, row []byte) error {
+	all, err := t.values.Of(tuple, row)
+	if err != nil {
+		return err
+	}
+	for i, f := range t.fields {
+		enc := f.whole(all[f.at])
+		switch {
+		case f.Key || !f.Type.IsException(enc):
+		case t.isStrict && (f.affinity == "INTEGER" || f.affinity == "REAL"):
+			t.asNull.Add(f.Name)
+			enc = nil
+		default:
+			t.asText.Add(f.Name)
+		}
+		if err := bind(t.insert, i+1, tuple, f, enc); err != nil {
+			return err
+		}
+	}
+	t.done.Rows++
+	err = t.insert.Exec()
+	if err == nil {
+		return nil
+	}
+	said, ok := objection(err)
+	switch {
+	case !ok:
+		return err
+	case errors.Is(err, sqlite3.CONSTRAINT):
+		return format.Refuse(tuple, t.fields[0].Name, "the database takes it for the key of another row")
+	}
+	return format.Refuse(tuple, t.fields[0].Name, "%s", said)
+}
+
+// each calls fn for each row of an answer. Errors are SQLite's own.
+func each(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt)) error {
+	st, _, err := db.Prepare(sql)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = st.Close() }() // which says again what Err says
+	for st.Step() {
+		fn(st)
+	}
+	return st.Err()
+}
+
+// number returns the answer of a query for one integer, 0 for null.
+func number(db *sqlite3.Conn, sql string) (n int64, err error) {
+	err = each(db, sql, func(st *sqlite3.Stmt) { n = st.ColumnInt64(0) })
+	return n, err
+}
+
+// texts returns the answer of a query for one column.
+func texts(db *sqlite3.Conn, sql string) (all []string, err error) {
+	err = each(db, sql, func(st *sqlite3.Stmt) { all = append(all, st.ColumnText(0)) })
+	return all, err
+}

@@ -1,0 +1,48 @@
+package sqlite
+
+import (
+	"slices"
+	"testing"
+
+	"aergo/format"
+	"aergo/internal/test/must"
+	"aergo/table/value"
+)
+
+// stated gives columns of an output types.
+func stated(out format.Output, types map[string]value.Type) format.Output {
+	columns, err := out.Columns()
+	for i, c := range columns {
+		columns[i].Type = types[c.Name]
+	}
+	out.Columns = func() ([]format.Column, error) { return columns, err }
+	return out
+}
+
+func TestDatesAreWrittenAsTheirColumnsHaveThem(t *testing.T) {
+	p := newProgram(t, `CREATE TABLE t (k DATETIME PRIMARY KEY, day TEXT);
+		INSERT INTO t VALUES ('2024-03-01 14:30:00', '13.03.2024'), ('2024-03-02 00:00:00', '14.03.2024'), ('2024-03-03T08:00:00', '2024-03-15')`)
+	types := map[string]value.Type{"k": value.TypeTimestamp, "day": value.TypeDate}
+	const rows = `[{"k":"2024-03-01T14:30:00","day":"2024-04-01"},{"k":"2024-03-02","day":"2024-03-14"},
+		{"k":"2024-03-03T08:00:00","day":"2024-03-15"},{"k":"2024-03-04T09:00:00","day":"soon"}]`
+	done, err := Format{}.Update(t.Context(), p.path, stated(output(t, "t", rows), types), stated(output(t, "new", rows), types))
+	must.Do(t, err)
+	if d := done[0]; d.Added != 1 || d.Changed != 1 || d.Removed != 0 {
+		t.Errorf("%+v", d)
+	}
+	p.want("SELECT * FROM t", "2024-03-01 14:30:00,01.04.2024 2024-03-02 00:00:00,14.03.2024 2024-03-03T08:00:00,2024-03-15 2024-03-04 09:00:00,soon")
+	p.want("SELECT type FROM pragma_table_info('new'); SELECT * FROM new LIMIT 1", "DATETIME DATE 2024-03-01T14:30:00,2024-04-01")
+}
+
+func TestExceptionsLeaveNumbersNumbers(t *testing.T) {
+	p := newProgram(t, "CREATE TABLE exact (k INTEGER PRIMARY KEY, price REAL) STRICT")
+	types := map[string]value.Type{"k": value.TypeInteger, "price": value.TypeDecimal}
+	const rows = `[{"k":1,"price":1.5},{"k":2,"price":"n/a"},{"k":3,"price":"?"}]`
+	done, err := Format{}.Update(t.Context(), p.path, stated(output(t, "t", rows), types), stated(output(t, "exact", rows), types))
+	must.Do(t, err)
+	p.want("SELECT typeof(price) FROM t; SELECT typeof(price) FROM exact", "real text text real null null")
+	want := []string{"in column price, 2 exceptions were written as text", "in column price, 2 exceptions were written as null"}
+	if got := slices.Concat(done[0].Notes, done[1].Notes); !slices.Equal(got, want) {
+		t.Errorf("the notes are %q", got)
+	}
+}

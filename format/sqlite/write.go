@@ -1,0 +1,228 @@
+package sqlite
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/format"
+	"aergo/internal/problem"
+)
+
+// ErrLocked is wrapped when another program keeps a database from being read or changed.
+var ErrLocked = problem.New("sqlite.locked", "another program has locked the database")
+
+// Updated says what an update has done to a table.
+type Updated struct {
+	Rows                    uint64 // that it has now
+	Added, Changed, Removed uint64
+	Created                 bool
+	Notes                   []string // for people
+}
+
+// Update gives tables of the database at a path the rows of the outputs, all of them or none. It makes the
+// file and the tables that are not there, and leaves all else as it is.
+func (Format) Update(ctx context.Context, path string, tables ...format.Output) ([]Updated, error) {
+	return update(ctx, path, patience, tables)
+}
+
+func update(ctx context.Context, path string, wait time.Duration, tables []format.Output) (all []Updated, err error) {
+	isNew, err := create(path)
+	if err != nil {
+		return nil, err
+	}
+	tx := &transaction{}
+	defer func() {
+		tx.close()
+		if errors.Is(err, sqlite3.IOERR) || errors.Is(err, sqlite3.FULL) {
+			// After such an error SQLite leaves it to the next connection to play the journal back.
+			if db, err := connect(context.WithoutCancel(ctx), path, 0, sqlite3.OPEN_READWRITE); err == nil {
+				_ = db.Close()
+			}
+		}
+		if err = explain(ctx, path, err); err != nil && isNew && !errors.Is(err, ErrLocked) {
+			removeEmpty(path)
+		}
+	}()
+	defer contain(&err)
+	if err := tx.begin(ctx, path, wait, "EXTRA"); err != nil {
+		return nil, err
+	}
+	for _, t := range tables {
+		if err := tx.open(t); err != nil {
+			return nil, err
+		}
+		if err := t.Rows(tx.table.add); err != nil {
+			return nil, err
+		}
+		done, err := tx.finish()
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, done)
+	}
+	return all, tx.commit()
+}
+
+// create makes an empty file if there is none, and says so. A new database is not written elsewhere and
+// renamed: SQLite has to see it empty to discard the journals that one of the same name has left.
+func create(path string) (isNew bool, err error) {
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		return false, err
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
+	if err != nil {
+		return false, err
+	}
+	return true, f.Close()
+}
+
+// removeEmpty removes a file that create has made, unless another program has written to it since.
+func removeEmpty(path string) {
+	path, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return
+	}
+	if info, err := os.Stat(path); err == nil && info.Size() == 0 && !hasLog(path) {
+		_ = os.Remove(path)
+	}
+}
+
+// transaction changes tables of a database, one after the other.
+type transaction struct {
+	db      *sqlite3.Conn
+	table   *table            // that is being written
+	written map[string]string // the names of tables, by what SQLite makes of them
+	watched []string          // tables whose references were checked before anything changed
+}
+
+func (tx *transaction) begin(ctx context.Context, path string, wait time.Duration, synchronous string) (err error) {
+	if err := checkKind(path); err != nil {
+		return err
+	}
+	if tx.db, err = connect(ctx, path, wait, sqlite3.OPEN_READWRITE); err != nil {
+		return err
+	}
+	if _, err := tx.db.Config(sqlite3.DBCONFIG_ENABLE_TRIGGER, false); err != nil {
+		return err
+	}
+	tx.written = map[string]string{}
+	// The lock is exclusive from the start: while a reader is in the way, changed pages would pile up in
+	// memory.
+	return tx.db.Exec("PRAGMA foreign_keys = OFF; PRAGMA temp_store = FILE; PRAGMA synchronous = " + synchronous + "; BEGIN EXCLUSIVE")
+}
+
+// open begins a table, whose rows follow.
+func (tx *transaction) open(t format.Output) error {
+	name := cmp.Or(t.Sheet, t.Table)
+	if other, ok := tx.written[folded(name)]; ok && other != name {
+		return refused(name, "SQLite takes it for table %s", other)
+	}
+	tx.written[folded(name)] = name
+	columns, err := t.Columns()
+	if err != nil {
+		return err
+	}
+	tx.table = &table{db: tx.db, name: name}
+	return tx.table.refusal(tx.table.open(columns))
+}
+
+// finish gives the table the rows that have been added.
+func (tx *transaction) finish() (Updated, error) {
+	t := tx.table
+	err := t.finish(func() error { return tx.watch(t.name) })
+	return t.done, t.refusal(err)
+}
+
+func (tx *transaction) commit() error {
+	if err := tx.checkReferences(); err != nil {
+		return err
+	}
+	return tx.db.Exec("COMMIT")
+}
+
+// close takes back what is not committed. If that fails, the journal stays for whoever opens the file next.
+func (tx *transaction) close() {
+	if tx.db == nil {
+		return
+	}
+	var ignored error
+	defer contain(&ignored)
+	tx.db.SetInterrupt(context.Background())
+	if tx.table != nil {
+		_ = tx.table.insert.Close()
+	}
+	_ = tx.db.Close()
+}
+
+// NewWriter implements format.Format. The database is made in a temporary file, and copied when it is whole.
+func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error) {
+	f, err := scratch()
+	if err != nil {
+		return nil, err
+	}
+	w := &writer{out: out, file: f}
+	if t.Before != nil {
+		_, w.err = io.Copy(f, t.Before)
+	}
+	w.do(func() error { return w.tx.begin(context.Background(), f.Name(), 0, "OFF") })
+	w.do(func() error { return w.tx.open(t) })
+	if w.err != nil {
+		return nil, w.Close()
+	}
+	return w, nil
+}
+
+type writer struct {
+	out  io.Writer
+	file *os.File // nil when the writer is closed
+	tx   transaction
+	err  error
+}
+
+// do takes a step, unless an earlier one has failed.
+func (w *writer) do(step func() error) {
+	defer contain(&w.err)
+	if w.err == nil {
+		if err := step(); err != nil {
+			w.err = explain(context.Background(), w.file.Name(), err)
+		}
+	}
+}
+
+// WriteRow implements format.RowWriter.
+func (w *writer) WriteRow(tuple, row []byte) error {
+	w.do(func() error { return w.tx.table.add(tuple, row) })
+	return w.err
+}
+
+// Notes returns what people should know of the table that was written, once the writer is closed.
+func (w *writer) Notes() []string { return w.tx.table.done.Notes }
+
+// Close implements format.RowWriter.
+func (w *writer) Close() error {
+	if w.file == nil {
+		return w.err
+	}
+	w.do(func() error { _, err := w.tx.finish(); return err })
+	w.do(w.tx.commit)
+	w.tx.close()
+	w.do(func() error {
+		if _, err := w.file.Seek(0, io.SeekStart); err != nil {
+			return err
+		}
+		_, err := io.Copy(w.out, w.file)
+		return err
+	})
+	_ = w.file.Close()
+	_ = os.Remove(w.file.Name())
+	w.file = nil
+	return w.err
+}

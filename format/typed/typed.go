@@ -1,0 +1,115 @@
+// Package typed has helpers for formats with typed values, such as Parquet and SQLite: for column names,
+// floating-point numbers, and counts of exceptions.
+//
+// It refuses to know any file.
+package typed
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// pandasIndex is what pandas calls an index that has no name.
+const pandasIndex = "__index_level_0__"
+
+// Names returns what a table calls the columns of a file. A nameless first column, or the index of pandas, is
+// format.IndexName, unless the options know it by the file's name. Other capitals are taken as
+// Options.AnyCase says.
+func Names(names []string, opt format.Options) []string {
+	known := slices.Clone(opt.Key)
+	keepsIndex := slices.Contains(known, pandasIndex)
+	for _, types := range []map[string]value.Type{opt.Types, opt.Found} {
+		for name := range types {
+			if keepsIndex = keepsIndex || name == pandasIndex; opt.AnyCase && !slices.Contains(known, name) {
+				known = append(known, name)
+			}
+		}
+	}
+	names = slices.Clone(names)
+	for i, name := range names {
+		if (name == "" && i == 0 || name == pandasIndex && !keepsIndex) && !slices.Contains(names, format.IndexName) {
+			names[i] = format.IndexName
+		}
+	}
+	return normalize.KnownNames(names, known)
+}
+
+// Floats reads floating-point numbers.
+type Floats struct {
+	// Null is the word for no value, such as NaN; nil if there is none.
+	Null    *string
+	rounded Tally
+}
+
+// Value returns the shortest decimal that stands for a number of 32 or 64 bits in a column. One with more
+// than value.MaxScale decimals is rounded to those. It fails with format.ErrType for what is no number or too
+// large.
+func (r *Floats) Value(column string, f float64, bits int) ([]byte, error) {
+	text := strconv.FormatFloat(f, 'f', -1, bits)
+	if math.IsNaN(f) || math.IsInf(f, 0) {
+		if r.Null != nil && *r.Null == text {
+			return value.AppendNull(nil), nil
+		}
+		return nil, format.Because(format.ErrType, "%s is not a number; if it marks a missing value, state %s as the null word", text, text)
+	}
+	if _, decimals, _ := strings.Cut(text, "."); len(decimals) > value.MaxScale {
+		text = strings.TrimSuffix(strings.TrimRight(strconv.FormatFloat(f, 'f', value.MaxScale, 64), "0"), ".")
+		r.rounded.Add(column)
+	}
+	if text == "-0" {
+		text = "0"
+	}
+	enc, err := value.ParsePlain(nil, value.TypeDecimal, []byte(text))
+	if err != nil {
+		return nil, format.Because(format.ErrType, "%g is too large: a number has at most 77 digits", f)
+	}
+	return enc, nil
+}
+
+// Notes returns a sentence for each column in which numbers were rounded.
+func (r *Floats) Notes() []string {
+	return r.rounded.Notes("tiny number", fmt.Sprintf("rounded to %d decimals", value.MaxScale))
+}
+
+// Tally counts cells by their columns. The zero Tally has none.
+type Tally struct {
+	columns []string // in the order of their first cells
+	cells   map[string]int
+}
+
+// Add counts a cell.
+func (t *Tally) Add(column string) {
+	if t.cells == nil {
+		t.cells = map[string]int{}
+	}
+	if t.cells[column]++; t.cells[column] == 1 {
+		t.columns = append(t.columns, column)
+	}
+}
+
+// Notes returns a sentence for each column: that so many cells, each of them a noun, were treated in some
+// way.
+func (t *Tally) Notes(noun, treated string) []string {
+	var notes []string
+	for _, column := range t.columns {
+		what := "1 " + noun + " was"
+		if n := t.cells[column]; n > 1 {
+			what = fmt.Sprintf("%d %ss were", n, noun)
+		}
+		notes = append(notes, fmt.Sprintf("in column %s, %s %s", column, what, treated))
+	}
+	return notes
+}
+
+// Keeps says whether a floating-point number reads back as exactly the value enc.
+func Keeps(f float64, enc []byte) bool {
+	back, err := value.ParsePlain(nil, value.TypeDecimal, strconv.AppendFloat(nil, f, 'f', -1, 64))
+	return err == nil && value.Equal(back, enc)
+}

@@ -1,0 +1,75 @@
+package format
+
+import (
+	"fmt"
+	"slices"
+
+	"aergo/format/locale"
+	"aergo/repo/state/key"
+	"aergo/table"
+)
+
+// Values lays rows out by columns, for formats that write values and no text.
+type Values struct {
+	columns []Column
+	places  map[string]int // of fields
+	out     [][]byte
+}
+
+// NewValues checks the columns, which are as NewCSVWriter has them.
+func NewValues(columns []Column) (*Values, error) {
+	v := &Values{columns: columns, places: map[string]int{}, out: make([][]byte, len(columns))}
+	for i, c := range columns {
+		if !c.Key {
+			v.places[c.Name] = i
+		}
+	}
+	return v, checkColumns(columnNames(columns))
+}
+
+// Of returns the encoded values of a row by column, nil where a field is missing. They are valid until the
+// next call.
+func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
+	comps, err := key.Decode(tuple)
+	if err != nil {
+		return nil, err
+	}
+	clear(v.out)
+	next := 0
+	for i, c := range v.columns {
+		if !c.Key {
+			continue
+		}
+		if next == len(comps) {
+			return nil, fmt.Errorf("key %s: %d components, and more key columns", Short(FormatKey(comps)), len(comps))
+		}
+		if v.out[i], err = ValueOf(nil, comps[next]); err != nil {
+			return nil, err
+		}
+		next++
+	}
+	if next < len(comps) {
+		return nil, fmt.Errorf("key %s: %d components for %d key columns", Short(FormatKey(comps)), len(comps), next)
+	}
+	for name, enc := range table.Fields(row) {
+		i, ok := v.places[string(name)]
+		if !ok {
+			return nil, fmt.Errorf("key %s: field %q %w", describe(tuple), name, ErrNoColumn)
+		}
+		v.out[i] = enc
+	}
+	return v.out, nil
+}
+
+// Refuse says that a format cannot hold a value of a row.
+func Refuse(tuple []byte, column, why string, args ...any) error {
+	return Because(ErrRefused, "key %s, column %s: %s", describe(tuple), column, fmt.Sprintf(why, args...))
+}
+
+// IsTotal says whether the key of a row seems to sum up the others.
+func IsTotal(text string) bool { return locale.IsTotal([]byte(text)) }
+
+// Place returns the number of the column with a name, -1 if there is none.
+func Place(columns []Column, name string) int {
+	return slices.IndexFunc(columns, func(c Column) bool { return c.Name == name })
+}

@@ -1,0 +1,259 @@
+package workbook
+
+import (
+	"fmt"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/formula"
+	"aergo/format/locale"
+	"aergo/repo/state/key"
+	"aergo/table/value"
+)
+
+// Values are encoded values by column, from 1. Nil empties a cell.
+type Values map[int][]byte
+
+// Edits are what is to change in a table that stands on a sheet.
+type Edits struct {
+	*Place
+	Last    int                   // the table's last row
+	Columns map[int]format.Column // of the table, by their places
+	Cells   map[int]Values        // by row
+	Gone    map[int]bool          // rows
+	Added   []Values
+	Renamed map[int]string // columns' new names; empty for a column that goes
+	// TextDates are the columns whose dates are texts, with their layouts.
+	TextDates map[int]locale.Layout
+}
+
+// newEdits returns those of a table without rows, in which nothing is to change.
+func newEdits(p *Place) *Edits {
+	return &Edits{
+		Place: p, Last: p.Header, Columns: map[int]format.Column{},
+		Cells: map[int]Values{}, Gone: map[int]bool{}, Renamed: map[int]string{}, TextDates: map[int]locale.Layout{},
+	}
+}
+
+// span returns the first and the last column of the table, with those next to them that have names.
+func (e *Edits) span() (left, right int) {
+	left = MaxColumns
+	if e.Own != nil {
+		left, right = e.Own.Area.Left.N, e.Own.Area.Right.N
+	}
+	for column := range e.Columns {
+		left, right = min(left, column), max(right, column)
+	}
+	return e.widened(min(left, max(right, 1)), max(right, 1))
+}
+
+// Find returns the edits of a table in which nothing is to change yet. rows is what Read has made of the
+// sheets with the options.
+func Find(all []Sheet, rows *format.Table, opt format.Options) (*Edits, error) {
+	chosen, err := Choose(all, opt)
+	if err != nil {
+		return nil, err
+	}
+	p, err := locate(all, chosen, opt, TitleRows)
+	if err != nil {
+		return nil, err
+	}
+	if p.Header == 0 {
+		return nil, noHeader(all[chosen])
+	}
+
+	e := newEdits(p)
+	for _, c := range rows.Columns() {
+		if c.Position >= 0 {
+			e.Columns[c.Position+1] = c
+		}
+	}
+	for i := range rows.Len() {
+		e.Last = max(e.Last, rows.Line(i))
+	}
+	dialect := rows.Dialect()
+	return e, e.findTextDates(all[chosen], dialect.Layouts())
+}
+
+func noHeader(s Sheet) error {
+	return format.Because(format.ErrSheet, "sheet %q has no row with the names of the key's columns", s.Name)
+}
+
+// places returns the columns by their names. Those that Read has left out are among them.
+func (e *Edits) places() map[string]int {
+	places := map[string]int{}
+	for i, name := range slices.Backward(e.Names) {
+		places[name] = i + 1
+	}
+	for at, c := range e.Columns {
+		places[c.Name] = at
+	}
+	return places
+}
+
+// change adds changes of rows. rows is as for Find, and sorted.
+func (e *Edits) change(b Book, rows *format.Table, changes []format.Change) error {
+	places, columns := e.places(), rows.Columns()
+	for i := range changes {
+		c := &changes[i]
+		row, there := rows.Find(c.Tuple)
+		if c.Removed {
+			if there {
+				e.Gone[rows.Line(row)] = true
+			}
+			continue
+		}
+
+		cells := Values{}
+		for _, f := range c.Fields {
+			if places[f.Name] == 0 {
+				return format.Because(format.ErrHeader, "no column is called %q", f.Name)
+			}
+			if err := b.Check(c.Tuple, f.Name, f.After); err != nil {
+				return err
+			}
+			cells[places[f.Name]] = f.After
+		}
+		if there {
+			e.Cells[rows.Line(row)] = cells
+			continue
+		}
+
+		comps, err := key.Decode(c.Tuple)
+		if err != nil {
+			return err
+		}
+		for i, comp := range comps[:min(len(comps), len(columns))] {
+			if columns[i].Position < 0 { // the file does not show this key
+				continue
+			}
+			if cells[columns[i].Position+1], err = format.ValueOf(nil, comp); err != nil {
+				return err
+			}
+		}
+		e.Added = append(e.Added, cells)
+	}
+	return nil
+}
+
+// reshape adds changes of the columns. A column with formulas is never dropped.
+func (e *Edits) reshape(sheet Sheet, s format.Shape) error {
+	places := e.places()
+	for old, name := range s.Names {
+		if at := places[old]; at > 0 && name != "" {
+			e.Renamed[at] = name
+		}
+	}
+	for _, name := range s.Drop {
+		if at := places[name]; at > 0 && e.Renamed[at] == "" {
+			if err := e.drop(sheet, at); err != nil {
+				return err
+			}
+		}
+	}
+	for _, name := range s.Add {
+		at := places[name]
+		if _, leaves := e.Renamed[at]; at > 0 && !leaves {
+			continue // Read has left it out
+		}
+		if _, err := e.add(format.Column{Name: name}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// drop empties a column, unless it has formulas.
+func (e *Edits) drop(sheet Sheet, column int) error {
+	var filled []int
+	calculated := false
+	err := sheet.Each(func(n int, cells []Cell) (bool, error) {
+		if c := at(cells, column); n > e.Header && n <= e.Last && (!c.IsEmpty || c.IsFormula) {
+			filled, calculated = append(filled, n), c.IsFormula
+		}
+		return n < e.Last && !calculated, nil
+	})
+	if err != nil || calculated {
+		return err
+	}
+	e.Renamed[column] = ""
+	for _, row := range filled {
+		if e.Cells[row] == nil {
+			e.Cells[row] = Values{}
+		}
+		e.Cells[row][column] = nil
+	}
+	return nil
+}
+
+// add gives a new column its place behind the others.
+func (e *Edits) add(c format.Column) (column int, err error) {
+	_, right := e.span()
+	column = right + 1
+	if column < len(e.Names) && e.Names[column] != "" { // it would join the table to what stands beside it
+		column = len(e.Names) + 1
+	}
+	if column > MaxColumns {
+		return 0, NoRoom(c.Name, column-1, e.Header)
+	}
+	e.Columns[column], e.Renamed[column] = c, c.Name
+	return column, nil
+}
+
+// Heading returns the value of the cell above a column whose name changes.
+func (e *Edits) Heading(column int) []byte {
+	if e.Renamed[column] == "" {
+		return nil
+	}
+	return value.AppendText(nil, e.Renamed[column])
+}
+
+// NoRoom says that a new column cannot stand behind the others, since a cell is in the way.
+func NoRoom(name string, column, row int) error {
+	return format.Because(format.ErrRefused, "sheet has no room for a column %q: %s is in the way", name, formula.Cell(column, row))
+}
+
+// ColumnName returns what a column is called.
+func (e *Edits) ColumnName(column int) string {
+	if c, ok := e.Columns[column]; ok || column > len(e.Names) {
+		return c.Name
+	}
+	return e.Names[column-1]
+}
+
+// Kept gathers notes on formulas that stand where the table has other values. The zero value has none.
+type Kept struct {
+	columns, first []string
+	counts         []int
+}
+
+// Add notes a formula's cell unless it holds the table's value. valid says that a spreadsheet has calculated
+// it.
+func (k *Kept) Add(column string, place formula.Ref, c Cell, valid bool, enc []byte) {
+	if c.NoResult || c.Holds(enc) {
+		return
+	}
+	note := place.String() + " keeps its formula"
+	if valid {
+		note += fmt.Sprintf(", whose result is %q", c.Text)
+	}
+	note += fmt.Sprintf("; the table has %q", value.AppendPlain(nil, enc))
+
+	i := slices.Index(k.columns, column)
+	if i < 0 {
+		i, k.columns, k.first, k.counts = len(k.columns), append(k.columns, column), append(k.first, note), append(k.counts, 0)
+	}
+	k.counts[i]++
+}
+
+// Notes returns one for each column.
+func (k *Kept) Notes() (notes []string) {
+	for i, column := range k.columns {
+		note := column + ": " + k.first[i]
+		if k.counts[i] > 1 {
+			note += fmt.Sprintf(" (%d cells of the column differ)", k.counts[i])
+		}
+		notes = append(notes, note)
+	}
+	return notes
+}

@@ -1,0 +1,203 @@
+package workbook
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+
+	"aergo/format"
+	"aergo/format/locale"
+)
+
+// Form is a workbook without the values of its table, from which a colleague's file is made.
+type Form struct {
+	Data []byte
+	// Digest changes with titles, formulas, looks, names, pictures and other sheets. It does not change with
+	// the table's values and rows, nor with what else a program writes anew each time that it saves.
+	Digest string
+	// Gist is a Digest of the part that all programs write alike: sheets, typed cells, formulas and names.
+	Gist string
+	// Program has saved the workbook last. The digests of two programs differ for one form.
+	Program string
+}
+
+// GapPart is the file of a form that holds its Gap, as JSON.
+const GapPart = "aergo-form.json"
+
+// Gap says where a form has had its table.
+type Gap struct {
+	Sheet   string         `json:"sheet"`
+	Header  int            `json:"header"`
+	Columns map[string]int `json:"columns"`
+	// Rows are the table's, ascending, and Marks tell which key each has had without showing it.
+	Rows  []int    `json:"rows"`
+	Marks []string `json:"marks"`
+	// TextDates are the columns whose dates are texts, with their layouts.
+	TextDates map[int]locale.Layout `json:"text_dates,omitempty"`
+}
+
+// markBytes is how much of the hash of a key marks its row. Rows that share a mark may swap their looks.
+const markBytes = 4
+
+func mark(tuple []byte) (string, error) {
+	text, err := keyText(tuple)
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:markBytes]), err
+}
+
+// gap returns where the table stands. rows is as for Find.
+func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
+	keyed := slices.ContainsFunc(rows.Columns(), func(c format.Column) bool { return c.Key && c.Position >= 0 })
+	marks := make(map[int]string, rows.Len())
+	err := rows.Each(func(i int, tuple, _ []byte) (err error) {
+		if marks[rows.Line(i)] = "-"; keyed {
+			marks[rows.Line(i)], err = mark(tuple)
+		}
+		return err
+	})
+
+	g := &Gap{Sheet: sheet, Header: e.Header, Columns: map[string]int{}, Rows: slices.Sorted(maps.Keys(marks)), TextDates: e.TextDates}
+	for _, row := range g.Rows {
+		g.Marks = append(g.Marks, marks[row])
+	}
+	for at, c := range e.Columns {
+		g.Columns[c.Name] = at
+	}
+	return g, err
+}
+
+// ErrForm is returned for a form that does not say where its table stands.
+var ErrForm = errors.New("form of the workbook is damaged")
+
+// check says whether the gap can be one, and returns its sheet.
+func (g *Gap) check(all []Sheet) (chosen int, err error) {
+	chosen = slices.IndexFunc(all, func(s Sheet) bool { return s.Name == g.Sheet })
+	ok, last := chosen >= 0 && g.Header > 0 && len(g.Rows) == len(g.Marks), g.Header
+	for _, row := range g.Rows {
+		ok, last = ok && row > last, row
+	}
+	for _, column := range g.Columns {
+		ok = ok && column > 0 && column <= MaxColumns
+	}
+	if !ok || last > MaxRows {
+		return 0, ErrForm
+	}
+	return chosen, nil
+}
+
+// Form returns a workbook without the values of its table, and without the copies that spreadsheets keep of
+// them: results of formulas, the points of charts, filters, links and previews. Notes on cells and pivot
+// tables stay as they are. The arguments are as for Edit.
+func (f Format) Form(file []byte, rows *format.Table, opt format.Options) (Form, error) {
+	b, e, err := f.openTable(file, rows, opt)
+	if err != nil {
+		return Form{}, err
+	}
+	g, err := e.gap(b.Sheets()[e.Sheet].Name, rows)
+	if err != nil {
+		return Form{}, err
+	}
+	form, err := b.Strip(e, g)
+	if err != nil {
+		return Form{}, err
+	}
+
+	text, err := json.Marshal(g)
+	if err != nil {
+		return Form{}, err
+	}
+	b.Put(GapPart, text)
+	var out bytes.Buffer
+	err = b.Write(&out)
+	form.Data = out.Bytes()
+	return form, err
+}
+
+// Fill returns a writer that puts a table into a form. Rows go where they were, and new ones below them.
+// Columns come and go with those of the table; renamed maps their names in the form to their present ones.
+func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
+	b, err := f.OpenBytes(form)
+	if err != nil {
+		return nil, err
+	}
+	columns, values, err := columnsOf(t)
+	if err != nil {
+		return nil, err
+	}
+	g := &Gap{}
+	if err := json.Unmarshal(b.Part(GapPart), g); err != nil {
+		return nil, errors.Join(ErrForm, b.Err())
+	}
+	b.Put(GapPart, nil)
+
+	chosen, err := g.check(b.Sheets())
+	if err != nil {
+		return nil, err
+	}
+	names := slices.SortedFunc(maps.Keys(g.Columns), func(a, b string) int { return g.Columns[a] - g.Columns[b] })
+	p, err := locate(b.Sheets(), chosen, format.Options{HeaderRow: g.Header, Key: names}, 0)
+	if err != nil || p.Header != g.Header {
+		return nil, errors.Join(err, ErrForm)
+	}
+
+	u := &updater{Edits: newEdits(p), book: b, out: out, columns: columns, values: values, id: mark, old: map[string]oldRow{}}
+	maps.Copy(u.TextDates, g.TextDates)
+	marks := g.Marks
+	if len(format.KeyNames(columns)) == 0 {
+		marks, u.id = inOrder(len(marks))
+	}
+	for i, row := range g.Rows {
+		if _, twice := u.old[marks[i]]; twice {
+			u.Gone[row] = true
+		} else {
+			u.old[marks[i]] = oldRow{number: row}
+		}
+		u.Last = row
+	}
+	return u, u.followColumns(g, renamed)
+}
+
+// inOrder returns marks for rows without keys, and a function that gives one after the other.
+func inOrder(n int) (marks []string, next func([]byte) (string, error)) {
+	for i := range n {
+		marks = append(marks, strconv.Itoa(i))
+	}
+	given := -1
+	return marks, func([]byte) (string, error) {
+		given++
+		return strconv.Itoa(given), nil
+	}
+}
+
+// followColumns gives the form the columns that the table has now.
+func (u *updater) followColumns(g *Gap, renamed map[string]string) error {
+	places := map[string]int{}
+	for name, at := range g.Columns {
+		if now := renamed[name]; now != "" && now != name {
+			name, u.Renamed[at] = now, now
+		}
+		if format.Place(u.columns, name) >= 0 && (places[name] == 0 || u.Renamed[at] != "") {
+			places[name] = at
+		}
+	}
+	for name, at := range g.Columns {
+		u.Columns[at] = format.Column{Name: name}
+		if !slices.Contains(slices.Collect(maps.Values(places)), at) {
+			if err := u.drop(u.book.Sheets()[u.Sheet], at); err != nil {
+				return err
+			}
+		}
+	}
+	return u.placeColumns(func(name string) int {
+		if _, known := g.Columns[name]; places[name] == 0 && !known {
+			return u.Column(name) // one that was left out, since its formulas had no results
+		}
+		return places[name]
+	})
+}

@@ -1,0 +1,91 @@
+package workbook
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/formula"
+)
+
+// Patch is the bookkeeping of Book.Apply that does not depend on how cells are stored.
+type Patch struct {
+	*Edits
+	SheetName   string
+	Left, Right int // the table's columns, with those next to them that belong to its rows
+	Move        formula.Move
+	Touched     formula.Touched // nil if the workbook has no formulas
+	Wishes      []Wish
+	Notes       []string
+
+	emptied []int // deleted rows that stay as empty ones, numbered as before the move
+}
+
+// Wish is a value that the table has for a cell with a formula.
+type Wish struct {
+	Column, Row int
+	Enc         []byte
+}
+
+// NewPatch returns a patch of the sheet with a name. No row moves until PlanMove.
+func NewPatch(e *Edits, sheet string) Patch {
+	left, right := e.span()
+	return Patch{Edits: e, SheetName: sheet, Left: left, Right: right}
+}
+
+// PlanMove sets Move to the rows that the edits delete and add.
+func (p *Patch) PlanMove() {
+	p.Move = formula.Move{Sheet: p.SheetName, Header: p.Header, Last: p.Last, Gone: slices.Sorted(maps.Keys(p.Gone)), Added: len(p.Added)}
+}
+
+// Within says whether a column is one of the table's.
+func (p *Patch) Within(column int) bool { return column >= p.Left && column <= p.Right }
+
+// CheckLength refuses a move that would push the last used row off the sheet.
+func (p *Patch) CheckLength(lastUsed int) error {
+	if p.Move.Row(max(lastUsed, p.Last)+1) > MaxRows+1 {
+		return format.Because(format.ErrRefused, "table has more rows than a sheet holds")
+	}
+	return nil
+}
+
+// Keep leaves a deleted row on the sheet, for the caller to empty. A reason, if there is one, becomes a note.
+func (p *Patch) Keep(row int, why string) {
+	p.Move.Gone = slices.DeleteFunc(p.Move.Gone, func(n int) bool { return n == row })
+	p.emptied = append(p.emptied, row)
+	if why != "" {
+		p.Notes = append(p.Notes, fmt.Sprintf("row %d is emptied and stays, since %s", row, why))
+	}
+}
+
+// SetCells calls rename for each column whose name changes, and then set for each changed and each new row,
+// numbered as after the move. It marks as touched the rows that are new, emptied, or next to a deleted one.
+func (p *Patch) SetCells(rename func(column int), set func(row int, values Values)) {
+	m := &p.Move
+	for _, row := range m.Gone {
+		p.touchRow(m.Row(row) - 1)
+		p.touchRow(m.Row(row))
+	}
+	for _, row := range p.emptied {
+		p.touchRow(m.Row(row))
+	}
+
+	for _, column := range slices.Sorted(maps.Keys(p.Renamed)) {
+		rename(column)
+	}
+	for _, row := range slices.Sorted(maps.Keys(p.Cells)) {
+		set(m.Row(row), p.Cells[row])
+	}
+	for i, values := range p.Added {
+		row := m.NewLast() - len(p.Added) + 1 + i
+		set(row, values)
+		p.touchRow(row)
+	}
+}
+
+func (p *Patch) touchRow(row int) {
+	for column := p.Left; column <= p.Right && row > p.Header && row <= p.Move.NewLast(); column++ {
+		p.Touched.Add(p.SheetName, column, row)
+	}
+}

@@ -1,0 +1,273 @@
+package workbook
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/format/formula"
+	"aergo/internal/problem"
+)
+
+// Place is where a table stands on its sheet. Rows and columns are counted from 1.
+type Place struct {
+	Sheet  int      // among those of the workbook, from 0
+	Header int      // the row with the columns' names; 0 if there is none
+	Names  []string // what stands there, by column from 0
+	Own    *Table   // the spreadsheet's own table that it is, nil if it is none
+
+	// Cells of other columns than these stand beside Own, and rows from end on below it.
+	left, right, end int
+}
+
+// Column returns the column with a name, 0 if there is none.
+func (p *Place) Column(name string) int { return slices.Index(p.Names, name) + 1 }
+
+// locate finds the columns' names among the first rows of a sheet.
+func locate(all []Sheet, chosen int, opt format.Options, rows int) (*Place, error) {
+	probe, err := format.NewSheet(opt)
+	if err != nil {
+		return nil, err
+	}
+	p := &Place{Sheet: chosen, left: 1, right: MaxColumns, end: MaxRows + 1}
+	err = all[chosen].Each(func(n int, cells []Cell) (bool, error) {
+		if n < opt.HeaderRow || n > opt.HeaderRow && !probe.HasKey(plain(nil, cells)) {
+			return n <= max(rows, opt.HeaderRow), nil
+		}
+		p.Header = n
+		for _, c := range cells {
+			p.Names = append(p.Names, strings.TrimSpace(c.Text))
+		}
+		return false, nil
+	})
+	if err == nil && p.Header > 0 {
+		p.within(all[chosen].Tables, opt.Key)
+	}
+	return p, err
+}
+
+// within finds the spreadsheet's own table that has the key. Only its totals and another table end the rows,
+// and columns next to it count: not every program lets a table grow with what is typed at its edge.
+func (p *Place) within(tables []Table, key []string) {
+	for i, t := range tables {
+		names := p.Names[min(t.Area.Left.N-1, len(p.Names)):min(t.Area.Right.N, len(p.Names))]
+		hasKey := len(key) == 0 || slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, key[0]) })
+		if t.Area.Top.N == p.Header && hasKey && p.Own == nil {
+			p.Own = &tables[i]
+		}
+	}
+	if p.Own == nil {
+		return
+	}
+
+	own := p.Own.Area
+	p.left, p.right = p.widened(own.Left.N, own.Right.N)
+	p.left, p.right = p.left-1, p.right+1 // what stands there without a name is asked about
+	if p.Own.Totals {
+		p.end = own.Bottom.N
+	}
+	for _, t := range tables {
+		switch a := t.Area; {
+		case a.Top.N > own.Bottom.N && a.Left.N <= own.Right.N && a.Right.N >= own.Left.N:
+			p.end = min(p.end, a.Top.N)
+		case a.HasRow(p.Header) && a.Left.N > own.Right.N:
+			p.right = min(p.right, a.Left.N-1)
+		case a.HasRow(p.Header) && a.Right.N < own.Left.N:
+			p.left = max(p.left, a.Right.N+1)
+		}
+	}
+	p.Names = p.Names[:min(len(p.Names), p.right)]
+	clear(p.Names[:max(0, min(len(p.Names), p.left-1))])
+}
+
+// widened returns some columns with those next to them that have names.
+func (p *Place) widened(left, right int) (int, int) {
+	for left > 1 && left-1 <= len(p.Names) && p.Names[left-2] != "" {
+		left--
+	}
+	for right < len(p.Names) && p.Names[right] != "" {
+		right++
+	}
+	return left, right
+}
+
+// each gives the rows of a sheet without what stands beside and below the spreadsheet's own table. It returns
+// the first cell that it has left out, if that is not among the totals.
+func (p *Place) each(s Sheet, fn Row) (outside string, err error) {
+	err = s.Each(func(n int, cells []Cell) (bool, error) {
+		if p.Own == nil || n < p.Header {
+			return fn(n, cells)
+		}
+		for i := range cells {
+			if i+1 >= p.left && i+1 <= p.right && n < p.end {
+				continue
+			}
+			if outside == "" && !cells[i].isBlank() && n != p.end {
+				outside = formula.Cell(i+1, n).String()
+			}
+			cells[i] = Empty()
+		}
+		if n >= p.end {
+			return outside == "", nil
+		}
+		return fn(n, cells[:min(len(cells), p.right)])
+	})
+	return outside, err
+}
+
+// isSpare says whether a row is none of the table, but formulas that wait for one, or that sum up the others.
+func (p *Place) isSpare(cells []Cell, key []string) bool {
+	for i := range cells {
+		if !cells[i].IsFormula && cells[i].Text != "" {
+			return false
+		}
+	}
+	for i, name := range p.Names {
+		isKey := len(key) == 0 || strings.EqualFold(name, key[0])
+		if name != "" && isKey && at(cells, i+1).Text == "" && !at(cells, i+1).NoResult {
+			return true
+		}
+	}
+	return false
+}
+
+// ErrNoResult is wrapped when a table needs the result of a formula that no spreadsheet has calculated.
+var ErrNoResult = problem.Register("sheets.no-result", fmt.Errorf("%w: formula without a result", format.ErrForeign))
+
+// Read reads the table of a workbook. A column of formulas that lack results is left out, with a note. Where
+// such a formula stands in the key or among typed values, Read fails with ErrNoResult.
+func Read(all []Sheet, opt format.Options) (*format.Table, error) {
+	chosen, err := Choose(all, opt)
+	if err != nil {
+		return nil, err
+	}
+	p, err := locate(all, chosen, opt, TitleRows)
+	if err != nil {
+		return nil, err
+	}
+
+	r := reader{Place: p, sheet: all[chosen], opt: opt}
+	if opt.Sheet == "" && len(all) > 1 {
+		r.notes = []string{fmt.Sprintf("the table is on sheet %q", r.sheet.Name)}
+	}
+	t, err := r.read()
+	if !errors.Is(err, ErrNoResult) {
+		return t, err
+	}
+	if err := r.findUnknown(); err != nil {
+		return nil, err
+	}
+	return r.read()
+}
+
+// reader reads the table of a sheet.
+type reader struct {
+	*Place
+	sheet   Sheet
+	opt     format.Options
+	notes   []string
+	unknown []int // columns that are left out; nil until they have been looked for
+}
+
+// rows gives the rows up to the table's last one.
+func (r *reader) rows(fn Row) (outside string, err error) {
+	return r.each(r.sheet, func(n int, cells []Cell) (bool, error) {
+		switch {
+		case r.opt.LastRow > 0 && n > r.opt.LastRow:
+			return false, nil
+		case r.Header > 0 && n > r.Header && r.isSpare(cells, r.opt.Key):
+			return true, nil
+		}
+		return fn(n, cells)
+	})
+}
+
+func (r *reader) read() (*format.Table, error) {
+	opt, number := r.opt, 0
+	if opt.Heads != nil && r.Header > 0 { // it would not know the header without the cells that are left out
+		opt.Heads = func(byte, []string) bool { return number == r.Header }
+	}
+	table, err := format.NewSheet(opt)
+	if err != nil {
+		return nil, err
+	}
+	for _, note := range r.notes {
+		table.Note(note)
+	}
+
+	var row []format.SheetCell
+	outside, err := r.rows(func(n int, cells []Cell) (bool, error) {
+		if r.unknown == nil && r.Header > 0 && n > r.Header && slices.ContainsFunc(cells, func(c Cell) bool { return c.NoResult }) {
+			return false, ErrNoResult
+		}
+		for _, column := range r.unknown {
+			if column <= len(cells) && n >= r.Header {
+				cells[column-1] = Empty()
+			}
+		}
+		for len(cells) > 0 && cells[len(cells)-1].IsEmpty {
+			cells = cells[:len(cells)-1]
+		}
+		if row = plain(row[:0], cells); len(row) == 0 {
+			return true, nil
+		}
+		number = n
+		return table.Add(n, row)
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	if outside != "" {
+		table.Note(fmt.Sprintf("cells outside the workbook's table %s are left out, such as %s", r.Own.Name, outside))
+	}
+	if r.sheet.Notes != nil {
+		notes, err := r.sheet.Notes()
+		if err != nil {
+			return nil, err
+		}
+		for _, n := range notes {
+			table.Note(n)
+		}
+	}
+	return table.Table()
+}
+
+// findUnknown finds the columns with formulas that have no result.
+func (r *reader) findUnknown() error {
+	type column struct {
+		first int  // row without a result
+		typed bool // it has cells that are no formulas
+	}
+	var columns []column
+	_, err := r.rows(func(n int, cells []Cell) (bool, error) {
+		for i := 0; i < len(cells) && n > r.Header; i++ {
+			if i == len(columns) {
+				columns = append(columns, column{})
+			}
+			if cells[i].NoResult && columns[i].first == 0 {
+				columns[i].first = n
+			}
+			columns[i].typed = columns[i].typed || !cells[i].IsFormula && cells[i].Text != ""
+		}
+		return true, nil
+	})
+
+	r.unknown = []int{}
+	for i, c := range columns {
+		if c.first == 0 || i >= len(r.Names) || r.Names[i] == "" {
+			continue
+		}
+		name, cell := r.Names[i], formula.Cell(i+1, c.first)
+		if c.typed || slices.ContainsFunc(r.opt.Key, func(k string) bool { return strings.EqualFold(k, name) }) {
+			why := format.Because(ErrNoResult, "the formula in %s has no result", cell)
+			return &format.Error{Line: c.first, Column: i + 1, Name: name, Err: why}
+		}
+		r.unknown = append(r.unknown, i+1)
+		r.notes = append(r.notes, fmt.Sprintf("%s: the formula in %s has no result, so the column is left out "+
+			"until a spreadsheet has calculated and saved the workbook", name, cell))
+	}
+	return err
+}

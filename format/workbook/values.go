@@ -1,0 +1,93 @@
+package workbook
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/table/value"
+)
+
+// digits is how many digits of a number spreadsheets keep.
+const digits = 15
+
+// Number returns the plain form of a number as spreadsheets show it: they count with 15 digits, and write
+// more.
+func Number(raw string) (string, error) {
+	raw = strings.TrimSpace(raw)
+	n, err := strconv.ParseFloat(raw, 64)
+	if err != nil || math.IsNaN(n) || math.IsInf(n, 0) {
+		return "", fmt.Errorf("%q is not a number", raw)
+	}
+	if n == math.Trunc(n) && !strings.ContainsAny(raw, ".eE") {
+		return raw, nil
+	}
+	if len(raw) > digits {
+		if n, err = strconv.ParseFloat(strconv.FormatFloat(n, 'g', digits, 64), 64); err != nil {
+			return raw, nil //nolint:nilerr // it is as long as it is
+		}
+	}
+	if n == 0 {
+		return "0", nil
+	}
+	return strconv.FormatFloat(n, 'f', -1, 64), nil
+}
+
+// IsExact says whether spreadsheets keep all digits of a number in plain form.
+func IsExact(plain string) bool {
+	return len(strings.Trim(strings.Replace(plain, ".", "", 1), "-0")) <= digits
+}
+
+// AsNumber returns the plain form of a value that is written as a number, else an empty text. That is every
+// number but a whole one of more than 15 digits, which is a code that a spreadsheet would spoil, and one
+// beyond the range of spreadsheets.
+func AsNumber(enc []byte) string {
+	if kind := value.KindOf(enc); kind != value.KindInteger && kind != value.KindDecimal {
+		return ""
+	}
+	plain := string(value.AppendPlain(nil, enc))
+	if len(plain) <= digits {
+		return plain
+	}
+	n, err := strconv.ParseFloat(plain, 64)
+	if err != nil || n == 0 && strings.Trim(plain, "-0.") != "" || !strings.Contains(plain, ".") && !IsExact(plain) {
+		return ""
+	}
+	return plain
+}
+
+// IsNothing says whether a value leaves its cell empty.
+func IsNothing(enc []byte) bool {
+	kind := value.KindOf(enc)
+	return kind == value.KindInvalid || kind == value.KindAbsent || kind == value.KindNull
+}
+
+// Holds says whether a cell holds a value, as exactly as a spreadsheet can.
+func (c *Cell) Holds(enc []byte) bool {
+	plain := string(value.AppendPlain(nil, enc))
+	switch number := AsNumber(enc); {
+	case IsNothing(enc) || plain == "":
+		return c.Text == "" || c.IsError
+	case number != "":
+		want, err := Number(number)
+		has, other := Number(c.Text)
+		return err == nil && other == nil && !c.IsText && has == want
+	case c.IsMoment && c.Text != plain:
+		has, a, ok := value.ParseDate([]byte(c.Text))
+		want, b, isDate := value.ParseDate([]byte(plain))
+		return ok && isDate && has.Equal(want) && a.Join(b).IsDate()
+	}
+	return c.Text == plain
+}
+
+// AsDuration reads hours, minutes and seconds such as 36:00:00, as a cell that shows a duration is read.
+func AsDuration(text string) (time.Duration, bool) {
+	parts := strings.SplitN(text, ":", 4)
+	if len(parts) != 3 {
+		return 0, false
+	}
+	length, err := time.ParseDuration(parts[0] + "h" + parts[1] + "m" + parts[2] + "s")
+	return length, err == nil && length >= 0
+}

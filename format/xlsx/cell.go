@@ -1,0 +1,289 @@
+package xlsx
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"aergo/format"
+	"aergo/format/formula"
+	sheets "aergo/format/workbook"
+	"aergo/format/xmledit"
+)
+
+// cell is one in a sheet's XML.
+type cell struct {
+	column  int
+	open    []byte // its tag
+	f       *calc  // nil if no formula stands in it
+	body    []byte // what stands behind the formula, or in its place
+	inArray bool   // a formula in another cell calculates it
+}
+
+// calc is a formula.
+type calc struct {
+	open []byte // its tag
+	text string
+	kind string      // empty, or shared, array or dataTable
+	area formula.Ref // that it calculates, if it is an array
+}
+
+func (f *calc) isArray() bool { return f.kind == "array" || f.kind == "dataTable" }
+
+func (f *calc) spansRows() bool { return f.isArray() && f.area.Top.N < f.area.Bottom.N }
+
+func (c *cell) isFormula() bool { return c.f != nil || c.inArray }
+
+// isBlank says whether the cell has looks at most.
+func (c *cell) isBlank() bool { return !c.isFormula() && len(bytes.TrimSpace(c.body)) == 0 }
+
+func (c *cell) style() int {
+	n, _ := strconv.Atoi(string(xmledit.Raw(c.open, "s")))
+	return n
+}
+
+// rowNumber returns the number of a row, which follows another.
+func rowNumber(open []byte, above int) (int, error) {
+	n, err := strconv.Atoi(string(xmledit.Raw(open, "r")))
+	if err != nil {
+		n = above + 1
+	}
+	if n < 1 || n > sheets.MaxRows {
+		return 0, damaged(fmt.Errorf("it has a row %d", n))
+	}
+	return n, nil
+}
+
+// parseCells appends the cells of a row, which refer to its text, ascending by column.
+func parseCells(cells []cell, row []byte, number int) ([]cell, error) {
+	column, sorted := 0, true
+	for t, ok := xmledit.Next(row, 0); ok; t, ok = xmledit.Next(row, t.To) {
+		end, whole := xmledit.End(row, t)
+		if !whole {
+			return nil, damaged(xmledit.ErrSyntax)
+		}
+		if t.Is("c") {
+			c := cell{column: column + 1, open: row[t.From:t.To], body: row[t.To:max(t.To, end.From)]}
+			if n := columnOf(xmledit.Raw(c.open, "r")); n > 0 {
+				c.column = n
+			}
+			if c.column > sheets.MaxColumns {
+				return nil, &format.Error{Line: number, Err: format.Because(format.ErrLimit, "row has more than %d columns", sheets.MaxColumns)}
+			}
+			c.takeFormula(number)
+			cells, sorted, column = append(cells, c), sorted && c.column > column, c.column
+		}
+		t = end
+	}
+	if !sorted { // the last of a column counts
+		slices.Reverse(cells)
+		slices.SortStableFunc(cells, func(a, b cell) int { return a.column - b.column })
+		cells = slices.CompactFunc(cells, func(a, b cell) bool { return a.column == b.column })
+	}
+	return cells, nil
+}
+
+// columnOf returns the number of the column in a place such as C7, from 1; 0 if there is none.
+func columnOf(place []byte) int {
+	n := 0
+	for _, c := range place {
+		if c < 'A' || c > 'Z' || n > sheets.MaxColumns {
+			break
+		}
+		n = n*26 + int(c-'A') + 1
+	}
+	return n
+}
+
+// takeFormula takes the formula out of the cell's body.
+func (c *cell) takeFormula(row int) {
+	open, inner, rest, ok := element(c.body, "f")
+	if !ok {
+		return
+	}
+	c.f, c.body = &calc{open: open, text: xmledit.Unescape(inner), kind: xmledit.Get(open, "t")}, rest
+	if constant := formula.Constant(c.f.text); constant != "" && c.f.kind == "" {
+		kind, raw, p := "e", constant, xmledit.Prefix(c.open)
+		if constant[0] != '#' {
+			kind, raw = "b", boolText(constant)
+		}
+		c.f, c.open, c.body = nil, xmledit.Set(c.open, "t", kind), []byte("<"+p+"v>"+raw+"</"+p+"v>")
+		return
+	}
+	if c.f.area, ok = formula.Parse(xmledit.Get(open, "ref")); !ok || c.f.area.Top.N != row || c.f.area.Left.N == 0 {
+		c.f.area = formula.Cell(c.column, row)
+	}
+}
+
+// element returns the parts of the first element with a name in a text, and the text without it.
+func element(text []byte, name string) (open, inner, rest []byte, ok bool) {
+	t, ok := xmledit.Next(text, 0)
+	for ok {
+		end, whole := xmledit.End(text, t)
+		if !whole {
+			break
+		}
+		if t.Opens(name) {
+			if rest = text[end.To:]; t.From > 0 {
+				rest = slices.Concat(text[:t.From], rest)
+			}
+			return text[t.From:t.To], text[t.To:max(t.To, end.From)], rest, true
+		}
+		t, ok = xmledit.Next(text, end.To)
+	}
+	return nil, nil, text, false
+}
+
+// richText returns the text of pieces with looks of their own, without the hints at how they are spoken.
+func richText(inner []byte) string {
+	var pieces []string
+	for t, ok := xmledit.Next(inner, 0); ok; t, ok = xmledit.Next(inner, t.To) {
+		if !t.Opens("t") && !t.Opens("rPh") {
+			continue
+		}
+		end, whole := xmledit.End(inner, t)
+		if !whole {
+			break
+		}
+		if t.Is("t") && !t.Empty {
+			pieces = append(pieces, xmledit.Unescape(inner[t.To:end.From]))
+		}
+		t = end
+	}
+	return unescape(strings.Join(pieces, ""))
+}
+
+// unescape reads the characters that XML cannot hold, which stand in a workbook as _x000D_.
+func unescape(text string) string {
+	if !strings.Contains(text, "_x") {
+		return text
+	}
+	var out []byte
+	for text != "" {
+		r, ok := escapedAt(text)
+		if !ok {
+			out, text = append(out, text[0]), text[1:]
+			continue
+		}
+		text = text[escapeBytes:]
+		if low, ok := escapedAt(text); ok && utf16.DecodeRune(r, low) != utf8.RuneError {
+			r, text = utf16.DecodeRune(r, low), text[escapeBytes:]
+		}
+		out = utf8.AppendRune(out, r)
+	}
+	return string(out)
+}
+
+const escapeBytes = len("_x000D_")
+
+func escapedAt(text string) (rune, bool) {
+	if len(text) < escapeBytes || text[:2] != "_x" || text[escapeBytes-1] != '_' {
+		return 0, false
+	}
+	code, err := strconv.ParseUint(text[2:escapeBytes-1], 16, 16)
+	return rune(code), err == nil
+}
+
+// content is what a cell holds, as a sheet's XML says it.
+type content struct {
+	kind, raw string
+	there     bool
+	// remembered says that it is not the cell's value, but what the table has in place of a formula's result.
+	remembered bool
+}
+
+// Comments in a cell say what only this package reads, and what is gone when a spreadsheet saves the
+// workbook.
+const (
+	wasComment   = "<!--was "     // followed by the kind and the text of what is remembered
+	exactComment = "<!--exact-->" // behind a number whose digits all count
+)
+
+// content returns what a cell holds.
+func (b *book) content(c *cell) content {
+	kind := string(xmledit.Raw(c.open, "t"))
+	if kind == "inlineStr" && (c.f == nil || bytes.Contains(c.body, []byte("is>"))) {
+		return content{kind: kind, raw: richText(c.body), there: true}
+	}
+	if _, inner, _, ok := element(c.body, "v"); ok {
+		raw := xmledit.Unescape(inner)
+		none := b.zeroIsNone && raw == "0" && c.isFormula()
+		return content{kind: kind, raw: raw, there: !none && (raw != "" || kind == "str" || kind == "inlineStr")}
+	}
+	if _, was, ok := bytes.Cut(c.body, []byte(wasComment)); ok {
+		was, _, _ = bytes.Cut(was, []byte("-->"))
+		kind, raw, _ := bytes.Cut(was, []byte(" "))
+		return content{kind: string(kind), raw: xmledit.Unescape(raw), there: true, remembered: true}
+	}
+	return content{}
+}
+
+// read returns a cell as tables are read from it.
+func (b *book) read(c *cell) (out sheets.Cell, err error) {
+	v := b.content(c)
+	if out.IsFormula = c.isFormula(); c.f != nil {
+		out.Formula = c.f.text
+	}
+	switch {
+	case !v.there || v.raw == "" && v.kind != "str" && v.kind != "inlineStr":
+		out.IsEmpty, out.NoResult = true, out.IsFormula && !v.there
+	case v.kind == "s":
+		i, err := strconv.Atoi(strings.TrimSpace(v.raw))
+		if err != nil || i < 0 || i >= len(b.texts) {
+			return out, fmt.Errorf("text %q is missing", v.raw)
+		}
+		out.Text, out.IsText = b.texts[i], true
+	case v.kind == "inlineStr":
+		out.Text, out.IsText = v.raw, true
+	case v.kind == "str":
+		out.Text, out.IsText = unescape(v.raw), true
+	case v.kind == "b":
+		out.Text = strconv.FormatBool(isTrue(v.raw))
+	case v.kind == "e":
+		out.Text, out.IsError = v.raw, true
+	case v.kind == "d":
+		out.Text, out.IsText, out.IsMoment = strings.Replace(v.raw, "T", " ", 1), true, true
+	default:
+		out.Text, out.IsMoment, err = b.number(c, v.raw)
+		out.IsText = out.IsMoment
+	}
+	if !utf8.ValidString(out.Text) {
+		return out, errors.New("text is not in UTF-8")
+	}
+	return out, err
+}
+
+// number returns what a cell holds whose XML has a number.
+func (b *book) number(c *cell, raw string) (text string, isMoment bool, err error) {
+	plain, err := sheets.Number(raw)
+	if err != nil {
+		return "", false, err
+	}
+	if s := b.styleAt(c.style()); s.moment != noMoment {
+		if days, _ := strconv.ParseFloat(strings.TrimSpace(raw), 64); days >= 0 && days < b.endOfDays() {
+			return b.momentText(days, s), true, nil
+		}
+	}
+	if bytes.HasSuffix(c.body, []byte(exactComment)) {
+		plain = raw
+	}
+	return plain, false, nil
+}
+
+// zeros returns what a sheet shows of a number that has zeros in front there, as postcodes have; else it is
+// empty.
+func (b *book) zeros(c *cell, read sheets.Cell) string {
+	if read.IsText || read.IsEmpty {
+		return ""
+	}
+	missing := b.styleAt(c.style()).digits - len(read.Text)
+	if missing <= 0 || strings.Trim(read.Text, "0123456789") != "" {
+		return ""
+	}
+	return strings.Repeat("0", missing) + read.Text
+}

@@ -1,0 +1,145 @@
+package xlsx
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode/utf16"
+
+	"aergo/format"
+	"aergo/format/formula"
+	sheets "aergo/format/workbook"
+	"aergo/format/xmledit"
+	"aergo/table/value"
+)
+
+const maxCellUnits = 32767 // of UTF-16
+
+// Check implements workbook.Book.
+func (*book) Check(tuple []byte, column string, enc []byte) error {
+	if len(enc) > maxCellUnits && len(utf16.Encode([]rune(string(value.AppendPlain(nil, enc))))) > maxCellUnits {
+		return format.Refuse(tuple, column, "text is longer than the %d characters of a cell", maxCellUnits)
+	}
+	return nil
+}
+
+// contentOf returns how a cell of a style holds a value, and the style that it has then. A number is written
+// as a number, and a text as a text, which is never a formula. With dates, a text in ISO 8601 is a date; else
+// only if the cell shows dates and is read as that very text.
+func (b *book) contentOf(enc []byte, style int, dates bool) (content, int) {
+	shows := b.styleAt(style)
+	if number := sheets.AsNumber(enc); number != "" {
+		if shows.moment != noMoment {
+			style = b.styleWith(style, "")
+		}
+		return content{kind: "n", raw: number, there: true}, style
+	}
+	plain := string(value.AppendPlain(nil, enc))
+	switch {
+	case sheets.IsNothing(enc):
+		return content{kind: "n"}, style
+	case value.KindOf(enc) == value.KindBool:
+		return content{kind: "b", raw: boolText(plain), there: true}, style
+	case !dates && shows.moment == noMoment:
+		return content{kind: "inlineStr", raw: plain, there: true}, style
+	}
+
+	m, isMoment := sheets.AsMoment(enc)
+	days, ok := b.daysOf(m)
+	ok = ok && isMoment
+	if length, isLength := sheets.AsDuration(plain); isLength && !ok {
+		days, ok, dates = length.Hours()/24, true, false
+	}
+	switch {
+	case !ok || !dates && b.momentText(days, shows) != plain:
+		return content{kind: "inlineStr", raw: plain, there: true}, style
+	case !dates:
+	case shows.moment == noMoment, shows.moment == duration && m.Type != value.TypeTime, m.At.Nanosecond() != 0 && !shows.fraction:
+		style = b.styleWith(style, formatOf(m))
+	}
+	return content{kind: "n", raw: strconv.FormatFloat(days, 'f', -1, 64), there: true}, style
+}
+
+// boolText returns true or false as a cell holds it.
+func boolText(plain string) string {
+	if plain == "true" {
+		return "1"
+	}
+	return "0"
+}
+
+// newCell returns a cell that has looks only. prefix is that of the sheet's tags.
+func newCell(prefix string, column, style int) cell {
+	if style == 0 {
+		return cell{column: column, open: []byte("<" + prefix + `c r=""/>`)}
+	}
+	return cell{column: column, open: []byte("<" + prefix + `c r="" s="` + strconv.Itoa(style) + `"/>`)}
+}
+
+// put gives a cell without a formula a value. See contentOf.
+func (b *book) put(c *cell, enc []byte, dates bool) {
+	v, style := b.contentOf(enc, c.style(), dates)
+	p := xmledit.Prefix(c.open)
+	switch *c = newCell(p, c.column, style); {
+	case !v.there:
+	case v.kind == "inlineStr":
+		c.open = xmledit.Set(c.open, "t", v.kind)
+		c.body = append(appendText([]byte("<"+p+"is><"+p+`t xml:space="preserve">`), v.raw), "</"+p+"t></"+p+"is>"...)
+	default:
+		c.body = []byte("<" + p + "v>" + v.raw + "</" + p + "v>")
+		if v.kind != "n" {
+			c.open = xmledit.Set(c.open, "t", v.kind)
+		} else if !sheets.IsExact(v.raw) && sheets.AsNumber(enc) != "" {
+			c.body = append(c.body, exactComment...)
+		}
+	}
+}
+
+// remember takes the result out of a formula's cell, and has it read as something else until a spreadsheet
+// calculates it. Some spreadsheets show a result for good, and calculate only what has none.
+func (c *cell) remember(v content) {
+	c.open, c.body = xmledit.Without(c.open, "t", "vm"), nil
+	if !v.there {
+		return
+	}
+	raw := xmledit.Escape(nil, v.raw)
+	switch v.kind {
+	case "":
+		v.kind = "n"
+	case "inlineStr":
+		v.kind, raw = "str", appendText(nil, v.raw)
+	}
+	raw = bytes.ReplaceAll(raw, []byte("-"), []byte("&#45;")) // two of them would end the comment
+	c.body = fmt.Appendf(nil, "%s%s %s-->", wasComment, v.kind, raw)
+}
+
+// appendTo appends the cell's XML.
+func (c *cell) appendTo(out []byte, row int) []byte {
+	var f []byte
+	if c.f != nil {
+		f = xmledit.AppendElement(nil, c.f.open, xmledit.Escape(nil, c.f.text))
+	}
+	place := formula.ColumnName(c.column) + strconv.Itoa(row)
+	return xmledit.AppendElement(out, xmledit.Set(c.open, "r", place), f, c.body)
+}
+
+// appendText appends a text in XML, and the characters that XML does not have as spreadsheets write them.
+func appendText(out []byte, text string) []byte { return xmledit.Escape(out, escape(text)) }
+
+// escape is the reverse of unescape.
+func escape(text string) string {
+	isForeign := func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' && r != '\r' || r == 0xfffe || r == 0xffff }
+	if !strings.Contains(text, "_x") && !strings.ContainsFunc(text, isForeign) {
+		return text
+	}
+	var out strings.Builder
+	for i, r := range text {
+		if _, looksEscaped := escapedAt(text[i:]); looksEscaped || isForeign(r) {
+			fmt.Fprintf(&out, "_x%04X_", r)
+		} else {
+			out.WriteRune(r)
+		}
+	}
+	return out.String()
+}

@@ -1,0 +1,269 @@
+package xlsx
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format/formula"
+	"aergo/format/xmledit"
+)
+
+// site is where a formula stands.
+type site struct {
+	sheet       string
+	column, row int    // of a cell
+	copiedTo    int    // row, if it is that of a column of the table
+	what        string // it is, if it is no cell
+}
+
+func (s site) String() string {
+	if s.what != "" {
+		return s.what
+	}
+	return fmt.Sprintf("the formula in %s of sheet %q", formula.Cell(s.column, s.row), s.sheet)
+}
+
+// eachFormula replaces the formulas of cells that stay, of names, of charts, and of the rules on other
+// sheets.
+func (p *patch) eachFormula(fn func(text string, at site) string) {
+	for _, g := range p.grids {
+		for r, c := range g.calculated() {
+			at := site{sheet: g.name, column: c.column, row: r.number}
+			// An array of several rows belongs to none of them.
+			inRow := g == p.own && p.Move.Holds(r.number) && p.Move.Moves(c.column) && c.f != nil && !c.f.spansRows()
+			if c.f == nil || inRow && p.Move.IsGone(r.number) {
+				continue
+			}
+			if inRow && p.isPatterned(c, r.number) {
+				at.copiedTo = r.number
+			}
+			if text := fn(c.f.text, at); text != c.f.text {
+				c.f.text, g.changed = text, true
+			}
+		}
+		if g != p.own {
+			for e := range g.root.All(ruleTexts()...) {
+				e.SetText(fn(e.Text(), site{sheet: g.name, what: fmt.Sprintf("a rule on sheet %q", g.name)}))
+			}
+		}
+		for _, table := range p.book.ownTables(g.sheet) {
+			for e := range table.All("totalsRowFormula") {
+				e.SetText(fn(e.Text(), site{sheet: g.name, what: "the totals of " + describe(table).Name}))
+			}
+		}
+	}
+	for e := range p.book.Tree(bookPart).All("definedName") {
+		e.SetText(fn(e.Text(), site{what: "the name " + e.Get("name")}))
+	}
+	for _, name := range p.book.Names("xl/charts/chart") {
+		for e := range p.book.Tree(name).All("f") {
+			e.SetText(fn(e.Text(), site{what: "a chart"}))
+		}
+	}
+}
+
+// ruleTexts are the elements that hold the formulas of conditional formats, validations and sparklines.
+func ruleTexts() []string { return []string{"formula", "formula1", "formula2", "f"} }
+
+// follow changes whatever in the workbook names rows that move, but for the rows themselves.
+func (p *patch) follow() {
+	m := &p.Move
+	p.eachFormula(func(text string, at site) string {
+		return formula.Rewrite(text, func(r formula.Ref) string { return m.Ref(r, at.sheet, at.copiedTo).String() })
+	})
+	for _, g := range p.grids {
+		for link := range g.root.All("hyperlink") {
+			if place := link.Get("location"); place != "" {
+				link.Set("location", formula.Rewrite(place, func(r formula.Ref) string { return p.nearest(r, g.name).String() }))
+			}
+		}
+	}
+	p.followSheet()
+	p.followNotes()
+	p.followPivots()
+	for _, anchor := range p.anchors() {
+		top := anchorRow(anchor, "from")
+		if !m.Moves(number(anchor.Find("from").Find("col")) + 1) {
+			continue
+		}
+		for _, corner := range []string{"from", "to"} { // it keeps its size
+			if e := anchor.Find(corner).Find("row"); e != nil {
+				e.SetText(strconv.Itoa(number(e) + p.shift(top)))
+			}
+		}
+	}
+}
+
+// shift returns by how many rows a drawing moves whose top is in a row.
+func (p *patch) shift(row int) int {
+	if p.Move.IsGone(row) { // it stays beside the table, or where that was
+		return min(p.Move.Row(row), max(p.Move.NewLast(), p.Header+1)) - row
+	}
+	return p.Move.Row(row) - row
+}
+
+// nearest returns a reference after the move, which leads to the next row if its own is gone.
+func (p *patch) nearest(r formula.Ref, on string) formula.Ref {
+	if r = p.Move.Ref(r, on, 0); r.IsEmpty() {
+		r.Bottom.N = r.Top.N
+	}
+	return r
+}
+
+// areas returns references with spaces between them after the move, without those that are gone, and the
+// topmost of their rows before and after it.
+func (p *patch) areas(refs string, grows bool) (moved string, from, to int) {
+	var all []string
+	for text := range strings.FieldsSeq(refs) {
+		r, ok := formula.Parse(text)
+		if !ok {
+			all = append(all, text)
+			continue
+		}
+		if from == 0 || r.Top.N < from {
+			from = r.Top.N
+		}
+		if r = p.Move.Area(r, grows); !r.IsEmpty() {
+			if all = append(all, r.String()); to == 0 || r.Top.N < to {
+				to = r.Top.N
+			}
+		}
+	}
+	return strings.Join(all, " "), from, to
+}
+
+// followSheet moves what stands around the rows of the table's sheet, and takes out what has lost its cells.
+func (p *patch) followSheet() {
+	p.own.root.Remove(func(e *xmledit.Node, emptied bool) bool {
+		switch e.Name {
+		case "conditionalFormatting", "dataValidation", "sparkline", "ignoredError", "protectedRange":
+			return !p.followRule(e)
+		case "mergeCell", "hyperlink":
+			moved, _, _ := p.areas(e.Get("ref"), false)
+			e.Set("ref", moved)
+			r, _ := formula.Parse(moved)
+			return moved == "" || e.Name == "mergeCell" && r.Top == r.Bottom && r.Left == r.Right
+		case "autoFilter", "sortState", "sortCondition", "dimension":
+			p.fit(e)
+		case "rowBreaks":
+			for brk := range e.All("brk") {
+				if p.Move.Left == 0 {
+					brk.Set("id", strconv.Itoa(p.Move.Row(brk.Int("id")+1)-1))
+				}
+			}
+		case "sparklineGroup":
+			return e.Find("sparkline") == nil
+		}
+		return emptied && e.Name != "worksheet"
+	})
+}
+
+// followRule moves a conditional format, a validation or their like, and says whether any of its cells is
+// left. Its formulas are those of its first cell.
+func (p *patch) followRule(e *xmledit.Node) bool {
+	list := e.Find("sqref")
+	moved, from, to := p.areas(e.Get("sqref")+list.Text(), e.Name != "sparkline")
+	if list != nil {
+		list.SetText(moved)
+	} else {
+		e.Set("sqref", moved)
+	}
+	for f := range e.All(ruleTexts()...) {
+		f.SetText(formula.Rewrite(f.Text(), func(r formula.Ref) string {
+			if e.Name == "sparkline" { // which reads its own cells, and is no copy
+				return p.nearest(r, p.own.name).String()
+			}
+			if r = p.Move.Carry(r, p.own.name, from, to); r.IsEmpty() && r.Top.N > 0 {
+				r.Bottom.N = r.Top.N
+			}
+			return r.String()
+		}))
+	}
+	return moved != ""
+}
+
+// fit moves the area of a filter or its like. One that begins with the columns' names has all rows
+// afterwards.
+func (p *patch) fit(e *xmledit.Node) {
+	r, ok := formula.Parse(e.Get("ref"))
+	if !ok || r.Top.N == 0 {
+		return
+	}
+	isTable := r.Top.N == p.Header && r.Left.N <= p.Right && r.Right.N >= p.Left
+	if r = p.Move.Area(r, true); isTable || e.Name == "dimension" {
+		r.Bottom.N = max(r.Bottom.N, p.Move.NewLast())
+	}
+	r.Bottom.N = max(r.Bottom.N, r.Top.N)
+	e.Set("ref", r.String())
+}
+
+// followNotes moves the notes on cells, and takes out those of rows that go.
+func (p *patch) followNotes() {
+	b, m := p.book, &p.Move
+	for _, list := range slices.Concat(b.linked(p.own.file, "comments"), b.linked(p.own.file, "threadedComment")) {
+		list.Remove(func(e *xmledit.Node, _ bool) bool {
+			if e.Name != "comment" && e.Name != "threadedComment" {
+				return false
+			}
+			moved, _, _ := p.areas(e.Get("ref"), false)
+			e.Set("ref", moved)
+			return moved == ""
+		})
+	}
+	for _, drawing := range b.linked(p.own.file, "vmlDrawing") {
+		drawing.Remove(func(e *xmledit.Node, _ bool) bool {
+			row := e.Find("Row")
+			if e.Name != "shape" || row == nil || !m.Moves(number(e.Find("Column"))+1) {
+				return false
+			}
+			old := number(row) + 1
+			row.SetText(strconv.Itoa(m.Row(old) - 1))
+			// The box has eight numbers, of which the third and the seventh are rows.
+			if box := strings.Split(e.Find("Anchor").Text(), ","); len(box) == 8 && m.Row(old) != old {
+				for _, i := range []int{2, 6} {
+					n, _ := strconv.Atoi(strings.TrimSpace(box[i]))
+					box[i] = " " + strconv.Itoa(max(n+m.Row(old)-old, 0))
+				}
+				e.Find("Anchor").SetText(strings.Join(box, ","))
+			}
+			return m.IsGone(old)
+		})
+	}
+}
+
+// followPivots moves the pivot tables of the sheet, and the ranges that pivot tables read.
+func (p *patch) followPivots() {
+	for _, pivot := range p.book.linked(p.own.file, "pivotTable") {
+		if e := pivot.Find("location"); e != nil {
+			if r, ok := formula.Parse(e.Get("ref")); ok {
+				e.Set("ref", p.nearest(r, p.own.name).String())
+			}
+		}
+	}
+	for _, name := range p.book.Names("xl/pivotCache/pivotCacheDefinition") {
+		if e := p.book.Tree(name).Find("worksheetSource"); strings.EqualFold(e.Get("sheet"), p.own.name) && e.Get("id") == "" {
+			p.fit(e)
+		}
+	}
+}
+
+// anchors returns what holds the pictures and charts of the table's sheet to its cells.
+func (p *patch) anchors() (all []*xmledit.Node) {
+	for _, drawing := range p.book.linked(p.own.file, "drawing") {
+		all = slices.AppendSeq(all, drawing.All("oneCellAnchor", "twoCellAnchor"))
+	}
+	return all
+}
+
+// anchorRow returns the row of a corner, from or to, counted from 1.
+func anchorRow(anchor *xmledit.Node, corner string) int {
+	return number(anchor.Find(corner).Find("row")) + 1
+}
+
+// number returns the one that an element holds, else 0.
+func number(e *xmledit.Node) int {
+	n, _ := strconv.Atoi(strings.TrimSpace(e.Text()))
+	return n
+}

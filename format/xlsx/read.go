@@ -1,0 +1,113 @@
+package xlsx
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/format/formula"
+	sheets "aergo/format/workbook"
+)
+
+// Kind is the workbook.Kind of Excel workbooks.
+type Kind struct{}
+
+// Name implements workbook.Kind.
+func (Kind) Name() string { return "xlsx" }
+
+// Suffixes implements workbook.Kind.
+func (Kind) Suffixes() []string { return []string{".xlsx", ".xlsm"} }
+
+// Begins implements workbook.Kind. Other files are ZIP archives as well, but hold no tables.
+func (Kind) Begins(head []byte) bool { return len(head) > 4 && string(head[:4]) == "PK\x03\x04" }
+
+// Open implements workbook.Kind.
+func (Kind) Open(in *io.SectionReader) (sheets.Book, error) { return openBook(in) }
+
+// notesOnZeros names the columns of a sheet that has been read whose numbers have zeros in front on the sheet
+// alone.
+func (b *book) notesOnZeros(s sheet) (notes []string, err error) {
+	if len(b.padded) == 0 {
+		return nil, nil
+	}
+	clear(b.padded) // which has those of other sheets as well
+	names := map[int]string{}
+	err = b.rows(s, func(_ int, cells []sheets.Cell) (bool, error) {
+		for i, c := range cells {
+			if b.padded[i] == "" && c.IsText {
+				names[i] = c.Text // the last text above the numbers
+			}
+		}
+		return true, nil
+	})
+	for _, i := range slices.Sorted(maps.Keys(b.padded)) {
+		shown := b.padded[i]
+		read := strings.TrimLeft(shown[:len(shown)-1], "0") + shown[len(shown)-1:]
+		notes = append(notes, fmt.Sprintf("%s: %s is read as %s, the number in the cell; "+
+			"format the column as text, and write it again, to keep the zeros", names[i], shown, read))
+	}
+	return notes, err
+}
+
+// rows calls fn for the rows of a sheet that have cells, until it wants no more.
+func (b *book) rows(s sheet, fn sheets.Row) error {
+	var (
+		number int
+		parsed []cell
+		cells  []sheets.Cell
+		arrays arrays
+	)
+	return b.Elements(s.file, "row", func(open, inner []byte) (more bool, err error) {
+		if number, err = rowNumber(open, number); err != nil {
+			return false, err
+		}
+		if parsed, err = parseCells(parsed[:0], inner, number); err != nil {
+			return false, err
+		}
+		arrays.mark(parsed, number)
+
+		cells = cells[:0]
+		for i := range parsed {
+			c := &parsed[i]
+			read, err := b.read(c)
+			if err != nil {
+				return false, &format.Error{Line: number, Column: c.column, Err: format.Because(format.ErrSyntax, "%v", err)}
+			}
+			if read.IsEmpty && !read.IsFormula {
+				continue
+			}
+			for len(cells) < c.column-1 {
+				cells = append(cells, sheets.Empty())
+			}
+			cells = append(cells, read)
+			if shown := b.zeros(c, read); shown != "" && b.padded[c.column-1] == "" {
+				b.padded[c.column-1] = shown
+			}
+		}
+		if len(cells) == 0 {
+			return true, nil
+		}
+		return fn(number, cells)
+	})
+}
+
+// arrays are the areas that one formula calculates as a whole, which stands in their first cell alone.
+type arrays []formula.Ref
+
+// mark marks the cells of a row that lie in one. It is given the rows from the top.
+func (a *arrays) mark(cells []cell, row int) {
+	*a = slices.DeleteFunc(*a, func(r formula.Ref) bool { return r.Bottom.N < row })
+	for i := range cells {
+		c := &cells[i]
+		if c.f != nil && c.f.isArray() {
+			*a = append(*a, c.f.area)
+			continue
+		}
+		for _, r := range *a {
+			c.inArray = c.inArray || r.HasColumn(c.column) && r.HasRow(row)
+		}
+	}
+}

@@ -1,0 +1,251 @@
+package xlsx
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	sheets "aergo/format/workbook"
+	"aergo/format/xmledit"
+	"aergo/table/value"
+)
+
+// moment is what the numbers of a style say of time.
+type moment uint8
+
+const (
+	noMoment moment = iota
+	date
+	dateAndTime
+	duration
+)
+
+// style is what a style of cells says of their numbers.
+type style struct {
+	moment   moment
+	fraction bool // it shows parts of seconds
+	digits   int  // how many its numbers have at least
+}
+
+func (b *book) styleAt(n int) style {
+	if n < 0 || n >= len(b.styles) {
+		return style{}
+	}
+	return b.styles[n]
+}
+
+// readStyles finds the styles whose numbers are dates.
+func (b *book) readStyles() {
+	formats := map[int]style{}
+	for _, known := range [][2]int{{14, 22}, {27, 36}, {45, 45}, {50, 58}} {
+		for id := known[0]; id <= known[1]; id++ {
+			formats[id] = style{moment: date}
+		}
+	}
+	formats[22], formats[46], formats[47] = style{moment: dateAndTime}, style{moment: duration}, style{moment: date, fraction: true}
+
+	all := b.Tree(stylesPart)
+	for f := range all.Find("numFmts").All("numFmt") {
+		formats[f.Int("numFmtId")] = styleOf(f.Get("formatCode"))
+	}
+	for _, xf := range all.Find("cellXfs").Elements() {
+		b.styles = append(b.styles, formats[xf.Int("numFmtId")])
+	}
+}
+
+// styleOf reads a number format.
+func styleOf(code string) style {
+	s := style{moment: momentOf(code)}
+	s.fraction = s.moment != noMoment && strings.Contains(strings.ToLower(code), "s.0")
+	if strings.HasPrefix(code, "[$-") { // of a language
+		code = code[strings.IndexByte(code, ']')+1:]
+	}
+	if strings.Trim(code, "0") == "" {
+		s.digits = len(code)
+	}
+	return s
+}
+
+// momentOf reads a number format, such as yyyy-mm-dd or [h]:mm.
+func momentOf(code string) moment {
+	code, _, _ = strings.Cut(strings.ToLower(code), ";")
+	for i := 0; i < len(code); i++ {
+		switch c := code[i]; c {
+		case '"':
+			end := strings.IndexByte(code[i+1:], '"')
+			if end < 0 {
+				return noMoment
+			}
+			i += end + 1
+		case '\\', '_', '*':
+			i++
+		case '[':
+			end := strings.IndexByte(code[i:], ']')
+			if end < 0 {
+				return noMoment
+			}
+			if strings.Trim(code[i+1:i+end], "hms") == "" {
+				return duration
+			}
+			i += end
+		case 'y', 'd', 'm', 'h', 's':
+			if strings.ContainsAny(code, "hs") {
+				return dateAndTime
+			}
+			return date
+		}
+	}
+	return noMoment
+}
+
+// formatOf returns the number format for a moment in a cell that has none.
+func formatOf(m sheets.Moment) string {
+	clock := "hh:mm:ss"
+	if m.At.Nanosecond() != 0 {
+		clock += ".000"
+	}
+	switch m.Type {
+	case value.TypeDate:
+		return `yyyy\-mm\-dd`
+	case value.TypeTime:
+		return clock
+	}
+	return `yyyy\-mm\-dd\ ` + clock
+}
+
+// styleWish is a style with another number format; an empty one is General.
+type styleWish struct {
+	like int
+	code string
+}
+
+// firstOwnFormat is the lowest number that a workbook may give a number format.
+const firstOwnFormat = 164
+
+// styleWith returns a style that looks like another, and has a number format. It adds one where there is
+// none.
+func (b *book) styleWith(like int, code string) int {
+	if n, ok := b.made[styleWish{like, code}]; ok {
+		return n
+	}
+	if b.Tree(stylesPart) == nil {
+		b.Put(stylesPart, []byte(plainStyles))
+		b.enter(stylesPart, "styles")
+	}
+	sheet := b.Tree(stylesPart).Find("styleSheet")
+	xfs := sheet.Find("cellXfs")
+	all := xfs.Elements()
+	if len(all) == 0 {
+		b.Fail(damaged(fmt.Errorf("%s has no styles of cells", stylesPart)))
+		return 0
+	}
+
+	xf := *all[0]
+	if like >= 0 && like < len(all) {
+		xf = *all[like]
+	}
+	xf.Set("numFmtId", strconv.Itoa(formatID(sheet, code)))
+	xf.Set("applyNumberFormat", "1")
+	n := slices.IndexFunc(all, func(other *xmledit.Node) bool { return slices.Equal(other.Append(nil), xf.Append(nil)) })
+	if n < 0 {
+		xfs.Add(&xf)
+		n, b.styles = len(all), nil
+		b.readStyles()
+	}
+	if b.made == nil {
+		b.made = map[styleWish]int{}
+	}
+	b.made[styleWish{like, code}] = n
+	return n
+}
+
+// formatID returns the number of a number format, which it adds to the styles if they lack it.
+func formatID(sheet *xmledit.Node, code string) int {
+	if code == "" {
+		return 0
+	}
+	id := firstOwnFormat
+	for f := range sheet.All("numFmt") { // those of conditional formats as well
+		id = max(id, f.Int("numFmtId")+1)
+	}
+	formats := sheet.Find("numFmts")
+	for f := range formats.All("numFmt") {
+		if f.Get("formatCode") == code {
+			return f.Int("numFmtId")
+		}
+	}
+	if formats == nil {
+		formats = sheet.New("numFmts", "count", "0")
+		sheet.Children = slices.Insert(sheet.Children, 0, formats)
+	}
+	formats.Add(formats.New("numFmt", "numFmtId", strconv.Itoa(id), "formatCode", code))
+	return id
+}
+
+// plainStyles is the least that Excel takes for the styles of a workbook.
+const plainStyles = xmlHead + `<styleSheet xmlns="` + mainSpace + `">` +
+	`<fonts count="1"><font><sz val="11"/><name val="Calibri"/></font></fonts>` +
+	`<fills count="2"><fill><patternFill patternType="none"/></fill><fill><patternFill patternType="gray125"/></fill></fills>` +
+	`<borders count="1"><border><left/><right/><top/><bottom/><diagonal/></border></borders>` +
+	`<cellStyleXfs count="1"><xf numFmtId="0" fontId="0" fillId="0" borderId="0"/></cellStyleXfs>` +
+	`<cellXfs count="1"><xf numFmtId="0" fontId="0" fillId="0" borderId="0" xfId="0"/></cellXfs>` +
+	`<cellStyles count="1"><cellStyle name="Normal" xfId="0" builtinId="0"/></cellStyles></styleSheet>`
+
+// Days of the calendar of 1900, which begins on 30 December 1899.
+const (
+	daysTo1904   = 1462
+	daysTo1970   = 25569
+	daysTo10000  = 2958466
+	lastWrongDay = 60 // 29 February 1900, which never was
+	milliPerDay  = 86_400_000
+)
+
+// endOfDays is the first day that the workbook's calendar does not have.
+func (b *book) endOfDays() float64 {
+	if b.is1904 {
+		return daysTo10000 - daysTo1904
+	}
+	return daysTo10000
+}
+
+// momentText returns days since the beginning of the workbook's calendar as ISO text, with a space before the
+// time.
+func (b *book) momentText(days float64, s style) string {
+	milli := int64(math.Round(days * milliPerDay))
+	if !s.fraction {
+		milli = int64(math.Round(days*milliPerDay/1000)) * 1000
+	}
+	if s.moment == duration || days < 1 {
+		return fmt.Sprintf("%02d", milli/3_600_000) + time.UnixMilli(milli).UTC().Format(":04:05.999")
+	}
+
+	if b.is1904 {
+		milli += daysTo1904 * milliPerDay
+	} else if days < lastWrongDay {
+		milli += milliPerDay
+	}
+	at := time.UnixMilli(milli - daysTo1970*milliPerDay).UTC()
+	if s.moment == date && milli%milliPerDay == 0 {
+		return at.Format(time.DateOnly)
+	}
+	return at.Format(time.DateTime + ".999")
+}
+
+// daysOf returns what a cell holds that shows a moment, and false if the workbook's calendar does not have
+// it.
+func (b *book) daysOf(m sheets.Moment) (float64, bool) {
+	milli := m.At.UnixMilli()
+	if m.Type == value.TypeTime {
+		return float64(milli) / milliPerDay, true
+	}
+	milli += daysTo1970 * milliPerDay
+	if b.is1904 {
+		milli -= daysTo1904 * milliPerDay
+		return float64(milli) / milliPerDay, milli >= milliPerDay
+	}
+	// Excel and LibreOffice count the days before March 1900 in different ways.
+	return float64(milli) / milliPerDay, milli >= (lastWrongDay+1)*milliPerDay
+}

@@ -1,0 +1,121 @@
+package xlsx
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format/formula"
+	"aergo/format/xmledit"
+	"aergo/table/value"
+)
+
+// ownTable returns the element that describes the spreadsheet's own table in which the rows stand, nil if
+// there is none.
+func (p *patch) ownTable() *xmledit.Node {
+	for _, t := range p.book.ownTables(p.own.sheet) {
+		if p.Own != nil && describe(t).Name == p.Own.Name {
+			return t
+		}
+	}
+	return nil
+}
+
+// fitTables has the spreadsheet's own tables end where their rows do, and call their columns as the cells
+// above them do: else Excel takes the workbook for damaged.
+func (p *patch) fitTables() {
+	own := p.ownTable()
+	for _, table := range p.book.ownTables(p.own.sheet) {
+		if !p.Move.IsNone() {
+			p.moveTable(table, table == own)
+		}
+	}
+	if own == nil {
+		return
+	}
+
+	names := map[string]string{}
+	for _, column := range slices.Sorted(maps.Keys(p.Renamed)) {
+		p.nameColumn(own, column, names)
+	}
+	if len(names) > 0 {
+		p.renameInFormulas(names)
+	}
+}
+
+func (p *patch) moveTable(table *xmledit.Node, isOwn bool) {
+	t := describe(table)
+	area := p.Move.Area(t.Area, true)
+	if isOwn && !t.Totals {
+		area.Bottom.N = max(area.Bottom.N, p.Move.NewLast())
+	}
+	if area.Bottom.N > area.Top.N {
+		table.Set("ref", area.String())
+	}
+	if isOwn && p.Move.Added > 0 {
+		table.Raw = xmledit.Without(table.Raw, "insertRow") // which says that it is empty
+	}
+	for e := range table.All("autoFilter", "sortState", "sortCondition") {
+		p.fit(e)
+	}
+	for e := range table.All("calculatedColumnFormula") {
+		e.SetText(formula.Rewrite(e.Text(), func(r formula.Ref) string {
+			return p.Move.Carry(r, p.own.name, t.Area.Top.N, area.Top.N).String()
+		}))
+	}
+}
+
+// nameColumn gives a column of the table its new name, and records that in names under the old one. A column
+// just to the right of the table joins it.
+func (p *patch) nameColumn(table *xmledit.Node, column int, names map[string]string) {
+	area, list := describe(table).Area, table.Find("tableColumns")
+	columns, name := list.Elements(), p.Renamed[column]
+	switch i := column - area.Left.N; {
+	case i >= 0 && i < len(columns):
+		if name == "" { // it needs a name of its own, and one of spaces is read as none
+			name = strings.Repeat(" ", i+1)
+			p.book.put(p.own.cell(p.own.row(p.Header), column, 0), value.AppendText(nil, name), false)
+		}
+		names[unescape(columns[i].Get("name"))] = name
+		columns[i].Set("name", columnName(name))
+	case i == len(columns) && list != nil && name != "":
+		id := 0
+		for _, c := range columns {
+			id = max(id, c.Int("id"))
+		}
+		list.Add(list.New("tableColumn", "id", strconv.Itoa(id+1), "name", columnName(name)))
+		for _, e := range []*xmledit.Node{table, table.Find("autoFilter"), table.Find("sortState")} {
+			if r, ok := formula.Parse(e.Get("ref")); ok {
+				r.Right.N = column
+				e.Set("ref", r.String())
+			}
+		}
+	}
+}
+
+// columnName returns a name as the description of a table has it.
+func columnName(name string) string { return strings.ReplaceAll(escape(name), "\n", "_x000a_") }
+
+// renameInFormulas renames the table's columns in all formulas. names maps old names to new ones.
+func (p *patch) renameInFormulas(names map[string]string) {
+	rename := func(text string, at site) string {
+		inside := at.sheet == p.own.name && p.Own.Area.HasColumn(at.column)
+		return formula.RenameColumns(text, p.Own.Name, inside, names)
+	}
+	move := p.Move
+	p.Move = formula.Move{} // the rows have moved already
+	p.eachFormula(rename)
+	p.Move = move
+
+	for e := range p.own.root.All(ruleTexts()...) {
+		e.SetText(rename(e.Text(), site{}))
+	}
+	for _, g := range p.grids {
+		for _, table := range p.book.ownTables(g.sheet) {
+			for e := range table.All("calculatedColumnFormula") {
+				e.SetText(rename(e.Text(), site{sheet: g.name, column: describe(table).Area.Left.N}))
+			}
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package xlsx
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/format"
+	sheets "aergo/format/workbook"
+	"aergo/format/zipedit"
+	"aergo/table/value"
+)
+
+const maxNameRunes = 31 // of a sheet
+
+// SheetName implements workbook.Kind.
+func (Kind) SheetName(name string) string { return fmt.Sprintf("%.*s", maxNameRunes, name) }
+
+const (
+	xmlHead   = `<?xml version="1.0" encoding="UTF-8" standalone="yes"?>` + "\n"
+	partKind  = "application/vnd.openxmlformats-officedocument.spreadsheetml."
+	mainSpace = "http://schemas.openxmlformats.org/spreadsheetml/2006/main"
+	linkSpace = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
+	packSpace = "http://schemas.openxmlformats.org/package/2006/"
+)
+
+// New implements workbook.Kind.
+func (Kind) New() sheets.Book {
+	b := &book{Archive: zipedit.New(nil, damaged)}
+	for name, text := range map[string]string{
+		typesPart: `<Types xmlns="` + packSpace + `content-types">` +
+			`<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>` +
+			`<Default Extension="xml" ContentType="application/xml"/>` +
+			`<Override PartName="/xl/workbook.xml" ContentType="` + partKind + `sheet.main+xml"/></Types>`,
+		"_rels/.rels": `<Relationships xmlns="` + packSpace + `relationships">` +
+			`<Relationship Id="rId1" Type="` + linkSpace + `/officeDocument" Target="xl/workbook.xml"/></Relationships>`,
+		bookPart:  `<workbook xmlns="` + mainSpace + `"><sheets/></workbook>`,
+		linksPart: `<Relationships xmlns="` + packSpace + `relationships"/>`,
+	} {
+		b.Put(name, []byte(xmlHead+text))
+	}
+	return b
+}
+
+// enterSheet adds a sheet to the workbook's lists, and returns the name of its file.
+func (b *book) enterSheet(name string) (file string, err error) {
+	if name == "" || strings.ContainsAny(name, `:\/?*[]`) || strings.HasPrefix(name, "'") || strings.HasSuffix(name, "'") {
+		return "", format.Because(format.ErrSheet, "no sheet can be called %q: name another with --sheet", name)
+	}
+	for n := len(b.sheets) + 1; file == "" || b.File(file) != nil; n++ {
+		file = fmt.Sprintf("xl/worksheets/sheet%d.xml", n)
+	}
+	list := b.Tree(bookPart).Find("sheets")
+	if list == nil {
+		return "", damaged(errors.New("it has no list of sheets"))
+	}
+	id := 1
+	for s := range list.All("sheet") {
+		id = max(id, s.Int("sheetId")+1)
+	}
+	link := b.enter(file, "worksheet")
+	list.Add(list.New("sheet", "xmlns:r", linkSpace, "name", escape(name), "sheetId", strconv.Itoa(id), "r:id", link))
+	return file, nil
+}
+
+// AddSheet implements workbook.Book.
+func (b *book) AddSheet(w *sheets.Writer, name string, columns []format.Column) (file string, err error) {
+	if file, err = b.enterSheet(name); err != nil {
+		return "", err
+	}
+
+	w.Text = []byte(xmlHead + `<worksheet xmlns="` + mainSpace + `">` + b.prepareDates(columns) + `<sheetData>`)
+	w.End = "</sheetData></worksheet>"
+	w.Append = func(text []byte, number int, tuple []byte, row [][]byte) ([]byte, error) {
+		text = fmt.Appendf(text, `<row r="%d">`, number)
+		for i, enc := range row {
+			if sheets.IsNothing(enc) {
+				continue
+			}
+			if err := b.Check(tuple, columns[i].Name, enc); err != nil {
+				return text, err
+			}
+			c := cell{column: i + 1, open: []byte("<c/>")}
+			b.put(&c, enc, tuple != nil && columns[i].Type.IsDate())
+			text = c.appendTo(text, number)
+		}
+		return append(text, "</row>"...), nil
+	}
+	return file, nil
+}
+
+// prepareDates adds the styles that dates need, which are written before the rows. It returns the widths of
+// their columns: a spreadsheet shows ### for a date that does not fit.
+func (b *book) prepareDates(columns []format.Column) (widths string) {
+	for i, c := range columns {
+		if !c.Type.IsDate() {
+			continue
+		}
+		for _, t := range []value.Type{value.TypeDate, value.TypeTime, value.TypeTimestamp} {
+			b.styleWith(0, formatOf(sheets.Moment{Type: t}))
+			b.styleWith(0, formatOf(sheets.Moment{Type: t, At: time.UnixMilli(1)}))
+		}
+		widths += fmt.Sprintf(`<col min="%d" max="%[1]d" width="%d" customWidth="1"/>`, i+1, sheets.Width(c.Type))
+	}
+	if widths == "" {
+		return ""
+	}
+	return "<cols>" + widths + "</cols>"
+}

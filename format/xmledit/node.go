@@ -1,0 +1,200 @@
+package xmledit
+
+import (
+	"bytes"
+	"errors"
+	"iter"
+	"slices"
+	"strconv"
+)
+
+// ErrSyntax is returned for a text whose tags do not match.
+var ErrSyntax = errors.New("its XML is not well-formed")
+
+// maxDepth is how deep elements may stand in each other.
+const maxDepth = 256
+
+// Node is an element, a whole document, or what stands between two tags. A nil one is an element
+// without attributes and children, which may be read.
+type Node struct {
+	Name     string // of an element, without its prefix; else empty
+	Raw      []byte // the opening tag of an element, or what stands between tags
+	Children []*Node
+}
+
+// Parse reads a document, which refers to text afterwards.
+func Parse(text []byte) (*Node, error) {
+	open := []*Node{{}}
+	for at := 0; ; {
+		t, ok := Next(text, at)
+		if !ok {
+			t.From = len(text)
+		}
+		parent := open[len(open)-1]
+		if t.From > at {
+			parent.Children = append(parent.Children, &Node{Raw: text[at:t.From]})
+		}
+
+		switch {
+		case !ok && len(open) == 1:
+			return parent, nil
+		case !ok, len(t.Name) == 0, len(open) > maxDepth, t.Ends && !t.Is(parent.Name):
+			return nil, ErrSyntax
+		case t.Ends:
+			open = open[:len(open)-1]
+		default:
+			n := &Node{Name: string(t.Name), Raw: text[t.From:t.To]}
+			if parent.Children = append(parent.Children, n); !t.Empty {
+				open = append(open, n)
+			}
+		}
+		at = t.To
+	}
+}
+
+// Append appends the node's XML.
+func (n *Node) Append(dst []byte) []byte {
+	if n == nil {
+		return dst
+	}
+	if n.Name != "" && len(n.Children) == 0 {
+		return AppendElement(dst, n.Raw)
+	}
+	dst = append(dst, n.Raw...)
+	if n.Name != "" && bytes.HasSuffix(n.Raw, []byte("/>")) {
+		dst = append(dst[:len(dst)-2], '>')
+	}
+	for _, c := range n.Children {
+		dst = c.Append(dst)
+	}
+	if n.Name == "" {
+		return dst
+	}
+	return append(append(append(dst, "</"...), qualified(n.Raw)...), '>')
+}
+
+// All gives the elements below the node that have one of the names, or any if none is given, in the
+// order of the text.
+func (n *Node) All(names ...string) iter.Seq[*Node] {
+	return func(yield func(*Node) bool) { n.walk(names, yield) }
+}
+
+func (n *Node) walk(names []string, yield func(*Node) bool) bool {
+	if n == nil {
+		return true
+	}
+	for _, c := range n.Children {
+		if c.Name != "" && (len(names) == 0 || slices.Contains(names, c.Name)) && !yield(c) || !c.walk(names, yield) {
+			return false
+		}
+	}
+	return true
+}
+
+// Find returns the first of All, nil if there is none.
+func (n *Node) Find(names ...string) *Node {
+	for found := range n.All(names...) {
+		return found
+	}
+	return nil
+}
+
+// Elements returns the children that are elements.
+func (n *Node) Elements() []*Node {
+	if n == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(n.Children), func(c *Node) bool { return c.Name == "" })
+}
+
+// Get returns the value of an attribute, empty if there is none.
+func (n *Node) Get(name string) string {
+	if n == nil {
+		return ""
+	}
+	return Get(n.Raw, name)
+}
+
+// Int returns the value of an attribute that is a number, else 0.
+func (n *Node) Int(name string) int {
+	i, err := strconv.Atoi(n.Get(name))
+	if err != nil {
+		return 0
+	}
+	return i
+}
+
+// Set gives an attribute a value.
+func (n *Node) Set(name, value string) {
+	if Raw(n.Raw, name) == nil || n.Get(name) != value {
+		n.Raw = Set(n.Raw, name, value)
+	}
+}
+
+// Text returns the text that stands in the element itself.
+func (n *Node) Text() string {
+	if n == nil {
+		return ""
+	}
+	var raw []byte
+	for _, c := range n.Children {
+		if c.Name == "" {
+			raw = append(raw, c.Raw...)
+		}
+	}
+	return Unescape(raw)
+}
+
+// SetText makes a text all that the element holds, unless it is its text already.
+func (n *Node) SetText(text string) {
+	if n.Text() != text {
+		n.Children = []*Node{{Raw: Escape(nil, text)}}
+	}
+}
+
+// New returns an element with the prefix of this one, and with attributes: names and values in turn.
+func (n *Node) New(name string, attributes ...string) *Node {
+	c := &Node{Name: name, Raw: []byte("<" + Prefix(n.Raw) + name + "/>")}
+	for i := 0; i+1 < len(attributes); i += 2 {
+		c.Set(attributes[i], attributes[i+1])
+	}
+	return c
+}
+
+// Add appends a child, and corrects the attribute count where there is one.
+func (n *Node) Add(child *Node) {
+	n.Children = append(n.Children, child)
+	n.recount()
+}
+
+// Remove takes out the elements below the node for which fn is true. It asks about children before
+// their parents, says whether they have lost their last element, and corrects the attribute count.
+func (n *Node) Remove(fn func(e *Node, emptied bool) bool) { n.remove(fn) }
+
+func (n *Node) remove(fn func(*Node, bool) bool) (emptied bool) {
+	if n == nil {
+		return false
+	}
+	before := len(n.Children)
+	n.Children = slices.DeleteFunc(n.Children, func(c *Node) bool { return c.Name != "" && fn(c, c.remove(fn)) })
+	if len(n.Children) == before {
+		return false
+	}
+	n.recount()
+	return len(n.Elements()) == 0
+}
+
+func (n *Node) recount() {
+	if n.Get("count") != "" {
+		n.Set("count", strconv.Itoa(len(n.Elements())))
+	}
+}
+
+// Copy returns a node in which all may be changed without changing n.
+func (n *Node) Copy() *Node {
+	c := &Node{Name: n.Name, Raw: n.Raw}
+	for _, child := range n.Children {
+		c.Children = append(c.Children, child.Copy())
+	}
+	return c
+}

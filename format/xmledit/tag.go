@@ -1,0 +1,291 @@
+// Package xmledit reads and changes the XML of other programs, and leaves as it is what it is not asked to
+// change.
+//
+// Names are compared without their prefixes. The package refuses to resolve namespaces and entities other
+// than those of XML itself, and to validate.
+package xmledit
+
+import (
+	"bytes"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// Tag is a piece of a text between angle brackets.
+type Tag struct {
+	Name        []byte // without its prefix
+	From, To    int
+	Ends, Empty bool // it is </name>, or <name/>
+}
+
+// Is says whether the tag has a name.
+func (t Tag) Is(name string) bool { return string(t.Name) == name }
+
+// Opens says whether the tag begins an element with a name.
+func (t Tag) Opens(name string) bool { return !t.Ends && t.Is(name) }
+
+// Depth returns how many more elements are open behind the tag than before it.
+func (t Tag) Depth() int {
+	switch {
+	case t.Ends:
+		return -1
+	case t.Empty:
+		return 0
+	}
+	return 1
+}
+
+// Next returns the first whole tag from an offset on, and false if there is none. It passes over comments.
+func Next(text []byte, at int) (Tag, bool) {
+	for {
+		i := bytes.IndexByte(text[at:], '<')
+		if at += i; i < 0 || at+1 == len(text) {
+			return Tag{}, false
+		}
+		if c := text[at+1]; c != '!' && c != '?' {
+			return tagAt(text, at)
+		}
+		n := otherLength(text[at:])
+		if n < 0 {
+			return Tag{}, false
+		}
+		at += n
+	}
+}
+
+const cdata, cdataEnd = "<![CDATA[", "]]>"
+
+// otherLength returns the length of the comment, declaration or CDATA that a text begins with, -1 if it has
+// no end.
+func otherLength(text []byte) int {
+	end := ">"
+	switch {
+	case bytes.HasPrefix(text, []byte("<!--")):
+		end = "-->"
+	case bytes.HasPrefix(text, []byte(cdata)):
+		end = cdataEnd
+	}
+	i := bytes.Index(text, []byte(end))
+	if i < 0 {
+		return -1
+	}
+	return i + len(end)
+}
+
+func tagAt(text []byte, at int) (Tag, bool) {
+	t := Tag{From: at, Ends: text[at+1] == '/'}
+	if at++; t.Ends {
+		at++
+	}
+	name := at
+	for ; at < len(text) && !isSpace(text[at]) && text[at] != '/' && text[at] != '>'; at++ {
+		if text[at] == ':' {
+			name = at + 1
+		}
+	}
+	t.Name = text[name:at]
+
+	for ; at < len(text); at++ {
+		switch c := text[at]; c {
+		case '>':
+			t.To, t.Empty = at+1, !t.Ends && text[at-1] == '/'
+			return t, true
+		case '"', '\'':
+			i := bytes.IndexByte(text[at+1:], c)
+			if i < 0 {
+				return Tag{}, false
+			}
+			at += i + 1
+		}
+	}
+	return Tag{}, false
+}
+
+func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\r' || c == '\n' }
+
+// End returns the tag that ends the element which open begins: open itself if that is empty.
+// It returns false if that has another name, and the zero tag as well if the text ends before.
+func End(text []byte, open Tag) (Tag, bool) {
+	t := open
+	for depth := 1; !open.Empty && depth > 0; {
+		var ok bool
+		if t, ok = Next(text, t.To); !ok {
+			return t, false
+		}
+		depth += t.Depth()
+	}
+	return t, bytes.Equal(t.Name, open.Name)
+}
+
+// Prefix returns the prefix of a tag's name with its colon, empty if it has none.
+func Prefix(tag []byte) string {
+	name := qualified(tag)
+	return string(name[:bytes.IndexByte(name, ':')+1])
+}
+
+// qualified returns the name in an opening tag, with its prefix.
+func qualified(tag []byte) []byte {
+	return tag[1 : 1+bytes.IndexAny(tag[1:], " \t\r\n/>")]
+}
+
+// attribute is where one stands in its tag.
+type attribute struct {
+	name      []byte
+	from      int // the space before it
+	value, to int // what is between its quotes
+}
+
+func attributes(tag []byte) iter.Seq[attribute] {
+	return func(yield func(attribute) bool) {
+		at := 0
+		for at < len(tag) && !isSpace(tag[at]) {
+			at++
+		}
+		for {
+			a := attribute{from: at}
+			for at < len(tag) && tag[at] != '"' && tag[at] != '\'' {
+				at++
+			}
+			if at == len(tag) {
+				return
+			}
+			a.name, a.value = bytes.TrimSpace(bytes.TrimSuffix(bytes.TrimSpace(tag[a.from:at]), []byte("="))), at+1
+			n := bytes.IndexByte(tag[a.value:], tag[at])
+			if a.to, at = a.value+n, a.value+n+1; n < 0 || !yield(a) {
+				return
+			}
+		}
+	}
+}
+
+// find returns the attribute with a name. A name without a prefix stands for all prefixes.
+func find(tag []byte, name string) (attribute, bool) {
+	for a := range attributes(tag) {
+		n := len(a.name) - len(name)
+		if n >= 0 && string(a.name[n:]) == name && (n == 0 || a.name[n-1] == ':' && string(a.name[:n]) != "xmlns:") {
+			return a, true
+		}
+	}
+	return attribute{}, false
+}
+
+// Raw returns the value of an attribute as it stands in a tag, nil if there is none.
+func Raw(tag []byte, name string) []byte {
+	if a, ok := find(tag, name); ok {
+		return tag[a.value:a.to]
+	}
+	return nil
+}
+
+// Get returns the value of an attribute of a tag, empty if there is none.
+func Get(tag []byte, name string) string { return Unescape(Raw(tag, name)) }
+
+// Set returns a copy of a tag in which an attribute has a value.
+func Set(tag []byte, name, value string) []byte {
+	if a, ok := find(tag, name); ok {
+		return slices.Concat(tag[:a.value], Escape(nil, value), tag[a.to:])
+	}
+	end := len(tag) - 1
+	if tag[end-1] == '/' {
+		end--
+	}
+	return slices.Concat(tag[:end], []byte(" "+name+`="`), Escape(nil, value), []byte(`"`), tag[end:])
+}
+
+// Without returns a tag without some attributes. It does not change tag.
+func Without(tag []byte, names ...string) []byte {
+	for _, name := range names {
+		if a, ok := find(tag, name); ok {
+			tag = slices.Concat(tag[:a.from], tag[a.to+1:])
+		}
+	}
+	return tag
+}
+
+// AppendElement appends an element: its opening tag, which may be of the empty kind, and what is in it.
+func AppendElement(dst, open []byte, inner ...[]byte) []byte {
+	dst = append(dst, bytes.TrimSuffix(open[:len(open)-1], []byte("/"))...)
+	if !slices.ContainsFunc(inner, func(part []byte) bool { return len(part) > 0 }) {
+		return append(dst, "/>"...)
+	}
+	dst = append(dst, '>')
+	for _, part := range inner {
+		dst = append(dst, part...)
+	}
+	return append(append(append(dst, "</"...), qualified(open)...), '>')
+}
+
+// Escape appends a text as it may stand in an element or an attribute.
+func Escape(dst []byte, text string) []byte {
+	for i := range len(text) {
+		switch c := text[i]; c {
+		case '&':
+			dst = append(dst, "&amp;"...)
+		case '<':
+			dst = append(dst, "&lt;"...)
+		case '>':
+			dst = append(dst, "&gt;"...)
+		case '"', '\'', '\t', '\n', '\r':
+			dst = append(strconv.AppendInt(append(dst, "&#"...), int64(c), 10), ';')
+		default:
+			dst = append(dst, c)
+		}
+	}
+	return dst
+}
+
+// Unescape returns the text that stands between two tags, or in an attribute. Comments are no part of it.
+func Unescape(raw []byte) string {
+	if !bytes.ContainsAny(raw, "&<\r") {
+		return string(raw)
+	}
+	var text strings.Builder
+	for len(raw) > 0 {
+		n := 1
+		switch raw[0] {
+		case '\r':
+			if len(raw) == 1 || raw[1] != '\n' {
+				text.WriteByte('\n')
+			}
+		case '<':
+			if n = otherLength(raw); n < 0 {
+				return text.String()
+			}
+			if bytes.HasPrefix(raw, []byte(cdata)) {
+				text.Write(raw[len(cdata) : n-len(cdataEnd)])
+			}
+		case '&':
+			var r rune
+			r, n = entity(raw)
+			text.WriteRune(r)
+		default:
+			text.WriteByte(raw[0])
+		}
+		raw = raw[n:]
+	}
+	return text.String()
+}
+
+// maxEntityBytes is longer than any reference to a character.
+const maxEntityBytes = 16
+
+// entity returns the character that a text begins with, and its length there. An ampersand alone is itself.
+func entity(raw []byte) (rune, int) {
+	name, _, ok := strings.Cut(string(raw[1:min(len(raw), maxEntityBytes)]), ";")
+	if i := slices.Index([]string{"amp", "lt", "gt", "quot", "apos"}, name); ok && i >= 0 {
+		return rune(`&<>"'`[i]), len(name) + 2
+	}
+	digits, isNumber := strings.CutPrefix(name, "#")
+	base := 10
+	if hex, is := strings.CutPrefix(digits, "x"); is {
+		digits, base = hex, 16
+	}
+	code, err := strconv.ParseInt(digits, base, 32)
+	if !ok || !isNumber || err != nil || !utf8.ValidRune(rune(code)) {
+		return '&', 1
+	}
+	return rune(code), len(name) + 2
+}

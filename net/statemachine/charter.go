@@ -1,0 +1,171 @@
+package statemachine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/consensus/directorytree"
+	"aergo/ops/admin"
+	"aergo/ops/governance"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// errEnacts says that somebody else than the delegate who has the turn wants to enact an amendment.
+var errEnacts = fmt.Errorf("directory: %w: a change of the settings is enacted by itself when it is due", plumbing.ErrNotPermitted)
+
+// CharterOf returns what governs the block after the one that has led to a tree.
+func (m Machine) CharterOf(ctx context.Context, t *directorytree.Tree) (*governance.Charter, error) {
+	return charterOf(ctx, m.Inside(), t)
+}
+
+func charterOf(ctx context.Context, r *plumbing.Repository, t *directorytree.Tree) (*governance.Charter, error) {
+	governed, _ := t.Branch(t.Default)
+	return governance.At(ctx, r, t.Service, governed.Head)
+}
+
+// Enact puts an amendment in force that is due at the sandbox's tree, and returns the tree that this node's
+// delegate proposes. That proposal has nothing else.
+func (s *Sandbox) Enact(ctx context.Context, amendment uint64) (*directorytree.Tree, error) {
+	signed, err := admin.SignDirectory(ctx, s.repo, admin.DirectoryChange{
+		As: s.repo.Config().Owner, Message: fmt.Sprintf("Change %d", amendment), Changes: []directory.Change{{Enact: amendment}},
+	})
+	if err != nil {
+		return nil, err
+	}
+	a, err := mempool.ReadBatch(ctx, s.repo, signed)
+	if err != nil {
+		return nil, err
+	}
+
+	err = s.repo.Update(ctx, "directory", func(c *plumbing.Change) error {
+		refused, err := admin.SealDirectory(ctx, c, []*branch.Accepted{a})
+		return errors.Join(append(refused, err)...)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return s.commit(ctx)
+}
+
+// mayEnact says whether a signed change may enact an amendment. A block with it would be refused unless that
+// is due.
+func mayEnact(s repo.Submission) bool {
+	return slices.ContainsFunc(s.Chunks, func(data []byte) bool {
+		chunk, err := object.DecodeChunk(data)
+		return err == nil && directory.MayEnact(chunk.Names)
+	})
+}
+
+// mayContinue says whether the governor lets this node's delegate make the next block of a branch.
+func (s *Sandbox) mayContinue(ctx context.Context, c *governance.Charter, l *branch.Ledger, name ref.Name) (bool, error) {
+	if name != s.at.Default || c.Directory.Network().Governor == "" {
+		return true, nil
+	}
+	_, head, err := mempool.SealingHead(ctx, s.repo, l, name)
+	if err != nil {
+		return false, err
+	}
+	self, err := admin.ThisDelegate(ctx, s.repo)
+	if err != nil {
+		return false, err
+	}
+
+	err = c.MayProduce(ctx, self.Identity.Key, head.Height+1)
+	return err == nil, plumbing.Ignore(err, governance.ErrDenied)
+}
+
+// checkGovernorInputs refuses a step from one tree to the next in which a writer changes the governor.
+func (s *Sandbox) checkGovernorInputs(ctx context.Context, before, after *directorytree.Tree) error {
+	old, _ := before.Branch(s.at.Default)
+	moved, exists := after.Branch(s.at.Default)
+	if !exists || moved.Head == old.Head {
+		return nil
+	}
+
+	c, err := charterOf(ctx, s.home, before)
+	if err != nil {
+		return err
+	}
+	l, err := s.repo.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	from, err := l.Block(ctx, old.Head)
+	if err != nil {
+		return err
+	}
+	to, err := l.Block(ctx, moved.Head)
+	if err != nil {
+		return err
+	}
+	return c.CheckBlocks(ctx, l, from, to, s.repo.Now())
+}
+
+// prioritise sorts batches by the priorities that the governor gives their authors. Those of equal ones keep
+// their order.
+func prioritise(ctx context.Context, c *governance.Charter, batches []*branch.Accepted) error {
+	if c.Directory.Network().Governor == "" {
+		return nil
+	}
+	authors := make([]directory.Key, len(batches))
+	for i, a := range batches {
+		authors[i] = a.Batch.Author.Key
+	}
+
+	of, err := c.Priorities(ctx, authors)
+	if of != nil {
+		slices.SortStableFunc(batches, func(a, b *branch.Accepted) int { return cmp.Compare(of[b.Batch.Author.Key], of[a.Batch.Author.Key]) })
+	}
+	return err
+}
+
+// checkCharter checks that a change enacts the amendment that is due, and only that, and that the governor
+// allows its blocks.
+func (t *transition) checkCharter(ctx context.Context, change *directorytree.Change) error {
+	c, err := charterOf(ctx, t.repo, t.from)
+	if err != nil {
+		return err
+	}
+	if err := t.checkEnactment(ctx, c, change); err != nil {
+		return err
+	}
+
+	old, _ := t.from.Branch(t.from.Default)
+	now, _ := t.to.Branch(t.from.Default)
+	for at := now.Head; at != old.Head && c.Directory.Network().Governor != ""; {
+		b, err := t.ledger.Block(ctx, at)
+		if err != nil {
+			return err
+		}
+		if err := c.MayProduce(ctx, t.producer, b.Height); err != nil {
+			return fmt.Errorf("branch %s: %w", now.Name, err)
+		}
+		at = b.Parent
+	}
+	return nil
+}
+
+func (t *transition) checkEnactment(ctx context.Context, c *governance.Charter, change *directorytree.Change) error {
+	after, err := t.ledger.DirectoryAt(ctx, t.to.Service)
+	if err != nil {
+		return err
+	}
+
+	alone := len(change.Branches)+len(change.Tags)+len(change.Removed) == 0 && after.Height == c.Directory.Height+1
+	switch {
+	case c.Due == nil && after.Network().Amended != c.Directory.Network().Amended:
+		return fmt.Errorf("%w: it enacts an amendment, and none is due", directorytree.ErrInvalid)
+	case c.Due != nil && (!alone || after.Amendments()[c.Due.Number-1].Enacted == 0):
+		return fmt.Errorf("%w: amendment %d is due, and has a turn to itself", directorytree.ErrInvalid, c.Due.Number)
+	}
+	return nil
+}

@@ -1,0 +1,144 @@
+package statemachine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/branch/erasure"
+	"aergo/consensus/directorytree"
+	redact "aergo/ops/erase"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// What a block gives can depend on what older states hold: a merge looks at the common ancestor, a revert at
+// what was there before. So all nodes have to read the same values, whether or not they have applied an
+// erasure yet. Three rules ensure that:
+//
+//   - an erasure comes alone in a block of the delegates' chain,
+//   - nothing but idle blocks follows until it is final,
+//   - and a node looks at a later block only after it has erased the values.
+
+// ErrUnsettled says that the values of an erasure on which the delegates have agreed are still here.
+var ErrUnsettled = errors.New("an erasure is not final here yet")
+
+// erasuresIn returns the erasures among some tags, whose records are here.
+func erasuresIn(ctx context.Context, objects object.Getter, tags []ref.Tag) ([]erasure.Signed, error) {
+	var all []erasure.Signed
+	for _, t := range tags {
+		if !strings.HasPrefix(string(t.Name), erasure.Prefix) || t.Object.IsZero() {
+			continue
+		}
+		e, err := plumbing.ReadErasure(ctx, objects, t.Object)
+		if err != nil {
+			return nil, fmt.Errorf("tag %s: %w", t.Name, err)
+		}
+		if e.Record != nil {
+			all = append(all, e)
+		}
+	}
+	return all, nil
+}
+
+// checkAlone checks that an erasure comes with nothing else.
+func checkAlone(change *directorytree.Change, erased []erasure.Signed) error {
+	if len(erased) == 0 || len(erased) == len(change.Tags) && len(change.Branches)+len(change.Removed) == 0 && change.Service.IsZero() {
+		return nil
+	}
+	return fmt.Errorf("%w: an erasure comes with other changes", directorytree.ErrInvalid)
+}
+
+// checkErasures checks the erasures among the tags of a proposal, which are here.
+func (s *Sandbox) checkErasures(ctx context.Context, c *plumbing.Change, objects object.Getter, change *directorytree.Change) error {
+	erased, err := erasuresIn(ctx, objects, change.Tags)
+	if err != nil || len(erased) == 0 {
+		return err
+	}
+	if err := checkAlone(change, erased); err != nil {
+		return err
+	}
+	l, err := s.repo.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	heads, err := s.datedHeads(ctx, l)
+	if err != nil {
+		return err
+	}
+	newest := uint64(0)
+	for _, h := range heads {
+		newest = max(newest, h.TimeMillis)
+	}
+	for _, e := range erasure.Join(erased) {
+		err := redact.Check(ctx, s.repo, c.Writer, e, newest)
+		if errors.Is(err, redact.ErrOther) || errors.Is(err, redact.ErrNotYours) {
+			err = fmt.Errorf("%w: %w", directorytree.ErrInvalid, err)
+		}
+		if err != nil {
+			return fmt.Errorf("tag %s: %w", e.Name, err)
+		}
+	}
+	return nil
+}
+
+// IsErasing says whether the tree at which the sandbox stands has erasures that are not final here yet. Then
+// no changes may follow, nor be checked.
+func (s *Sandbox) IsErasing(ctx context.Context) (bool, error) {
+	left := s.erasing[:0]
+	for _, t := range s.erasing {
+		if now, known := s.at.Tag(t.Name); !known || now != t || s.home.Erasures().Holds(t.Object) {
+			continue
+		}
+		erased, err := erasuresIn(ctx, s.home.Store, []ref.Tag{t})
+		if err != nil {
+			return false, err
+		}
+		if len(erased) > 0 {
+			left = append(left, t)
+		}
+	}
+	s.erasing = left
+	return len(left) > 0, nil
+}
+
+// erase applies the erasures among new final tags in a change. It says whether there are any: then
+// erase.Finish has to follow.
+func erase(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, tags []ref.Tag, final *directorytree.Tree) (bool, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return false, err
+	}
+	all, err := erasuresIn(ctx, l.Objects, tags)
+	if err != nil {
+		return false, err
+	}
+	var fresh []erasure.Signed
+	for _, e := range all {
+		if !r.Erasures().Holds(e.ID) {
+			fresh = append(fresh, e)
+		}
+	}
+	if len(fresh) == 0 {
+		return false, nil
+	}
+	var heads []object.Hash
+	for b := range final.Branches() {
+		heads = append(heads, b.Head)
+	}
+	return true, redact.Agree(ctx, c, fresh, heads)
+}
+
+// CheckNonePending fails if transactions are pending here, which could hold what is to be erased.
+func (m Machine) CheckNonePending() error { return redact.CheckNonePending(m.Inside()) }
+
+// FollowErasures erases what another node has erased, and says whether there was anything. A node that was
+// away needs that before it gets the blocks that it has missed: nobody has the values any more with which
+// they were made. The tags are ahead of the final tree then, and stay.
+func (m Machine) FollowErasures(ctx context.Context, other repo.Remote) (bool, error) {
+	return remote.FollowErasures(ctx, m.Inside(), other)
+}

@@ -1,0 +1,122 @@
+package statemachine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/consensus/directorytree"
+	"aergo/ops/exchange"
+	"aergo/ops/mempool"
+	"aergo/ops/pipeline"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// ErrAbsent says that a tree names blocks that are not in the repository. FetchTree gets them.
+var ErrAbsent = errors.New("blocks are not here")
+
+// FetchTree fetches the blocks that a tree names, with all their ancestors, and verifies them. The refs stay
+// as they are.
+func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exchange.Source) error {
+	r := m.Inside()
+	all := directorytree.Change{Service: t.Service, Branches: slices.Collect(t.Branches()), Tags: slices.Collect(t.Tags())}
+	if err := remote.GatherAhead(ctx, r, from, headsOf(&all)...); err != nil {
+		return err
+	}
+	return remote.UpdateReceived(ctx, r, "network", func(c *plumbing.Change) error {
+		rc, err := receive(ctx, r, c, from, &all)
+		if err == nil {
+			_, err = receiveTags(ctx, rc, &all)
+		}
+		if err == nil {
+			err = rc.LeaveFiles(r)
+		}
+		return err
+	})
+}
+
+// receive fetches and verifies the blocks that a change of the tree names.
+func receive(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, from exchange.Source, change *directorytree.Change) (*remote.Receiver, error) {
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	rc := remote.NewReceiver(r, l, w, from)
+	return rc, remote.Admit(ctx, r, c, rc, headsOf(change)...)
+}
+
+// receiveTags fetches the tags of a change, and returns those whose blocks are here.
+func receiveTags(ctx context.Context, rc *remote.Receiver, change *directorytree.Change) ([]ref.Tag, error) {
+	noneKnown := func(ref.Name) (object.Hash, bool, error) { return object.Hash{}, false, nil }
+	tags, _, err := rc.Tags(ctx, change.Tags, noneKnown)
+	return tags, err
+}
+
+// PrefetchPush fetches the objects of a pushed block ahead of the delegate's turn, so that the turn does not
+// wait for them. They are neither verified nor stored yet. Only the contents of files are, here and at other
+// delegates.
+func (m Machine) PrefetchPush(ctx context.Context, from exchange.Source, head object.Hash) error {
+	if err := remote.GatherOfEdition(ctx, m.Inside(), from, head); err != nil {
+		return err
+	}
+	return remote.TakePushed(ctx, m.Inside(), from, head)
+}
+
+// PrefetchProposal has a source load the objects that ProcessProposal will ask it for on the way from one
+// tree to the next. It locks nothing, however long it takes, and neither verifies nor stores the objects. It
+// calls progress now and then while objects arrive.
+func (m Machine) PrefetchProposal(ctx context.Context, at, next *directorytree.Tree, from exchange.Source, progress func()) error {
+	defer pipeline.Of(m.Inside()).Begin(pipeline.Fetch)()
+
+	r := m.Inside()
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	change := directorytree.Diff(at, next)
+	w := exchange.Walk{Heads: headsOf(&change), Rebuilt: r.Lacking() == nil, Known: func(ctx context.Context, h object.Hash) (bool, error) {
+		progress()
+		return l.Objects.Has(ctx, h)
+	}}
+	for _, t := range change.Tags {
+		w.Heads = append(w.Heads, t.Object)
+	}
+	return exchange.Gather(ctx, mempool.RelayedTo(r).Over(from), w)
+}
+
+// checkPresent returns an error that wraps ErrAbsent if a block or tag of a change is not here.
+func checkPresent(ctx context.Context, r *plumbing.Repository, change *directorytree.Change) error {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	named := headsOf(change)
+	for _, t := range change.Tags {
+		named = append(named, t.Object)
+	}
+	for _, id := range named {
+		if has, err := l.Objects.Has(ctx, id); err != nil || !has {
+			return errors.Join(err, fmt.Errorf("%s: %w", id.Short(), ErrAbsent))
+		}
+	}
+	return nil
+}
+
+// headsOf returns the blocks that a change of the tree names.
+func headsOf(change *directorytree.Change) []object.Hash {
+	var heads []object.Hash
+	for _, b := range change.Branches {
+		heads = append(heads, b.Head)
+	}
+	for _, t := range change.Tags {
+		heads = append(heads, t.Block)
+	}
+	if !change.Service.IsZero() {
+		heads = append(heads, change.Service)
+	}
+	return heads
+}

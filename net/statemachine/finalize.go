@@ -1,0 +1,268 @@
+package statemachine
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+
+	"aergo/branch"
+	"aergo/consensus/directorytree"
+	"aergo/ops/edit"
+	redact "aergo/ops/erase"
+	"aergo/ops/mempool"
+	"aergo/ops/pipeline"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// FinalizeBlock moves the repository's refs to what its delegates have agreed on: branches, tags and
+// Directory to the final tree, and the remote branches of NetworkRemote to the accepted one, whose block may
+// still lose against another. It then settles the submissions that the final blocks have decided.
+//
+// The error wraps ErrAbsent if blocks of the two trees are not here. Pending transactions of a branch are
+// moved onto its new head if they still apply there, and stay where they are otherwise. A ref that is ahead
+// of the final tree stays there until the tree catches up.
+//
+// The cost depends on what has changed since the last call, not on the number of refs: those are read again
+// only if another program has moved one of them in between.
+//
+// Values that have been erased by the final tree are gone afterwards.
+func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytree.Tree) error {
+	defer pipeline.Of(m.Inside()).Begin(pipeline.Commit)()
+
+	r := m.Inside()
+	if now := knownRefs(r).Swap(nil); now != nil {
+		if err := moveRefs(ctx, r, now, accepted, final); err == nil || !isOutdated(err) {
+			return err
+		}
+	}
+	if redact.IsInterrupted(r) { // the node was stopped before it had removed everything
+		if err := redact.Finish(ctx, r); err != nil {
+			return err
+		}
+	}
+	now, err := m.readRefs(ctx)
+	if err != nil {
+		return err
+	}
+	return moveRefs(ctx, r, now, accepted, final)
+}
+
+// refTrees are the trees that the refs of a repository stand for.
+type refTrees struct{ accepted, final *directorytree.Tree }
+
+// knownRefs holds the trees that the last FinalizeBlock has moved all refs to; nil if the refs have to be
+// read.
+func knownRefs(r *plumbing.Repository) *atomic.Pointer[refTrees] {
+	return plumbing.Shared(r, func(*plumbing.Repository) *atomic.Pointer[refTrees] { return &atomic.Pointer[refTrees]{} })
+}
+
+// isOutdated says whether an error comes from a ref that another program has moved.
+func isOutdated(err error) bool {
+	return errors.Is(err, ref.ErrConflict) || errors.Is(err, ref.ErrExists) || errors.Is(err, ref.ErrNotFound)
+}
+
+// readRefs reads all refs.
+func (m Machine) readRefs(ctx context.Context) (*refTrees, error) {
+	final, err := m.Tree(ctx)
+	if err != nil {
+		return nil, err
+	}
+	remotes, err := m.Inside().Refs.RemoteBranches(ctx, plumbing.NetworkRemote)
+	if err != nil {
+		return nil, err
+	}
+	accepted := make([]ref.Branch, len(remotes))
+	for i, b := range remotes {
+		accepted[i] = ref.Branch{Name: b.Name, Head: b.Head, ID: b.ID, Root: b.Root}
+	}
+	return &refTrees{accepted: directorytree.NewTree(object.Hash{}, "", accepted, nil), final: final}, nil
+}
+
+// moveRefs moves the refs from the trees that they stand for to others. What is final moves in one atomic
+// change.
+func moveRefs(ctx context.Context, r *plumbing.Repository, now *refTrees, accepted, final *directorytree.Tree) error {
+	if change := directorytree.Diff(now.final, final); change.IsEmpty() {
+		return showAccepted(ctx, r, now, &refTrees{accepted, final})
+	}
+	reached, erased := false, false
+	var moved []ref.Name
+	err := r.Update(ctx, "network", func(c *plumbing.Change) error {
+		c.Delegated = true
+		for _, to := range [...]*directorytree.Tree{final, accepted} {
+			diff := directorytree.Diff(now.final, to)
+			if err := checkPresent(ctx, r, &diff); err != nil {
+				return err
+			}
+		}
+		var err error
+		if reached, err = moveFinal(ctx, r, c, now.final, final); err != nil {
+			return err
+		}
+		if erased, err = erase(ctx, r, c, directorytree.Diff(now.final, final).Tags, final); err != nil {
+			return err
+		}
+		for _, e := range c.Branches {
+			if e.New.Name != "" {
+				moved = append(moved, e.New.Name)
+			}
+		}
+		for _, e := range acceptedEdits(now.accepted, accepted) {
+			c.SetRemote(e.Old, e.New)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if erased {
+		if err := redact.Finish(ctx, r); err != nil {
+			return err
+		}
+	}
+	if reached {
+		knownRefs(r).Store(&refTrees{accepted, final})
+	}
+	return mempool.SettleFinal(ctx, r, moved)
+}
+
+// moveFinal moves branches, tags and Directory from one tree to another. It reports whether they have reached
+// it: a ref that is ahead of the tree stays where it is.
+func moveFinal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, now, final *directorytree.Tree) (reached bool, err error) {
+	diff := directorytree.Diff(now, final)
+	reached, err = moveDirectory(ctx, r, c, now.Service, diff.Service)
+	if err != nil {
+		return false, err
+	}
+	for _, b := range diff.Branches {
+		old, _ := now.Branch(b.Name)
+		ahead, err := isLower(ctx, r, b.Head, old.Head)
+		if err == nil && !ahead {
+			err = moveBranch(ctx, r, c, old, b)
+		}
+		if err != nil {
+			return false, err
+		}
+		reached = reached && !ahead
+	}
+	for _, t := range diff.Tags {
+		old, _ := now.Tag(t.Name)
+		c.SetTag(old, t)
+	}
+	for _, name := range diff.Removed {
+		if b, known := now.Branch(name); known {
+			c.SetBranch(b, ref.Branch{})
+		}
+		if t, known := now.Tag(name); known && r.Erasures().Holds(t.Object) {
+			reached = false
+		} else if known {
+			c.SetTag(t, ref.Tag{})
+		}
+	}
+	return reached, nil
+}
+
+// moveDirectory moves the Directory to another block, unless that is zero or lower than the present one.
+func moveDirectory(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, from, to object.Hash) (reached bool, err error) {
+	ahead, err := isLower(ctx, r, to, from)
+	if err != nil || ahead || to.IsZero() {
+		return !ahead, err
+	}
+	next, err := r.FreshConfig()
+	if err != nil {
+		return false, err
+	}
+	next.Head = to
+	c.Config = &next
+	return true, nil
+}
+
+// isLower says whether a block is lower than another one, which is final. That happens to a node that joins:
+// it may have been given newer blocks than the network's newest certificate vouches for. No block is lower
+// than, or above, the zero hash.
+func isLower(ctx context.Context, r *plumbing.Repository, id, final object.Hash) (bool, error) {
+	if id.IsZero() || final.IsZero() {
+		return false, nil
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return false, err
+	}
+	b, err := l.Block(ctx, id)
+	if err != nil {
+		return false, err
+	}
+	last, err := l.Block(ctx, final)
+	return b.Height < last.Height, err
+}
+
+// moveBranch moves a branch, with the pending transactions that still apply at its new head.
+func moveBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, old, to ref.Branch) error {
+	if old.Name == "" {
+		c.SetBranch(old, to)
+		return nil
+	}
+	contents, err := r.LoadPending(ctx, old)
+	if err != nil {
+		return err
+	}
+	if plumbing.PendingIn(contents) == nil { // saves reading the ledger
+		c.SetBranch(old, to)
+		return nil
+	}
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	if c.Config != nil { // the Directory moves, too, and may bring another edition
+		d, err := r.Directories.At(ctx, l.Objects, c.Config.DirectoryHead())
+		if err != nil {
+			return err
+		}
+		if next := r.NewLedger(r.Store, d); next.Edition > l.Edition {
+			l = next
+		}
+	}
+	err = edit.MoveBranch(ctx, c, l, w, old, to)
+	if errors.Is(err, branch.ErrStale) {
+		c.SetBranch(old, to)
+		err = nil
+	}
+	return err
+}
+
+// showAccepted moves the remote branches of NetworkRemote alone.
+func showAccepted(ctx context.Context, r *plumbing.Repository, now, next *refTrees) error {
+	diff := directorytree.Diff(now.final, next.accepted)
+	if err := checkPresent(ctx, r, &diff); err != nil {
+		return err
+	}
+	if err := r.ShowAccepted(ctx, acceptedEdits(now.accepted, next.accepted)); err != nil {
+		return err
+	}
+	knownRefs(r).Store(next)
+	return nil
+}
+
+// acceptedEdits are what leads the remote branches of NetworkRemote from one tree to another.
+func acceptedEdits(now, accepted *directorytree.Tree) (edits []plumbing.RefEdit[ref.RemoteBranch]) {
+	remoteBranch := func(t *directorytree.Tree, name ref.Name) ref.RemoteBranch {
+		b, known := t.Branch(name)
+		if !known {
+			return ref.RemoteBranch{}
+		}
+		return ref.RemoteBranch{Remote: plumbing.NetworkRemote, Name: name, Head: b.Head, ID: b.ID, Root: b.Root}
+	}
+	diff := directorytree.Diff(now, accepted)
+	changed := diff.Removed
+	for _, b := range diff.Branches {
+		changed = append(changed, b.Name)
+	}
+	for _, name := range changed {
+		if old, next := remoteBranch(now, name), remoteBranch(accepted, name); old != next {
+			edits = append(edits, plumbing.RefEdit[ref.RemoteBranch]{Old: old, New: next})
+		}
+	}
+	return edits
+}

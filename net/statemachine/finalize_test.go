@@ -1,0 +1,235 @@
+package statemachine_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/memfs"
+
+	"aergo/consensus/directory"
+	"aergo/consensus/directorytree"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/net/statemachine"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// follower is a delegate with a sandbox, and with many branches that begin at the same block.
+type follower struct {
+	t       testing.TB
+	fs      billy.Filesystem
+	repo    *repo.Repo
+	sandbox *statemachine.Sandbox
+	at      *directorytree.Tree
+}
+
+func newFollower(t testing.TB, fs billy.Filesystem, branches int) *follower {
+	t.Helper()
+	return newFollowerWith(t, fs, repotest.Options(t), branches)
+}
+
+func newFollowerWith(t testing.TB, fs billy.Filesystem, opts repo.Options, branches int) *follower {
+	t.Helper()
+	ctx := t.Context()
+	opts.Clock = time.Now
+	r, err := repo.Init(ctx, fs, opts)
+	must.Do(t, err)
+	t.Cleanup(func() { _ = r.Close() })
+	repotest.Apply(t, r, repotest.PutLine("a", 1))
+	repotest.Commit(t, r, "first")
+	n := directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 1, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}
+	_, err = r.ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Found: &directory.Founding{Network: n, Tokens: 1}}}})
+	must.Do(t, err)
+	at, err := machine(r).Tree(ctx)
+	must.Do(t, err)
+	master, _ := at.Branch("master")
+	all := slices.Collect(at.Branches())
+	for i := range branches - 1 {
+		name := ref.Name(fmt.Sprintf("b%d", i))
+		all = append(all, ref.Branch{Name: name, ID: object.BranchID(at.Service, master.Head, string(name), 7), Root: master.Head, Head: master.Head, Nonce: 7})
+	}
+	f := &follower{t: t, fs: fs, repo: r, at: directorytree.NewTree(at.Service, at.Default, all, nil)}
+	must.Do(t, machine(r).FinalizeBlock(ctx, f.at, f.at))
+	f.sandbox, err = machine(r).Sandbox(ctx, f.at)
+	must.Do(t, err)
+	return f
+}
+
+// make has one row come in, and makes a block of it. It returns what was answered.
+func (f *follower) make(i int) repo.Submitted {
+	f.t.Helper()
+	ctx := f.t.Context()
+	out, err := f.repo.Submit(ctx, repotest.Draft(f.t, f.repo, "master", repotest.PutLine("a", i)))
+	must.Do(f.t, err)
+	must.Do(f.t, f.sandbox.MoveTo(ctx, f.at))
+	if n, err := f.sandbox.SealBatches(ctx, time.Minute); err != nil || n != 1 {
+		f.t.Fatalf("%d batches are in blocks, %v", n, err)
+	}
+	f.at, err = f.sandbox.Commit(ctx)
+	must.Do(f.t, err)
+	return out
+}
+
+// follow moves the refs to where the sandbox has come to.
+func (f *follower) follow() {
+	f.t.Helper()
+	must.Do(f.t, machine(f.repo).FinalizeBlock(f.t.Context(), f.at, f.at))
+}
+
+// looked counts how often files are opened and looked at, in all folders.
+type looked struct {
+	billy.Filesystem
+	times *atomic.Int64
+}
+
+func (l looked) Open(name string) (billy.File, error) {
+	l.times.Add(1)
+	return l.Filesystem.Open(name)
+}
+
+func (l looked) Lstat(name string) (os.FileInfo, error) {
+	l.times.Add(1)
+	return l.Filesystem.Lstat(name)
+}
+
+func (l looked) Chroot(name string) (billy.Filesystem, error) {
+	inside, err := l.Filesystem.Chroot(name)
+	return looked{inside, l.times}, err
+}
+
+// A block of one branch makes a delegate look at as many files where there are many branches as where
+// there are few.
+func TestFollowingCostsWhatHasChanged(t *testing.T) {
+	files := func(branches int) int64 {
+		fs := looked{memfs.New(), new(atomic.Int64)}
+		f := newFollower(t, fs, branches)
+		f.make(2)
+		f.follow()
+		before := fs.times.Load()
+		f.make(3)
+		f.follow()
+		return fs.times.Load() - before
+	}
+	if few, many := files(2), files(300); few != many {
+		t.Errorf("%d files are looked at with 2 branches, %d with 300", few, many)
+	}
+}
+
+// Whatever somebody has done to the refs in between, those that the next block moves end up right.
+func TestFollowingRefsThatWereMoved(t *testing.T) {
+	for name, meddle := range map[string]func(t *testing.T, refs *ref.Store, master ref.Branch){
+		"set back": func(t *testing.T, refs *ref.Store, master ref.Branch) {
+			back := master
+			back.Head = master.Root
+			must.Do(t, refs.SetBranch(t.Context(), master, back))
+		},
+		"deleted": func(t *testing.T, refs *ref.Store, master ref.Branch) {
+			must.Do(t, refs.DeleteBranch(t.Context(), master))
+		},
+		"accepted one deleted": func(t *testing.T, refs *ref.Store, master ref.Branch) {
+			seen, err := refs.RemoteBranch(t.Context(), repo.NetworkRemote, master.Name)
+			must.Do(t, err)
+			must.Do(t, refs.DeleteRemoteBranch(t.Context(), seen))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFollower(t, memfs.New(), 5)
+			f.make(2)
+			f.follow()
+			master, _ := f.at.Branch("master")
+			f.make(3)
+			refs := repotest.Refs(t, f.fs)
+			meddle(t, refs, master)
+			f.follow()
+			now, err := machine(f.repo).Tree(t.Context())
+			must.Do(t, err)
+			if c := directorytree.Diff(now, f.at); !c.IsEmpty() {
+				t.Errorf("the refs are not there, but for %+v", c)
+			}
+			seen, err := refs.RemoteBranch(t.Context(), repo.NetworkRemote, "master")
+			must.Do(t, err)
+			if b, _ := f.at.Branch("master"); seen.Head != b.Head {
+				t.Errorf("accepted is %s, not %s", seen.Head.Short(), b.Head.Short())
+			}
+		})
+	}
+}
+
+// What the delegates have led to is not undone by one who follows them, be it final or only accepted.
+func TestFollowingIsNotUndone(t *testing.T) {
+	x := newLeague(t)
+	next := x.turn(x.at, func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 4) })
+	for _, final := range []*directorytree.Tree{x.at, next} { // it is accepted first, and then final
+		must.Do(t, machine(x.ada).FinalizeBlock(t.Context(), next, final))
+		if _, err := x.ada.Undo(t.Context()); !errors.Is(err, repo.ErrDelegated) {
+			t.Errorf("the last operation can be undone: %v", err)
+		}
+	}
+}
+
+// A node that joins may be told of more by another one than what the newest certificate is of: its refs
+// wait until that has come to them.
+func TestFollowingNeverGoesBack(t *testing.T) {
+	ctx := t.Context()
+	x := newLeague(t)
+	first := x.turn(x.at, func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 4) })
+	ahead := x.turn(first, func(r *repo.Repo) {
+		repotest.Put(t, r, "a", "n", 5)
+		x.w.Change(r, directory.Change{Allot: &directory.Allotment{Name: "bob", Amount: 70}})
+	})
+	must.Do(t, machine(x.ada).FinalizeBlock(ctx, ahead, ahead))
+	joined, _, err := repo.Replicate(ctx, x.w.Folder(), x.w.Options("bob", "joined"), "ada", 0)
+	must.Do(t, err)
+	defer joined.Close()
+	next := x.turn(ahead, func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 6) })
+	must.Do(t, machine(joined).FetchTree(ctx, next, repo.AsRemote(x.ada).Objects()))
+	for _, step := range []struct{ final, want *directorytree.Tree }{{x.at, ahead}, {first, ahead}, {ahead, ahead}, {next, next}} {
+		must.Do(t, machine(joined).FinalizeBlock(ctx, next, step.final))
+		now, err := machine(joined).Tree(ctx)
+		must.Do(t, err)
+		if c := directorytree.Diff(now, step.want); !c.IsEmpty() {
+			t.Errorf("the refs are not where they should be, but for %+v", c)
+		}
+	}
+}
+
+// What is only accepted moves with each block, and leaves nothing behind in the operation log.
+func TestOnlyFinalBlocksAreOperations(t *testing.T) {
+	x := newLeague(t)
+	operations := func() uint64 {
+		last, err := machine(x.ada).Inside().Log.Last(t.Context())
+		must.Do(t, err)
+		return last.N
+	}
+	next := x.turn(x.at, func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 4) })
+	before := operations()
+	must.Do(t, machine(x.ada).FinalizeBlock(t.Context(), next, x.at))
+	if n := operations(); n != before {
+		t.Errorf("%d operations for a block that is accepted", n-before)
+	}
+	must.Do(t, machine(x.ada).FinalizeBlock(t.Context(), next, next))
+	if n := operations(); n != before+1 {
+		t.Errorf("%d operations for a block that is final", n-before)
+	}
+}
+
+// A delegate accepts submissions on top of its newest block, though it does not look for that each time.
+func TestReceiptsFollowTheHead(t *testing.T) {
+	f := newFollower(t, memfs.New(), 1)
+	defer machine(f.repo).LeaveSealing()()
+	for i := range 4 {
+		before, _ := f.at.Branch("master")
+		if out := f.make(2 + i); out.Receipt.Base.Block != before.Head {
+			t.Errorf("the receipt after %d blocks is for another block than the head", i)
+		}
+		f.follow()
+	}
+}

@@ -1,0 +1,152 @@
+package statemachine
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/consensus"
+	"aergo/consensus/directory"
+	"aergo/consensus/directorytree"
+	"aergo/ops/admin"
+	"aergo/ops/finality"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// Machine is a repository that the delegates of a network run together.
+type Machine struct{ *repo.Repo }
+
+// Tree returns the tree that the repository's refs stand for.
+func (m Machine) Tree(ctx context.Context) (*directorytree.Tree, error) {
+	r := m.Inside()
+	d, err := admin.DirectoryNow(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	branches, err := r.Refs.Branches(ctx)
+	if err != nil {
+		return nil, err
+	}
+	tags, err := r.Refs.Tags(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defaultBranch := plumbing.DefaultBranch
+	if h, err := r.Refs.Head(ctx); err == nil && h.Branch != "" {
+		defaultBranch = h.Branch
+	}
+	return directorytree.NewTree(d.ID, defaultBranch, branches, tags), nil
+}
+
+// FirstTree returns the tree that the network begins with. It is nil unless the network was founded in this
+// repository and has no final block yet.
+func (m Machine) FirstTree(ctx context.Context) (*directorytree.Tree, error) {
+	r := m.Inside()
+	d, err := admin.DirectoryNow(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	owner, err := r.Signer(ctx, r.Config().Owner)
+	if err = plumbing.Ignore(err, key.ErrNoKey); err != nil {
+		return nil, err
+	}
+	n := d.Network()
+	if n == nil || d.Height != n.Founded || owner.Identity.Key != d.Founder.Key {
+		return nil, nil
+	}
+	if accepted, err := r.Refs.RemoteBranches(ctx, plumbing.NetworkRemote); err != nil || len(accepted) > 0 {
+		return nil, err
+	}
+	return m.Tree(ctx)
+}
+
+// DirectoryOf returns the Directory at the block that a tree names.
+func (m Machine) DirectoryOf(ctx context.Context, t *directorytree.Tree) (*directory.Directory, error) {
+	r := m.Inside()
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return r.Directories.At(ctx, l.Objects, t.Service)
+}
+
+// Hold keeps the garbage collector from the blocks that a tree leads to, until the repository is closed or
+// many other trees have been held.
+func (m Machine) Hold(t *directorytree.Tree) { walk.Retain(m.Inside(), t) }
+
+// AwaitSubmissions waits until batches are accepted here, and returns those since the last call, for one
+// caller who sends them to the other nodes. The error is that of ctx.
+func (m Machine) AwaitSubmissions(ctx context.Context) ([]repo.Submission, error) {
+	return mempool.AwaitSubmissions(ctx, m.Inside())
+}
+
+// OpenSubmissions returns the batches that were accepted here and are in no final block.
+func (m Machine) OpenSubmissions(ctx context.Context) ([]repo.Submission, error) {
+	return mempool.OpenSubmissions(ctx, m.Inside())
+}
+
+// AddRelayed adds batches for branches that another node has accepted to the mempool. The oldest ones make
+// room for new ones.
+func (m Machine) AddRelayed(all []repo.Submission) { mempool.RelayedTo(m.Inside()).Add(all) }
+
+// HasRelayed says whether the mempool holds batches of other nodes that may still need a block.
+func (m Machine) HasRelayed() bool { return !mempool.RelayedTo(m.Inside()).IsEmpty() }
+
+// ForgetDecided drops the batches of other nodes that final blocks have decided, or whose branch is gone.
+func (m Machine) ForgetDecided(ctx context.Context) error {
+	r := m.Inside()
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	relayed, err := mempool.RelayedTo(r).Open(ctx, l)
+	if err != nil {
+		return err
+	}
+
+	for name, all := range relayed {
+		var undecided []*branch.Accepted
+		b, head, err := mempool.SealingHead(ctx, r, l, name)
+		if err == nil && b.Name != "" {
+			undecided, err = mempool.Undecided(ctx, l, head, all)
+		}
+		if err != nil {
+			return err
+		}
+		mempool.RelayedTo(r).Forget(all, undecided)
+	}
+	return nil
+}
+
+// LeaveSealing leaves it to the network to make blocks of accepted batches: until end is called, callers who
+// wait for a block do not make one themselves.
+func (m Machine) LeaveSealing() (end func()) { return mempool.Of(m.Inside()).AddSealer() }
+
+// CheckDirectoryChange returns nil if the next block of the Directory could hold a signed change, and else
+// why it could not.
+func (m Machine) CheckDirectoryChange(ctx context.Context, s repo.Submission) error {
+	if mayEnact(s) {
+		return errEnacts
+	}
+	return admin.CheckSigned(ctx, m.Inside(), s)
+}
+
+// KeepEvidence stores verified evidence against a delegate, once.
+func (m Machine) KeepEvidence(ctx context.Context, delegate key.Public, e consensus.Evidence) error {
+	return admin.KeepEvidence(ctx, m.Inside(), delegate, e)
+}
+
+// KeepFinalBlocks stores the ids of all blocks of the delegates' chain up to a height, from height 1 on, for
+// a node that has joined later.
+func (m Machine) KeepFinalBlocks(ctx context.Context, ids []object.Hash) error {
+	return finality.SetBlocks(ctx, m.Inside(), ids)
+}
+
+// FinalBlocksFrom returns the ids of at most so many final blocks of the delegates' chain, from a height on.
+func (m Machine) FinalBlocksFrom(ctx context.Context, height uint64, most int) ([]object.Hash, error) {
+	return finality.BlocksFrom(ctx, m.Inside(), height, most)
+}

@@ -1,0 +1,29 @@
+package statemachine
+
+import (
+	"testing"
+
+	"aergo/branch"
+	"aergo/repo/object"
+)
+
+// Small letters are batches that were accepted here. One that is not relayed yet does not overtake those
+// before it.
+func TestBatchesKeepTheOrderOfTheirReceipts(t *testing.T) {
+	batches := func(letters string) (all []*branch.Accepted) {
+		for _, letter := range []byte(letters) {
+			all = append(all, &branch.Accepted{Batch: branch.Batch{ID: object.Hash{letter}}})
+		}
+		return all
+	}
+
+	for _, c := range [][3]string{{"ab", "a", "ab"}, {"abcd", "XbYcZ", "aXbYcZd"}, {"ab", "X", "abX"}, {"abc", "cXa", "abcX"}, {"", "XY", "XY"}} {
+		var got []byte
+		for _, a := range inOrder(batches(c[0]), batches(c[1])) {
+			got = append(got, a.Batch.ID[0])
+		}
+		if string(got) != c[2] {
+			t.Errorf("accepted %q and relayed %q come as %q", c[0], c[1], got)
+		}
+	}
+}

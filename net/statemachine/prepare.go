@@ -1,0 +1,383 @@
+package statemachine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"aergo/branch"
+	"aergo/consensus/directorytree"
+	"aergo/ops/admin"
+	"aergo/ops/governance"
+	"aergo/ops/mempool"
+	"aergo/ops/pipeline"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Execute runs a verb of the repository in the sandbox, with the keys, the identity and the checked out
+// branch of a caller. The next PrepareProposal proposes what the verb has changed.
+//
+// refusal is the verb's own error or governance.ErrGovernorInput, or wraps repo.ErrDelegated if other delegates
+// would refuse its change, and with it the whole proposal. Then the sandbox is as it was before. ctx is the
+// node's, not the caller's: if a caller cancels, only the verb stops, and its change is still taken back.
+func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *repo.Repo) error) (refusal, err error) {
+	if err := s.checkout(ctx, caller.Inside()); err != nil {
+		return nil, err
+	}
+	before, err := s.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	refusal = verb(repo.Over(s.repo.WithOptions(caller.Inside().Opts, s.repo.Config())))
+	after, err := s.current(ctx)
+	if err != nil {
+		return refusal, err
+	}
+	if refusal == nil {
+		refusal = s.checkGovernorInputs(ctx, before, after)
+	}
+	if refusal == nil {
+		if refusal = s.checkProposal(ctx, before, after); refusal == nil {
+			walk.Retain(s.home, after)
+			return nil, nil
+		}
+		if !errors.Is(refusal, governance.ErrDenied) {
+			refusal = fmt.Errorf("%w, who would refuse it: %w", plumbing.ErrDelegated, refusal)
+		}
+	}
+	if change := directorytree.Diff(before, after); change.IsEmpty() {
+		return refusal, nil
+	}
+	parent := s.at
+	s.repo = nil // has MoveTo make new files: the verb may have changed more than the difference of trees tells
+	err = s.MoveTo(ctx, before)
+	s.at = parent
+	return refusal, err
+}
+
+// checkout checks out the branch that a caller has checked out, if the sandbox has it.
+func (s *Sandbox) checkout(ctx context.Context, caller *plumbing.Repository) error {
+	theirs, err := caller.Refs.Head(ctx)
+	if err != nil {
+		return err
+	}
+	ours, err := s.repo.Refs.Head(ctx)
+	if err != nil || ours == theirs {
+		return err
+	}
+	if _, err := s.repo.Refs.Branch(ctx, theirs.Branch); err != nil {
+		return plumbing.Ignore(err, ref.ErrNotFound)
+	}
+	return s.repo.Refs.SetHead(ctx, ours, theirs)
+}
+
+// checkProposal returns why other delegates would refuse a proposal of the next tree. They would accept one
+// of the tree before, which the verbs executed so far have led to.
+func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree.Tree) error {
+	change, latest := directorytree.Diff(s.at, next), directorytree.Diff(before, next)
+	if change.IsEmpty() {
+		return nil
+	}
+	if _, err := s.at.Apply(change); err != nil {
+		return err
+	}
+	// The rest was checked after earlier verbs.
+	change.Branches = slices.DeleteFunc(change.Branches, func(b ref.Branch) bool { return !slices.Contains(latest.Branches, b) })
+	change.Tags = slices.DeleteFunc(change.Tags, func(t ref.Tag) bool { return !slices.Contains(latest.Tags, t) })
+	change.Removed = slices.DeleteFunc(change.Removed, func(name ref.Name) bool { return !slices.Contains(latest.Removed, name) })
+	if latest.Service.IsZero() {
+		change.Service = object.Hash{}
+	}
+	l, err := s.repo.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	erased, err := erasuresIn(ctx, l.Objects, change.Tags)
+	if err == nil {
+		err = checkAlone(&change, erased)
+	}
+	if err != nil {
+		return err
+	}
+	sealer, err := s.repo.Sealer(ctx, l)
+	if err != nil {
+		return err
+	}
+	t := transition{ledger: l, repo: s.repo, from: s.at, to: next, producer: key.Public(sealer.Identity.Key)}
+	t.maxBlocks = s.home.Opts.Limits.TurnBlocks - 1 // PrepareProposal may add one more to each branch
+	return t.check(ctx, &change)
+}
+
+// PrepareProposal makes blocks of the submissions in the mempool and of signed changes of the Directory, on
+// top of what Execute has changed. It returns the tree that this node's delegate proposes: the one that the
+// sandbox was moved to, if nothing has changed.
+//
+// It takes as many submissions as are likely to be executed within a time, but at least one batch for each
+// branch. Changes that are invalid by now are left out.
+func (s *Sandbox) PrepareProposal(ctx context.Context, changes []repo.Submission, within time.Duration) (*directorytree.Tree, error) {
+	defer pipeline.Of(s.home).Begin(pipeline.Propose)()
+
+	now, err := s.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	erased, err := erasuresIn(ctx, s.home.Store, directorytree.Diff(s.at, now).Tags)
+	if err != nil {
+		return nil, err
+	}
+	if len(erased) > 0 { // which come alone
+		return s.commit(ctx)
+	}
+	if _, err := s.sealBatches(ctx, within); err != nil {
+		return nil, err
+	}
+	// Blocks of branches would cite a new block of the Directory if it were made before them.
+	if err := s.sealDirectory(ctx, changes); err != nil {
+		return nil, err
+	}
+	parent := s.at
+	next, err := s.commit(ctx)
+	if err != nil || next == parent {
+		return next, err
+	}
+	_, err = parent.Apply(directorytree.Diff(parent, next)) // other nodes refuse a change that does not apply
+	return next, err
+}
+
+// sealBatches makes a block on each branch of the batches that this node and others have accepted for it. It
+// returns how many batches are in blocks.
+func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batches uint64, err error) {
+	open, err := mempool.Of(s.home).Open(ctx)
+	if err != nil {
+		return 0, err
+	}
+	l, err := s.repo.Ledger(ctx)
+	if err != nil {
+		return 0, err
+	}
+	relayed, err := mempool.RelayedTo(s.home).Open(ctx, l)
+	if err != nil {
+		return 0, err
+	}
+	for name, all := range relayed {
+		open[name] = inOrder(open[name], all)
+	}
+	c, err := charterOf(ctx, s.home, s.at)
+	if err != nil {
+		return 0, err
+	}
+
+	room := s.pace.begin(within)
+	for _, name := range slices.Sorted(maps.Keys(open)) {
+		may, err := s.mayContinue(ctx, c, l, name)
+		if err = errors.Join(err, prioritise(ctx, c, open[name])); err != nil {
+			return batches, err
+		}
+		if !may {
+			continue
+		}
+		n, err := s.sealOn(ctx, name, open[name], &room)
+		if err != nil {
+			return batches, fmt.Errorf("branch %s: %w", name, err)
+		}
+		batches += n
+	}
+	return batches, nil
+}
+
+// inOrder merges the batches that this node has accepted with those that were relayed to it, each once and in
+// the order in which they came here: if blocks are full, nobody's batches wait longer than those of others. A
+// batch that was accepted here is among the relayed ones, too, unless that was long ago or just now. Those
+// keep the order of their receipts in any case, since each may be written on the one before.
+func inOrder(accepted, relayed []*branch.Accepted) []*branch.Accepted {
+	places := make(map[object.Hash]int, len(accepted))
+	for i, a := range accepted {
+		places[a.Batch.ID] = i
+	}
+
+	taken := len(accepted) // of those, from the first on
+	for _, a := range relayed {
+		if i, own := places[a.Batch.ID]; own {
+			taken = min(taken, i)
+		}
+	}
+
+	out := slices.Clone(accepted[:taken])
+	for _, a := range relayed {
+		if i, own := places[a.Batch.ID]; !own {
+			out = append(out, a)
+		} else if i >= taken {
+			out, taken = append(out, accepted[taken:i+1]...), i+1
+		}
+	}
+	return append(out, accepted[taken:]...)
+}
+
+// sealOn makes a block of batches on one branch, as far as there is room for their transactions.
+func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Accepted, room *uint64) (uint64, error) {
+	var postponed []*branch.Accepted
+	defer func() { mempool.RelayedTo(s.home).Forget(open, postponed) }()
+	l, err := s.repo.Ledger(ctx)
+	if err != nil {
+		return 0, err
+	}
+	b, head, err := mempool.SealingHead(ctx, s.repo, l, name)
+	if err != nil || b.Name == "" {
+		return 0, err
+	}
+	undecided, err := mempool.Undecided(ctx, l, head, open)
+	if err == nil {
+		undecided, postponed, err = withFiles(s.home, undecided)
+	}
+	if err != nil {
+		return 0, err
+	}
+
+	early := earlyCalls{ledger: l, now: s.repo.Now, authors: map[[object.PublicSize]byte]bool{}}
+	var out repo.SealedSubmissions
+	for len(undecided) > 0 && out.Batches == 0 && err == nil { // batches that no block can hold take no room
+		var batches []*branch.Accepted
+		left := *room
+		for ; len(undecided) > 0 && (undecided[0].Batch.Count <= left || len(batches) == 0); undecided = undecided[1:] {
+			switch a := withReceipt(undecided[0], b); {
+			case a == nil: // the node that has accepted it tells its author
+			case early.holdsBack(a):
+				postponed = append(postponed, a)
+			default:
+				batches, left = append(batches, a), left-min(a.Batch.Count, left)
+			}
+		}
+
+		if out, err = s.seal(ctx, name, batches); out.Batches > 0 {
+			*room = left
+		}
+		postponed = append(postponed, batches[uint64(len(batches))-out.Postponed:]...)
+	}
+	postponed = append(postponed, undecided...)
+	return out.Batches, err
+}
+
+// withReceipt returns a batch as the mempool seals it on a branch, and nil for a relayed one that cannot be
+// read.
+func withReceipt(a *branch.Accepted, on ref.Branch) *branch.Accepted {
+	if a.Receipt.PoolReceipt != nil {
+		return a
+	}
+	a, err := branch.ReadAccepted(a.Record, a.Seal[:], a.Data)
+	if err != nil {
+		return nil
+	}
+	a.Receipt.PoolReceipt = &object.PoolReceipt{Branch: on.ID, Batch: a.Batch.ID}
+	return a
+}
+
+// seal makes a block of batches, if there are any, and notes how long that takes.
+func (s *Sandbox) seal(ctx context.Context, name ref.Name, batches []*branch.Accepted) (out repo.SealedSubmissions, err error) {
+	if len(batches) == 0 {
+		return out, nil
+	}
+	transactions, began := uint64(0), time.Now()
+	for _, a := range batches {
+		transactions += a.Batch.Count
+	}
+	defer func() { s.pace.note(transactions, time.Since(began)) }()
+
+	err = s.repo.Update(ctx, "seal", func(c *plumbing.Change) (err error) {
+		out, _, err = mempool.Seal(ctx, s.repo, c, name, batches)
+		return err
+	})
+	return out, err
+}
+
+// earlyCalls finds the batches that wait for a later block because a call is signed ahead of this node's
+// clock. If the block took their time, every client could bring it to the edge of what other delegates vote
+// for.
+type earlyCalls struct {
+	ledger  *branch.Ledger
+	now     func() uint64
+	authors map[[object.PublicSize]byte]bool // of those batches
+}
+
+// holdsBack says whether a batch waits. Its author's later ones do, too: they may build on it.
+func (e *earlyCalls) holdsBack(a *branch.Accepted) bool {
+	if e.authors[a.Batch.Author.Key] {
+		return true
+	}
+	if signed := mempool.SignedAt(e.ledger, a); signed == 0 || signed <= e.now() {
+		return false
+	}
+
+	e.authors[a.Batch.Author.Key] = true
+	return true
+}
+
+// sealDirectory makes a block of the Directory of the signed changes that are valid.
+func (s *Sandbox) sealDirectory(ctx context.Context, changes []repo.Submission) error {
+	var open []*branch.Accepted
+	for _, c := range changes {
+		if c.Branch != "" || mayEnact(c) {
+			continue
+		}
+		if a, err := mempool.ReadBatch(ctx, s.repo, c); err == nil && admin.CheckRules(ctx, s.repo, a) == nil {
+			open = append(open, a)
+		}
+	}
+	if len(open) == 0 {
+		return nil
+	}
+	return s.repo.Update(ctx, "directory", func(c *plumbing.Change) error {
+		_, err := admin.SealDirectory(ctx, c, open)
+		return errors.Join(err, ctx.Err())
+	})
+}
+
+// All nodes execute a delegate's blocks before the next delegate has its turn. So the time that recent blocks
+// have taken determines how many transactions of submissions a proposal has room for.
+const (
+	minTurnTransactions   = 1 << 8
+	firstTurnTransactions = 1 << 10 // before any block was timed
+	maxTurnTransactions   = 1 << 15
+)
+
+// A block of up to firstTurnTransactions may take leisure times as long as a larger one. Most of its time
+// does not depend on how many they are, and more blocks with fewer of them would take more in all.
+const leisure = 3
+
+// pace adapts the room in a proposal: it shrinks after each block that has taken too long, of this delegate
+// or another, and grows after each large block that has not.
+type pace struct {
+	room   uint64        // in transactions
+	within time.Duration // limit for the execution of a block; zero before the first turn
+}
+
+// begin starts a turn with a time limit for the execution of its blocks, and returns the room in
+// transactions.
+func (p *pace) begin(within time.Duration) uint64 {
+	if p.within = within; p.room == 0 {
+		p.room = firstTurnTransactions
+	}
+	return p.room
+}
+
+// note records how long the execution of so many transactions has taken.
+func (p *pace) note(transactions uint64, took time.Duration) {
+	within := p.within
+	if transactions <= firstTurnTransactions {
+		within *= leisure
+	}
+	switch {
+	case p.within == 0:
+	case took > within:
+		p.room = max(min(p.room, transactions)*3/4, minTurnTransactions)
+	case transactions >= p.room/2:
+		p.room = min(p.room*3/2, maxTurnTransactions)
+	}
+}

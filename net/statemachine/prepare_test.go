@@ -1,0 +1,60 @@
+package statemachine
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"aergo/branch"
+	"aergo/repo/object"
+)
+
+// A delegate takes more while blocks are done in time, and less when they are not.
+func TestPaceOfTurns(t *testing.T) {
+	var p pace
+	p.note(1000, time.Hour) // before the first turn nobody knows what is too long
+	for _, step := range []struct {
+		transactions uint64
+		took         time.Duration
+		room         uint64 // afterwards
+	}{
+		{10, time.Millisecond, 1024}, // says little
+		{600, time.Millisecond, 1536},
+		{1000, time.Second, 750},
+		{10, time.Second, minTurnTransactions},
+		{200, leisure * 100 * time.Millisecond, 384}, // small blocks may take longer
+		{380, leisure*100*time.Millisecond + 1, 285},
+		{firstTurnTransactions + 1, 100*time.Millisecond + 1, minTurnTransactions},
+	} {
+		p.begin(100 * time.Millisecond)
+		p.note(step.transactions, step.took)
+		if room := p.begin(100 * time.Millisecond); room != step.room {
+			t.Errorf("%+v: room for %d", step, room)
+		}
+	}
+	for range 100 {
+		p.note(maxTurnTransactions, 0)
+	}
+	if p.room != maxTurnTransactions {
+		t.Errorf("room for %d at most", p.room)
+	}
+}
+
+// Own batches and those of others are taken in the order in which they came.
+func TestOrderOfTurns(t *testing.T) {
+	batch := func(id byte, own bool) *branch.Accepted {
+		a := &branch.Accepted{Batch: branch.Batch{ID: object.Hash{id}}}
+		if own {
+			a.Receipt.PoolReceipt = &object.PoolReceipt{}
+		}
+		return a
+	}
+	var got []string
+	for _, a := range inOrder([]*branch.Accepted{batch(1, true), batch(2, true), batch(3, true)}, []*branch.Accepted{batch(7, false), batch(2, false), batch(8, false), batch(3, false)}) {
+		got = append(got, fmt.Sprint(a.Batch.ID[0], a.Receipt.PoolReceipt != nil))
+	}
+	if want := []string{"1 true", "7 false", "2 true", "8 false", "3 true"}; !slices.Equal(got, want) {
+		t.Errorf("they are taken as %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,119 @@
+package statemachine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"aergo/branch"
+	"aergo/consensus/directorytree"
+	"aergo/ops/exchange"
+	"aergo/ops/governance"
+	"aergo/ops/mempool"
+	"aergo/ops/pipeline"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/ops/walk"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// ProcessProposal checks whether a delegate may lead from the sandbox's tree to the next one; nil if so. It
+// fetches missing blocks from a source, which it does not trust, executes them all, and stores them if the
+// proposal is valid. The sandbox stays where it is.
+//
+// An error that wraps directorytree.ErrInvalid proves that the proposal is invalid, and no other source can
+// help. After any other error the proposal may still be valid. If it is an AbsentFilesError, the proposal
+// names files whose contents are not here: TakeFiles brings them. If it wraps branch.ErrAhead, the proposal
+// has to wait for its time.
+func (s *Sandbox) ProcessProposal(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source) error {
+	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, heads []object.Hash) error {
+		if err := rc.CheckTimes(ctx, s.home, heads...); err != nil {
+			return err
+		}
+		return rc.CheckFiles(s.home)
+	})
+}
+
+// ProcessFinal is ProcessProposal for a proposal that other nodes have made final without this one. It is
+// taken whatever the clock here says, and the contents of files may come later: see Machine.CompleteFiles.
+func (s *Sandbox) ProcessFinal(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source) error {
+	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, _ []object.Hash) error { return rc.LeaveFiles(s.home) })
+}
+
+// process checks a proposal. ready says whether what has come, up to its heads, can be taken now.
+func (s *Sandbox) process(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source, ready func(*remote.Receiver, []object.Hash) error) error {
+	defer pipeline.Of(s.home).Begin(pipeline.Execute)()
+
+	change := directorytree.Diff(s.at, next)
+	if change.IsEmpty() {
+		return nil
+	}
+	if erasing, err := s.IsErasing(ctx); err != nil || erasing {
+		return cmp.Or(err, ErrUnsettled)
+	}
+	r := s.home
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	if err := mempool.RelayedTo(r).Verify(ctx, l); err != nil {
+		return err
+	}
+	from = mempool.RelayedTo(r).Over(from)
+	if err := remote.GatherAhead(ctx, r, from, headsOf(&change)...); err != nil {
+		return sourceError(err)
+	}
+	var rc *remote.Receiver
+	began := time.Now()
+	err = remote.UpdateReceived(ctx, r, "examine", func(c *plumbing.Change) error {
+		var err error
+		if rc, err = receive(ctx, r, c, from, &change); err != nil {
+			return err
+		}
+		if err := ready(rc, headsOf(&change)); err != nil {
+			return err
+		}
+		t := transition{ledger: rc.Ledger, repo: r, from: s.at, to: next, producer: producer, maxBlocks: r.Opts.Limits.TurnBlocks}
+		if err := t.check(ctx, &change); err != nil {
+			return err
+		}
+		tags, err := receiveTags(ctx, rc, &change)
+		if err != nil {
+			return err
+		}
+		if len(tags) < len(change.Tags) {
+			return fmt.Errorf("%w: a tag names a block that is not here", directorytree.ErrInvalid)
+		}
+		if err := s.checkErasures(ctx, c, rc.Ledger.Objects, &change); err != nil {
+			return err
+		}
+		walk.Retain(r, next)
+		s.pace.note(t.transactions, time.Since(began))
+		return nil
+	})
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case rc != nil && rc.From.Failed.Load():
+		return sourceError(err)
+	case isInvalid(err):
+		return fmt.Errorf("%w: %w", directorytree.ErrInvalid, err)
+	}
+	return err
+}
+
+// sourceError returns an error with the same text that wraps nothing: the answer of another node must not
+// pass for proof that a proposal is invalid.
+func sourceError(err error) error { return errors.New("source: " + err.Error()) }
+
+// isInvalid says whether an error proves that an object is invalid. Its hash was right, so that every source
+// has the same object.
+func isInvalid(err error) bool {
+	return errors.Is(err, directorytree.ErrInvalid) || errors.Is(err, branch.ErrInvalid) || branch.FaultOf(err) != "" || errors.Is(err, object.ErrMalformed) ||
+		errors.Is(err, governance.ErrDenied)
+}

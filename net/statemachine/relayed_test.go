@@ -1,0 +1,119 @@
+package statemachine_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/net/statemachine"
+	"aergo/repo"
+	"aergo/repo/object"
+)
+
+// without is a source that lacks some objects.
+type without struct {
+	repo.Source
+	lacks map[object.Hash]bool
+}
+
+// Get implements Source.
+func (s without) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	if s.lacks[h] {
+		return nil, fmt.Errorf("%s was asked for, and had been relayed", h.Short())
+	}
+	return s.Source.Get(ctx, h)
+}
+
+// delegateAt founds a network in which ada is the only delegate, and returns her repository and a sandbox
+// on it.
+func delegateAt(w *repotest.World, path string) (*repo.Repo, *statemachine.Sandbox) {
+	w.T.Helper()
+	r := w.Init(path, "ada")
+	repotest.Apply(w.T, r, repotest.PutLine("first", 1))
+	repotest.Commit(w.T, r, "first")
+	w.Change(r, directory.Change{Found: &directory.Founding{
+		Network: directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}, Tokens: 1,
+	}})
+	at, err := machine(r).Tree(w.T.Context())
+	must.Do(w.T, err)
+	sandbox, err := machine(r).Sandbox(w.T.Context(), at)
+	must.Do(w.T, err)
+	return r, sandbox
+}
+
+// TestRelayedBatches has a delegate take what others have accepted, once each, and another one
+// execute the block without asking for the batches that were relayed to it.
+func TestRelayedBatches(t *testing.T) {
+	w := repotest.NewWorld(t)
+	r, sandbox := delegateAt(w, "origin")
+	ours, theirs, bad := repotest.Draft(t, r, "master", repotest.PutLine("ours", 1)), repotest.Draft(t, r, "master", repotest.PutLine("theirs", 1)), repotest.Draft(t, r, "master", repotest.PutLine("bad", 1))
+	bad.Seal = theirs.Seal
+	other, _, err := repo.Replicate(t.Context(), w.Folder(), w.Options("bob", "other"), "origin", 0)
+	must.Do(t, err)
+	defer other.Close()
+	before := sandbox.Tree()
+
+	_, err = r.Submit(t.Context(), ours)
+	must.Do(t, err)
+	machine(r).AddRelayed([]repo.Submission{ours, theirs, bad, theirs, {Branch: "master"}})
+	n, err := sandbox.SealBatches(t.Context(), time.Minute)
+	must.Do(t, err)
+	if n != 2 || machine(r).HasRelayed() {
+		t.Errorf("%d batches are in a block, and there are more: %v", n, machine(r).HasRelayed())
+	}
+	after, err := sandbox.Commit(t.Context())
+	must.Do(t, err)
+
+	lacks := map[object.Hash]bool{}
+	for _, s := range []repo.Submission{ours, theirs} {
+		lacks[object.Sum(s.Batch)], lacks[object.Sum(s.Chunks[0])] = true, true
+	}
+	machine(other).AddRelayed([]repo.Submission{theirs, bad, ours})
+	there, err := machine(other).Sandbox(t.Context(), before)
+	must.Do(t, err)
+	must.Do(t, there.ProcessProposal(t.Context(), after, repotest.Key("ada").Public(), without{repo.AsRemote(r).Objects(), lacks}))
+}
+
+// Whoever tells a node of batches without end fills no memory: the newest are kept, as far as there is
+// room, and none makes way for one that nobody may submit.
+func TestRelayedBatchesHaveALimit(t *testing.T) {
+	w := repotest.NewWorld(t)
+	w.Opts.Limits = repo.Limits{RelayedBytes: 5000}
+	r, sandbox := delegateAt(w, "origin")
+	large := repotest.Draft(t, r, "master", repotest.PutLine("large", 1))
+	large.Chunks = [][]byte{make([]byte, repo.MaxSubmissionBytes)}
+	machine(r).AddRelayed([]repo.Submission{repotest.Draft(t, r, "master", repotest.PutLine("small", 1)), large})
+	if !machine(r).HasRelayed() {
+		t.Error("a batch that is too large has taken the place of another one")
+	}
+	for i := range 6 {
+		machine(r).AddRelayed([]repo.Submission{repotest.Draft(t, r, "master", fmt.Sprintf(`{"op":"put","table":"t","key":"%d","fields":{"text":%q}}`, i, strings.Repeat("x", 2000)))})
+	}
+	if n, err := sandbox.SealBatches(t.Context(), time.Minute); err != nil || n != 2 {
+		t.Errorf("%d batches of some 2,000 bytes are in a block, %v", n, err)
+	}
+	next, err := sandbox.Commit(t.Context())
+	must.Do(t, err)
+	must.Do(t, machine(r).FinalizeBlock(t.Context(), next, next))
+	repotest.WantField(t, r, "5", "text", fmt.Sprintf("%q", strings.Repeat("x", 2000)))
+}
+
+// Batches that were signed for another repository take no room from those for this one.
+func TestRelayedBatchesOfAnotherRepository(t *testing.T) {
+	w := repotest.NewWorld(t)
+	elsewhere, _ := delegateAt(w, "elsewhere")
+	r, sandbox := delegateAt(w, "origin")
+	var lines []string
+	for i := range 1 << 10 {
+		lines = append(lines, repotest.PutLine(fmt.Sprint(i), i))
+	}
+	machine(r).AddRelayed([]repo.Submission{repotest.Draft(t, elsewhere, "master", lines...), repotest.Draft(t, r, "master", repotest.PutLine("ours", 1))})
+	if n, err := sandbox.SealBatches(t.Context(), time.Minute); err != nil || n != 1 || machine(r).HasRelayed() {
+		t.Errorf("%d batches are in a block, and there are more: %v, %v", n, machine(r).HasRelayed(), err)
+	}
+}

@@ -1,0 +1,257 @@
+package statemachine
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/memfs"
+
+	"aergo/branch"
+	"aergo/branch/erasure"
+	"aergo/consensus/directorytree"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Sandbox is the repository as it stands at some tree, whatever its own refs say. Changes in it move refs in
+// memory only, and write new objects to the repository's store. So delegates make and check blocks by the
+// same code as everybody else, and nothing has to be undone if the others decide against a block.
+//
+// It is used by one goroutine. After an error it is in no defined state, and has to be replaced.
+type Sandbox struct {
+	home *plumbing.Repository
+	repo *plumbing.Repository // home's objects, with refs in memory
+	at   *directorytree.Tree
+	uses int // calls of MoveTo since the files in memory were made
+
+	erasing []ref.Tag // that may hold erasures which are not final here, see IsErasing
+
+	refs      *directorytree.Tree // the refs when current has last read them
+	edited    []ref.Name          // refs that may have changed since then
+	headTimes map[object.Hash]uint64
+	pace      pace
+}
+
+// Sandbox returns a sandbox at a tree. The error wraps ErrAbsent if the tree names blocks that are not here.
+func (m Machine) Sandbox(ctx context.Context, at *directorytree.Tree) (*Sandbox, error) {
+	s := &Sandbox{home: m.Inside()}
+	return s, s.MoveTo(ctx, at)
+}
+
+// MoveTo moves the sandbox to another tree, and so discards what it holds besides. The error wraps ErrAbsent
+// if the tree names blocks that are not here.
+func (s *Sandbox) MoveTo(ctx context.Context, to *directorytree.Tree) error {
+	// The operation log in memory grows with each use.
+	if s.repo == nil || s.uses == s.home.Opts.Limits.SandboxUses {
+		if err := s.clear(ctx, to); err != nil {
+			return err
+		}
+	}
+	s.uses++
+	if s.at == to {
+		return nil
+	}
+	change := directorytree.Diff(s.at, to)
+	if err := checkPresent(ctx, s.home, &change); err != nil {
+		return err
+	}
+	if !change.Service.IsZero() {
+		if err := s.setDirectory(to.Service); err != nil {
+			return err
+		}
+	}
+	if err := s.setRefs(ctx, to, &change); err != nil {
+		return err
+	}
+	for _, t := range change.Tags {
+		if strings.HasPrefix(string(t.Name), erasure.Prefix) {
+			s.erasing = append(s.erasing, t)
+		}
+	}
+	s.at = to
+	return nil
+}
+
+// clear makes new files in memory, without branches and tags, and with the Directory of a tree.
+func (s *Sandbox) clear(ctx context.Context, to *directorytree.Tree) error {
+	var err error
+	if s.repo, err = s.home.Overlay(ctx, &overlay{Filesystem: s.home.FS, memory: memfs.New()}, s.datedHeads); err != nil {
+		return err
+	}
+	if err := s.setDirectory(to.Service); err != nil {
+		return err
+	}
+	s.at, s.uses = directorytree.NewTree(to.Service, "", nil, nil), 0
+	s.refs, s.edited = s.at, nil
+	return nil
+}
+
+// setDirectory sets the newest block of the Directory.
+func (s *Sandbox) setDirectory(head object.Hash) error {
+	c := s.repo.Config()
+	c.Head = head
+	s.repo.SetConfig(c)
+	return plumbing.WriteConfig(s.repo.FS, c)
+}
+
+func (s *Sandbox) setRefs(ctx context.Context, to *directorytree.Tree, change *directorytree.Change) error {
+	refs := s.repo.Refs
+	for _, name := range change.Removed {
+		b, isBranch := s.at.Branch(name)
+		t, isTag := s.at.Tag(name)
+		if isBranch {
+			if err := refs.DeleteBranch(ctx, b); err != nil {
+				return err
+			}
+		}
+		if isTag {
+			if err := refs.DeleteTag(ctx, t); err != nil {
+				return err
+			}
+		}
+	}
+	for _, b := range change.Branches {
+		old, _ := s.at.Branch(b.Name)
+		if err := refs.SetBranch(ctx, old, b); err != nil {
+			return err
+		}
+	}
+	for _, t := range change.Tags {
+		old, _ := s.at.Tag(t.Name)
+		if err := refs.SetTag(ctx, old, t); err != nil {
+			return err
+		}
+	}
+	now, err := refs.Head(ctx)
+	if err = plumbing.Ignore(err, ref.ErrNotFound); err != nil || now.Branch == to.Default {
+		return err
+	}
+	return refs.SetHead(ctx, now, ref.Head{Branch: to.Default})
+}
+
+// commit makes the sandbox's present refs the tree that it stands at, and returns that.
+func (s *Sandbox) commit(ctx context.Context) (*directorytree.Tree, error) {
+	next, err := s.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if change := directorytree.Diff(s.at, next); !change.IsEmpty() {
+		s.at = next
+		walk.Retain(s.home, next)
+	}
+	return s.at, nil
+}
+
+// current returns the tree that the sandbox's refs stand for. It reads those that have changed since its last
+// call.
+func (s *Sandbox) current(ctx context.Context) (*directorytree.Tree, error) {
+	refs, c := s.repo.Refs, directorytree.Change{Service: s.repo.Config().DirectoryHead(), Default: s.at.Default}
+	s.edited = append(s.edited, refs.Edited()...)
+	slices.Sort(s.edited)
+	for _, name := range slices.Compact(s.edited) {
+		c.Removed = append(c.Removed, name) // a branch or tag below takes precedence
+		b, err := refs.Branch(ctx, name)
+		if err == nil {
+			c.Branches = append(c.Branches, b)
+		} else if !errors.Is(err, ref.ErrNotFound) {
+			return nil, err
+		}
+		t, err := refs.Tag(ctx, name)
+		if err == nil {
+			c.Tags = append(c.Tags, t)
+		} else if !errors.Is(err, ref.ErrNotFound) {
+			return nil, err
+		}
+	}
+	if len(c.Removed) > 0 || c.Service != s.refs.Service || c.Default != s.refs.Default {
+		s.refs = s.refs.With(c)
+	}
+	s.edited = nil
+	return s.refs, nil
+}
+
+// datedHeads returns the heads of all branches, each once, with the times that the blocks state.
+func (s *Sandbox) datedHeads(ctx context.Context, l *branch.Ledger) ([]plumbing.DatedBlock, error) {
+	now, err := s.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	times := map[object.Hash]uint64{}
+	var out []plumbing.DatedBlock
+	for b := range now.Branches() {
+		if _, twice := times[b.Head]; twice {
+			continue
+		}
+		at, known := s.headTimes[b.Head]
+		if !known {
+			head, err := l.Block(ctx, b.Head)
+			if err != nil {
+				return nil, err
+			}
+			at = head.TimeMillis
+		}
+		times[b.Head] = at
+		out = append(out, plumbing.DatedBlock{ID: b.Head, TimeMillis: at})
+	}
+	s.headTimes = times
+	return out, nil
+}
+
+// overlay is a repository's folder, in which the files that change with every operation lie in memory.
+type overlay struct {
+	billy.Filesystem
+	memory billy.Filesystem
+}
+
+// inMemory lists the files and folders at the top of the repository that lie in memory.
+var inMemory = [...]string{plumbing.RefsFolder, plumbing.PoolsFolder, plumbing.InboxesFolder, plumbing.OperationsFile, plumbing.OperationsNote, plumbing.IntentFile, plumbing.ConfigFile}
+
+// of returns the file system that a file lies in.
+func (o *overlay) of(name string) billy.Filesystem {
+	first, _, _ := strings.Cut(strings.TrimPrefix(path.Clean("/"+name), "/"), "/")
+	if slices.Contains(inMemory[:], strings.TrimSuffix(first, ".new")) {
+		return o.memory
+	}
+	return o.Filesystem
+}
+
+// Create implements billy.Filesystem.
+func (o *overlay) Create(name string) (billy.File, error) { return o.of(name).Create(name) }
+
+// Open implements billy.Filesystem.
+func (o *overlay) Open(name string) (billy.File, error) { return o.of(name).Open(name) }
+
+// OpenFile implements billy.Filesystem.
+func (o *overlay) OpenFile(name string, flag int, perm os.FileMode) (billy.File, error) {
+	return o.of(name).OpenFile(name, flag, perm)
+}
+
+// Stat implements billy.Filesystem.
+func (o *overlay) Stat(name string) (os.FileInfo, error) { return o.of(name).Stat(name) }
+
+// Lstat implements billy.Filesystem.
+func (o *overlay) Lstat(name string) (os.FileInfo, error) { return o.of(name).Lstat(name) }
+
+// Rename implements billy.Filesystem. No file moves between disk and memory.
+func (o *overlay) Rename(from, to string) error { return o.of(from).Rename(from, to) }
+
+// Remove implements billy.Filesystem.
+func (o *overlay) Remove(name string) error { return o.of(name).Remove(name) }
+
+// ReadDir implements billy.Filesystem.
+func (o *overlay) ReadDir(name string) ([]os.FileInfo, error) { return o.of(name).ReadDir(name) }
+
+// MkdirAll implements billy.Filesystem.
+func (o *overlay) MkdirAll(name string, perm os.FileMode) error {
+	return o.of(name).MkdirAll(name, perm)
+}
+
+// Chroot implements billy.Filesystem.
+func (o *overlay) Chroot(name string) (billy.Filesystem, error) { return o.of(name).Chroot(name) }

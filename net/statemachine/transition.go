@@ -1,0 +1,231 @@
+package statemachine
+
+import (
+	"context"
+	"fmt"
+	"iter"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/consensus/directorytree"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// transition checks the rules by which one tree follows another. consensus/directorytree/FORMAT.md lists
+// them. The new blocks have been executed already.
+type transition struct {
+	repo      *plumbing.Repository
+	ledger    *branch.Ledger
+	from, to  *directorytree.Tree
+	producer  key.Public // the delegate whose turn it is
+	maxBlocks int        // new blocks on one branch
+
+	transactions uint64 // in the new blocks, counted by check
+}
+
+// check returns an error that wraps directorytree.ErrInvalid if the change breaks a rule, or
+// governance.ErrDenied.
+func (t *transition) check(ctx context.Context, change *directorytree.Change) error {
+	if change.Default != "" {
+		return fmt.Errorf("%w: the default branch cannot change from %s", directorytree.ErrInvalid, t.from.Default)
+	}
+	for _, b := range change.Branches {
+		if err := t.checkBranch(ctx, b); err != nil {
+			return fmt.Errorf("branch %s: %w", b.Name, err)
+		}
+	}
+	for _, tag := range change.Tags {
+		if old, known := t.from.Tag(tag.Name); known {
+			return fmt.Errorf("tag %s: %w: it cannot move from block %s", tag.Name, directorytree.ErrInvalid, old.Block.Short())
+		}
+	}
+	for _, name := range change.Removed {
+		if err := t.checkRemoved(ctx, name); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	if !change.Service.IsZero() {
+		if err := t.checkBlocks(ctx, change.Service, t.from.Service, object.Hash{}); err != nil {
+			return err
+		}
+	}
+	if !change.Service.IsZero() || len(change.Removed) > 0 {
+		if err := t.checkProtected(ctx); err != nil {
+			return err
+		}
+	}
+	return t.checkCharter(ctx, change)
+}
+
+// checkProtected checks that protected branches stay, and that a new rule begins at the head of its branch.
+// The blocks that such a branch gets cite the Directory in force, and have been held to it.
+func (t *transition) checkProtected(ctx context.Context) error {
+	d, err := t.ledger.DirectoryAt(ctx, t.to.Service)
+	if err != nil {
+		return err
+	}
+
+	for _, rule := range d.Protections() {
+		b, _ := t.to.Branch(ref.Name(rule.Branch))
+		if err := t.ledger.Judge().Head(ctx, d, rule, b.ID, b.Head); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkBranch checks that a known branch continues from its head, or that a new one begins properly.
+func (t *transition) checkBranch(ctx context.Context, b ref.Branch) error {
+	old, known := t.from.Branch(b.Name)
+	if !known {
+		return t.checkNewBranch(ctx, b)
+	}
+	if old.ID != b.ID {
+		return fmt.Errorf("%w: another branch takes its name", directorytree.ErrInvalid)
+	}
+	moved := old
+	if moved.Head = b.Head; moved != b {
+		return fmt.Errorf("%w: only its head may change", directorytree.ErrInvalid)
+	}
+	return t.checkBlocks(ctx, b.Head, old.Head, b.ID)
+}
+
+func (t *transition) checkNewBranch(ctx context.Context, b ref.Branch) error {
+	// Only branches from before the network was founded may begin with a block of their own.
+	if b.ID != object.BranchID(t.ledger.Directory.Genesis, b.Root, string(b.Name), b.Nonce) {
+		return fmt.Errorf("%w: its id is not that of its root and name", directorytree.ErrInvalid)
+	}
+	root, err := t.ledger.Block(ctx, b.Root)
+	if err != nil {
+		return err
+	}
+	if root.Branch.IsZero() {
+		return fmt.Errorf("%w: it begins with a block of the Directory", directorytree.ErrInvalid)
+	}
+	native, err := edit.AllNative(ctx, t.repo, t.ledger, root)
+	if err != nil {
+		return err
+	}
+	if !native {
+		return fmt.Errorf("%w: it begins with a block of another repository", directorytree.ErrInvalid)
+	}
+	if err := t.checkRoot(ctx, root); err != nil {
+		return err
+	}
+	return t.checkBlocks(ctx, b.Head, b.Root, b.ID)
+}
+
+// checkRoot checks that a new branch begins on a branch or tag, with a block of this turn, or with one from
+// before the network was founded. Otherwise a delegate could make blocks in secret that cite an outdated
+// Directory, and begin a branch with those.
+func (t *transition) checkRoot(ctx context.Context, root branch.Block) error {
+	at := root
+	for n := 0; n < t.maxBlocks && at.Producer.Key == t.producer && at.Directory == t.from.Service && !at.Parent.IsZero(); n++ {
+		var err error
+		if at, err = t.ledger.Block(ctx, at.Parent); err != nil {
+			return err
+		}
+	}
+	cited, err := t.ledger.DirectoryAt(ctx, at.Directory)
+	if err != nil || cited.Network() == nil {
+		return err
+	}
+	has, err := t.has(ctx, t.from, at)
+	if err != nil || has {
+		return err
+	}
+	return fmt.Errorf("%w: no branch has the block that it begins with", directorytree.ErrInvalid)
+}
+
+// checkBlocks checks the blocks of a branch after one block up to a new head: the delegate whose turn it is
+// has made them all, and they cite the Directory as it was before the turn. The branch of the Directory has
+// the zero id.
+func (t *transition) checkBlocks(ctx context.Context, head, after, id object.Hash) error {
+	start, err := t.ledger.Block(ctx, after)
+	if err != nil {
+		return err
+	}
+	for n, at := 0, head; at != after; n++ {
+		b, err := t.ledger.Block(ctx, at)
+		if err != nil {
+			return err
+		}
+		switch {
+		case n == t.maxBlocks:
+			return fmt.Errorf("%w: more than %d blocks in one turn", directorytree.ErrInvalid, t.maxBlocks)
+		case b.Branch != id:
+			return fmt.Errorf("%w: block %s is of another branch", directorytree.ErrInvalid, at.Short())
+		case b.Height <= start.Height:
+			return fmt.Errorf("%w: block %s does not descend from %s", directorytree.ErrInvalid, head.Short(), after.Short())
+		case b.Producer.Key != t.producer:
+			return fmt.Errorf("%w: another delegate made block %s", directorytree.ErrInvalid, at.Short())
+		case !id.IsZero() && b.Directory != t.from.Service:
+			return fmt.Errorf("%w: block %s cites a block of the Directory that is not in force", directorytree.ErrInvalid, at.Short())
+		}
+		body, err := t.ledger.Body(ctx, b)
+		if err != nil {
+			return err
+		}
+		for i := range body.Entries {
+			t.transactions += runset.Count(body.Entries[i].Runs)
+		}
+		at = b.Parent
+	}
+	return nil
+}
+
+// checkRemoved checks that a branch is only deleted if another branch or a tag keeps its blocks.
+func (t *transition) checkRemoved(ctx context.Context, name ref.Name) error {
+	gone, isBranch := t.from.Branch(name)
+	if !isBranch {
+		return fmt.Errorf("%w: a tag cannot be deleted", directorytree.ErrInvalid)
+	}
+	head, err := t.ledger.Block(ctx, gone.Head)
+	if err != nil {
+		return err
+	}
+	kept, err := t.has(ctx, t.to, head)
+	if err != nil || kept {
+		return err
+	}
+	return fmt.Errorf("%w: its head is on no other branch", directorytree.ErrInvalid)
+}
+
+// has says whether a block is an ancestor of a branch or tag of a tree, merges included.
+func (t *transition) has(ctx context.Context, tree *directorytree.Tree, b branch.Block) (bool, error) {
+	for id := range headsOn(tree) {
+		head, err := t.ledger.Block(ctx, id)
+		if err != nil {
+			return false, err
+		}
+		if has, err := merge.IsAncestor(ctx, t.ledger.Chain, b, head); err != nil || has {
+			return has, err
+		}
+	}
+	return false, nil
+}
+
+// headsOn returns the heads of a tree's branches and the blocks of its tags. The default branch comes first,
+// since most others begin on it.
+func headsOn(tree *directorytree.Tree) iter.Seq[object.Hash] {
+	return func(yield func(object.Hash) bool) {
+		if first, _ := tree.Branch(tree.Default); !yield(first.Head) {
+			return
+		}
+		for b := range tree.Branches() {
+			if !yield(b.Head) {
+				return
+			}
+		}
+		for t := range tree.Tags() {
+			if !yield(t.Block) {
+				return
+			}
+		}
+	}
+}

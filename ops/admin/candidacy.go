@@ -1,0 +1,81 @@
+package admin
+
+import (
+	"cmp"
+	"slices"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/consensus/hashchain"
+	"aergo/repo/object"
+)
+
+// complete returns changes with the defaults filled in: the author's name, and the anchor of the author's
+// hash chain. It fails unless the author is an administrator at time atMillis, or has an identity in the
+// Directory of a network.
+func complete(d *directory.Directory, author branch.Signer, atMillis uint64, changes []directory.Change) ([]directory.Change, error) {
+	if d.Network() == nil && !slices.ContainsFunc(changes, func(c directory.Change) bool { return c.Found != nil }) &&
+		slices.ContainsFunc(changes, func(c directory.Change) bool { return c.NeedsNetwork() }) {
+		return nil, directory.ErrNoNetwork
+	}
+	name := ""
+	if who := d.Holder(author.Identity.Key, atMillis); who != nil {
+		name = who.Name
+	} else if author.Identity.Key == d.Owner.Key {
+		name = d.Owner.Name
+	}
+	admin := d.Permission(author.Identity.Key, directory.AnyBranch, atMillis) >= directory.Admin
+	// Delegates would drop other changes, and the author would wait for ever.
+	if !admin && d.WritesOwn(author.Identity.Key, atMillis) == nil {
+		return nil, notAdmin(author.Identity)
+	}
+	out := slices.Clone(changes)
+	for i := range out {
+		c := &out[i]
+		switch {
+		case c.Found != nil && c.Found.Anchor.IsZero() && name == d.Owner.Name:
+			f := *c.Found
+			f.Anchor = hashchain.AnchorOf(author.Private, d.Lineage, 0)
+			c.Found = &f
+		case c.Candidate != nil:
+			candidate := *c.Candidate
+			candidate.Name = cmp.Or(candidate.Name, name)
+			if candidate.Anchor.IsZero() && !candidate.Resigned && candidate.Name == name {
+				candidate.Anchor = anchorOf(d, author, name)
+			}
+			c.Candidate = &candidate
+		case c.Vote != nil:
+			v := *c.Vote
+			v.Name = cmp.Or(v.Name, name)
+			c.Vote = &v
+		case c.Name != nil:
+			n := *c.Name
+			n.Identity = cmp.Or(n.Identity, name)
+			c.Name = &n
+		case c.Propose != nil:
+			p := *c.Propose
+			p.By = name
+			c.Propose = &p
+		case c.Ballot != nil:
+			b := *c.Ballot
+			b.Name = name
+			c.Ballot = &b
+		}
+	}
+	return out, nil
+}
+
+// anchorOf returns the present anchor of a candidate if it belongs to a hash chain of the author's key.
+// Otherwise, for example after a key rotation, it returns the anchor of the key's first chain.
+func anchorOf(d *directory.Directory, author branch.Signer, name string) object.Hash {
+	first := hashchain.AnchorOf(author.Private, d.Lineage, 0)
+	for _, c := range d.Candidates() {
+		if c.Name != name || c.Anchor == first {
+			continue
+		}
+		if hashchain.IsOwn(author.Private, d.Lineage, c.Anchor) {
+			return c.Anchor
+		}
+	}
+	return first
+}

@@ -1,0 +1,254 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/ops/governance"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// A change of the Directory can be signed at one place and sealed at another, by a delegate or the owner. In
+// between it is a batch that names no branch.
+
+// Governor accepts signed changes of its Directory. Repositories that their owners run implement it, and some
+// remotes.
+type Governor interface {
+	// Govern makes a signed change of the Directory, and returns when the change is final. The rights of its
+	// author count, not those of the caller. It is idempotent. The errors are those of ChangeDirectory.
+	Govern(ctx context.Context, s mempool.Submission) (DirectoryChanged, error)
+}
+
+// SignDirectory signs a change on top of the newest Directory that is known here, for the producer of its
+// next block. It changes nothing here. The errors are those of ChangeDirectory.
+func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (mempool.Submission, error) {
+	if len(req.Message) > object.MaxMessageBytes {
+		return mempool.Submission{}, fmt.Errorf("message of %d bytes: %w: at most %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+	}
+	l, head, err := directoryHead(ctx, r)
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	// A daemon signs what it tells by itself again after each other change, which may be its owner's vote.
+	if slices.ContainsFunc(req.Changes, l.Directory.LowersEdition) {
+		return mempool.Submission{}, fmt.Errorf("directory: %w: it has a later edition already", plumbing.ErrNothing)
+	}
+	author, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	now := r.Now()
+	changes, err := complete(l.Directory, author, max(now, head.TimeMillis+1), req.Changes)
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	p, err := directoryPending(ctx, l, head, changes)
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	scratch, err := store.NewScratch(ctx, l.Objects)
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	batch, err := l.SignDirectory(scratch, p, branch.Commitment{Head: head, Author: author, Message: req.Message, Authored: now, Now: now})
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	// The author would not learn later that the next block cannot hold the change.
+	if err := l.CheckDirectory(ctx, scratch, head, batch, now); err != nil {
+		return mempool.Submission{}, permissionError(err, batch.Author)
+	}
+	return submissionOf(ctx, scratch, batch)
+}
+
+// permissionError returns an error that wraps ErrNotPermitted if a change was refused because of its author,
+// and err itself otherwise.
+func permissionError(err error, author object.Identity) error {
+	if branch.FaultOf(err) == branch.FaultDirectoryAuthor {
+		return notAdmin(author)
+	}
+	return err
+}
+
+func notAdmin(who object.Identity) error {
+	return plumbing.Ungranted("admin", fmt.Errorf("directory: %w: %s may not administer it", plumbing.ErrNotPermitted, who.Name))
+}
+
+// CheckSigned returns nil if the next block of the Directory could hold a signed change, and else why it
+// could not.
+func CheckSigned(ctx context.Context, r *plumbing.Repository, s mempool.Submission) error {
+	a, err := mempool.ReadBatch(ctx, r, s)
+	if err != nil {
+		return err
+	}
+	l, head, err := directoryHead(ctx, r)
+	if err != nil {
+		return err
+	}
+	scratch, err := store.NewScratch(ctx, l.Objects)
+	if err != nil {
+		return err
+	}
+	if err := a.Put(scratch); err != nil {
+		return err
+	}
+	if err := l.CheckDirectory(ctx, scratch, head, a.Batch, r.Now()); err != nil {
+		return permissionError(err, a.Batch.Author)
+	}
+	if err := checkGovernorVotes(ctx, r, l, a); err != nil {
+		return err
+	}
+	return CheckRules(ctx, r, a)
+}
+
+// checkGovernorVotes fails with governance.ErrOpenGovernor if a signed change proposes or approves a governor
+// that writers can change.
+func checkGovernorVotes(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, a *branch.Accepted) error {
+	votes := func(c *object.Chunk) bool {
+		return slices.Contains(c.Names, directory.TableAmendments) || slices.Contains(c.Names, directory.TableBallots)
+	}
+	if !slices.ContainsFunc(a.Chunks, votes) {
+		return nil
+	}
+
+	after, err := previewDirectory(ctx, r, l, a)
+	if err != nil {
+		return err
+	}
+	governed, err := r.CurrentBranch(ctx)
+	if err != nil {
+		return err
+	}
+	head, err := l.Block(ctx, governed.Head)
+	if err != nil {
+		return err
+	}
+	return governance.CheckVotes(ctx, l, head, after.Amendments())
+}
+
+// submissionOf returns a stored batch with its signature and chunks.
+func submissionOf(ctx context.Context, from store.Reader, batch branch.Batch) (mempool.Submission, error) {
+	var s mempool.Submission
+	var err error
+	if s.Batch, err = from.Get(ctx, batch.ID); err != nil {
+		return s, err
+	}
+	if s.Seal, err = from.Seal(ctx, batch.ID); err != nil {
+		return s, err
+	}
+	for _, chunk := range batch.Chunks {
+		data, err := from.Get(ctx, chunk.Hash)
+		if err != nil {
+			return s, err
+		}
+		s.Chunks = append(s.Chunks, data)
+	}
+	return s, nil
+}
+
+// DirectoryDecided returns the final block of the Directory that holds a signed change; false if there is
+// none yet.
+func DirectoryDecided(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (DirectoryChanged, bool, error) {
+	record, err := object.DecodeBatch(s.Batch)
+	if err != nil {
+		return DirectoryChanged{}, false, err
+	}
+	l, head, err := directoryHead(ctx, r)
+	if err != nil {
+		return DirectoryChanged{}, false, err
+	}
+	batch := branch.Batch{ID: object.Sum(s.Batch), Batch: record}
+	left, err := l.Undecided(ctx, head, batch)
+	if err != nil || len(left) > 0 {
+		return DirectoryChanged{}, false, err
+	}
+	by, err := mempool.FindDecision(ctx, l, head, batch, nil)
+	return DirectoryChanged{Block: by.Block, Height: by.Height, Batch: batch.ID}, err == nil, err
+}
+
+// SealDirectory makes a block of the Directory with those of the signed changes that are valid, and no block
+// if none is. refused has the reason for each change that is left out, and nil for the others.
+func SealDirectory(ctx context.Context, c *plumbing.Change, all []*branch.Accepted) (refused []error, err error) {
+	r := c.Repo
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	sealer, err := r.Delegate(ctx, l)
+	if err != nil {
+		return nil, err
+	}
+	head, err := l.Block(ctx, l.Directory.ID)
+	if err != nil {
+		return nil, err
+	}
+	batches := make([]branch.Batch, len(all))
+	for i, a := range all {
+		if err := a.Put(w); err != nil {
+			return nil, err
+		}
+		batches[i] = a.Batch
+	}
+	block, refused, err := l.SealDirectory(ctx, w, head, batches, r.Now(), sealer)
+	if err != nil || block.ID.IsZero() {
+		return refused, err
+	}
+	next := r.Config()
+	next.Head = block.ID
+	c.Config = &next
+	return refused, fence(ctx, c, sealer)
+}
+
+// Govern makes a signed change in a repository that its owner runs. It refuses changes of the owner's key and
+// of the network: the owner has to make them in the repository's own folder.
+func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (DirectoryChanged, error) {
+	a, err := mempool.ReadBatch(ctx, r, s)
+	if err != nil {
+		return DirectoryChanged{}, fmt.Errorf("directory: %w", err)
+	}
+	if err := r.RefreshConfig(); err != nil {
+		return DirectoryChanged{}, err
+	}
+	if r.Config().Network {
+		return DirectoryChanged{}, plumbing.ErrDelegated
+	}
+	err = r.Update(ctx, "directory", func(c *plumbing.Change) error {
+		if _, done, err := DirectoryDecided(ctx, r, s); done || err != nil {
+			return err // the caller has lost the first answer
+		}
+		refused, err := SealDirectory(ctx, c, []*branch.Accepted{a})
+		if err == nil {
+			err = permissionError(refused[0], a.Batch.Author)
+		}
+		if err != nil {
+			return err
+		}
+		before := c.Ledger.Directory
+		after, err := r.Directories.At(ctx, c.Writer, c.Config.Head)
+		if err == nil && (after.Owner.Key != before.Owner.Key || after.Network() != nil) {
+			err = fmt.Errorf("directory: %w: the owner's key and the network can only be changed in the repository's own folder", plumbing.ErrNotPermitted)
+		}
+		if err != nil {
+			return err
+		}
+		if _, _, before := before.SharedAddress(); before {
+			return nil
+		}
+		if at, names, shared := after.SharedAddress(); shared {
+			return fmt.Errorf("address %s: %w: %s and %s have it", at, directory.ErrBadChange, names[0], names[1])
+		}
+		return nil
+	})
+	if err != nil {
+		return DirectoryChanged{}, err
+	}
+	out, _, err := DirectoryDecided(ctx, r, s)
+	return out, err
+}

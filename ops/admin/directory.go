@@ -1,0 +1,290 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/table"
+)
+
+// DirectoryInfo describes a repository's Directory.
+type DirectoryInfo struct {
+	Genesis    object.Hash
+	Block      object.Hash // newest block of the Directory
+	Height     uint64
+	Time       time.Time // time of that block
+	Lineage    object.Hash
+	Upstream   object.Hash // block of another Directory that this one was forked from; zero for none
+	Owner      object.Identity
+	Identities []directory.Identity  // by name
+	Keys       []directory.KeyRecord // present and former keys, by identity
+	Grants     []directory.Grant     // by subject and pattern
+	Limits     *directory.Limits     // nil in a repository of an edition that has none
+
+	Network    *directory.Network    // nil if the owner runs the repository alone; then the fields below are empty
+	Tokens     []directory.Allotment // by name
+	Candidates []directory.Candidate // by name
+	Votes      []directory.Vote      // by name
+	Names      []directory.Name      // of other repositories, by identity and name
+
+	Amendments  []directory.Amendment  `json:",omitempty"` // by number
+	Protections []directory.Protection `json:",omitempty"` // by branch
+
+	// Former are the changes that copy the access rights of the repository that this one was cloned from.
+	// There are some only if both have the same owner, and this Directory knows nobody else yet.
+	Former []directory.Change
+}
+
+// DirectoryChange asks for changes of the Directory. Either all of them are made or none.
+type DirectoryChange struct {
+	// Changes may leave out the signer's own name in a candidacy, a vote or the name of a repository, and the
+	// anchor of the signer's hash chain.
+	Changes []directory.Change
+	Message string
+	As      string // identity that signs; empty for the repository's usual one
+	// Owner is the new name of the owner's key in the keyring, for a rotation of that key; empty to keep the
+	// name.
+	Owner string
+}
+
+// DirectoryChanged identifies the block and the batch of a change of the Directory.
+type DirectoryChanged struct {
+	Block  object.Hash
+	Height uint64
+	Batch  object.Hash
+}
+
+// Directory describes the present Directory.
+func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, error) {
+	l, head, err := directoryHead(ctx, r)
+	if err != nil {
+		return DirectoryInfo{}, err
+	}
+	d := l.Directory
+	out := DirectoryInfo{
+		Genesis: d.Genesis, Block: d.ID, Height: d.Height, Time: exchange.TimeOf(head.TimeMillis), Lineage: d.Lineage, Owner: d.Owner, Grants: d.Grants(),
+	}
+	if d.Upstream != nil {
+		out.Upstream = d.Upstream.ID
+	}
+	for _, i := range d.Identities() {
+		out.Identities = append(out.Identities, *i)
+		out.Keys = append(out.Keys, d.Keys(i.Name)...)
+	}
+	if l.Edition >= directory.KeepsNames {
+		limits := d.Limits()
+		out.Limits = &limits
+	}
+	for _, p := range d.Protections() {
+		out.Protections = append(out.Protections, *p)
+	}
+	out.Former = former(d)
+	out.Network, out.Tokens, out.Candidates, out.Votes, out.Names = d.Network(), d.Allotments(), d.Candidates(), d.Votes(), d.Names()
+	out.Amendments = d.Amendments()
+	return out, nil
+}
+
+// former returns the changes of DirectoryInfo.Former.
+func former(d *directory.Directory) []directory.Change {
+	if len(d.Identities())+len(d.Grants()) > 0 || d.Network() != nil {
+		return nil
+	}
+	for up := d.Source(); up != nil; up = up.Source() {
+		if up.Owner.Key != d.Owner.Key || up.Network() != nil {
+			return nil
+		}
+		var out []directory.Change
+		gone := map[string]bool{}
+		for _, i := range up.Identities() {
+			switch i.Key {
+			case directory.Key{}: // revoked
+				gone[i.Name] = true
+			case d.Owner.Key:
+			default:
+				out = append(out, directory.Change{Add: i})
+			}
+		}
+		for _, g := range up.Grants() {
+			if !gone[g.Subject] {
+				out = append(out, directory.Change{Grant: &g})
+			}
+		}
+		if len(out) > 0 {
+			return out
+		}
+	}
+	return nil
+}
+
+// DirectoryNow returns the present Directory, which another process may have changed since the repository was
+// opened.
+func DirectoryNow(ctx context.Context, r *plumbing.Repository) (*directory.Directory, error) {
+	l, err := RefreshedLedger(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return l.Directory, nil
+}
+
+// RefreshedLedger returns the ledger with the present Directory.
+func RefreshedLedger(ctx context.Context, r *plumbing.Repository) (*branch.Ledger, error) {
+	if err := r.RefreshConfig(); err != nil {
+		return nil, err
+	}
+	return r.Ledger(ctx)
+}
+
+// directoryHead returns RefreshedLedger with the newest block of its Directory.
+func directoryHead(ctx context.Context, r *plumbing.Repository) (*branch.Ledger, branch.Block, error) {
+	l, err := RefreshedLedger(ctx, r)
+	if err != nil {
+		return nil, branch.Block{}, err
+	}
+	head, err := l.Block(ctx, l.Directory.ID)
+	return l, head, err
+}
+
+// ChangeDirectory makes a block of the Directory with changes. An administrator may sign all changes; in a
+// network other identities may sign changes of their own votes, candidacies and names. The block is sealed by
+// the owner, or by a delegate of the network. The error wraps ErrNotPermitted, or an error of package
+// directory.
+func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (DirectoryChanged, error) {
+	var out DirectoryChanged
+	if len(req.Message) > object.MaxMessageBytes {
+		return out, fmt.Errorf("message of %d bytes: %w: at most %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+	}
+	err := r.Update(ctx, "directory", func(c *plumbing.Change) error {
+		l, w, err := c.Begin(ctx)
+		if err != nil {
+			return err
+		}
+		sealer, err := r.Delegate(ctx, l)
+		if err != nil {
+			return err
+		}
+		_, author, err := edit.Signers(ctx, r, l, req.As)
+		if err != nil {
+			return err
+		}
+		head, err := l.Block(ctx, l.Directory.ID)
+		if err != nil {
+			return err
+		}
+		now := r.Now()
+		changes, err := complete(l.Directory, author, max(now, head.TimeMillis+1), req.Changes)
+		if err != nil {
+			return err
+		}
+		p, err := directoryPending(ctx, l, head, changes)
+		if err != nil {
+			return err
+		}
+		block, batch, err := l.CommitDirectory(ctx, w, p, branch.Commitment{
+			Head: head, Author: author, Sealer: sealer, Message: req.Message, Authored: now, Now: now,
+		})
+		if err != nil {
+			return permissionError(err, author.Identity)
+		}
+		next, err := r.FreshConfig()
+		if err != nil {
+			return err
+		}
+		next.Head = block.ID
+		next.Network = next.Network || slices.ContainsFunc(req.Changes, func(c directory.Change) bool { return c.Found != nil })
+		if req.Owner != "" {
+			next.Owner = req.Owner
+		}
+		c.Config = &next
+		out = DirectoryChanged{Block: block.ID, Height: block.Height, Batch: batch.ID}
+		return fence(ctx, c, sealer)
+	})
+	return out, err
+}
+
+// directoryPending returns pending transactions with changes on top of the Directory's head.
+func directoryPending(ctx context.Context, l *branch.Ledger, head branch.Block, changes []directory.Change) (*branch.Pending, error) {
+	for _, c := range changes {
+		if err := l.Directory.Allows(l.Edition, c); err != nil {
+			return nil, err
+		}
+	}
+	transactions, err := l.Directory.Specs(changes...)
+	if err != nil {
+		return nil, err
+	}
+	p := branch.NewPending(head)
+	overlay := branch.NewOverlay(ctx, l.Runtime, l.State(head))
+	author := table.NewAuthor(p.Open)
+	for i, specs := range transactions {
+		payload, err := author.AppendPayload(nil, overlay, specs)
+		if err != nil {
+			return nil, &edit.ApplyError{Index: i, Err: edit.RefusalOf(err)}
+		}
+		tx := object.Transaction{Payload: payload}
+		changed, excluded, err := overlay.Try(&tx, l.Runtime.Prepare(p.Open.Names()))
+		switch {
+		case err != nil:
+			return nil, err
+		case excluded != nil:
+			return nil, &edit.ApplyError{Index: i, Exclusion: excluded, Err: fmt.Errorf("%w: %s", edit.ErrRefused, excluded.Reason)}
+		case changed:
+			p.Open.Add(&tx)
+		}
+	}
+	if p.Count() == 0 {
+		return nil, fmt.Errorf("directory: %w: the Directory says so already", plumbing.ErrNothing)
+	}
+	return p, nil
+}
+
+// MayRead returns nil if the holder of a key may read the repository. Otherwise it returns ErrNoRepository,
+// which does not reveal that the repository exists.
+func MayRead(ctx context.Context, r *plumbing.Repository, k directory.Key) error {
+	d, err := DirectoryNow(ctx, r)
+	if err != nil {
+		return err
+	}
+	if !d.MayRead(k, r.Now()) {
+		return plumbing.ErrNoRepository
+	}
+	return nil
+}
+
+// MayPush returns nil if the holder of a key may push to a branch. Otherwise the error wraps ErrNotPermitted,
+// or ErrNoRepository if the holder may not read the repository either.
+func MayPush(ctx context.Context, r *plumbing.Repository, k directory.Key, branchName string) error {
+	if err := MayRead(ctx, r, k); err != nil {
+		return err
+	}
+	d, err := DirectoryNow(ctx, r)
+	if err != nil {
+		return err
+	}
+	now := r.Now()
+	if err := d.MayAct(k, fmt.Sprintf("key %x", k[:4]), func() uint64 { return now }); err != nil && d.MayPush(k, branchName, now) {
+		return fmt.Errorf("branch %s: %w: %w", branchName, plumbing.ErrNotPermitted, err)
+	}
+	if d.MayPush(k, branchName, now) {
+		return nil
+	}
+	who := d.Holder(k, now)
+	switch {
+	case d.KeyState(k) == directory.Rotated:
+		return fmt.Errorf("branch %s: %w: key %x has been replaced by another key", branchName, plumbing.ErrNotPermitted, k[:4])
+	case who == nil:
+		return fmt.Errorf("branch %s: %w: key %x may not write here", branchName, plumbing.ErrNotPermitted, k[:4])
+	}
+	has := d.Permission(k, branchName, now)
+	if has == directory.Propose {
+		return fmt.Errorf("branch %s: %w: %s has the permission propose, which is for a branch %s and those that begin with %s+, and needs write", branchName, plumbing.ErrNotPermitted, who.Name, who.Name, who.Name)
+	}
+	return fmt.Errorf("branch %s: %w: %s has the permission %s, and needs write", branchName, plumbing.ErrNotPermitted, who.Name, has)
+}

@@ -1,0 +1,84 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/ops/plumbing"
+	"aergo/repo/key"
+)
+
+// EditionToTell returns the change of the Directory that announces the edition that this node's candidate
+// is ready for without being asked: the network's own, or the one that comes by itself. needed is false if
+// that was announced before, or the identity here is no candidate.
+func EditionToTell(ctx context.Context, r *plumbing.Repository) (req DirectoryChange, needed bool, err error) {
+	l, err := RefreshedLedger(ctx, r)
+	if err != nil {
+		return req, false, err
+	}
+	name, err := candidateHere(ctx, r, l.Directory)
+	if err != nil {
+		return req, false, plumbing.Ignore(err, plumbing.ErrNotPermitted)
+	}
+	edition := max(l.Edition, r.AutomaticEdition())
+	if l.Directory.EditionOf(name) >= edition {
+		return req, false, nil
+	}
+	return telling(r, name, edition), true, nil
+}
+
+// telling returns the change by which the candidate of this repository publishes an edition.
+func telling(r *plumbing.Repository, name string, edition uint64) DirectoryChange {
+	return DirectoryChange{As: r.Config().Owner, Message: "Edition", Changes: []directory.Change{directory.KnownEdition(name, edition)}}
+}
+
+// candidateHere returns the name of the candidate whose node this repository is. The error wraps
+// ErrNotPermitted if it is nobody's, or if the caller does not have the key.
+func candidateHere(ctx context.Context, r *plumbing.Repository, d *directory.Directory) (string, error) {
+	s, err := r.Signer(ctx, r.Config().Owner)
+	if errors.Is(err, key.ErrNoKey) {
+		return "", fmt.Errorf("%w: it takes the key of %s, whose node this is", plumbing.ErrNotPermitted, r.Config().Owner)
+	}
+	if err != nil {
+		return "", err
+	}
+	who := d.Holder(s.Identity.Key, r.Now())
+	if who == nil || !slices.ContainsFunc(d.Candidates(), func(c directory.Candidate) bool { return c.Name == who.Name && !c.Resigned }) {
+		return "", fmt.Errorf("%w: %s is no candidate of the network", plumbing.ErrNotPermitted, s.Identity.Name)
+	}
+	return who.Name, nil
+}
+
+// VoteForEdition is Upgrade in a network: it publishes, by calling govern, that the candidate of this node is
+// ready for the newest edition. The network goes over with the last vote.
+func VoteForEdition(ctx context.Context, r *plumbing.Repository, req UpgradeRequest, govern func(context.Context, DirectoryChange) (DirectoryChanged, error)) (Upgraded, error) {
+	l, err := RefreshedLedger(ctx, r)
+	if err != nil {
+		return Upgraded{}, err
+	}
+	d := l.Directory
+	out := Upgraded{From: l.Edition, To: branch.Edition, DryRun: req.DryRun, Network: true, Already: l.Edition == branch.Edition}
+	if out.Already {
+		return out, nil
+	}
+	if out.Voter, err = candidateHere(ctx, r, d); err != nil {
+		return Upgraded{}, notTheirs{fmt.Errorf("upgrade: %w", err), "each delegate types aergo upgrade in the folder of its own node; aergo status says whose votes are missing"}
+	}
+	if err := checkClaims(ctx, r, l); err != nil {
+		return Upgraded{}, err
+	}
+	if out.Already = d.EditionOf(out.Voter) >= out.To; !out.Already && !req.DryRun {
+		if _, err := govern(ctx, telling(r, out.Voter, out.To)); err != nil {
+			return Upgraded{}, err
+		}
+		if d, err = DirectoryNow(ctx, r); err != nil {
+			return Upgraded{}, err
+		}
+	}
+	out.Missing = slices.DeleteFunc(d.NotReadyFor(out.To), func(name string) bool { return name == out.Voter })
+	return out, nil
+}

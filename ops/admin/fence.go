@@ -1,0 +1,43 @@
+package admin
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+)
+
+// fence completes a change of the Directory in a shared folder. If it takes the right to seal from somebody,
+// every branch gets an empty block that cites the new Directory, so that no later block there can cite an
+// older one.
+func fence(ctx context.Context, c *plumbing.Change, owner branch.Signer) error {
+	r := c.Repo
+	if !c.Config.Shared {
+		return nil
+	}
+
+	after, err := r.Directories.At(ctx, c.Writer, c.Config.Head)
+	if err != nil {
+		return err
+	}
+
+	now := r.Now()
+	if !after.Unseats(c.Ledger.Directory, now) || after.Network() != nil || !after.Produces(owner.Identity.Key, now) {
+		return nil
+	}
+
+	branches, err := r.Refs.Branches(ctx)
+	if err != nil {
+		return err
+	}
+
+	m := marking{change: c, owner: owner, ledger: edit.Through(c.Ledger, c.Writer), to: c.Writer}
+	m.ledger.Directory = after
+	for _, b := range branches {
+		if err := m.mark(ctx, b); err != nil {
+			return err
+		}
+	}
+	return nil
+}

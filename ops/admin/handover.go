@@ -1,0 +1,89 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/edit"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// HandOver signs the pending transactions of the checked out branch, as Commit does, and submits them to the
+// repository's delegates. It returns the receipt and the number of transactions, and leaves nothing pending.
+// If an earlier call was interrupted after its submission, the same batch is not signed again. The errors are
+// those of Commit and Submit.
+func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitRequest) (mempool.Submitted, uint64, error) {
+	b, err := r.CurrentBranch(ctx)
+	if err != nil {
+		return mempool.Submitted{}, 0, err
+	}
+	contents, err := r.LoadPending(ctx, b)
+	if err != nil {
+		return mempool.Submitted{}, 0, err
+	}
+	p := plumbing.PendingIn(contents)
+	if p == nil {
+		return mempool.Submitted{}, 0, fmt.Errorf("commit: %w: no transactions are pending", plumbing.ErrNothing)
+	}
+	s, err := signPending(ctx, r, b, p, req)
+	if err != nil {
+		return mempool.Submitted{}, 0, err
+	}
+	out, err := mempool.Submit(ctx, r, s)
+	if err != nil {
+		return out, 0, err
+	}
+	return out, p.Count(), r.Update(ctx, "commit", func(c *plumbing.Change) error {
+		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: b.Name, From: contents})
+		return nil
+	})
+}
+
+// signPending signs pending transactions for a branch. It returns the submission of an earlier call if that
+// has the same transactions.
+func signPending(ctx context.Context, r *plumbing.Repository, b ref.Branch, p *branch.Pending, req edit.CommitRequest) (mempool.Submission, error) {
+	l, err := RefreshedLedger(ctx, r)
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	head, err := l.Block(ctx, b.Head)
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	author, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	scratch, err := store.NewScratch(ctx, l.Objects)
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	now := r.Now()
+	authored := now
+	if !req.Date.IsZero() {
+		authored = uint64(max(req.Date.UnixMilli(), 0))
+	}
+	batch, err := l.SignPending(scratch, p, branch.Commitment{Head: head, Author: author, Message: req.Message, Authored: authored, Now: now}, object.Hash{}) // merges take it to other branches
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	open, err := mempool.Of(r).OpenOn(ctx, b.Name)
+	if err != nil {
+		return mempool.Submission{}, err
+	}
+	for _, a := range open {
+		if a.Batch.Author.Key == author.Identity.Key && slices.Equal(a.Batch.Chunks, batch.Chunks) {
+			return mempool.Submission{Branch: b.Name, Batch: a.Record, Seal: a.Seal[:], Chunks: a.Data}, nil
+		}
+	}
+	s, err := submissionOf(ctx, scratch, batch)
+	s.Branch = b.Name
+	return s, err
+}

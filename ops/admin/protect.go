@@ -1,0 +1,52 @@
+package admin
+
+import (
+	"context"
+	"slices"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// CheckRules fails with directory.ErrBadChange if a signed change protects a branch that has moved since. A
+// delegate has to know that of each change beforehand, or one of them would spoil the block of all.
+func CheckRules(ctx context.Context, r *plumbing.Repository, a *branch.Accepted) error {
+	protects := func(c *object.Chunk) bool { return slices.Contains(c.Names, directory.TableProtections) }
+	if !slices.ContainsFunc(a.Chunks, protects) {
+		return nil
+	}
+
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	after, err := previewDirectory(ctx, r, l, a)
+	if err != nil {
+		return plumbing.Ignore(err, directory.ErrInvalid) // which the ledger refuses
+	}
+	return r.CheckNewRules(ctx, l.Judge(), l.Directory, after.Protections())
+}
+
+// previewDirectory returns the Directory as it would be after a signed change.
+func previewDirectory(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, a *branch.Accepted) (directory.View, error) {
+	head, err := l.Block(ctx, l.Directory.ID)
+	if err != nil {
+		return directory.View{}, err
+	}
+	scratch, err := store.NewScratch(ctx, l.Objects)
+	if err != nil {
+		return directory.View{}, err
+	}
+	if err := a.Put(scratch); err != nil {
+		return directory.View{}, err
+	}
+	x := l.NewExecutor(scratch, branch.After(head, r.Now()))
+	if err := x.Propose(ctx, []branch.Span{{Batch: a.Batch, Count: a.Batch.Count}}); err != nil {
+		return directory.View{}, err
+	}
+
+	return directory.ReadView(ctx, x.State())
+}

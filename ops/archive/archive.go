@@ -1,0 +1,244 @@
+// Package archive keeps a repository's folder as one file, or as a file beside packs that several such files
+// share. An archive can be read as a folder without unpacking it, so that others clone, fetch and repair from
+// it.
+//
+// An archive is a tar file. Its last entry, manifest.json, names every file of the repository with its size
+// and its SHA-256, and says where a pack is that lies beside the archive. An archive without a manifest was
+// interrupted.
+//
+// The package refuses to write into an archive that is complete, and does not interpret the files.
+package archive
+
+import (
+	"archive/tar"
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"os"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/internal/problem"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+)
+
+var (
+	// ErrIncomplete says that a file is not an archive, or only the beginning of one.
+	ErrIncomplete = problem.New("archive.incomplete", "not a whole archive")
+	// ErrDamaged says that a file of an archive is not what the manifest says.
+	ErrDamaged = problem.New("archive.damaged", "damaged archive")
+	// ErrTaken says that writing an archive would overwrite something else.
+	ErrTaken = problem.New("archive.taken", "something else is there")
+)
+
+const (
+	manifestFile = "manifest.json"
+	version      = 1
+	// maxManifestBytes is enough for a million files.
+	maxManifestBytes = 256 << 20
+)
+
+// Backup is the kind of an archive that holds all files of a repository.
+const Backup = "backup"
+
+// Manifest says what is in an archive.
+type Manifest struct {
+	Version int       `json:"version"`
+	Kind    string    `json:"kind"` // what it is for: a backup or a bundle
+	Made    time.Time `json:"made"`
+	Files   []Entry   `json:"files"`
+}
+
+// Entry is a file of the repository.
+type Entry struct {
+	Name   string `json:"name"`
+	Bytes  int64  `json:"bytes"`
+	SHA256 string `json:"sha256"`
+	Beside string `json:"beside,omitempty"` // where it lies, from the archive's folder; empty if it is in the archive
+}
+
+// Writer writes an archive.
+type Writer struct {
+	fs       billy.Filesystem
+	name     string
+	file     billy.File
+	tar      *tar.Writer
+	manifest Manifest
+}
+
+// partSuffix ends the name of an archive that is being written.
+const partSuffix = ".part"
+
+// Create begins an archive. It gets its name when it is complete, and takes the place of an earlier archive,
+// but of nothing else.
+func Create(fs billy.Filesystem, name, kind string, made time.Time) (*Writer, error) {
+	if err := mayReplace(fs, name); err != nil {
+		return nil, err
+	}
+	f, err := fs.OpenFile(name+partSuffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	return &Writer{fs: fs, name: name, file: f, tar: tar.NewWriter(f), manifest: Manifest{Version: version, Kind: kind, Made: made.UTC().Truncate(time.Second)}}, nil
+}
+
+// mayReplace fails with ErrTaken if there is anything but an archive, or an empty file.
+func mayReplace(fs billy.Filesystem, name string) error {
+	info, err := fs.Stat(name)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if !info.Mode().IsRegular() { // a device, say, which only looks like a file
+		return fmt.Errorf("%s: %w", name, ErrTaken)
+	}
+	if info.Size() == 0 {
+		return nil
+	}
+	f, err := fs.Open(name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if _, err := tar.NewReader(f).Next(); err != nil {
+		return fmt.Errorf("%s: %w", name, ErrTaken)
+	}
+	return nil
+}
+
+// Add copies a file of a known size into the archive.
+func (w *Writer) Add(name string, from io.Reader, sizeBytes int64) error {
+	head := tar.Header{Typeflag: tar.TypeReg, Name: name, Size: sizeBytes, Mode: 0o600, ModTime: w.manifest.Made}
+	if err := w.tar.WriteHeader(&head); err != nil {
+		return err
+	}
+	sum := sha256.New()
+	if _, err := io.CopyN(io.MultiWriter(w.tar, sum), from, sizeBytes); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	w.manifest.Files = append(w.manifest.Files, Entry{Name: name, Bytes: sizeBytes, SHA256: text(sum)})
+	return nil
+}
+
+// PutBeside writes a file that archives refer to, durably.
+func PutBeside(fs billy.Filesystem, name string, from io.Reader, sizeBytes int64) (Entry, error) {
+	f, err := fs.OpenFile(name+partSuffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return Entry{}, err
+	}
+	sum := sha256.New()
+	_, err = io.CopyN(io.MultiWriter(f, sum), from, sizeBytes)
+	if err := durable.Install(fs, name+partSuffix, name, durable.Close(f, err)); err != nil {
+		return Entry{}, err
+	}
+	return Entry{Beside: name, Bytes: sizeBytes, SHA256: text(sum)}, nil
+}
+
+// Refer names a file that lies beside the archive.
+func (w *Writer) Refer(e Entry) { w.manifest.Files = append(w.manifest.Files, e) }
+
+// Close completes the archive, durably.
+func (w *Writer) Close() error {
+	data, err := json.Marshal(w.manifest)
+	if err != nil {
+		return err
+	}
+	head := tar.Header{Typeflag: tar.TypeReg, Name: manifestFile, Size: int64(len(data)), Mode: 0o600, ModTime: w.manifest.Made}
+	if err = w.tar.WriteHeader(&head); err == nil {
+		_, err = w.tar.Write(data)
+	}
+	if err == nil {
+		err = w.tar.Close()
+	}
+	return durable.Install(w.fs, w.name+partSuffix, w.name, durable.Close(w.file, err))
+}
+
+// Abandon removes an archive that is not complete.
+func (w *Writer) Abandon() error { return errors.Join(w.file.Close(), w.fs.Remove(w.name+partSuffix)) }
+
+func text(sum hash.Hash) string { return hex.EncodeToString(sum.Sum(nil)) }
+
+// Open returns the folder that an archive holds.
+func Open(fs billy.Filesystem, name string) (*Folder, error) {
+	f, err := fs.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	out := &Folder{shared: &shared{fs: fs, archive: name, files: map[string]placed{}}}
+	inside := map[string]placed{}
+	var manifest []byte
+	for r := tar.NewReader(f); ; {
+		head, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w: %w", name, ErrIncomplete, err)
+		}
+		offset, err := f.Seek(0, io.SeekCurrent)
+		if err != nil {
+			return nil, err
+		}
+		inside[head.Name] = placed{file: name, offset: offset, bytes: head.Size}
+		if head.Name == manifestFile {
+			if manifest, err = io.ReadAll(io.LimitReader(r, maxManifestBytes)); err != nil {
+				return nil, fmt.Errorf("%s: %w: %w", name, ErrIncomplete, err)
+			}
+		}
+	}
+	if manifest == nil {
+		return nil, fmt.Errorf("%s: %w: it has no manifest", name, ErrIncomplete)
+	}
+	if err := json.NewDecoder(bytes.NewReader(manifest)).Decode(&out.Manifest); err != nil {
+		return nil, fmt.Errorf("%s: %w: %w", name, ErrDamaged, err)
+	}
+	if out.Manifest.Version > version {
+		return nil, fmt.Errorf("%s: %w: archive of version %d, this program reads version %d", name, object.ErrLater, out.Manifest.Version, version)
+	}
+	for _, e := range out.Manifest.Files {
+		at, ok := inside[e.Name]
+		if e.Beside != "" {
+			at, ok = placed{file: path.Join(path.Dir(name), e.Beside), bytes: e.Bytes}, true
+		}
+		if !ok || at.bytes != e.Bytes || path.Clean("/"+e.Name) != "/"+e.Name || strings.Contains(e.Beside, "..") {
+			return nil, fmt.Errorf("%s: %w: %q is not what the manifest says", name, ErrDamaged, e.Name)
+		}
+		out.files[e.Name] = at
+	}
+	return out, nil
+}
+
+// Copy hands a file of the archive to a writer, and fails with ErrDamaged if it is not what the manifest
+// says.
+func (f *Folder) Copy(to io.Writer, e Entry) error {
+	from, err := f.Open(e.Name)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	defer from.Close()
+	sum := sha256.New()
+	n, err := io.Copy(io.MultiWriter(to, sum), from)
+	if err != nil {
+		return err
+	}
+	if n != e.Bytes || text(sum) != e.SHA256 {
+		return fmt.Errorf("%s: %w: %s has changed", f.archive, ErrDamaged, e.Name)
+	}
+	return nil
+}
+
+// IsBroken reports whether an error means that an archive is damaged or incomplete, as opposed to a failure
+// to read it.
+func IsBroken(err error) bool { return errors.Is(err, ErrDamaged) || errors.Is(err, ErrIncomplete) }

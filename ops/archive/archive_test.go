@@ -1,0 +1,121 @@
+package archive_test
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/memfs"
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/internal/test/must"
+	"aergo/ops/archive"
+	"aergo/repo/object"
+)
+
+// write makes an archive with a ref inside and a pack beside it, and returns its bytes.
+func write(t *testing.T, folder billy.Filesystem, name, head string) []byte {
+	t.Helper()
+	pack, err := archive.PutBeside(folder, "shared", strings.NewReader("objects"), 7)
+	must.Do(t, err)
+	pack.Name = "packs/1"
+
+	w, err := archive.Create(folder, name, archive.Backup, time.Unix(0, 0))
+	must.Do(t, err)
+	w.Refer(pack)
+	must.Do(t, errors.Join(w.Add("refs/head", strings.NewReader(head), int64(len(head))), w.Close()))
+
+	data, err := util.ReadFile(folder, name)
+	must.Do(t, err)
+	return data
+}
+
+func wantFile(t *testing.T, in billy.Filesystem, name, want string) {
+	t.Helper()
+	if got, err := util.ReadFile(in, name); err != nil || string(got) != want {
+		t.Errorf("%s holds %q, want %q: %v", name, got, want, err)
+	}
+}
+
+func TestAnArchiveIsAFolderThatCanOnlyBeRead(t *testing.T) {
+	disk := memfs.New()
+	write(t, disk, "a.tar", "master")
+	folder, err := archive.Open(disk, "a.tar")
+	must.Do(t, err)
+	wantFile(t, folder, "refs/head", "master")
+	wantFile(t, folder, "packs/1", "objects")
+
+	all, err := folder.ReadDir(".")
+	if err != nil || len(all) != 2 || all[0].Name() != "packs" || !all[1].IsDir() {
+		t.Errorf("it lists %v, %v", all, err)
+	}
+	for _, err := range []error{util.WriteFile(folder, "refs/head", nil, 0o600), folder.Remove("packs/1")} {
+		if !errors.Is(err, fs.ErrPermission) {
+			t.Errorf("a change: %v", err)
+		}
+	}
+}
+
+func TestDamageIsToldFromInterruption(t *testing.T) {
+	disk := memfs.New()
+	whole := write(t, disk, "a.tar", "master")
+	with := func(old, other string) []byte { return bytes.Replace(whole, []byte(old), []byte(other), 1) }
+
+	for name, c := range map[string]struct {
+		data []byte
+		want error
+	}{
+		"whole":           {whole, nil},
+		"no manifest":     {whole[:1024], archive.ErrIncomplete},
+		"half a manifest": {whole[:1550], archive.ErrIncomplete},
+		"other content":   {with("master", "mister"), archive.ErrDamaged},
+		"another size":    {with(`"bytes":6`, `"bytes":5`), archive.ErrDamaged},
+		"a pack is gone":  {with(`"shared"`, `"absent"`), archive.ErrDamaged},
+		"a later version": {with(`"version":1`, `"version":9`), object.ErrLater},
+	} {
+		must.Do(t, util.WriteFile(disk, "b.tar", c.data, 0o600))
+		folder, err := archive.Open(disk, "b.tar")
+		for i := 0; err == nil && i < len(folder.Manifest.Files); i++ {
+			err = folder.Copy(io.Discard, folder.Manifest.Files[i])
+		}
+		if !errors.Is(err, c.want) {
+			t.Errorf("%s: %v, want %v", name, err, c.want)
+		}
+	}
+}
+
+func TestOnlyACompleteArchiveReplacesAnotherAndNothingElse(t *testing.T) {
+	disk := memfs.New()
+	must.Do(t, util.WriteFile(disk, "notes", []byte("mine"), 0o600))
+	if _, err := archive.Create(disk, "notes", archive.Backup, time.Time{}); !errors.Is(err, archive.ErrTaken) {
+		t.Errorf("in place of another file: %v", err)
+	}
+	wantFile(t, disk, "notes", "mine")
+
+	write(t, disk, "a.tar", "first")
+	second := write(t, disk, "a.tar", "second")
+	w, err := archive.Create(disk, "a.tar", archive.Backup, time.Time{})
+	must.Do(t, err)
+	must.Do(t, w.Abandon())
+	wantFile(t, disk, "a.tar", string(second))
+}
+
+func TestASeriesEndsWithItsHighestNumber(t *testing.T) {
+	disk := memfs.New()
+	for _, name := range []string{archive.Numbered(10), archive.Numbered(9), "11.tar"} {
+		write(t, disk, name, name)
+	}
+	if got, err := archive.Numbers(disk); err != nil || !slices.Equal(got, []uint64{9, 10}) {
+		t.Errorf("the numbers are %v, %v", got, err)
+	}
+
+	newest, err := archive.OpenNewest(disk)
+	must.Do(t, err)
+	wantFile(t, newest, "refs/head", archive.Numbered(10))
+}

@@ -1,0 +1,414 @@
+// Package backup copies a repository that is in use, and restores it: history, Directory, grants, pending and
+// accepted work, drafts, settings and undo. Bundles hold only history, to be moved as a file.
+//
+// It refuses to copy what is damaged, and to write over a repository. It copies no keys, which belong to
+// people, and not a delegate's journal of promises: a copy of that would be older than what other nodes have
+// heard.
+package backup
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/memfs"
+
+	"aergo/internal/hint"
+	"aergo/ops/archive"
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/durable"
+	"aergo/repo/store"
+)
+
+// Kind is the kind of the archives that are backups.
+const Kind = archive.Backup
+
+// Made describes a backup.
+type Made struct {
+	Archive     string // its name
+	Files       int
+	Bytes       int64 // of all of them
+	CopiedBytes int64 // of those that earlier backups in the folder did not have
+	Removed     int   // older backups
+}
+
+// ToFile copies a repository into one file. Others wait only while its small files are copied.
+func ToFile(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string) (Made, error) {
+	c := copying{repo: r, fs: fs, out: Made{Archive: name}}
+	err := c.run(ctx)
+	return c.out, err
+}
+
+// ToFolder copies a repository into a folder beside earlier backups. It copies only the packs that those
+// lack, or that are damaged there. It removes the backups before the newest keep intact ones; 0 keeps all.
+func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, keep int) (Made, error) {
+	numbers, err := archive.Numbers(fs)
+	if err != nil {
+		return Made{}, err
+	}
+	c := copying{repo: r, fs: fs, shares: true, earlier: map[string]sharedPack{}, out: Made{Archive: archive.Numbered(1)}}
+	for _, n := range numbers {
+		c.out.Archive = archive.Numbered(n + 1)
+		before, err := archive.Open(fs, archive.Numbered(n))
+		if archive.IsBroken(err) {
+			continue
+		}
+		if err != nil {
+			return Made{}, err
+		}
+		for _, e := range before.Manifest.Files {
+			if e.Beside != "" {
+				c.earlier[e.Beside] = sharedPack{before, e}
+			}
+		}
+	}
+	if err := c.run(ctx); err != nil {
+		return c.out, err
+	}
+	if keep > 0 {
+		c.out.Removed, err = prune(fs, keep, &c.verifier)
+	}
+	return c.out, err
+}
+
+// sharedPack is a pack that lies beside an earlier backup.
+type sharedPack struct {
+	backup *archive.Folder
+	entry  archive.Entry
+}
+
+// copying is a backup that is being made.
+type copying struct {
+	repo     *plumbing.Repository
+	fs       billy.Filesystem
+	to       *archive.Writer
+	shares   bool                  // packs lie beside the archive
+	earlier  map[string]sharedPack // by the names beside the archive
+	verifier archive.Verifier
+	fresh    []string // packs that have been copied
+	last     string   // the pack that may still grow
+	out      Made
+}
+
+// opened is a pack that is to be copied: what it holds stays, even if its name is removed meanwhile.
+type opened struct {
+	name  string
+	file  billy.File
+	bytes int64
+}
+
+func (c *copying) run(ctx context.Context) error {
+	var err error
+	if c.to, err = archive.Create(c.fs, c.out.Archive, Kind, c.repo.Opts.Clock()); err != nil {
+		return err
+	}
+	packs, err := c.snapshot(ctx)
+	for _, p := range packs {
+		if err == nil {
+			err = ctx.Err()
+		}
+		if err == nil {
+			err = c.pack(p)
+		}
+		err = errors.Join(err, p.file.Close())
+	}
+	if err != nil {
+		return errors.Join(err, c.to.Abandon())
+	}
+	if err := c.to.Close(); err != nil {
+		return err
+	}
+	if err := c.check(ctx); err != nil {
+		return errors.Join(err, c.fs.Remove(c.out.Archive))
+	}
+	return nil
+}
+
+// snapshot copies the small files and the pack that still grows while nobody changes them, and opens the
+// other packs.
+func (c *copying) snapshot(ctx context.Context) (packs []opened, err error) {
+	r := c.repo
+	unlock, err := r.Acquire(ctx)
+	if err == nil {
+		defer unlock()
+		if unlock, err = r.Opts.MempoolLock.Acquire(ctx, r.Opts.Waiting); err == nil {
+			defer unlock()
+		}
+	}
+	if errors.Is(err, os.ErrPermission) { // so others cannot be kept from changing it meanwhile
+		return nil, hint.With(err, "a backup needs the right to write in the repository's folder; without that, make a clone: aergo clone REPOSITORY")
+	}
+	// On a disk that became read-only nobody changes them anyway, and its repositories should leave it.
+	if err = plumbing.Ignore(err, syscall.EROFS); err != nil {
+		return nil, err
+	}
+	if err := r.Recover(ctx); err != nil {
+		return nil, err
+	}
+	if err := cutTail(ctx, r); err != nil {
+		return nil, err
+	}
+	all, err := c.sources(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range all {
+		name := s.name
+		f, err := s.fs.Open(s.file)
+		if errors.Is(err, os.ErrNotExist) && (path.Dir(name) == plumbing.DraftsFolder || path.Dir(name) == plumbing.PublishedFolder) {
+			continue // these folders change without the repository's lock
+		}
+		if err != nil {
+			return packs, err
+		}
+		size, err := measure(f)
+		if err == nil && (path.Dir(name) == plumbing.PacksFolder || blobstore.IsStored(name) && path.Ext(name) != "") {
+			packs = append(packs, opened{name, f, size})
+			continue
+		}
+		if err == nil {
+			err = c.add(name, f, size)
+		}
+		if err = errors.Join(err, f.Close()); err != nil {
+			return packs, err
+		}
+	}
+	if len(packs) == 0 {
+		return nil, nil
+	}
+	last := packs[len(packs)-1]
+	c.last = last.name
+	return packs[:len(packs)-1], errors.Join(c.pack(last), last.file.Close())
+}
+
+// measure returns the size of a file that has just been opened, and leaves it at its start.
+func measure(f billy.File) (sizeBytes int64, err error) {
+	if sizeBytes, err = f.Seek(0, io.SeekEnd); err == nil {
+		_, err = f.Seek(0, io.SeekStart)
+	}
+	return sizeBytes, err
+}
+
+// source is a file that is to be copied, and its name in the backup.
+type source struct {
+	fs         billy.Filesystem
+	file, name string
+}
+
+// sources returns the files that belong in a backup. File contents come from one of the volumes, and are
+// restored into the repository's own folder, since the volumes belong to the original.
+func (c *copying) sources(ctx context.Context) ([]source, error) {
+	r := c.repo
+	names, err := files(r.FS, "")
+	if err != nil {
+		return nil, err
+	}
+	volumes := len(r.Config().Volumes) > 0
+	settings := r.FS
+	var all []source
+	if volumes {
+		held, err := blobstore.Open(r)
+		if err != nil {
+			return nil, err
+		}
+		place, from, lacking, err := held.Fullest(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if lacking > 0 {
+			r.Opts.Note(fmt.Sprintf("volume %s lacks %d objects of files, and so does the backup: aergo store repair brings them there", place, lacking))
+		}
+		if err := hasValues(ctx, r, held, place); err != nil {
+			return nil, err
+		}
+		packs, err := files(from, "")
+		if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
+			return nil, err
+		}
+		for _, name := range packs {
+			if in := path.Join(plumbing.ContentsFolder, name); blobstore.IsStored(in) {
+				all = append(all, source{from, name, in})
+			}
+		}
+		settings = memfs.New()
+		alone := r.Config()
+		alone.Volumes = nil
+		if err := plumbing.WriteConfig(settings, alone); err != nil {
+			return nil, err
+		}
+	}
+	for _, name := range names {
+		switch {
+		case name == plumbing.ConfigFile:
+			all = append(all, source{settings, name, name})
+		case !volumes || !blobstore.IsStored(name):
+			all = append(all, source{r.FS, name, name})
+		}
+	}
+	return all, nil
+}
+
+// hasValues fails if a volume lacks long values of tables: no repository is whole without them.
+func hasValues(ctx context.Context, r *plumbing.Repository, held *blobstore.Volumes, place string) error {
+	if r.Config().Values != plumbing.InVolumes {
+		return nil
+	}
+	if _, err := r.Ledger(ctx); err != nil {
+		return err
+	}
+	values, err := walk.LiveValues(ctx, r)
+	if err != nil {
+		return err
+	}
+	return held.HasValues(r, place, values)
+}
+
+// cutTail removes what an interrupted command has left in the packs, and fails if they are damaged.
+func cutTail(ctx context.Context, r *plumbing.Repository) error {
+	disk, err := r.OpenStore()
+	if err != nil {
+		return err
+	}
+	held, err := blobstore.Open(r)
+	if err != nil {
+		return err
+	}
+	if err := held.Cut(ctx); err != nil {
+		return err
+	}
+	w, err := disk.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	return w.Rollback()
+}
+
+func (c *copying) add(name string, from io.Reader, sizeBytes int64) error {
+	c.out.Files++
+	c.out.Bytes += sizeBytes
+	c.out.CopiedBytes += sizeBytes
+	return c.to.Add(name, from, sizeBytes)
+}
+
+// packHeaderBytes is how much of a pack says which one it is.
+const packHeaderBytes = 24
+
+// pack copies a pack, unless an earlier backup has an intact copy. Replacing a damaged copy repairs the
+// earlier backups, too.
+func (c *copying) pack(p opened) error {
+	if !c.shares {
+		c.fresh = append(c.fresh, p.name)
+		return c.add(p.name, p.file, p.bytes)
+	}
+	head := make([]byte, packHeaderBytes)
+	if _, err := p.file.ReadAt(head, 0); err != nil {
+		return fmt.Errorf("%s: %w", p.name, err)
+	}
+	// A pack only grows, so its number, its salt and its length say what is in it.
+	beside := fmt.Sprintf("%s-%s-%d", strings.TrimSuffix(p.name, path.Ext(p.name)), hex.EncodeToString(head[12:20]), p.bytes)
+	earlier, isShared := c.earlier[beside]
+	e := earlier.entry
+	if !isShared || c.verifier.VerifyFile(earlier.backup, e) != nil {
+		var err error
+		if e, err = archive.PutBeside(c.fs, beside, p.file, p.bytes); err != nil {
+			return err
+		}
+		c.fresh = append(c.fresh, p.name)
+		c.out.CopiedBytes += p.bytes
+	}
+	e.Name = p.name
+	c.to.Refer(e)
+	c.out.Files++
+	c.out.Bytes += p.bytes
+	return nil
+}
+
+// check reads the backup again, and computes the hash of every object in the packs that were copied.
+func (c *copying) check(ctx context.Context) error {
+	all, err := archive.Open(c.fs, c.out.Archive)
+	if err != nil {
+		return err
+	}
+	if err := c.verifier.Verify(all); err != nil {
+		return err
+	}
+
+	for _, folder := range [...]string{plumbing.PacksFolder, plumbing.ContentsFolder} {
+		if !slices.ContainsFunc(c.fresh, func(name string) bool { return path.Dir(name) == folder }) {
+			continue
+		}
+		packs, err := all.Only(func(name string) bool { return name == c.last || slices.Contains(c.fresh, name) }).Chroot(folder)
+		if err != nil {
+			return err
+		}
+		tornBytes, err := checkObjects(ctx, packs)
+		if err != nil {
+			return err
+		}
+		// A volume of contents can end with a write in progress, which the repository does not refer to yet.
+		if tornBytes > 0 && folder == plumbing.PacksFolder {
+			return &store.CorruptError{File: path.Base(c.last), Reason: fmt.Sprintf("%d bytes at the end are not a complete commit", tornBytes)}
+		}
+	}
+	return nil
+}
+
+// checkObjects computes the hash of every object in a folder of packs.
+func checkObjects(ctx context.Context, packs billy.Filesystem) (tornBytes int64, err error) {
+	disk, err := store.Open(packs, store.Options{ReadOnly: true})
+	if err != nil {
+		return 0, err
+	}
+	stats, err := disk.Fsck(ctx, func(e *store.CorruptError) error { return e })
+	return stats.TornBytes, errors.Join(err, disk.Close())
+}
+
+// files returns the names of the files that belong in a backup.
+func files(fs billy.Filesystem, folder string) ([]string, error) {
+	infos, err := durable.List(fs, folder)
+	if err != nil {
+		return nil, err
+	}
+	var out []string
+	for _, info := range infos {
+		name := path.Join(folder, info.Name())
+		switch {
+		case leftOut(name):
+		case info.IsDir():
+			below, err := files(fs, name)
+			if err != nil {
+				return nil, err
+			}
+			out = append(out, below...)
+		case info.Mode().IsRegular():
+			out = append(out, name)
+		}
+	}
+	slices.Sort(out)
+	return out, nil
+}
+
+// leftOut says whether a file or a folder can be made again, belongs to a process, or must not be copied.
+func leftOut(name string) bool {
+	switch name {
+	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.VolumesFolder, plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal":
+		return true
+	}
+	switch path.Ext(name) {
+	case ".idx", ".tmp", ".new", ".damaged", ".sock":
+		if !plumbing.HasRefName(name) {
+			return true
+		}
+	}
+	return strings.HasPrefix(path.Base(name), ".")
+}

@@ -1,0 +1,213 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/ops/archive"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// BundleKind is the kind of the archives that are bundles.
+const BundleKind = "bundle"
+
+// Bundled describes a bundle.
+type Bundled struct {
+	Branches []ref.Branch
+	Tags     []ref.Tag
+	Objects  uint64
+	Bytes    int64
+}
+
+// Bundle writes branches and all tags on their history into one file, from which others clone, fetch and
+// pull. If no branch is named, it takes all.
+func Bundle(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string, branches ...ref.Name) (out Bundled, err error) {
+	const suffix = ".objects" // of the folder in which it is put together
+	defer func() { err = errors.Join(err, util.RemoveAll(fs, name+suffix)) }()
+	if err := util.RemoveAll(fs, name+suffix); err != nil {
+		return out, err
+	}
+	folder, err := fs.Chroot(name + suffix)
+	if err != nil {
+		return out, err
+	}
+	b := bundling{repo: r, to: folder}
+	if err := b.run(ctx, branches); err != nil {
+		return out, err
+	}
+	out = b.out
+	w, err := archive.Create(fs, name, BundleKind, r.Opts.Clock())
+	if err != nil {
+		return out, err
+	}
+	names, err := files(folder, "")
+	for _, file := range names {
+		if err == nil {
+			err = b.add(w, file)
+		}
+	}
+	if err != nil {
+		return b.out, errors.Join(err, w.Abandon())
+	}
+	return b.out, w.Close()
+}
+
+// bundling puts a bundle together in a folder, as a repository.
+type bundling struct {
+	repo *plumbing.Repository
+	to   billy.Filesystem
+	out  Bundled
+}
+
+func (b *bundling) add(w *archive.Writer, name string) error {
+	f, err := b.to.Open(name)
+	if err != nil {
+		return err
+	}
+	size, err := measure(f)
+	if err == nil {
+		err = w.Add(name, f, size)
+	}
+	b.out.Bytes += size
+	return errors.Join(err, f.Close())
+}
+
+func (b *bundling) run(ctx context.Context, names []ref.Name) error {
+	r := b.repo
+	if err := walk.EnsureExecuted(ctx, r); err != nil {
+		return err
+	}
+	if _, err := r.Ledger(ctx); err != nil {
+		return err
+	}
+	var head ref.Head
+	if err := r.Publish(ctx, func() (_ []ref.Branch, err error) {
+		if head, err = r.Refs.Head(ctx); err == nil {
+			b.out.Branches, err = b.branches(ctx, names)
+		}
+		return b.out.Branches, err
+	}); err != nil {
+		return err
+	}
+	c := r.Config()
+	c.Remotes = nil
+	found, err := b.objects(ctx, c.DirectoryHead())
+	if err != nil {
+		return err
+	}
+	folder, err := b.to.Chroot(plumbing.RefsFolder)
+	if err != nil {
+		return err
+	}
+	refs := ref.NewStore(folder)
+	here := false
+	for _, br := range b.out.Branches {
+		if err := refs.SetBranch(ctx, ref.Branch{}, br); err != nil {
+			return err
+		}
+		here = here || br.Name == head.Branch
+	}
+	tags, err := r.Refs.Tags(ctx)
+	if err != nil {
+		return err
+	}
+	for _, t := range tags {
+		if !found.Contains(t.Block) {
+			continue
+		}
+		if err := refs.SetTag(ctx, ref.Tag{}, t); err != nil {
+			return err
+		}
+		b.out.Tags = append(b.out.Tags, t)
+	}
+	if !here {
+		head = ref.Head{Branch: b.out.Branches[0].Name}
+	}
+	if err := refs.SetHead(ctx, ref.Head{}, head); err != nil {
+		return err
+	}
+	return plumbing.WriteConfig(b.to, c)
+}
+
+// branches returns the branches that are named, or all.
+func (b *bundling) branches(ctx context.Context, names []ref.Name) ([]ref.Branch, error) {
+	if len(names) == 0 {
+		all, err := b.repo.Refs.Branches(ctx)
+		if err == nil && len(all) == 0 {
+			err = fmt.Errorf("bundle: %w: there is no branch", plumbing.ErrNothing)
+		}
+		return all, err
+	}
+	var out []ref.Branch
+	for _, name := range names {
+		one, err := b.repo.Refs.Branch(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, one)
+	}
+	return out, nil
+}
+
+// objects copies what the branches, the Directory and the tags on their history lead to, and returns the set
+// of it.
+func (b *bundling) objects(ctx context.Context, directory object.Hash) (walk.HashSet, error) {
+	packs, err := b.to.Chroot(plumbing.PacksFolder)
+	if err != nil {
+		return nil, err
+	}
+	disk, err := store.Open(packs, store.Options{})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = disk.Close() }() // what is written is committed below
+	w, err := disk.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer w.Rollback()
+	r, found := b.repo, walk.HashSet{}
+	from := found.Stored(r)
+	from.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {
+		data, err := r.Store.Get(ctx, h)
+		if err != nil {
+			return err
+		}
+		seal, err := r.Store.Seal(ctx, h)
+		if err != nil {
+			return err
+		}
+		found[h] = struct{}{}
+		b.out.Objects++
+		return w.PutSealed(kind, r.Erasures().InPlaceOf(h), data, seal)
+	}
+	heads := []object.Hash{directory}
+	for _, br := range b.out.Branches {
+		heads = append(heads, br.Head)
+	}
+	if err := from.Blocks(ctx, heads...); err != nil {
+		return nil, err
+	}
+	tags, err := r.Refs.Tags(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range tags {
+		if !found.Contains(t.Block) || t.Object.IsZero() {
+			continue
+		}
+		if err := from.Leaf(ctx, object.KindTag, t.Object); err != nil {
+			return nil, fmt.Errorf("%s: %w", path.Join("tags", string(t.Name)), err)
+		}
+	}
+	return found, w.Commit(ctx)
+}

@@ -1,0 +1,93 @@
+package backup
+
+import (
+	"os"
+	"path"
+	"slices"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/ops/archive"
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+)
+
+// prune removes the backups of a folder that are older than the newest keep intact ones. A damaged backup
+// does not count, so that it never takes the place of one that can be restored.
+func prune(fs billy.Filesystem, keep int, verifier *archive.Verifier) (removed int, err error) {
+	numbers, err := archive.Numbers(fs)
+	if err != nil {
+		return 0, err
+	}
+	if len(numbers) <= keep {
+		return RemoveBefore(fs, "")
+	}
+
+	for _, n := range slices.Backward(numbers) {
+		a, err := archive.Open(fs, archive.Numbered(n))
+		if err == nil {
+			err = verifier.Verify(a)
+		}
+		if archive.IsBroken(err) {
+			continue
+		}
+		if err != nil {
+			return 0, err
+		}
+		keep--
+		if keep == 0 {
+			return RemoveBefore(fs, archive.Numbered(n))
+		}
+	}
+	return RemoveBefore(fs, "")
+}
+
+// RemoveBefore removes the backups of a folder that are older than the archive of a name, and the packs that
+// the remaining backups do not need.
+func RemoveBefore(fs billy.Filesystem, oldest string) (removed int, err error) {
+	numbers, err := archive.Numbers(fs)
+	if err != nil {
+		return 0, err
+	}
+	needed := map[string]bool{}
+	for _, n := range numbers {
+		if archive.Numbered(n) < oldest {
+			if err := fs.Remove(archive.Numbered(n)); err != nil {
+				return removed, err
+			}
+			removed++
+			continue
+		}
+		a, err := archive.Open(fs, archive.Numbered(n))
+		if archive.IsBroken(err) {
+			continue // nothing can be restored from it
+		}
+		if err != nil {
+			return removed, err
+		}
+		for _, e := range a.Manifest.Files {
+			needed[e.Beside] = true
+		}
+	}
+	return removed, removePacks(fs, needed)
+}
+
+// removePacks removes the packs of a folder of backups that are not needed.
+func removePacks(fs billy.Filesystem, needed map[string]bool) error {
+	for _, folder := range [...]string{plumbing.PacksFolder, plumbing.ContentsFolder} {
+		infos, err := durable.List(fs, folder)
+		if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
+			return err
+		}
+		for _, info := range infos {
+			name := path.Join(folder, info.Name())
+			if needed[name] {
+				continue
+			}
+			if err := fs.Remove(name); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,82 @@
+package backup
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/branch"
+	"aergo/ops/archive"
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+	"aergo/repo/oplog"
+)
+
+// damagedSuffix ends the name of a file that cannot be read and is kept.
+const damagedSuffix = ".damaged"
+
+// MendSettings replaces a lost or damaged configuration by the newest one in the operation log, or else by
+// that of a backup. It returns the source, empty if there was nothing to do. Until then such a repository
+// cannot be opened.
+func MendSettings(ctx context.Context, fs billy.Filesystem, from ...*archive.Folder) (source string, err error) {
+	_, fault := plumbing.ReadConfig(fs)
+	if _, err := fs.Stat(plumbing.OperationsFile); fault == nil || errors.Is(fault, object.ErrLater) || err != nil {
+		return "", nil //nolint:nilerr // opening the repository reports it
+	}
+	var found plumbing.Config
+	for entry, err := range oplog.New(fs, plumbing.OperationsFile).List(ctx) {
+		if err != nil {
+			break // a backup may have it
+		}
+		for _, ch := range entry.Refs {
+			if ch.Name == plumbing.ConfigFile && source == "" && json.Unmarshal(ch.After, &found) == nil {
+				source = fmt.Sprintf("operation %d", entry.N)
+			}
+		}
+	}
+	for _, a := range from {
+		if source != "" {
+			break
+		}
+		if found, err = plumbing.ReadConfig(a); err != nil {
+			return "", err
+		}
+		source = "the backup of " + a.Manifest.Made.Format("2006-01-02 15:04")
+	}
+	if source == "" {
+		return "", fault
+	}
+	found.FitVersion()
+	if found, err = fitted(ctx, fs, found); err != nil {
+		return "", fmt.Errorf("%s from %s: %w", plumbing.ConfigFile, source, err)
+	}
+	if err := fs.Rename(plumbing.ConfigFile, plumbing.ConfigFile+damagedSuffix); plumbing.Ignore(err, os.ErrNotExist) != nil {
+		return "", err
+	}
+	return source, errors.Join(plumbing.WriteConfig(fs, found), durable.Folder(fs, "."))
+}
+
+// fitted returns a configuration with the edition of the repository's blocks, which may have been upgraded
+// since. It fails if the repository does not have the Directory that the configuration names.
+func fitted(ctx context.Context, fs billy.Filesystem, c plumbing.Config) (plumbing.Config, error) {
+	r, err := plumbing.OpenConfigured(fs, plumbing.Options{}, c)
+	if err != nil {
+		return c, err
+	}
+	objects, err := r.OpenStore()
+	if err == nil {
+		var has bool
+		if has, err = objects.Has(ctx, c.Directory); err == nil && !has {
+			err = fmt.Errorf("%w: it belongs to another repository", plumbing.ErrReplaced)
+		}
+	}
+	if err == nil {
+		_ = r.FitConfig(ctx, branch.Chain{Objects: objects}) // what else is damaged is mended afterwards
+	}
+	return r.Config(), errors.Join(err, r.Close())
+}

@@ -1,0 +1,248 @@
+package blobstore
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"aergo/internal/hint"
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+	"aergo/repo/store"
+	"aergo/repo/store/backend"
+)
+
+// Volume describes a volume.
+type Volume struct {
+	Place     string
+	There     bool
+	Shared    bool // with other copies of the repository, as far as anybody knows: a garbage collection removes nothing there
+	Objects   uint64
+	Lacking   uint64 // objects that other volumes have
+	SizeBytes uint64 // of its files
+	Values    bool   // whether it has long values of tables, too
+}
+
+// List describes the volumes.
+func List(ctx context.Context, r *plumbing.Repository) ([]Volume, error) {
+	all := map[object.Hash]bool{}
+	var out []Volume
+	for _, place := range places(r) {
+		v, err := open(r, place)
+		if err != nil {
+			return nil, err
+		}
+		d := Volume{Place: place, There: v.isThere(), Values: r.Config().Values == plumbing.InVolumes}
+		if d.There {
+			err := v.disk.Each(ctx, func(i store.Info) error {
+				all[i.Hash] = true
+				d.Objects++
+				return nil
+			})
+			size, sizeErr := v.disk.StoredBytes()
+			if err := errors.Join(err, sizeErr); err != nil {
+				return nil, fmt.Errorf("volume %s: %w", place, err)
+			}
+			d.SizeBytes = uint64(max(size, 0))
+			may, err := rightTo(r, v)
+			if err != nil {
+				return nil, fmt.Errorf("volume %s: %w", place, err)
+			}
+			d.Shared = may != mayFree
+		}
+		out = append(out, d)
+	}
+	for i := range out {
+		if out[i].There {
+			out[i].Lacking = uint64(len(all)) - min(out[i].Objects, uint64(len(all)))
+		}
+	}
+	return out, nil
+}
+
+// Add makes a repository keep another copy of its contents at a place, and copies them there. Other commands
+// can run meanwhile.
+func Add(ctx context.Context, r *plumbing.Repository, place string) error {
+	if place != OwnPlace && !backend.IsStore(place) && !filepath.IsAbs(place) {
+		return fmt.Errorf("%w: %q is not an absolute path", ErrVolume, place)
+	}
+	if slices.Contains(places(r), place) {
+		return fmt.Errorf("%w: %s is already a volume", ErrVolume, place)
+	}
+	if err := claim(ctx, r, place); err != nil {
+		return err
+	}
+	if err := setPlaces(ctx, r, func(all []string) []string { return append(all, place) }); err != nil {
+		return err
+	}
+	_, err := fillAll(ctx, r)
+	return err
+}
+
+// create makes the folder of a volume, whose place has to be there, or notes its owner. An object store is
+// tried before anything is trusted to it.
+func (v *volume) create(ctx context.Context, owner *identity) error {
+	text := []byte("contents of a repository of aergo\n")
+	if owner != nil {
+		line, err := json.Marshal(owner)
+		if err != nil {
+			return err
+		}
+		return durable.Replace(v.fs, volumeFile, append(text, append(line, '\n')...), 0o644)
+	}
+	if backend.IsStore(v.place) {
+		if err := backend.TryPlace(ctx, v.place); err != nil {
+			return err
+		}
+	} else if info, err := os.Stat(v.place); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	} else if err != nil || !info.IsDir() {
+		// It is not made here: the disk that belongs there may be absent.
+		return hint.With(fmt.Errorf("%w: %s is not a folder", ErrVolume, v.place), "mount the disk that belongs there, or make the folder: mkdir DIR")
+	}
+	return durable.Replace(v.fs, volumeFile, text, 0o644)
+}
+
+// Remove stops keeping a copy of the contents at a place. The files there are left for somebody to delete. It
+// fails if no other volume has everything.
+func Remove(ctx context.Context, r *plumbing.Repository, place string) error {
+	if !slices.Contains(places(r), place) {
+		return fmt.Errorf("%w: %s is not one of %s", ErrVolume, place, strings.Join(places(r), ", "))
+	}
+	if _, err := fillAll(ctx, r); err != nil {
+		return err
+	}
+	all, err := List(ctx, r)
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(all, func(v Volume) bool { return v.Place != place && v.There && v.Lacking == 0 }) {
+		return fmt.Errorf("%w: no other volume has all that %s has", ErrVolume, place)
+	}
+	return setPlaces(ctx, r, func(all []string) []string { return slices.DeleteFunc(all, func(p string) bool { return p == place }) })
+}
+
+func setPlaces(ctx context.Context, r *plumbing.Repository, change func([]string) []string) error {
+	return r.Update(ctx, "store", func(c *plumbing.Change) error {
+		next, err := r.FreshConfig()
+		if err != nil {
+			return err
+		}
+		next.Volumes = change(slices.Clone(places(r)))
+		c.Config = &next
+		return nil
+	})
+}
+
+// Repair copies to each volume the objects that others have and that it lacks or has damaged, and returns how
+// many. If a place is named and was lost entirely, it is recreated. If it belongs to another copy of the
+// repository, this one gets a folder of its own there.
+func Repair(ctx context.Context, r *plumbing.Repository, place string) (uint64, error) {
+	if place != "" {
+		if !slices.Contains(places(r), place) {
+			return 0, fmt.Errorf("%w: %s is not one of %s", ErrVolume, place, strings.Join(places(r), ", "))
+		}
+		if err := claim(ctx, r, place); err != nil {
+			return 0, err
+		}
+	}
+	s, err := Open(r)
+	if err != nil {
+		return 0, err
+	}
+	for _, v := range s.all {
+		if s.writable(v) != nil {
+			continue // its owner repairs it
+		}
+		if err := s.mend(ctx, v); err != nil {
+			return 0, fmt.Errorf("volume %s: %w", v.place, err)
+		}
+	}
+	return fillAll(ctx, r)
+}
+
+// mend rewrites the damaged packs of a volume, with all that can be read of them.
+func (s *Volumes) mend(ctx context.Context, v *volume) error {
+	unlock, err := s.repo.Acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return v.whole(ctx, func() error {
+		if _, err := v.disk.Repair(ctx); err != nil {
+			return err
+		}
+		return v.noteLast(object.Hash{})
+	})
+}
+
+// fillAll copies to each volume what others have and it lacks.
+func fillAll(ctx context.Context, r *plumbing.Repository) (copied uint64, err error) {
+	s, err := Open(r)
+	if err != nil {
+		return 0, err
+	}
+	for _, v := range s.all {
+		if s.writable(v) != nil {
+			continue
+		}
+		n, err := s.fill(ctx, v, r.Acquire)
+		if copied += n; err != nil {
+			return copied, fmt.Errorf("volume %s: %w", v.place, err)
+		}
+	}
+	return copied, nil
+}
+
+// fill copies to a volume what others have and it lacks.
+func (s *Volumes) fill(ctx context.Context, v *volume, lock func(context.Context) (func(), error)) (copied uint64, err error) {
+	has := map[object.Hash]bool{}
+	if err := v.disk.Each(ctx, func(i store.Info) error { has[i.Hash] = true; return nil }); err != nil && !errors.Is(err, store.ErrCorrupt) {
+		return 0, err
+	}
+	var missing []object.Hash
+	for _, other := range s.all {
+		err := other.disk.Each(ctx, func(i store.Info) error {
+			if !has[i.Hash] {
+				has[i.Hash] = true
+				missing = append(missing, i.Hash)
+			}
+			return nil
+		})
+		if err != nil && !errors.Is(err, store.ErrCorrupt) {
+			return 0, err
+		}
+	}
+	var objects []piece
+	bytes := 0
+	for i, h := range missing {
+		data, err := s.Get(ctx, h)
+		if err == nil {
+			objects, bytes = append(objects, piece{hash: h, data: data}), bytes+len(data)
+			copied++
+		} else if !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, store.ErrNotFound) {
+			return copied, err
+		}
+		if bytes < writeBytes && i < len(missing)-1 {
+			continue
+		}
+		unlock, err := lock(ctx)
+		if err != nil {
+			return copied, err
+		}
+		err = v.put(ctx, slices.Values(objects))
+		unlock()
+		if err != nil {
+			return copied, err
+		}
+		objects, bytes = nil, 0
+	}
+	return copied, nil
+}

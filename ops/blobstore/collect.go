@@ -1,0 +1,141 @@
+package blobstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"aergo/internal/problem"
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// Set is a set of files.
+type Set map[object.FileRef]struct{}
+
+// SetOf returns the set of some files.
+func SetOf(files ...object.FileRef) Set {
+	s := make(Set, len(files))
+	for _, ref := range files {
+		s[ref] = struct{}{}
+	}
+	return s
+}
+
+// Add adds a file.
+func (s Set) Add(ref object.FileRef) error {
+	s[ref] = struct{}{}
+	return nil
+}
+
+// ErrCollected says that a garbage collection has removed what was being stored, since nothing names it yet.
+var ErrCollected = problem.New("contents.collected", "garbage collection has removed parts of the files meanwhile")
+
+// collectedFile changes when a collection removes something. A Writer checks it before each of its steps.
+const collectedFile = plumbing.ContentsFolder + "/collected"
+
+func collected(r *plumbing.Repository) (string, error) {
+	text, err := plumbing.ReadFile(r.FS, collectedFile, 64)
+	return string(text), plumbing.Ignore(err, os.ErrNotExist)
+}
+
+// Check fails with ErrCollected if what was stored so far may be gone. The caller holds the lock of the
+// repository.
+func (w *Writer) Check() error {
+	now, err := collected(w.repo)
+	switch {
+	case err != nil:
+		return err
+	case !w.begun:
+		w.begun, w.since = true, now
+	case w.since != now:
+		return ErrCollected
+	}
+	return nil
+}
+
+// Collect removes the objects that no live file needs and for which others is false. The caller holds the
+// lock of the repository.
+func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(object.Hash) bool) error {
+	if _, err := r.FS.Stat(plumbing.ContentsFolder); err != nil && len(r.Config().Volumes) == 0 {
+		return plumbing.Ignore(err, os.ErrNotExist)
+	}
+	disk, err := Open(r)
+	if err != nil {
+		return err
+	}
+	keep := map[object.Hash]struct{}{}
+	kept := func(h object.Hash) bool {
+		_, ok := keep[h]
+		return ok
+	}
+	for ref := range live {
+		err := parts(ctx, disk, object.RootOf(ref), kept, func(h object.Hash) error {
+			keep[h] = struct{}{}
+			return nil
+		})
+		if err := plumbing.Ignore(err, store.ErrNotFound); err != nil { // what is not here cannot go
+			return fmt.Errorf("file %s: %w", ref.Hash.Short(), err)
+		}
+	}
+	needed := func(h object.Hash) bool { return kept(h) || others(h) }
+	own, garbage, err := disk.garbage(ctx, needed)
+	if err != nil {
+		return err
+	}
+	if garbage {
+		was, err := collected(r)
+		if err != nil {
+			return err
+		}
+		if err := r.FS.MkdirAll(plumbing.ContentsFolder, 0o755); err != nil {
+			return err
+		}
+		if err := durable.Replace(r.FS, collectedFile, []byte(object.Sum([]byte(was)).String()[:16]), 0o644); err != nil {
+			return err
+		}
+	}
+	for _, v := range own {
+		err := v.whole(ctx, func() error { return errors.Join(v.noteLast(object.Hash{}), v.disk.Compact(ctx, needed)) })
+		if err != nil {
+			return fmt.Errorf("volume %s: %w", v.place, err)
+		}
+	}
+	return nil
+}
+
+// garbage returns the volumes that belong to the repository alone, and whether they hold anything to remove.
+// It tells the user about garbage that stays in other volumes.
+func (s *Volumes) garbage(ctx context.Context, kept func(object.Hash) bool) (own []*volume, found bool, err error) {
+	for _, place := range places(s.repo) {
+		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.place == place }) {
+			s.repo.Opts.Note(fmt.Sprintf("volume %s is not there: removed or erased data stays in it until you reconnect it and run aergo gc", place))
+		}
+	}
+	for _, v := range s.all {
+		may, err := rightTo(s.repo, v)
+		n := 0
+		if err == nil {
+			err = v.disk.Each(ctx, func(i store.Info) error {
+				if !kept(i.Hash) {
+					n++
+				}
+				return nil
+			})
+		}
+		if err != nil {
+			return nil, false, fmt.Errorf("volume %s: %w", v.place, err)
+		}
+		if may == mayFree {
+			own, found = append(own, v), found || n > 0
+		} else if n > 0 {
+			s.repo.Opts.Note(fmt.Sprintf("volume %s: %d unneeded objects are kept, since a copy of this repository may need them: "+
+				"aergo store repair %s gives this one its own folder there", v.place, n, v.place))
+		}
+	}
+	return own, found, nil
+}

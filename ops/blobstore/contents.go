@@ -1,0 +1,167 @@
+// Package blobstore stores the contents of files: the pieces and the nodes above them, as package object cuts
+// them, in a store of their own beside the packs. So commands that need no file never open it, and a
+// repository is valid without it.
+//
+// Each object of a file is stored after all that it names. So one lookup tells whether a file is here, and an
+// interrupted transfer resumes with what is missing.
+//
+// The package knows no rows. It refuses to say which files are needed: package walk finds them.
+package blobstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"aergo/internal/problem"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/store"
+	"aergo/table/value"
+)
+
+// ErrNotHere says that a repository has the name of a file, but not its content.
+var ErrNotHere = problem.New("contents.not-here", "file content not here")
+
+const (
+	cacheBytes = 16 << 20
+	// onceBytes is the amount after which a reader is expected to read the file to its end, once.
+	onceBytes = 4 << 20
+	// longBytes is the amount after which object stores are told to expect that.
+	longBytes = 32 << 20
+)
+
+// Copy writes length bytes of a file from an offset on, as far as it has them. The error wraps ErrNotHere if
+// they are not here.
+func Copy(ctx context.Context, r *plumbing.Repository, to io.Writer, ref object.FileRef, offset, length uint64) error {
+	disk, err := Open(r)
+	if err != nil {
+		return err
+	}
+	var from object.Getter = disk
+	if min(length, ref.SizeBytes) >= onceBytes {
+		ahead := newOnce(disk, length >= longBytes)
+		defer func() { _, _ = ahead.wait() }()
+		from = ahead
+	}
+	err = object.CopyFile(ctx, to, from, ref, offset, length)
+	if errors.Is(err, store.ErrNotFound) {
+		return fmt.Errorf("file %s: %w", ref.Hash.Short(), ErrNotHere)
+	}
+	return err
+}
+
+// Here returns a function for many lookups, which says whether an object of a file is here now. If the root
+// of a file is here, all of it is. A volume that cannot be read counts as empty, if there is another one.
+func Here(r *plumbing.Repository) (func(object.Hash) bool, error) {
+	volumes, err := Open(r)
+	if err != nil {
+		return nil, err
+	}
+	var holds []func(object.Hash) bool
+	for _, v := range volumes.all {
+		has, failed := v.disk.Holds()
+		if failed != nil {
+			err = errors.Join(err, fmt.Errorf("volume %s: %w", v.place, failed))
+			continue
+		}
+		holds = append(holds, has)
+	}
+	if len(holds) == 0 {
+		return nil, err
+	}
+	return func(h object.Hash) bool {
+		return slices.ContainsFunc(holds, func(has func(object.Hash) bool) bool { return has(h) })
+	}, nil
+}
+
+// parts calls fn for an object of a file and all below it that are not done yet, children before parents.
+func parts(ctx context.Context, from object.Getter, ref object.BlobRef, done func(object.Hash) bool, fn func(object.Hash) error) error {
+	if done(ref.Hash) {
+		return nil
+	}
+	if ref.Level > 0 {
+		data, err := from.Get(ctx, ref.Hash)
+		if err != nil {
+			return err
+		}
+		children, err := object.FilePartsOf(ref, data)
+		if err != nil {
+			return err
+		}
+		for _, c := range children {
+			if err := parts(ctx, from, c, done, fn); err != nil {
+				return err
+			}
+		}
+	}
+	return fn(ref.Hash)
+}
+
+// Lacking returns the files of a set that are not complete here: true for those that are absent, false for
+// those that have lost a part.
+func Lacking(ctx context.Context, r *plumbing.Repository, files Set) (map[object.FileRef]bool, error) {
+	disk, err := Open(r)
+	if err != nil {
+		return nil, err
+	}
+	out := map[object.FileRef]bool{}
+	if len(files) == 0 {
+		return out, nil
+	}
+	here, err := Here(r)
+	if err != nil {
+		return nil, err
+	}
+	done := map[object.Hash]bool{}
+	for ref := range files {
+		if !here(ref.Hash) {
+			out[ref] = true
+			continue
+		}
+		err := parts(ctx, disk, object.RootOf(ref), func(h object.Hash) bool { return done[h] }, func(h object.Hash) error {
+			if !here(h) {
+				return store.ErrNotFound
+			}
+			done[h] = true
+			return nil
+		})
+		if err != nil {
+			if ctx.Err() != nil {
+				return nil, ctx.Err()
+			}
+			out[ref] = false
+		}
+	}
+	return out, nil
+}
+
+// CheckNamed is CheckHere for the values of fields.
+func CheckNamed(ctx context.Context, r *plumbing.Repository, fields []value.Field) error {
+	for i := range fields {
+		if err := CheckHere(ctx, r, fields[i].Enc); err != nil {
+			return fmt.Errorf("field %s: %w", fields[i].Name, err)
+		}
+	}
+	return nil
+}
+
+// CheckHere fails with ErrNotHere if an encoded value names a file of which nothing is here, unless this is a
+// clone without some files. Its caller is about to store the value, and holds the lock.
+func CheckHere(ctx context.Context, r *plumbing.Repository, enc []byte) error {
+	ref, ok := value.AsFile(enc)
+	if !ok || r.Config().Files != "" {
+		return nil
+	}
+	disk, err := Open(r)
+	if err != nil {
+		return err
+	}
+	has, err := disk.Has(ctx, ref.Hash)
+	if err == nil && !has {
+		err = fmt.Errorf("file %s: %w", ref.Hash.Short(), ErrNotHere)
+	}
+	return err
+}

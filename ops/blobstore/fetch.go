@@ -1,0 +1,208 @@
+package blobstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// Fetch gets the contents of files from another repository, and returns the files that it does not have. It
+// asks only for what is missing, so after an interruption the same call resumes. The caller does not hold the
+// lock.
+func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, files Set) (missing []object.FileRef, err error) {
+	if len(files) == 0 {
+		return nil, nil
+	}
+	here, err := Here(r)
+	if err != nil {
+		return nil, err
+	}
+	w, err := NewWriter(context.WithoutCancel(ctx), r) // what has come is kept
+	if err != nil {
+		return nil, err
+	}
+	defer w.Close()
+	f := fetching{ctx: ctx, repo: r, from: from, writer: w, here: here, came: map[object.Hash]struct{}{}}
+	lacking, err := Lacking(ctx, r, files)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkRoom(r, lacking); err != nil {
+		return nil, err
+	}
+	for ref, whole := range lacking {
+		f.deep = f.deep || !whole
+		f.group = append(f.group, ref)
+		if f.bytes += ref.SizeBytes; f.bytes >= groupBytes {
+			if err := f.take(); err != nil {
+				return nil, errors.Join(err, w.Flush())
+			}
+		}
+	}
+	err = f.take()
+	return f.missing, errors.Join(err, w.Flush())
+}
+
+// checkRoom refuses files for which the repository has no room, before any is transferred.
+func checkRoom(r *plumbing.Repository, files map[object.FileRef]bool) error {
+	if len(files) == 0 {
+		return nil
+	}
+
+	const most = 1 << 61 // others have stated the sizes
+	var sum uint64
+	for ref := range files {
+		sum = min(sum+min(ref.SizeBytes, most), most)
+	}
+	return r.Room(int64(sum))
+}
+
+// groupBytes is how much is requested together.
+const groupBytes = 32 << 20
+
+type fetching struct {
+	ctx     context.Context
+	repo    *plumbing.Repository
+	from    exchange.Source
+	writer  *Writer
+	here    func(object.Hash) bool
+	came    map[object.Hash]struct{}
+	group   []object.FileRef // that are asked for together
+	bytes   uint64           // of them
+	total   uint64
+	missing []object.FileRef
+	deep    bool // some files have lost a part: that a node is here does not say that all below it is
+}
+
+func (f *fetching) has(h object.Hash) bool {
+	_, came := f.came[h]
+	return came || f.here(h)
+}
+
+func (f *fetching) known(_ context.Context, h object.Hash) (bool, error) { return f.has(h), nil }
+
+// take takes the files of the group.
+func (f *fetching) take() error {
+	group := f.group
+	f.group, f.bytes = nil, 0
+	small := exchange.Walk{Known: f.known}
+	for _, ref := range group {
+		if ref.SizeBytes <= groupBytes {
+			small.Parts = append(small.Parts, ref.Hash)
+		}
+	}
+	return f.passing(small, func() error {
+		for _, ref := range group {
+			err := f.part(object.RootOf(ref))
+			if errors.Is(err, store.ErrNotFound) || plumbing.IsLacking(err) {
+				f.missing = append(f.missing, ref)
+				continue
+			}
+			if err != nil {
+				return fmt.Errorf("file %s: %w", ref.Hash.Short(), err)
+			}
+		}
+		return nil
+	})
+}
+
+// passing prefetches objects and runs fn. A source that keeps what it has received drops it afterwards.
+func (f *fetching) passing(ahead exchange.Walk, fn func() error) error {
+	run := func() error {
+		if err := exchange.Gather(f.ctx, f.from, ahead); err != nil {
+			return err
+		}
+		return fn()
+	}
+	if p, ok := f.from.(exchange.Passing); ok {
+		return p.Pass(run)
+	}
+	return run()
+}
+
+// part takes an object, after those that it names.
+func (f *fetching) part(ref object.BlobRef) error {
+	if f.has(ref.Hash) && (!f.deep || ref.Level == 0) {
+		return nil
+	}
+	data, err := f.from.Get(f.ctx, ref.Hash)
+	if err != nil {
+		return err
+	}
+	if actual := object.Sum(data); actual != ref.Hash {
+		return fmt.Errorf("piece %s: %w: the bytes received have the hash %s", ref.Hash.Short(), store.ErrCorrupt, actual.Short())
+	}
+	children, err := object.FilePartsOf(ref, data)
+	if err != nil {
+		return err
+	}
+	if err := f.parts(children); err != nil {
+		return err
+	}
+	if len(children) == 0 {
+		f.total += uint64(len(data))
+		f.repo.Opts.Progress(plumbing.Progress{Phase: "fetching files", Done: f.total >> 20})
+	}
+	f.came[ref.Hash] = struct{}{}
+	return f.writer.Put(ref.Hash, slices.Clone(data))
+}
+
+// parts takes what a node names, as much at a time as a group has.
+func (f *fetching) parts(children []object.BlobRef) error {
+	for len(children) > 0 {
+		ahead, n, bytes := exchange.Walk{Known: f.known}, 0, uint64(0)
+		for n < len(children) && (n == 0 || bytes+children[n].SizeBytes <= groupBytes) {
+			ahead.Parts = append(ahead.Parts, children[n].Hash)
+			bytes += children[n].SizeBytes
+			n++
+		}
+		if bytes > groupBytes { // one that is itself too much: its own parts are asked for
+			ahead.Parts = nil
+		}
+		err := f.passing(ahead, func() error {
+			for _, c := range children[:n] {
+				if err := f.part(c); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		children = children[n:]
+	}
+	return nil
+}
+
+// incompleteFile exists while the repository names files whose contents have yet to be fetched, as after a
+// clone.
+const incompleteFile = plumbing.ContentsFolder + "/incomplete"
+
+// IsIncomplete says whether file contents have yet to be fetched.
+func IsIncomplete(r *plumbing.Repository) bool {
+	_, err := r.FS.Stat(incompleteFile)
+	return err == nil
+}
+
+// SetIncomplete notes whether file contents have yet to be fetched.
+func SetIncomplete(r *plumbing.Repository, yes bool) error {
+	if !yes {
+		return plumbing.Ignore(r.FS.Remove(incompleteFile), os.ErrNotExist)
+	}
+	if err := r.FS.MkdirAll(plumbing.ContentsFolder, 0o755); err != nil {
+		return err
+	}
+	f, err := r.FS.Create(incompleteFile)
+	if err != nil {
+		return err
+	}
+	return f.Close()
+}

@@ -1,0 +1,341 @@
+package blobstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// objects are the objects of a repository. All are in its packs, except long values that were moved to the
+// volumes: those are looked for there, and only when the packs lack them. Each, Prefix and the methods that
+// change the packs ignore the volumes.
+type objects struct {
+	*store.Disk
+	repo *plumbing.Repository // with settings of its own, since any process may change where values are kept
+	now  atomic.Pointer[searched]
+}
+
+// searched are volumes in which objects were found last.
+type searched struct {
+	*Volumes
+	places []string
+	holds  []func(object.Hash) bool
+}
+
+// OpenObjects implements plumbing.Options.Objects.
+func OpenObjects(r *plumbing.Repository, packs billy.Filesystem, opts store.Options) (plumbing.Store, error) {
+	o := &objects{repo: r.WithOptions(r.Opts, r.Config())}
+	opts.Elsewhere = o.knows
+	disk, err := store.Open(packs, opts)
+	if err != nil {
+		return nil, err
+	}
+	o.Disk = disk
+	return o, nil
+}
+
+// awayError says that a value may be in a volume that is not there.
+type awayError struct{ places []string }
+
+func (e *awayError) Error() string {
+	return fmt.Sprintf("%v: long values of tables are kept in %s, which is not there", ErrVolume, strings.Join(e.places, ", "))
+}
+
+// Hint says what to type.
+func (e *awayError) Hint() string {
+	return fmt.Sprintf("reconnect it, or start it afresh with aergo store repair %s; aergo fsck --repair then takes what it had from the remotes", e.places[0])
+}
+
+// Is makes errors.Is true for ErrVolume, and for store.ErrNotFound: a caller that can do without the object
+// goes on.
+func (*awayError) Is(target error) bool { return target == ErrVolume || target == store.ErrNotFound }
+
+// knows says, of what is in memory, whether a volume has an object.
+func (o *objects) knows(h object.Hash) bool {
+	now := o.now.Load()
+	return now != nil && slices.ContainsFunc(now.holds, func(has func(object.Hash) bool) bool { return has(h) })
+}
+
+// inVolumes says whether long values are in volumes now.
+func (o *objects) inVolumes() (bool, error) {
+	err := o.repo.RefreshConfig()
+	return o.repo.Config().Values == plumbing.InVolumes, plumbing.Ignore(err, plumbing.ErrNoRepository) // which is being made
+}
+
+// volumes returns the volumes if long values lie there, else nil. Those that were used last are returned
+// unless fresh is true.
+func (o *objects) volumes(fresh bool) (*searched, error) {
+	if yes, err := o.inVolumes(); !yes || err != nil {
+		o.now.Store(nil)
+		return nil, err
+	}
+	all := places(o.repo)
+	if now := o.now.Load(); now != nil && !fresh && slices.Equal(now.places, all) {
+		return now, nil
+	}
+	found, err := Open(o.repo)
+	if errors.Is(err, ErrVolume) {
+		err = &awayError{all}
+	}
+	if err != nil {
+		return nil, err
+	}
+	next := &searched{Volumes: found, places: all}
+	for _, v := range found.all {
+		if has, err := v.disk.Holds(); err == nil { // else it is asked for each object
+			next.holds = append(next.holds, has)
+		}
+	}
+	o.now.Store(next)
+	return next, nil
+}
+
+// away returns the places of volumes that are not there.
+func (s *searched) away() (all []string) {
+	for _, place := range s.places {
+		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.place == place && !v.rests() }) {
+			all = append(all, place)
+		}
+	}
+	return all
+}
+
+// find reads an object from the volumes if the packs have failed to give it because they lack it. If sure is
+// set and the volumes used last lack it, they are opened again.
+func find[T any](o *objects, h object.Hash, failed error, sure bool, read func(disk *store.Disk) (T, error)) (out T, err error) {
+	if !errors.Is(failed, store.ErrNotFound) {
+		return out, failed
+	}
+	known := o.knows(h)
+	if out, err = elsewhere(o, failed, sure, read); err == nil || !known || !errors.Is(err, store.ErrNotFound) {
+		return out, err
+	}
+	o.now.Store(nil) // another process has moved it back to the packs, whose files were not looked at
+	if out, again := read(o.Disk); again == nil {
+		return out, nil
+	}
+	return out, err
+}
+
+// elsewhere reads from the volumes what the packs lack. missing is their error.
+func elsewhere[T any](o *objects, missing error, sure bool, read func(disk *store.Disk) (T, error)) (T, error) {
+	var none T
+	for fresh := o.now.Load() == nil; ; fresh = true {
+		in, err := o.volumes(fresh)
+		if err != nil {
+			return none, err
+		}
+		if in == nil {
+			return none, missing
+		}
+		out, err := readFrom(in.Volumes, read)
+		if err == nil {
+			return out, nil
+		}
+		away := in.away()
+		if !fresh && (sure || len(away) > 0) {
+			continue
+		}
+		if len(away) > 0 && !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, context.Canceled) {
+			err = &awayError{away}
+		}
+		return none, err
+	}
+}
+
+// Get implements store.Reader.
+func (o *objects) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	data, err := o.Disk.Get(ctx, h)
+	if err == nil {
+		return data, nil
+	}
+	return find(o, h, err, true, func(disk *store.Disk) ([]byte, error) { return disk.Get(ctx, h) })
+}
+
+// Seal implements store.Reader.
+func (o *objects) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+	seal, err := o.Disk.Seal(ctx, h)
+	if err == nil {
+		return seal, nil
+	}
+	return find(o, h, err, true, func(disk *store.Disk) ([]byte, error) { return disk.Seal(ctx, h) })
+}
+
+// Stat implements store.Store.
+func (o *objects) Stat(ctx context.Context, h object.Hash) (store.Info, error) {
+	info, err := o.Disk.Stat(ctx, h)
+	if err == nil {
+		return info, nil
+	}
+	return find(o, h, err, false, func(disk *store.Disk) (store.Info, error) { return disk.Stat(ctx, h) })
+}
+
+// Has implements store.Reader. What may be in a volume that is not there counts as missing.
+func (o *objects) Has(ctx context.Context, h object.Hash) (bool, error) {
+	_, err := o.Stat(ctx, h)
+	return err == nil, plumbing.Ignore(err, store.ErrNotFound)
+}
+
+// Stored implements store.StoredReader.
+func (o *objects) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
+	if packed, sizeBytes = o.Disk.Stored(ctx, h); packed != nil || !o.knows(h) {
+		return packed, sizeBytes
+	}
+	for _, v := range o.now.Load().near() {
+		if packed, sizeBytes = v.disk.Stored(ctx, h); packed != nil {
+			break
+		}
+	}
+	return packed, sizeBytes
+}
+
+// near returns the volumes that answer.
+func (s *searched) near() []*volume {
+	if s == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.all), (*volume).rests)
+}
+
+// Forget drops the caches, so that objects are read from the present files, and checked again.
+func (o *objects) Forget() {
+	o.Disk.Forget()
+	o.now.Swap(nil).forget()
+}
+
+// StoredBytes implements store.FrameReader.
+func (o *objects) StoredBytes() (int64, error) {
+	sum, err := o.Disk.StoredBytes()
+	if err != nil {
+		return 0, err
+	}
+	in, err := o.volumes(false)
+	if err != nil {
+		return sum, plumbing.Ignore(err, ErrVolume)
+	}
+	most := int64(0)
+	for _, v := range in.near() {
+		if n, err := v.disk.StoredBytes(); err == nil {
+			most = max(most, n)
+		}
+	}
+	return sum + most, nil
+}
+
+// Share implements store.Sharer. Values in volumes are not shared.
+func (o *objects) Share() (*store.Shared, error) {
+	if yes, err := o.inVolumes(); yes || err != nil {
+		return nil, err
+	}
+	return o.Disk.Share()
+}
+
+// Frames implements store.FrameReader. What a volume fails to give is left out: the receiver asks for it by
+// its hash.
+func (o *objects) Frames(ctx context.Context, wanted func(object.Hash) bool, fn func(frame []byte) error) error {
+	if err := o.Disk.Frames(ctx, wanted, fn); err != nil {
+		return err
+	}
+	in, err := o.volumes(false)
+	if in == nil || err != nil {
+		return plumbing.Ignore(err, ErrVolume)
+	}
+	had, err := o.Holds()
+	if err != nil {
+		return err
+	}
+	for _, v := range in.near() {
+		var failed error
+		before := had
+		err := v.disk.Frames(ctx, func(h object.Hash) bool { return wanted(h) && !before(h) }, func(frame []byte) error {
+			failed = fn(frame)
+			return failed
+		})
+		if failed != nil || ctx.Err() != nil {
+			return err
+		}
+		if has, holdsErr := v.disk.Holds(); err == nil && holdsErr == nil {
+			had = func(h object.Hash) bool { return before(h) || has(h) }
+		}
+		v.saw(err)
+	}
+	return nil
+}
+
+// Begin implements store.Store. While long values are in volumes, the writer sees them, too.
+func (o *objects) Begin(ctx context.Context) (store.Writer, error) {
+	w, err := o.Disk.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	yes, err := o.inVolumes()
+	if err != nil {
+		return nil, errors.Join(err, w.Rollback())
+	}
+	if inner, ok := w.(packsWriter); yes && ok {
+		return &writer{packsWriter: inner, of: o}, nil
+	}
+	o.now.Store(nil)
+	return w, nil
+}
+
+type packsWriter interface {
+	store.FrameWriter
+	store.PackedWriter
+}
+
+// writer writes to the packs, and reads from the volumes, too.
+type writer struct {
+	packsWriter
+	of   *objects
+	once sync.Once
+}
+
+// Get implements store.Reader.
+func (w *writer) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	data, err := w.packsWriter.Get(ctx, h)
+	if !errors.Is(err, store.ErrNotFound) {
+		return data, err
+	}
+	return w.of.Get(ctx, h)
+}
+
+// Seal implements store.Reader.
+func (w *writer) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+	seal, err := w.packsWriter.Seal(ctx, h)
+	if !errors.Is(err, store.ErrNotFound) {
+		return seal, err
+	}
+	return w.of.Seal(ctx, h)
+}
+
+// Has implements store.Reader. A receiver stores no object that is here, so the volumes are read again once,
+// as another process may have removed something there before this one had the lock.
+func (w *writer) Has(ctx context.Context, h object.Hash) (bool, error) {
+	if has, err := w.packsWriter.Has(ctx, h); has || err != nil {
+		return has, err
+	}
+	w.once.Do(func() {
+		if in, err := w.of.volumes(true); err == nil {
+			in.forget()
+		}
+	})
+	return w.of.knows(h), nil
+}
+
+// forget makes the volumes read their files again.
+func (s *searched) forget() {
+	for _, v := range s.near() {
+		v.disk.Forget()
+	}
+}

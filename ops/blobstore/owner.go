@@ -1,0 +1,243 @@
+package blobstore
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+)
+
+// A copy of a repository has the settings of the original, and names the same volumes. So each volume beside
+// the repository's own folder has an owner: the repository with the file, below plumbing.VolumesFolder, by
+// which the volume's own file knows it. Of copies only the owner writes to the volume and removes what it
+// needs no more; the others read it until Repair gives them a folder of their own at that place.
+//
+// Volumes of earlier versions have no owner. All copies write to them, and none removes anything.
+
+// right is what a repository may do with a volume.
+type right int
+
+const (
+	mayRead right = iota
+	mayWrite
+	mayFree // and write
+)
+
+// claimFile has the end of the name of the repository's folder at a place. Backups leave it out.
+func claimFile(place string) string {
+	return path.Join(plumbing.VolumesFolder, object.Sum([]byte(place)).String()[:16])
+}
+
+// claimed returns the end of the name of a repository's folder at a place, which is empty for most.
+func claimed(r *plumbing.Repository, place string) (end string, err error) {
+	text, err := plumbing.ReadFile(r.FS, claimFile(place), 64)
+	if errors.Is(err, os.ErrNotExist) {
+		return "", nil
+	}
+	end = strings.TrimSpace(string(text))
+	if err == nil && strings.ContainsAny(end, `/\.`) {
+		err = fmt.Errorf("%s: %w: %q is not a name", claimFile(place), object.ErrMalformed, end)
+	}
+	return end, err
+}
+
+// identity tells a file from its copies: two of its three parts differ in each copy, and at most one changes
+// when a repository is moved or gets another owner. A file in an object store is known by its path alone.
+type identity struct {
+	Path    string `json:"path"`
+	Inode   string `json:"inode"`
+	Changed string `json:"changed"` // when its inode has changed last, or when it was made
+}
+
+func identityOf(r *plumbing.Repository, file string) (identity, error) {
+	info, err := r.FS.Stat(file)
+	if err != nil {
+		return identity{}, err
+	}
+	id := identity{Path: path.Join(r.FS.Root(), file)}
+	if stat := reflect.Indirect(reflect.ValueOf(info.Sys())); stat.Kind() == reflect.Struct { // each system has another type
+		for _, name := range [...]string{"Ctim", "Ctimespec", "CreationTime"} {
+			if f := stat.FieldByName(name); f.IsValid() {
+				id.Changed = fmt.Sprint(f)
+			}
+		}
+		if f := stat.FieldByName("Ino"); f.IsValid() {
+			id.Inode = fmt.Sprint(f)
+		}
+	}
+	if id.Changed == "" {
+		id.Changed = id.Path
+	}
+	if id.Inode == "" {
+		id.Inode = id.Changed
+	}
+	return id, nil
+}
+
+func (a identity) is(b identity) bool {
+	same := 0
+	for _, equal := range [...]bool{a.Path == b.Path, a.Inode == b.Inode, a.Changed == b.Changed} {
+		if equal {
+			same++
+		}
+	}
+	return same >= 2
+}
+
+// rightTo returns what a repository may do with a volume that is there.
+func rightTo(r *plumbing.Repository, v *volume) (right, error) {
+	if v.place == OwnPlace {
+		return mayFree, nil
+	}
+	text, err := plumbing.ReadFile(v.fs, volumeFile, 1<<16)
+	if err != nil {
+		v.saw(err)
+		return mayRead, err
+	}
+	_, line, owned := strings.Cut(strings.TrimSpace(string(text)), "\n")
+	if !owned {
+		return mayWrite, nil
+	}
+	var owner identity
+	if err := json.Unmarshal([]byte(line), &owner); err != nil {
+		return mayRead, fmt.Errorf("%s: %w: %w", volumeFile, object.ErrMalformed, err)
+	}
+	own, err := identityOf(r, claimFile(v.place))
+	if err != nil || !own.is(owner) {
+		return mayRead, plumbing.Ignore(err, os.ErrNotExist)
+	}
+	return mayFree, nil
+}
+
+// writable fails if a volume belongs to another copy of the repository.
+func (s *Volumes) writable(v *volume) error {
+	may, err := rightTo(s.repo, v)
+	if err == nil && may == mayRead {
+		err = fmt.Errorf("%w: it belongs to another copy of this repository", ErrVolume)
+	}
+	return err
+}
+
+// claim makes a repository the owner of its folder at a place, and recreates the folder if it is lost. If
+// that folder may serve copies of the repository as well, claim makes another one, and fills it from the
+// volumes.
+func claim(ctx context.Context, r *plumbing.Repository, place string) error {
+	if place == OwnPlace {
+		return nil
+	}
+	v, err := open(r, place)
+	if err != nil {
+		return err
+	}
+	end, err := claimed(r, place)
+	if err != nil {
+		return err
+	}
+	there := v.isThere()
+	if there {
+		if may, err := rightTo(r, v); err != nil || may == mayFree {
+			return err
+		}
+		n, err := r.Nonce()
+		if err != nil {
+			return err
+		}
+		end = object.Sum(n[:]).String()[:16]
+	}
+	next, err := reopen(r, place, end)
+	if err != nil {
+		return err
+	}
+	if err := next.create(ctx, nil); err != nil {
+		return err
+	}
+	unlocked := func(context.Context) (func(), error) { return func() {}, nil }
+	used := there && slices.Contains(places(r), place)
+	if used {
+		if err := fillOne(ctx, r, next, r.Acquire); err != nil {
+			return err
+		}
+	}
+	unlock, err := r.Acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if used { // what came meanwhile
+		if err := fillOne(ctx, r, next, unlocked); err != nil {
+			return err
+		}
+	}
+	err = r.Together(ctx, func() error { return durable.Replace(r.FS, claimFile(place), []byte(end+"\n"), 0o644) })
+	if err != nil {
+		return err
+	}
+	id, err := identityOf(r, claimFile(place))
+	if err != nil {
+		return err
+	}
+	return next.create(ctx, &id)
+}
+
+func fillOne(ctx context.Context, r *plumbing.Repository, v *volume, lock func(context.Context) (func(), error)) error {
+	s, err := Open(r)
+	if err == nil {
+		_, err = s.fill(ctx, v, lock)
+	}
+	return err
+}
+
+// IsStored says whether a file in a repository's folder is one in which its own volume keeps objects.
+func IsStored(name string) bool {
+	return path.Dir(name) == plumbing.ContentsFolder && (path.Ext(name) != "" || path.Base(name) == lastFile)
+}
+
+// Cut removes what an interrupted command has left at the end of the volumes, and fails if they are damaged.
+func (s *Volumes) Cut(ctx context.Context) error {
+	for _, v := range s.all {
+		if s.writable(v) != nil {
+			continue // its owner may be writing
+		}
+		w, err := v.disk.Begin(ctx)
+		if err == nil {
+			err = w.Rollback()
+		}
+		if err != nil {
+			return fmt.Errorf("volume %s: %w", v.place, err)
+		}
+	}
+	return nil
+}
+
+// Fullest returns the place and the folder of the most complete volume, and how many objects it lacks.
+func (s *Volumes) Fullest(ctx context.Context) (place string, at billy.Filesystem, lacking uint64, err error) {
+	best := s.all[0]
+	if len(s.all) == 1 {
+		return best.place, best.fs, 0, nil
+	}
+	all, err := List(ctx, s.repo)
+	if err != nil {
+		return "", nil, 0, err
+	}
+	lacks := map[string]uint64{}
+	for _, d := range all {
+		lacks[d.Place] = d.Lacking
+	}
+	for _, v := range s.all {
+		if lacks[v.place] < lacks[best.place] {
+			best = v
+		}
+	}
+	return best.place, best.fs, lacks[best.place], nil
+}

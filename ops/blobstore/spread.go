@@ -1,0 +1,65 @@
+package blobstore
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// spreader holds the function that sends files to the other delegates of a repository.
+type spreader struct {
+	mu sync.Mutex
+	fn func(ctx context.Context, files []object.FileRef) error
+}
+
+func spreaderOf(r *plumbing.Repository) *spreader {
+	return plumbing.Shared(r, func(*plumbing.Repository) *spreader { return &spreader{} })
+}
+
+// SpreadBy makes Spread call fn, until end is called.
+func SpreadBy(r *plumbing.Repository, fn func(ctx context.Context, files []object.FileRef) error) (end func()) {
+	s := spreaderOf(r)
+	set := func(fn func(context.Context, []object.FileRef) error) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.fn = fn
+	}
+	set(fn)
+	return func() { set(nil) }
+}
+
+// Spread returns when enough delegates have the contents of some files, which are here, to survive the loss
+// of a few. Code that accepts files for a network calls it before a transaction that names them can get into
+// a block. It does nothing for a repository that its owner runs alone.
+func Spread(ctx context.Context, r *plumbing.Repository, files Set) error {
+	s := spreaderOf(r)
+	s.mu.Lock()
+	fn := s.fn
+	s.mu.Unlock()
+	if fn == nil || len(files) == 0 {
+		return nil
+	}
+	return fn(ctx, slices.Collect(maps.Keys(files)))
+}
+
+// Absent returns those of the files that are entirely missing.
+func Absent(r *plumbing.Repository, files Set) ([]object.FileRef, error) {
+	if len(files) == 0 {
+		return nil, nil
+	}
+	here, err := Here(r)
+	if err != nil {
+		return nil, err
+	}
+	var out []object.FileRef
+	for ref := range files {
+		if !here(ref.Hash) {
+			out = append(out, ref)
+		}
+	}
+	return out, nil
+}

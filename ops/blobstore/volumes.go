@@ -1,0 +1,408 @@
+package blobstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/internal/problem"
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+	"aergo/repo/store"
+	"aergo/repo/store/backend"
+)
+
+// OwnPlace names the repository's own folder among its volumes.
+const OwnPlace = "own"
+
+// ErrVolume says that a volume is absent, or cannot be used as requested.
+var ErrVolume = problem.New("contents.volume", "volume not usable")
+
+// Volumes are the places that keep a repository's contents. Each has all of them, except what was stored
+// while it was away.
+type Volumes struct {
+	repo *plumbing.Repository
+	all  []*volume
+}
+
+type volume struct {
+	place  string
+	fs     billy.Filesystem
+	disk   *store.Disk
+	failed atomic.Int64 // when it did not answer last, in nanoseconds since 1970
+}
+
+// restTime is how long a volume that did not answer is taken for one that is not there: asking again takes
+// long.
+const restTime = 10 * time.Second
+
+// volumeFile lies in each volume beside the repository's own: a folder without it is an empty mount point.
+const volumeFile = "volume"
+
+// opened are the volumes that an open repository has used.
+type opened struct {
+	mu  sync.Mutex
+	all map[string]*volume // by place and the end of the folder's name
+}
+
+// Close implements io.Closer.
+func (o *opened) Close() error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	var err error
+	for _, v := range o.all {
+		err = errors.Join(err, v.close())
+	}
+	return err
+}
+
+func (v *volume) close() error {
+	err := v.disk.Close()
+	if s := v.shared(); s != nil && v.place != OwnPlace {
+		err = errors.Join(err, s.Close())
+	}
+	return err
+}
+
+// places returns where the contents of a repository are kept.
+func places(r *plumbing.Repository) []string {
+	if all := r.Config().Volumes; len(all) > 0 {
+		return all
+	}
+	return []string{OwnPlace}
+}
+
+// Open returns the volumes that are there. It fails if none is.
+func Open(r *plumbing.Repository) (*Volumes, error) {
+	out := &Volumes{repo: r}
+	var far []*volume // which are read last
+	for _, rested := range [...]bool{false, true} {
+		for _, place := range places(r) {
+			v, err := open(r, place)
+			switch {
+			case err != nil:
+				return nil, err
+			case v.rests() && !rested || !v.isThere():
+			case v.shared() != nil:
+				far = append(far, v)
+			default:
+				out.all = append(out.all, v)
+			}
+		}
+		if out.all = append(out.all, far...); len(out.all) > 0 {
+			return out, nil
+		}
+	}
+	return nil, fmt.Errorf("%w: none of %s is there", ErrVolume, strings.Join(places(r), ", "))
+}
+
+// shared is a folder in an object store.
+type shared interface {
+	Whole(ctx context.Context, releases string, fn func() error) error
+	Passing(path string)
+	ReadOn()
+	Close() error
+}
+
+// shared returns the folder of a volume in an object store, nil for one on this machine.
+func (v *volume) shared() shared {
+	s, _ := v.fs.(shared)
+	return s
+}
+
+// openedOf returns the volumes that an open repository has used.
+func openedOf(r *plumbing.Repository) *opened {
+	return plumbing.Shared(r, func(*plumbing.Repository) *opened { return &opened{all: map[string]*volume{}} })
+}
+
+func open(r *plumbing.Repository, place string) (*volume, error) {
+	end := ""
+	if place != OwnPlace {
+		var err error
+		if end, err = claimed(r, place); err != nil {
+			return nil, err
+		}
+	}
+	return openNamed(r, place, end)
+}
+
+func openNamed(r *plumbing.Repository, place, end string) (*volume, error) {
+	o := openedOf(r)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if v := o.all[place+"\n"+end]; v != nil {
+		return v, nil
+	}
+	fs, err := folderOf(r, place, end)
+	if err != nil {
+		return nil, err
+	}
+	// Much of it is compressed already, and it is more than is worth much time.
+	disk, err := store.Open(fs, store.Options{Quick: true, SealPackBytes: writeBytes, CacheBytes: cacheBytes, Named: namedIn(fs)})
+	if err != nil {
+		return nil, err
+	}
+	v := &volume{place: place, fs: fs, disk: disk}
+	o.all[place+"\n"+end] = v
+	return v, nil
+}
+
+// cachesFolder holds what was read from volumes in object stores.
+const cachesFolder = "volumes"
+
+func folderOf(r *plumbing.Repository, place, end string) (billy.Filesystem, error) {
+	if place == OwnPlace {
+		return r.FS.Chroot(plumbing.ContentsFolder)
+	}
+	caches := r.Opts.DerivedPath
+	if caches != "" {
+		caches = filepath.Join(caches, cachesFolder)
+	}
+	name := "aergo-" + r.Config().Directory.String()[:16] // several repositories may share a place
+	if end != "" {
+		name += "-" + end
+	}
+	fs, err := backend.Below(place, name, caches)
+	if s, ok := fs.(shared); ok {
+		s.Passing(".")
+	}
+	return fs, err
+}
+
+// reopen opens a volume again, so that its files are read afresh.
+func reopen(r *plumbing.Repository, place, end string) (*volume, error) {
+	o := openedOf(r)
+	o.mu.Lock()
+	if v := o.all[place+"\n"+end]; v != nil {
+		_ = v.close() // nothing is being written
+		delete(o.all, place+"\n"+end)
+	}
+	o.mu.Unlock()
+	return openNamed(r, place, end)
+}
+
+func (v *volume) isThere() bool {
+	if v.place == OwnPlace {
+		return true
+	}
+	_, err := v.fs.Stat(volumeFile)
+	v.saw(err)
+	return err == nil
+}
+
+// Away returns the places on this machine whose volumes are not there. It asks no object store.
+func Away(r *plumbing.Repository) (all []string) {
+	for _, place := range r.Config().Volumes {
+		if backend.IsStore(place) {
+			continue
+		}
+		if v, err := open(r, place); err != nil || !v.isThere() {
+			all = append(all, place)
+		}
+	}
+	return all
+}
+
+// rests says whether the volume did not answer a moment ago.
+func (v *volume) rests() bool { return time.Since(time.Unix(0, v.failed.Load())) < restTime }
+
+// saw notes whether the volume has answered.
+func (v *volume) saw(err error) {
+	if err != nil && !errors.Is(err, os.ErrNotExist) && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, context.Canceled) {
+		v.failed.Store(time.Now().UnixNano())
+	}
+}
+
+// whole runs fn so that what it changes in the volume happens as one change, where files can change so.
+func (v *volume) whole(ctx context.Context, fn func() error) error {
+	s := v.shared()
+	if s == nil || v.place == OwnPlace { // whose changes belong to those of the repository
+		return fn()
+	}
+	err := s.Whole(ctx, "", fn)
+	if err != nil {
+		v.disk.Forget() // it may take for written what is not
+	}
+	return err
+}
+
+// Get implements object.Getter: what one volume lacks, or has damaged, another one may have.
+func (s *Volumes) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	return readFrom(s, func(disk *store.Disk) ([]byte, error) { return disk.Get(ctx, h) })
+}
+
+// readFrom reads something from the first volume that has it.
+func readFrom[T any](s *Volumes, read func(disk *store.Disk) (T, error)) (T, error) {
+	var none T
+	var first error
+	for _, v := range s.all {
+		if v.rests() && len(s.all) > 1 {
+			if first == nil {
+				first = fmt.Errorf("%w: %s does not answer", ErrVolume, v.place)
+			}
+			continue
+		}
+		data, err := read(v.disk)
+		if err == nil {
+			return data, nil
+		}
+		v.saw(err)
+		if first == nil || errors.Is(first, store.ErrNotFound) {
+			first = err
+		}
+	}
+	return none, first
+}
+
+// Has says whether a volume has an object.
+func (s *Volumes) Has(ctx context.Context, h object.Hash) (bool, error) {
+	var failed error
+	for _, v := range s.all {
+		has, err := v.disk.Has(ctx, h)
+		if has {
+			return true, nil
+		}
+		failed = errors.Join(failed, err)
+	}
+	return false, failed
+}
+
+// Each calls fn for the objects of all volumes, for some several times.
+func (s *Volumes) Each(ctx context.Context, fn func(store.Info) error) error {
+	for _, v := range s.all {
+		if err := v.disk.Each(ctx, fn); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Disks calls fn for the store of each volume, with a name for people.
+func (s *Volumes) Disks(fn func(name string, disk *store.Disk) error) error {
+	for _, v := range s.all {
+		name := v.place
+		if name == OwnPlace {
+			name = plumbing.ContentsFolder
+		}
+		if err := fn(name, v.disk); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Folders returns the folders of the volumes that are there, without the repository's own.
+func (s *Volumes) Folders() []billy.Filesystem {
+	var all []billy.Filesystem
+	for _, v := range s.all {
+		if v.place != OwnPlace {
+			all = append(all, v.fs)
+		}
+	}
+	return all
+}
+
+// put writes objects to all volumes. It fails if none takes them. The caller holds the lock.
+func (s *Volumes) put(ctx context.Context, objects iter.Seq[piece]) error {
+	each := func(yield func(piece) bool) {
+		for o := range objects {
+			if !yield(o) {
+				return
+			}
+			o.written()
+		}
+	}
+	if len(s.all) > 1 {
+		all := slices.Collect(objects)
+		defer func() {
+			for i := range all {
+				all[i].written()
+			}
+		}()
+		each = slices.Values(all)
+	}
+	var failed error
+	taken := 0
+	for _, v := range s.all {
+		err := s.writable(v)
+		if err == nil {
+			err = v.put(ctx, each)
+		}
+		if err != nil {
+			failed = errors.Join(failed, fmt.Errorf("volume %s: %w", v.place, err))
+			continue
+		}
+		taken++
+	}
+	if taken == 0 || ctx.Err() != nil {
+		return failed
+	}
+	if failed != nil {
+		s.repo.Opts.Note(fmt.Sprintf("%v; the other volumes have it: aergo store repair PLACE brings this one up to date", failed))
+	}
+	return nil
+}
+
+func (v *volume) put(ctx context.Context, objects iter.Seq[piece]) error {
+	err := v.whole(ctx, func() error { return v.write(ctx, objects) })
+	v.saw(err)
+	return err
+}
+
+func (v *volume) write(ctx context.Context, objects iter.Seq[piece]) error {
+	to, err := v.disk.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	var last object.Hash
+	for o := range objects {
+		if err = to.Put(object.KindBlob, o.hash, o.data); err != nil {
+			break
+		}
+		last = o.hash
+	}
+	if err == nil {
+		err = to.Commit(ctx)
+	}
+	if err = errors.Join(err, to.Rollback()); err != nil || last.IsZero() {
+		return err
+	}
+	return v.noteLast(last)
+}
+
+// lastFile names an object of the last commit to a volume. A tail of the packs is damage if it holds that
+// object, and otherwise the remains of an interrupted commit.
+const lastFile = "last"
+
+// noteLast notes an object of the last commit, or that all packs are sealed if it is zero.
+func (v *volume) noteLast(h object.Hash) error {
+	if h.IsZero() {
+		return plumbing.Ignore(v.fs.Remove(lastFile), os.ErrNotExist)
+	}
+	return durable.Replace(v.fs, lastFile, []byte(h.String()), 0o644)
+}
+
+// namedIn implements store.Options.Named.
+func namedIn(fs billy.Filesystem) func(context.Context, *store.Tail) (string, error) {
+	return func(_ context.Context, t *store.Tail) (string, error) {
+		text, err := plumbing.ReadFile(fs, lastFile, 2*object.HashSize)
+		if err != nil {
+			return "", plumbing.Ignore(err, os.ErrNotExist)
+		}
+		if h, err := object.ParseHash(string(text)); err == nil && t.MayHold(h) {
+			return lastFile, nil
+		}
+		return "", nil
+	}
+}

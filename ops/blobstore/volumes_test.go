@@ -1,0 +1,137 @@
+package blobstore_test
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+)
+
+// lacks returns, by place, how many objects each volume lacks that is there.
+func lacks(t *testing.T, r *plumbing.Repository) map[string]uint64 {
+	t.Helper()
+	all, err := blobstore.List(t.Context(), r)
+	must.Do(t, err)
+	out := map[string]uint64{}
+	for _, v := range all {
+		if v.There {
+			out[v.Place] = v.Lacking
+		}
+	}
+	return out
+}
+
+func TestEachVolumeHasEverything(t *testing.T) {
+	folder, place := t.TempDir(), t.TempDir()
+	r := create(t, durable.Disk(folder))
+	before := put(t, r, []byte("before"))
+	must.Do(t, blobstore.Add(t.Context(), r, place))
+	after := put(t, r, []byte("after"))
+	must.Do(t, r.Close())
+
+	must.Do(t, os.RemoveAll(filepath.Join(folder, plumbing.ContentsFolder)))
+	r = open(t, durable.Disk(folder))
+	wantContent(t, r, before, []byte("before"))
+	wantContent(t, r, after, []byte("after"))
+
+	copied, err := blobstore.Repair(t.Context(), r, "")
+	if left := lacks(t, r)[blobstore.OwnPlace]; err != nil || copied != 2 || left != 0 {
+		t.Errorf("a repair copies %d objects and leaves %d out: %v", copied, left, err)
+	}
+}
+
+func TestAVolumeCatchesUpWhenItIsBack(t *testing.T) {
+	r, place := create(t, durable.Disk(t.TempDir())), t.TempDir()
+	must.Do(t, blobstore.Add(t.Context(), r, place))
+
+	must.Do(t, os.Rename(place, place+".away"))
+	put(t, r, []byte("meanwhile"))
+	if _, err := os.Stat(place); err == nil || len(blobstore.Away(r)) != 1 {
+		t.Errorf("away are %q, and the mount point was written to or not: %v", blobstore.Away(r), err)
+	}
+	if err := blobstore.Remove(t.Context(), r, blobstore.OwnPlace); !errors.Is(err, blobstore.ErrVolume) {
+		t.Errorf("removing the only volume that is there: %v", err)
+	}
+
+	must.Do(t, os.Rename(place+".away", place))
+	if n := lacks(t, r)[place]; n != 1 {
+		t.Errorf("it lacks %d objects, want 1", n)
+	}
+	must.Do(t, blobstore.Remove(t.Context(), r, blobstore.OwnPlace)) // which fills the other one first
+	if now := lacks(t, r); len(now) != 1 || now[place] != 0 {
+		t.Errorf("the volumes lack %v", now)
+	}
+}
+
+func TestPlacesThatAreRefused(t *testing.T) {
+	r := create(t, durable.Disk(t.TempDir()))
+	for _, place := range []string{"relative", blobstore.OwnPlace, filepath.Join(t.TempDir(), "unmounted")} {
+		if err := blobstore.Add(t.Context(), r, place); !errors.Is(err, blobstore.ErrVolume) {
+			t.Errorf("%s: %v", place, err)
+		}
+	}
+	if all := r.Config().Volumes; len(all) > 0 {
+		t.Errorf("the volumes are %q", all)
+	}
+}
+
+// A copy of a repository's folder names the same volume. It may read there, and must not change anything.
+func TestCopiesLeaveTheVolumeToItsOwner(t *testing.T) {
+	folder, copied, place := t.TempDir(), t.TempDir(), t.TempDir()
+	owner := create(t, durable.Disk(folder))
+	must.Do(t, blobstore.Add(t.Context(), owner, place))
+	must.Do(t, blobstore.Remove(t.Context(), owner, blobstore.OwnPlace))
+	ref := put(t, owner, []byte("the owner's"))
+
+	must.Do(t, os.CopyFS(copied, os.DirFS(folder)))
+	other := open(t, durable.Disk(copied))
+	wantContent(t, other, ref, []byte("the owner's"))
+	w, err := blobstore.NewWriter(t.Context(), other)
+	must.Do(t, err)
+	_, err = w.Store(bytes.NewReader([]byte("the copy's")))
+	if err = errors.Join(err, w.Flush()); !errors.Is(err, blobstore.ErrVolume) {
+		t.Errorf("the copy writes: %v", err)
+	}
+	must.Do(t, blobstore.Collect(t.Context(), other, nil, nothingElse))
+
+	// With a folder of its own it is free.
+	_, err = blobstore.Repair(t.Context(), other, place)
+	must.Do(t, err)
+	wantContent(t, other, ref, []byte("the owner's"))
+	must.Do(t, blobstore.Collect(t.Context(), other, nil, nothingElse))
+	wantAbsent(t, other, ref)
+	wantContent(t, open(t, durable.Disk(folder)), ref, []byte("the owner's"))
+}
+
+func TestLongValuesAreReadFromVolumes(t *testing.T) {
+	ctx, r := t.Context(), create(t, durable.Disk(t.TempDir()))
+	data := (&object.Blob{Data: []byte("a long value")}).Encode()
+	h := object.Sum(data)
+	must.Do(t, r.Update(ctx, "store", func(c *plumbing.Change) error {
+		next := r.Config()
+		next.Values, c.Config = plumbing.InVolumes, &next
+		_, w, err := c.Begin(ctx)
+		must.Do(t, err)
+		return w.Put(object.KindBlob, h, data)
+	}))
+
+	taken, _, err := blobstore.TakeValues(ctx, r, []object.Hash{h})
+	if err != nil || !taken[h] {
+		t.Fatalf("taken are %v: %v", taken, err)
+	}
+	must.Do(t, r.Store.Compact(ctx, func(other object.Hash) bool { return other != h }))
+
+	if gone, err := blobstore.Unpacked(r, []object.Hash{h}); err != nil || len(gone) != 1 {
+		t.Errorf("the packs still have it: %v", err)
+	}
+	if got, err := r.Store.Get(ctx, h); err != nil || !bytes.Equal(got, data) {
+		t.Errorf("read %q: %v", got, err)
+	}
+}

@@ -1,0 +1,176 @@
+package columnar
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/repo/state/key"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
+)
+
+// MaxBatchBytes bounds a batch: a vector counts its bytes in 32 bits.
+const MaxBatchBytes = 1 << 30
+
+// Vector is the values of some rows in one column, encoded, with null where a row has none.
+type Vector struct {
+	data      []byte
+	ends      []uint32
+	irregular bool // some of the values may be
+}
+
+// At returns the value of a row. The caller must not change it.
+func (v *Vector) At(row int) []byte {
+	from := uint32(0)
+	if row > 0 {
+		from = v.ends[row-1]
+	}
+	return v.data[from:v.ends[row]:v.ends[row]]
+}
+
+func (v *Vector) add(enc []byte) {
+	v.data = append(v.data, enc...)
+	v.ends = append(v.ends, uint32(len(v.data)))
+}
+
+func (v *Vector) sizeBytes() int { return len(v.data) + 4*len(v.ends) }
+
+// clone returns a vector that takes no more memory than it needs.
+func (v *Vector) clone() Vector {
+	return Vector{data: slices.Clone(v.data), ends: slices.Clone(v.ends), irregular: v.irregular}
+}
+
+// Batch is some rows of a table.
+type Batch struct {
+	Keys    Vector // encoded as tuples
+	Columns []Vector
+}
+
+func newBatch(columns int) *Batch { return &Batch{Columns: make([]Vector, columns)} }
+
+// Len returns the number of rows.
+func (b *Batch) Len() int { return len(b.Keys.ends) }
+
+// SizeBytes returns about how much memory the rows take.
+func (b *Batch) SizeBytes() int {
+	size := b.Keys.sizeBytes()
+	for i := range b.Columns {
+		size += b.Columns[i].sizeBytes()
+	}
+	return size
+}
+
+// reset empties the batch, and keeps its memory.
+func (b *Batch) reset() {
+	b.Keys = Vector{data: b.Keys.data[:0], ends: b.Keys.ends[:0]}
+	for i, v := range b.Columns {
+		b.Columns[i] = Vector{data: v.data[:0], ends: v.ends[:0]}
+	}
+}
+
+// add appends a row of another batch, which may have fewer columns.
+func (b *Batch) add(from *Batch, row int) {
+	b.Keys.add(from.Keys.At(row))
+	for i := range from.Columns {
+		to := &b.Columns[i]
+		to.add(from.Columns[i].At(row))
+		to.irregular = to.irregular || from.Columns[i].irregular
+	}
+}
+
+// IsIrregular says whether the value of a row in a column is irregular. The batch has been read with these
+// fields.
+func (b *Batch) IsIrregular(fields []Field, column, row int) bool {
+	v := &b.Columns[column]
+	return v.irregular && !fields[column].isRegular(v.At(row))
+}
+
+// Splitter takes rows apart into columns. It is for one goroutine.
+type Splitter struct {
+	fields  []Field
+	stored  []int // the fields that are no parts of the key, in the order in which rows have them
+	keyed   []int // the others
+	scratch []byte
+}
+
+// NewSplitter returns a splitter that makes a column of each field.
+func NewSplitter(fields []Field) *Splitter {
+	s := &Splitter{fields: fields}
+	for i, f := range fields {
+		if f.InKey {
+			s.keyed = append(s.keyed, i)
+		} else {
+			s.stored = append(s.stored, i)
+		}
+	}
+	slices.SortFunc(s.stored, func(a, b int) int { return strings.Compare(fields[a].Name, fields[b].Name) })
+	return s
+}
+
+// Split makes a batch hold a single row, given by its encoded key and fields.
+func (s *Splitter) Split(to *Batch, tuple, row []byte) {
+	if to.Columns == nil {
+		to.Columns = make([]Vector, len(s.fields))
+	}
+	to.reset()
+	s.add(to, tuple, row)
+}
+
+// add appends a row to a batch. It walks through the row once, and no further than it has to.
+func (s *Splitter) add(to *Batch, tuple, row []byte) {
+	to.Keys.add(tuple)
+	if len(s.keyed) > 0 {
+		s.addKey(to, tuple)
+	}
+	if len(s.stored) == 0 {
+		return
+	}
+
+	c := rowcodec.CursorOf(row)
+	more := c.Next()
+	for _, i := range s.stored {
+		name := s.fields[i].Name
+		for more && string(c.Name) < name {
+			more = c.Next()
+		}
+		if more && string(c.Name) == name {
+			s.put(to, i, c.Value)
+		} else {
+			s.scratch = value.AppendNull(s.scratch[:0])
+			to.Columns[i].add(s.scratch)
+		}
+	}
+}
+
+func (s *Splitter) addKey(to *Batch, tuple []byte) {
+	parts, _ := key.Decode(tuple) // a damaged key is an error where it is shown
+	for _, i := range s.keyed {
+		if part := s.fields[i].Part; part < len(parts) {
+			s.scratch = appendComponent(s.scratch[:0], parts[part])
+		} else {
+			s.scratch = value.AppendNull(s.scratch[:0])
+		}
+		s.put(to, i, s.scratch)
+	}
+}
+
+func (s *Splitter) put(to *Batch, column int, enc []byte) {
+	v := &to.Columns[column]
+	v.add(enc)
+	v.irregular = v.irregular || !s.fields[column].isRegular(enc)
+}
+
+// appendComponent appends the value that a part of a key is. An integer of more than 64 bits becomes the
+// bytes of its digits, which are irregular.
+func appendComponent(dst []byte, c key.Component) []byte {
+	if n, ok := c.Int(); ok {
+		return value.AppendInt(dst, n)
+	}
+	if text, ok := c.Text(); ok {
+		return value.AppendText(dst, text)
+	}
+	if b, ok := c.Bytes(); ok {
+		return value.AppendBytes(dst, b)
+	}
+	return value.AppendBytes(dst, []byte(c.String()))
+}

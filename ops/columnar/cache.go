@@ -1,0 +1,124 @@
+package columnar
+
+import (
+	"maps"
+	"sync"
+
+	"aergo/branch/erasure"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// CacheBytes bounds the columns that a process caches, over all its open repositories.
+const CacheBytes = 128 << 20
+
+// shelf keeps the columns of several caches within one bound. It has two generations: a column that is used
+// moves to the young one, which becomes the old one when it has half of the memory.
+type shelf struct {
+	maxBytes int
+
+	mu         sync.Mutex
+	young, old map[shelfKey]Vector
+	youngBytes int
+}
+
+var processShelf = shelf{maxBytes: CacheBytes}
+
+type shelfKey struct {
+	owner *cache
+	cacheKey
+}
+
+// cache keeps the columns of a repository by the hashes of the parts that they were read from, so that they
+// serve every revision with these rows. It is safe for concurrent use: the lock of its shelf guards it.
+type cache struct {
+	shelf    *shelf
+	erasures *erasure.Set // under which they were read
+	isUsed   bool         // the shelf may have some of them
+}
+
+// cacheKey names a column of a part. The zero field stands for the keys of its rows.
+type cacheKey struct {
+	part  object.Hash
+	table string
+	field Field
+}
+
+// cacheOverheadBytes is what a column takes in a map.
+const cacheOverheadBytes = 256
+
+func cacheOf(r *plumbing.Repository) *cache {
+	return plumbing.Shared(r, func(*plumbing.Repository) *cache { return &cache{shelf: &processShelf} })
+}
+
+// Forget drops the columns that an open repository keeps.
+func Forget(r *plumbing.Repository) { _ = cacheOf(r).Close() }
+
+// Close drops all columns. The repository calls it when it is closed. It never fails.
+func (c *cache) Close() error {
+	c.shelf.mu.Lock()
+	defer c.shelf.mu.Unlock()
+	c.drop()
+	return nil
+}
+
+func (c *cache) drop() {
+	if c.isUsed {
+		c.shelf.drop(c)
+		c.isUsed = false
+	}
+}
+
+// get returns a column, if it was read under these erasures.
+func (c *cache) get(k cacheKey, under *erasure.Set) (Vector, bool) {
+	c.shelf.mu.Lock()
+	defer c.shelf.mu.Unlock()
+	if c.erasures != under { // erasures put other rows instead of a hash
+		c.drop()
+		c.erasures = under
+	}
+	return c.shelf.get(shelfKey{c, k})
+}
+
+// put keeps a column, which nobody changes any more.
+func (c *cache) put(k cacheKey, v Vector, under *erasure.Set) {
+	c.shelf.mu.Lock()
+	defer c.shelf.mu.Unlock()
+	if _, has := c.shelf.young[shelfKey{c, k}]; !has && c.erasures == under {
+		c.shelf.add(shelfKey{c, k}, v)
+		c.isUsed = true
+	}
+}
+
+func (s *shelf) get(k shelfKey) (Vector, bool) {
+	v, ok := s.young[k]
+	if !ok {
+		if v, ok = s.old[k]; ok {
+			s.add(k, v)
+		}
+	}
+	return v, ok
+}
+
+func (s *shelf) add(k shelfKey, v Vector) {
+	size := v.sizeBytes() + cacheOverheadBytes
+	if size > s.maxBytes/2 {
+		return
+	}
+	if s.young == nil || s.youngBytes+size > s.maxBytes/2 {
+		s.old, s.young, s.youngBytes = s.young, map[shelfKey]Vector{}, 0
+	}
+	s.young[k] = v
+	s.youngBytes += size
+}
+
+// drop takes the columns of one cache away.
+func (s *shelf) drop(owner *cache) {
+	maps.DeleteFunc(s.old, func(k shelfKey, _ Vector) bool { return k.owner == owner })
+	for k, v := range s.young {
+		if k.owner == owner {
+			delete(s.young, k)
+			s.youngBytes -= v.sizeBytes() + cacheOverheadBytes
+		}
+	}
+}

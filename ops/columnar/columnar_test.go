@@ -1,0 +1,125 @@
+package columnar
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"aergo/branch/erasure"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/repo/object"
+	"aergo/table/decimal"
+	"aergo/table/value"
+)
+
+// Keys of a column of anything sort as the collation of exact numbers does, and none begins with another one.
+func TestKeysSortAsValues(t *testing.T) {
+	rng := random.New(t)
+	pieces := []string{"", "", "-", "0", "1", "9", "10", ".", ".", "99999999999999999999", "a", "\x00"}
+	f := &Field{Type: value.TypeAny}
+	draw := func() (text, key []byte) {
+		for range rng.IntN(5) {
+			text = append(text, pieces[rng.IntN(len(pieces))]...)
+		}
+		enc, err := value.ParsePlain(nil, value.TypeAny, text)
+		must.Do(t, err)
+		if key = f.AppendKey(nil, enc); !bytes.Equal(key, f.AppendTextKey(nil, text)) {
+			t.Fatalf("%q has two keys", text)
+		}
+		return text, key
+	}
+
+	for range 20_000 {
+		a, keyA := draw()
+		b, keyB := draw()
+		if order := decimal.Compare(a, b); bytes.Compare(keyA, keyB) != order || order != 0 && bytes.HasPrefix(keyA, keyB) {
+			t.Fatalf("%q and %q have the keys %x and %x", a, b, keyA, keyB)
+		}
+	}
+}
+
+func TestCacheIsBounded(t *testing.T) {
+	all := &shelf{maxBytes: 100 << 10}
+	c, other := &cache{shelf: all}, &cache{shelf: all}
+	keyOf := func(i int) cacheKey { return cacheKey{part: object.Sum(fmt.Append(nil, i))} }
+	for i := range 1000 {
+		c.put(keyOf(i), Vector{data: make([]byte, 1<<10)}, nil)
+		other.put(keyOf(-i-1), Vector{data: make([]byte, 1<<10)}, nil)
+		if _, ok := c.get(keyOf(0), nil); !ok {
+			t.Fatal("a column that is in use was dropped")
+		}
+	}
+	if held := (len(all.young) + len(all.old)) * (1<<10 + cacheOverheadBytes); held > all.maxBytes {
+		t.Errorf("two repositories hold %d bytes", held)
+	}
+	if _, ok := other.get(keyOf(0), nil); ok {
+		t.Error("a repository has the column of another one")
+	}
+	if _, ok := c.get(keyOf(0), &erasure.Set{}); ok {
+		t.Error("a column outlives an erasure")
+	}
+	if _, ok := other.get(keyOf(-1000), nil); !ok {
+		t.Error("an erasure has cost another repository its columns")
+	}
+	if err := other.Close(); err != nil || len(all.young)+len(all.old)+all.youngBytes > 0 {
+		t.Errorf("%d bytes outlive their repositories: %v", all.youngBytes, err)
+	}
+}
+
+func TestSummaryIsBounded(t *testing.T) {
+	fields := []Field{{Name: "n", Type: value.TypeInteger}}
+	for groups, want := range map[int]error{maxGroups: nil, maxGroups + 1: ErrNoSummary} {
+		b := newBatch(1)
+		for i := range groups {
+			b.Keys.add(nil)
+			b.Columns[0].add(value.AppendInt(nil, int64(i)))
+		}
+		if err := newSummary(fields, []int{0}, []Measure{{}}, MaxBatchBytes).add(b); !errors.Is(err, want) {
+			t.Errorf("%d groups: %v", groups, err)
+		}
+		if err := newSummary(fields, []int{0}, []Measure{{}}, 1<<20).add(b); !errors.Is(err, ErrNoSummary) {
+			t.Errorf("%d groups fit 1 MiB: %v", groups, err)
+		}
+	}
+}
+
+// A hash finds what looking at each row does, however full it is.
+func TestHashFindsRows(t *testing.T) {
+	rng := random.New(t)
+	fields := []Field{{Name: "n", Type: value.TypeInteger}}
+	for rows := range 70 {
+		b := newBatch(1)
+		values := make([]int, rows) // -1 is an irregular one
+		for row := range values {
+			b.Keys.add(fmt.Append(nil, row))
+			values[row] = rng.IntN(rows+1) - 1
+			enc := value.AppendInt(nil, int64(values[row]))
+			if values[row] < 0 {
+				enc = value.AppendText(nil, "n/a")
+			}
+			NewSplitter(fields).put(b, 0, enc)
+		}
+
+		byKey, byValue := NewHash(b, fields, nil), NewHash(b, fields, []int{0})
+		for n := range rows + 1 {
+			var own, equal []int32
+			for row, v := range values {
+				if row == n {
+					own = append(own, int32(row))
+				}
+				if v == n || v < 0 {
+					equal = append(equal, int32(row))
+				}
+			}
+			if got := byKey.AppendRows(nil, fmt.Append(nil, n)); !slices.Equal(got, own) {
+				t.Fatalf("among %d rows, key %d finds %v", rows, n, got)
+			}
+			if got := byValue.AppendRows(nil, fields[0].AppendKey(nil, value.AppendInt(nil, int64(n)))); !slices.Equal(got, equal) {
+				t.Fatalf("in %v, value %d finds %v", values, n, got)
+			}
+		}
+	}
+}

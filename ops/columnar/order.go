@@ -1,0 +1,152 @@
+package columnar
+
+import (
+	"bytes"
+	"strconv"
+
+	"aergo/table/decimal"
+	"aergo/table/value"
+)
+
+// Field is a column to read.
+type Field struct {
+	Name  string // in rows; empty for a part of the key
+	InKey bool
+	Part  int // of the key
+	Type  value.Type
+}
+
+// IsNull says whether a value of a vector is null.
+func IsNull(enc []byte) bool {
+	k := value.KindOf(enc)
+	return k == value.KindNull || k == value.KindAbsent || k == value.KindInvalid
+}
+
+// isRegular says whether a value is null, or has its place in the order of the column.
+func (f *Field) isRegular(enc []byte) bool {
+	switch kind := value.KindOf(enc); {
+	case kind == value.KindLong:
+		return false
+	case f.Type == value.TypeInteger && kind == value.KindInteger:
+		_, _, fits := value.AsSmall(enc)
+		return fits
+	case f.InKey && f.Type == value.TypeAny:
+		return kind != value.KindBytes
+	case !f.InKey && (f.Type == value.TypeText || f.Type == value.TypeList || f.Type == value.TypeFile):
+		return true // whatever it is, it counts as its text
+	}
+	return f.Type.Fits(enc)
+}
+
+// The first byte of a key.
+const (
+	tagNull = iota
+	tagNegative
+	tagZero
+	tagPositive
+	tagText
+)
+
+// FirstKey is above the key of null, and below all others.
+const FirstKey = "\x01"
+
+// AppendKey appends the sort key of a regular value. Keys sort as their values do, equal values have equal
+// keys, and no key is a prefix of another. Null comes first. Numbers sort numerically, and before texts in
+// a column of any type. Dates sort by time, and everything else by its bytes.
+func (f *Field) AppendKey(dst, enc []byte) []byte {
+	if f.IsByAmount() {
+		if coefficient, scale, ok := value.AsSmall(enc); ok {
+			var buf [20]byte
+			return appendAmount(dst, strconv.AppendInt(buf[:0], coefficient, 10), scale)
+		}
+	}
+	if text, ok := value.AsText(enc); ok {
+		return f.AppendTextKey(dst, text)
+	}
+	if IsNull(enc) {
+		return append(dst, tagNull)
+	}
+	if b, ok := value.AsBytes(enc); ok && f.Type == value.TypeBytes {
+		return appendEscaped(dst, b)
+	}
+	if yes, ok := value.AsBool(enc); ok && f.Type == value.TypeBool {
+		if yes {
+			return appendAmount(dst, []byte("1"), 0)
+		}
+		return append(dst, tagZero)
+	}
+	return f.AppendTextKey(dst, value.AppendPlain(nil, enc))
+}
+
+// IsByAmount says whether the column sorts numbers numerically. False counts as 0, and true as 1.
+func (f *Field) IsByAmount() bool {
+	return f.Type.IsNumber() || f.Type == value.TypeAny || f.Type == value.TypeBool
+}
+
+// AppendTextKey appends the key of a text that is compared with the values of the column: digits are a number
+// where it sorts by amount.
+func (f *Field) AppendTextKey(dst, text []byte) []byte {
+	if f.Type.IsDate() {
+		var buf [MaxDateBytes]byte
+		return appendEscaped(dst, SortableDate(buf[:0], text))
+	}
+	if f.IsByAmount() {
+		if n, ok := decimal.Parse(text); ok {
+			return appendAmount(dst, n.Coefficient().Append(nil, 10), n.Scale())
+		}
+	}
+	return appendEscaped(dst, text)
+}
+
+// appendAmount appends the key of coefficient / 10^scale: its sign, the place of its first digit, and its
+// digits up to the last that is not 0. Those of negative numbers are inverted.
+func appendAmount(dst, coefficient []byte, scale int) []byte {
+	if coefficient[0] == '0' {
+		return append(dst, tagZero)
+	}
+	tag, invert := byte(tagPositive), byte(0)
+	if coefficient[0] == '-' {
+		tag, invert, coefficient = tagNegative, 0xff, coefficient[1:]
+	}
+
+	place := 1<<15 + len(coefficient) - scale
+	for coefficient[len(coefficient)-1] == '0' {
+		coefficient = coefficient[:len(coefficient)-1]
+	}
+	dst = append(dst, tag, byte(place>>8)^invert, byte(place)^invert)
+	for _, digit := range coefficient {
+		dst = append(dst, digit^invert)
+	}
+	return append(dst, invert)
+}
+
+// appendEscaped appends the key of a text: its bytes, with 0xff after each zero, and two zeros.
+func appendEscaped(dst, text []byte) []byte {
+	dst = append(dst, tagText)
+	for {
+		before, after, found := bytes.Cut(text, []byte{0})
+		if dst = append(dst, before...); !found {
+			return append(dst, 0, 0)
+		}
+		dst, text = append(dst, 0, 0xff), after
+	}
+}
+
+// MaxDateBytes is room for the canonical form of any date.
+const MaxDateBytes = 40
+
+// SortableDate returns the shortest canonical form of a date in UTC, written into buf, and any other text as
+// it is.
+func SortableDate(buf, text []byte) []byte {
+	if len(text) == len("2024-03-01") && text[4] == '-' {
+		return text
+	}
+	at, t, ok := value.ParseDate(text)
+	switch {
+	case !ok || t == value.TypeDate:
+		return text
+	case t == value.TypeTime:
+		return value.AppendDate(buf, t, at)
+	}
+	return bytes.TrimSuffix(value.AppendDate(buf, value.TypeTimestamp, at.UTC()), []byte("T00:00:00"))
+}

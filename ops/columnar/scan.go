@@ -1,0 +1,192 @@
+package columnar
+
+import (
+	"bytes"
+	"context"
+	"runtime"
+	"slices"
+	"sort"
+
+	"aergo/branch/erasure"
+	"aergo/repo/state"
+)
+
+// maxTaskParts is how many parts a goroutine reads. Neighbours lie in the same frames of a pack, so that they
+// are best read together.
+const maxTaskParts = 8
+
+// maxTaskBytes bounds the columns of a task that has more than one part, if these are as large as the one
+// before.
+const maxTaskBytes = 2 << 20
+
+// scan reads a range of keys part by part. Goroutines work ahead of the caller, and the further the more it
+// has taken.
+type scan struct {
+	ctx    context.Context
+	cancel func()
+
+	table    *Table
+	cache    *cache
+	erasures *erasure.Set
+	fields   []Field
+	where    []Condition
+	from, to []byte // encoded keys of rows; a nil to is the end
+
+	rest      state.Span // that no task has yet
+	ended     bool
+	started   int
+	partBytes int     // of the last batch
+	tasks     []*task // oldest first
+}
+
+// task is some parts that follow each other.
+type task struct {
+	parts []state.Part
+	done  chan struct{}
+
+	batches []*Batch
+	read    int // rows, with those that have not passed
+	err     error
+}
+
+func newScan(r *Reader, from, to []byte) *scan {
+	rows := r.table.rows
+	s := &scan{
+		table: r.table, cache: cacheOf(rows.Repository()), erasures: rows.Erasures, fields: r.filter.fields, where: r.filter.where,
+		from: slices.Clone(from), to: to,
+	}
+	s.ctx, s.cancel = context.WithCancel(r.ctx)
+
+	_, all := rows.State()
+	s.rest = state.Span{From: slices.Concat(all.From, from), To: all.To}
+	if to != nil {
+		s.rest.To = slices.Concat(all.From, to)
+	}
+	return s
+}
+
+// next returns the rows of the next part, nil after the last, and how many more rows were looked at.
+func (s *scan) next() (b *Batch, read int, err error) {
+	for {
+		if err := s.workAhead(); err != nil || len(s.tasks) == 0 {
+			return nil, read, err
+		}
+		t := s.tasks[0]
+		if <-t.done; t.err != nil {
+			return nil, read, t.err
+		}
+
+		read, t.read = read+t.read, 0
+		if len(t.batches) > 0 {
+			b, t.batches = t.batches[0], t.batches[1:]
+			s.partBytes = b.SizeBytes()
+			return b, read, nil
+		}
+		s.tasks = s.tasks[1:]
+	}
+}
+
+// workAhead starts tasks until all processors have enough to do.
+func (s *scan) workAhead() error {
+	tree, _ := s.table.rows.State()
+	for !s.ended && len(s.tasks) <= 2*runtime.GOMAXPROCS(0) && len(s.tasks) <= s.started/2 {
+		t := &task{done: make(chan struct{})}
+		for !s.ended && len(t.parts) < min(1+s.started/2, maxTaskParts, 1+maxTaskBytes/(1+s.partBytes)) {
+			part, ok, err := tree.PartAt(s.ctx, s.rest.From)
+			if err != nil {
+				return err
+			}
+			if ok {
+				t.parts = append(t.parts, part)
+			}
+			s.rest.From = append(slices.Clone(part.Last), 0)
+			s.ended = !ok || bytes.Compare(s.rest.From, s.rest.To) >= 0
+		}
+
+		s.started++
+		s.tasks = append(s.tasks, t)
+		go s.do(t)
+	}
+	return nil
+}
+
+func (s *scan) stop() {
+	s.cancel()
+	for _, t := range s.tasks {
+		<-t.done
+	}
+}
+
+func (s *scan) do(t *task) {
+	defer close(t.done)
+	choose := filter{fields: s.fields, where: s.where}
+	scratch := newBatch(len(s.fields))
+
+	for _, part := range t.parts {
+		if t.err = s.ctx.Err(); t.err != nil {
+			return
+		}
+		b, ok := s.kept(part)
+		if !ok {
+			if b, t.err = s.read(part, scratch); t.err != nil {
+				return
+			}
+		}
+
+		from, to := b.rank(s.from), b.Len()
+		if s.to != nil {
+			to = b.rank(s.to)
+		}
+		t.read += to - from
+		t.batches = append(t.batches, choose.apply(b, from, to))
+	}
+}
+
+// rank returns how many rows have keys below an encoded one.
+func (b *Batch) rank(tuple []byte) int {
+	return sort.Search(b.Len(), func(row int) bool { return bytes.Compare(b.Keys.At(row), tuple) >= 0 })
+}
+
+// kept returns the table's rows in a part, if the cache has all columns.
+func (s *scan) kept(part state.Part) (*Batch, bool) {
+	if s.table.shown {
+		return nil, false
+	}
+	k := cacheKey{part: part.Hash, table: s.table.rows.Name}
+	b := newBatch(len(s.fields))
+
+	var ok bool
+	b.Keys, ok = s.cache.get(k, s.erasures)
+	for i := 0; ok && i < len(s.fields); i++ {
+		k.field = s.fields[i]
+		b.Columns[i], ok = s.cache.get(k, s.erasures)
+	}
+	return b, ok
+}
+
+// read reads the table's rows in a part, and caches their columns.
+func (s *scan) read(part state.Part, scratch *Batch) (*Batch, error) {
+	_, all := s.table.rows.State()
+	splitter := NewSplitter(s.fields)
+	scratch.reset()
+	err := part.Range(s.ctx, all, func(key, stored []byte) {
+		splitter.add(scratch, key[len(all.From):], s.table.show(stored))
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	keep := func(field Field, read *Vector) Vector {
+		v := read.clone()
+		if !s.table.shown {
+			s.cache.put(cacheKey{part: part.Hash, table: s.table.rows.Name, field: field}, v, s.erasures)
+		}
+		return v
+	}
+	b := newBatch(len(s.fields))
+	b.Keys = keep(Field{}, &scratch.Keys)
+	for i, field := range s.fields {
+		b.Columns[i] = keep(field, &scratch.Columns[i])
+	}
+	return b, nil
+}

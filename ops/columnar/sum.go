@@ -1,0 +1,246 @@
+package columnar
+
+import (
+	"bytes"
+	"errors"
+	"strconv"
+
+	"aergo/table/decimal"
+	"aergo/table/value"
+)
+
+// Function is an aggregate function. All but Rows ignore nulls, and all but Rows and Count are null if no
+// value remains.
+type Function uint8
+
+// The functions.
+const (
+	Rows  Function = iota // how many there are
+	Count                 // how many have a value
+	Sum
+	Min // of a column; the first of equal values
+	Max
+)
+
+// Measure is a value that each group has.
+type Measure struct {
+	Function Function
+	Of       *Formula // nil for Rows
+}
+
+// Formula is a column, a number, or exact arithmetic on two formulas. It is null if one of its columns is.
+type Formula struct {
+	Operator    byte // '+', '-' or '*'; 0 for none
+	Left, Right *Formula
+	Column      int // among the fields that are read; -1 for the number
+	Number      decimal.Number
+}
+
+// Bounds of a summary. Beyond them little is gained by it.
+const (
+	maxGroups     = 1 << 18
+	maxGroupBytes = 64 << 20
+)
+
+// ErrNoSummary says that rows cannot be aggregated: they have irregular values, or form too many groups.
+var ErrNoSummary = errors.New("the rows cannot be added up")
+
+// Summary reads the rest of the search, and returns one row for each group of rows whose values in the
+// columns by are identical. It is the first row of its group, with a column for each measure after the
+// fields. Groups come in the order of these rows. The summary takes at most about maxBytes.
+func (r *Reader) Summary(by []int, measures []Measure, maxBytes int) (*Batch, error) {
+	s := newSummary(r.filter.fields, by, measures, maxBytes)
+	for {
+		b, err := r.Next()
+		if err != nil {
+			return nil, err
+		}
+		if b == nil {
+			return s.finish()
+		}
+		if err := s.add(b); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// summary is the groups of the rows so far.
+type summary struct {
+	fields   []Field
+	by       []int
+	measures []Measure
+	maxBytes int
+
+	firsts       *Batch
+	places       map[string]int // of groups among those, by their values
+	totals       []total        // for each group, one for each measure
+	extremeBytes int
+	key          []byte
+}
+
+// total is a measure of a group so far.
+type total struct {
+	count   int64
+	sum     decimal.Number
+	extreme *extreme
+}
+
+type extreme struct{ key, enc []byte }
+
+func newSummary(fields []Field, by []int, measures []Measure, maxBytes int) *summary {
+	return &summary{
+		fields: fields, by: by, measures: measures, maxBytes: min(maxBytes, maxGroupBytes),
+		firsts: newBatch(len(fields) + len(measures)), places: map[string]int{},
+	}
+}
+
+func (s *summary) sizeBytes() int {
+	const placeBytes, totalBytes = 48, 40
+	return 2*s.firsts.SizeBytes() + placeBytes*len(s.places) + totalBytes*len(s.totals) + s.extremeBytes
+}
+
+func (s *summary) add(b *Batch) error {
+	for row := range b.Len() {
+		for column := range s.fields {
+			if b.IsIrregular(s.fields, column, row) {
+				return ErrNoSummary
+			}
+		}
+
+		totals := s.totals[s.place(b, row)*len(s.measures):]
+		for i := range s.measures {
+			s.measure(&s.measures[i], &totals[i], b, row)
+		}
+	}
+
+	if s.firsts.Len() > maxGroups || s.sizeBytes() > s.maxBytes {
+		return ErrNoSummary
+	}
+	return nil
+}
+
+// place returns the place of a row's group, which may be a new one.
+func (s *summary) place(b *Batch, row int) int {
+	s.key = s.key[:0]
+	for _, column := range s.by {
+		s.key = append(s.key, b.Columns[column].At(row)...)
+	}
+	place, ok := s.places[string(s.key)]
+	if !ok {
+		place = s.firsts.Len()
+		s.places[string(s.key)] = place
+		s.firsts.add(b, row)
+		s.totals = append(s.totals, make([]total, len(s.measures))...)
+	}
+	return place
+}
+
+// measure takes a row into a total.
+func (s *summary) measure(m *Measure, t *total, b *Batch, row int) {
+	switch {
+	case m.Function == Rows:
+		t.count++
+	case m.Function == Sum || m.Of.Operator != 0:
+		if n, ok := m.Of.at(b, row); ok {
+			t.count++
+			t.sum = t.sum.Add(n)
+		}
+	case IsNull(b.Columns[m.Of.Column].At(row)):
+	case m.Function == Count:
+		t.count++
+	default:
+		s.compare(m, t, b.Columns[m.Of.Column].At(row))
+	}
+}
+
+// compare keeps a value if it is the least or the greatest so far.
+func (s *summary) compare(m *Measure, t *total, enc []byte) {
+	s.key = s.fields[m.Of.Column].AppendKey(s.key[:0], enc)
+	if t.extreme == nil {
+		t.extreme = &extreme{}
+	} else if order := bytes.Compare(s.key, t.extreme.key); order == 0 || (order < 0) != (m.Function == Min) {
+		return
+	}
+
+	e := t.extreme
+	s.extremeBytes -= cap(e.key) + cap(e.enc)
+	e.key, e.enc = append(e.key[:0], s.key...), append(e.enc[:0], enc...)
+	s.extremeBytes += cap(e.key) + cap(e.enc)
+}
+
+// at returns what a formula is for a row, and false for null.
+func (f *Formula) at(b *Batch, row int) (decimal.Number, bool) {
+	if f.Operator == 0 {
+		if f.Column < 0 {
+			return f.Number, true
+		}
+		return numberOf(b.Columns[f.Column].At(row))
+	}
+
+	left, ok := f.Left.at(b, row)
+	right, too := f.Right.at(b, row)
+	switch {
+	case !ok || !too:
+		return decimal.Number{}, false
+	case f.Operator == '+':
+		return left.Add(right), true
+	case f.Operator == '-':
+		return left.Sub(right), true
+	}
+	return left.Mul(right), true
+}
+
+func numberOf(enc []byte) (decimal.Number, bool) {
+	if coefficient, scale, ok := value.AsSmall(enc); ok {
+		return decimal.Of(coefficient, scale), true
+	}
+	n, ok := value.AsNumber(enc)
+	if !ok {
+		return decimal.Number{}, false
+	}
+	return decimal.OfBig(n.Coefficient, n.Scale), true
+}
+
+// hasTies says whether the least or greatest values of two groups are equal and written differently, as 1.1
+// and 1.10 are. Once the groups are taken together, nothing tells which of them came first.
+func (s *summary) hasTies() bool {
+	written := map[string]string{}
+	for i, t := range s.totals {
+		if t.extreme == nil {
+			continue
+		}
+		k := strconv.Itoa(i%len(s.measures)) + " " + string(t.extreme.key)
+		if other, ok := written[k]; ok && other != string(t.extreme.enc) {
+			return true
+		}
+		written[k] = string(t.extreme.enc)
+	}
+	return false
+}
+
+// finish writes the measures after the first rows.
+func (s *summary) finish() (*Batch, error) {
+	if s.hasTies() {
+		return nil, ErrNoSummary
+	}
+
+	var enc []byte
+	for i, t := range s.totals {
+		at := i % len(s.measures)
+		switch function := s.measures[at].Function; {
+		case function == Rows || function == Count:
+			enc = value.AppendInt(enc[:0], t.count)
+		case t.extreme != nil:
+			enc = append(enc[:0], t.extreme.enc...)
+		case t.count == 0:
+			enc = value.AppendNull(enc[:0])
+		default:
+			var err error
+			if enc, err = value.AppendDecimal(enc[:0], t.sum.Coefficient(), t.sum.Scale()); err != nil {
+				return nil, ErrNoSummary // no value has that many digits
+			}
+		}
+		s.firsts.Columns[len(s.fields)+at].add(enc)
+	}
+	return s.firsts, nil
+}

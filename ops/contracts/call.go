@@ -1,0 +1,138 @@
+package contracts
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"aergo/contract/lang"
+	"aergo/contract/languages"
+	"aergo/contract/vm"
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// CallRequest asks for a call of a contract.
+type CallRequest struct {
+	table.Call
+	Words  []string // arguments as people write them, in place of Args: the function says of which types they are
+	DryRun bool
+	// Trace makes it a dry run that tells its steps, and says by Called.Refusal that it is refused.
+	Trace bool `json:",omitempty"`
+	// Record makes the call pending even if the function writes nothing, so that its answer can be proved.
+	Record bool `json:",omitempty"`
+	// Caller is the caller's key in a dry run; nil for the usual identity.
+	Caller *[object.PublicSize]byte `json:",omitempty"`
+	At     string                   // revision on which a dry run calls; empty for what is checked out, with what is pending
+}
+
+// ErrArguments says that a function takes other arguments.
+var ErrArguments = problem.New("repo.arguments", "wrong arguments")
+
+// Call calls a function of a contract, and makes the call pending, unless it is a dry run or the function
+// only answers. The error wraps edit.ErrRefused if the contract or a rule refuses it.
+func (v Verbs) Call(ctx context.Context, req CallRequest) (edit.Called, error) {
+	s, err := query.StateNow(ctx, v.in, req.At)
+	if err != nil {
+		return edit.Called{}, err
+	}
+	c, _, err := find(ctx, s, req.Contract)
+	if err != nil {
+		return edit.Called{}, err
+	}
+	out, err := v.call(ctx, s, c, req)
+	return out, explain(err, c, req.Function)
+}
+
+// call is Call on a state that has the contract c, or with nil none of its name.
+func (v Verbs) call(ctx context.Context, s query.Snapshot, c *vm.Contract, req CallRequest) (out edit.Called, err error) {
+	if c != nil && c.Function(req.Function) != nil && c.HasRun(c.Function(req.Function)) {
+		return edit.Called{}, upgradedError{req.Contract, req.Function, c.Language.Number == languages.WebAssembly}
+	}
+	if len(req.Words) > 0 {
+		if req.Args, err = argumentsOf(ctx, v.in, c, &req); err != nil {
+			return edit.Called{}, err
+		}
+	}
+
+	if req.Trace {
+		return edit.TraceCall(ctx, v.in, s, &req.Call, req.Caller)
+	}
+	if req.DryRun || !req.Record && c != nil && MayOnlyAnswer(c.Function(req.Function)) { // which takes no lock
+		if out, err := edit.TryCall(ctx, v.in, s, &req.Call, req.Caller); err != nil || req.DryRun || out.IsAnswer {
+			return out, err
+		}
+	}
+	prepared, err := edit.RunScript(ctx, v.in, "call", false, func(s *edit.Script) (err error) {
+		out, err = s.Call(&req.Call)
+		return err
+	})
+	out.Prepared, out.IsAnswer = prepared, false
+	return out, err
+}
+
+// upgradedError says that an upgrade function has run. A block would take another call of it, and do nothing.
+type upgradedError struct {
+	contract, function string
+	isModule           bool
+}
+
+func (e upgradedError) Error() string {
+	return fmt.Sprintf("%v: %s.%s is an upgrade function, and has run already", edit.ErrRefused, e.contract, e.function)
+}
+
+func (upgradedError) Unwrap() error { return edit.ErrContractRefuses }
+
+// Is makes errors.Is(err, edit.ErrRefused) true.
+func (upgradedError) Is(target error) bool { return target == edit.ErrRefused }
+
+// Hint says what to type.
+func (e upgradedError) Hint() string {
+	if e.isModule {
+		return "aergo contract set NAME FILE MESSAGE runs instantiate for a new name, and migrate for another module"
+	}
+	return "give it another name, and aergo contract set runs it"
+}
+
+// MayOnlyAnswer says whether a function, which may be nil, writes and emits nothing itself. The contracts
+// that it calls still may.
+func MayOnlyAnswer(f *lang.Function) bool { return f != nil && len(f.Writes) == 0 && !f.Tells }
+
+// argumentsOf reads arguments as the parameters of a function say. The contract is nil if it is not a
+// program.
+func argumentsOf(ctx context.Context, r *plumbing.Repository, c *vm.Contract, req *CallRequest) ([][]byte, error) {
+	if c == nil {
+		if _, err := read(ctx, r, req.Contract, req.At); err != nil {
+			return nil, err
+		}
+		return nil, fmt.Errorf("%w: contract %s has none", edit.ErrNoFunction, req.Contract)
+	}
+	f := c.Function(req.Function)
+	if f == nil {
+		return nil, fmt.Errorf("%w: contract %s has no function %s", edit.ErrNoFunction, req.Contract, req.Function)
+	}
+	if len(req.Words) != len(f.Parameters) {
+		var names []string
+		for _, param := range f.Parameters {
+			names = append(names, param.Name+" "+param.Type)
+		}
+		return nil, fmt.Errorf("%w: it is called as %s.%s(%s)", ErrArguments, req.Contract, f.Name, strings.Join(names, ", "))
+	}
+	args := make([][]byte, len(req.Words))
+	for i, word := range req.Words {
+		var err error
+		args[i], err = value.ParseArgument(f.Parameters[i].Type, word)
+		if err != nil && f.Parameters[i].Type == value.TypeFile.String() {
+			return nil, fmt.Errorf("%w: %s is a file, written as @PATH or as HASH/SIZE", ErrArguments, f.Parameters[i].Name)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", f.Parameters[i].Name, err)
+		}
+	}
+	return args, nil
+}

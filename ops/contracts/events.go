@@ -1,0 +1,250 @@
+package contracts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/internal/hint"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/table/execution"
+)
+
+// EventsRequest asks for the events that calls have emitted on a branch, the earliest first.
+type EventsRequest struct {
+	At       string // revision up to which; empty for the head of what is checked out
+	After    string // place of the last event that is known already, or the id of a block; empty for none
+	Contract string // empty for all
+	Event    string // empty for all
+	// Partly lets a shallow clone begin at its boundary, and so leave out the events before that.
+	Partly bool `json:",omitempty"`
+}
+
+// TracedEvent is an event with the call that emitted it.
+type TracedEvent struct {
+	execution.Event
+	Block       object.Hash
+	Height      uint64
+	Time        time.Time // of the block
+	Transaction exchange.TxID
+	Author      object.Identity
+	// Place names the event: a request for what comes after it misses no event and repeats none.
+	Place string
+}
+
+// Events calls fn for events, in the order in which they were emitted. The blocks with calls run again for
+// that. The error wraps plumbing.ErrBeyond, before any event, if a shallow clone lacks blocks that may have
+// some, unless the request says Partly.
+func (v Verbs) Events(ctx context.Context, req EventsRequest, fn func(TracedEvent) error) error {
+	head, err := v.in.Resolve(ctx, plumbing.RevisionOrHead(req.At))
+	if err != nil {
+		return err
+	}
+	places, err := readPlaces(req.After)
+	if err != nil {
+		return err
+	}
+
+	t := &telling{EventsRequest: req, repo: v.in, ledger: v.in.Loaded(), fn: fn}
+	from, err := t.resume(ctx, head, places)
+	if err != nil {
+		return err
+	}
+	blocks, err := t.blocksSince(ctx, head, from)
+	if err != nil {
+		return err
+	}
+
+	for _, b := range slices.Backward(blocks) {
+		told := 0
+		if b.ID == from.block {
+			told = from.told
+		}
+		if err := t.tell(ctx, b, told); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// telling is a request for events that is being answered.
+type telling struct {
+	EventsRequest
+	repo   *plumbing.Repository
+	ledger *branch.Ledger
+	fn     func(TracedEvent) error
+	left   []leftChain
+}
+
+// leftChain is a chain whose events were told up to a place, and that the branch has merged since.
+type leftChain struct {
+	place
+	before branch.Block          // the last block of which all was told
+	inPart map[exchange.TxID]int // how many events were told of the calls behind it
+}
+
+// resume returns the place on the chain of a head behind which events are new; zero for its beginning.
+func (t *telling) resume(ctx context.Context, head branch.Block, places []place) (from place, err error) {
+	for i, at := range places {
+		isKnown, err := t.repo.IsAncestor(ctx, at.block, head.ID)
+		if err != nil {
+			return from, err
+		}
+		if !isKnown {
+			return from, fmt.Errorf("block %s: %w", at.block.Short(), ErrPlace)
+		}
+		b, err := t.ledger.Block(ctx, at.block)
+		if err != nil {
+			return from, err
+		}
+
+		if i == 0 {
+			shared, err := lastShared(ctx, t.ledger, head, b)
+			if err != nil {
+				return from, err
+			}
+			if from = at; shared == at.block {
+				continue
+			}
+			from = place{shared, allTold}
+		}
+		if err := t.leave(ctx, b, at); err != nil {
+			return from, err
+		}
+	}
+	return from, nil
+}
+
+// lastShared returns the newest block that is on the chains of two blocks, and zero if there is none.
+func lastShared(ctx context.Context, l *branch.Ledger, a, b branch.Block) (_ object.Hash, err error) {
+	for a.ID != b.ID {
+		if a.Height < b.Height {
+			a, b = b, a
+		}
+		if a.Parent.IsZero() {
+			return object.Hash{}, nil
+		}
+		if a, err = l.Block(ctx, a.Parent); err != nil {
+			return object.Hash{}, err
+		}
+	}
+	return a.ID, nil
+}
+
+// leave notes what was told of the chain of a block.
+func (t *telling) leave(ctx context.Context, b branch.Block, at place) (err error) {
+	chain := leftChain{place: at, before: b, inPart: map[exchange.TxID]int{}}
+	if at.told != allTold && !b.Parent.IsZero() {
+		if chain.before, err = t.ledger.Block(ctx, b.Parent); err != nil {
+			return err
+		}
+		err = eachEvent(ctx, t.ledger, b, func(n, _ int, e TracedEvent) error {
+			if n <= at.told {
+				chain.inPart[e.Transaction]++
+			}
+			return nil
+		})
+	}
+	t.left = append(t.left, chain)
+	return err
+}
+
+// blocksSince returns the blocks of a chain that may have events behind a place, the newest first.
+func (t *telling) blocksSince(ctx context.Context, b branch.Block, from place) (blocks []branch.Block, err error) {
+	boundary := t.repo.Boundary()
+	for !b.Parent.IsZero() && (b.ID != from.block || from.told != allTold) {
+		if boundary[b.ID] && t.Partly {
+			break
+		}
+		if boundary[b.ID] {
+			err := fmt.Errorf("the events up to block %s at height %d: %w", b.ID.Short(), b.Height, plumbing.ErrBeyond)
+			return nil, hint.With(err, "aergo fetch --unshallow brings them; for the later ones: aergo events --after "+b.ID.String())
+		}
+		receipts, err := t.ledger.Receipts(ctx, b)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(receipts.Runs, func(r object.ReceiptRun) bool { return !r.Receipt.Result.IsZero() }) {
+			blocks = append(blocks, b)
+		}
+
+		if b.ID == from.block {
+			break
+		}
+		if b, err = t.ledger.Block(ctx, b.Parent); err != nil {
+			return nil, err
+		}
+	}
+	return blocks, nil
+}
+
+// tell calls fn for the events of a block behind the first ones.
+func (t *telling) tell(ctx context.Context, b branch.Block, told int) error {
+	var left []leftChain
+	for _, chain := range t.left {
+		isPassed, err := t.repo.IsAncestor(ctx, chain.block, b.Parent)
+		if err != nil {
+			return err
+		}
+		if !isPassed {
+			left = append(left, chain)
+		}
+	}
+	t.left = left
+
+	return eachEvent(ctx, t.ledger, b, func(n, ofCall int, e TracedEvent) error {
+		if n <= told || t.Contract != "" && e.Contract != t.Contract || t.Event != "" && e.Name != t.Event {
+			return nil
+		}
+		if was, err := t.wasTold(ctx, e.Transaction, ofCall); was || err != nil {
+			return err
+		}
+		e.Place = placesText(place{b.ID, n}, t.left)
+		return t.fn(e)
+	})
+}
+
+// wasTold says whether the n-th event of a call was told on a chain that the branch has left.
+func (t *telling) wasTold(ctx context.Context, tx exchange.TxID, n int) (bool, error) {
+	for _, chain := range t.left {
+		batch, err := t.ledger.Batch(ctx, tx.Batch)
+		if err != nil {
+			return false, err
+		}
+		runs, err := t.ledger.Account(chain.before).Runs(ctx, batch.Mark.Height, tx.Batch)
+		if err != nil {
+			return false, err
+		}
+		if verdict, has := runset.VerdictOf(runs, tx.Index); has && verdict == object.VerdictApplied || n <= chain.inPart[tx] {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// eachEvent runs a block again and calls fn for its events, which have no place yet. Each is the n-th of the
+// block and the ofCall-th of its call, counted from 1.
+func eachEvent(ctx context.Context, l *branch.Ledger, b branch.Block, fn func(n, ofCall int, e TracedEvent) error) error {
+	n := 0
+	return l.Trace(ctx, b, func(t branch.Traced) error {
+		if t.Told == nil {
+			return nil
+		}
+		for i, e := range t.Told.Events {
+			n++
+			err := fn(n, i+1, TracedEvent{
+				Event: e, Block: b.ID, Height: b.Height, Time: exchange.TimeOf(b.TimeMillis), Author: t.Batch.Author,
+				Transaction: exchange.TxID{Batch: t.Batch.ID, Index: t.Index},
+			})
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

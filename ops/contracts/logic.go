@@ -1,0 +1,329 @@
+package contracts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/branch"
+	"aergo/contract/lang"
+	"aergo/contract/languages"
+	"aergo/contract/resolver"
+	"aergo/contract/vm"
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Contracts are rows of a table, so that they are signed, committed, merged and versioned like all other
+// rows.
+const (
+	contractTable  = vm.ContractTable
+	contractSource = vm.SourceField
+	contractKind   = vm.KindField
+	// rulesLanguage is the field with the language of a resolver's rules; those from before there was a
+	// second one lack it.
+	rulesLanguage = vm.LanguageField
+	kindResolver  = "resolver"
+	kindBuiltin   = "built-in"
+)
+
+// MaxBytes bounds the source of a contract.
+const MaxBytes = branch.MaxLogicBytes
+
+// ErrNoContract says that no contract or built-in merge logic has a name.
+var ErrNoContract = problem.New("repo.no-contract", "contract not found")
+
+// Contract is a resolver, whose rules in SQL decide the conflicts of merges, or a program, whose functions
+// people call.
+type Contract struct {
+	Name   string
+	Kind   string      // resolver, program or built-in
+	Source []byte      // a text, or a module of WebAssembly
+	Hash   object.Hash // hash of the source
+
+	// Language is the one that the rules of a resolver are in, as contract/resolver counts, or that a program is
+	// in, as contract/languages does.
+	Language uint64
+	// Closed says that only an administrator changes the program.
+	Closed bool
+	// Waits is the upgrade function that has to run before the program takes other calls; empty for none.
+	Waits string `json:",omitempty"`
+}
+
+// IsProgram says whether the contract has functions.
+func (c *Contract) IsProgram() bool { return c.Kind == vm.KindProgram }
+
+// Closing returns the edit that closes the program, so that only an administrator changes it, or opens it
+// again. The tables that it has closed stay so, and keep it closed.
+func (c *Contract) Closing(closed bool) table.Spec { return closing(c.Name, closed) }
+
+// Describe returns what a program offers. The error wraps edit.ErrNoFunction if the contract is not a
+// program.
+func (c *Contract) Describe() (*lang.Interface, error) {
+	if b, ok := builtinNamed(c.Name); ok && c.Kind == kindBuiltin {
+		return b.New(b.Name).Describe(), nil
+	}
+	if language, ok := languages.Of(branch.Edition).Numbered(c.Language); ok && c.IsProgram() {
+		if p, err := language.CompileAs(c.Name, string(c.Source)); err == nil {
+			return p.Describe(), nil
+		}
+	}
+	return nil, fmt.Errorf("%w: contract %s has none", edit.ErrNoFunction, c.Name)
+}
+
+// MergeLogic is the resolver that decides the conflicts of merges into a branch.
+type MergeLogic struct {
+	Name   string // name of the contract, or of the built-in logic
+	Hash   object.Hash
+	Source []byte // rules in SQL
+}
+
+// languageOf returns the language of a new program, and false if the source is not a program. A repository of
+// edition 0 stores programs, though it cannot call them.
+func languageOf(source []byte, edition uint64) (languages.Language, bool) {
+	return languages.Of(max(edition, 1)).For(string(source))
+}
+
+// languageOfRules returns the language for new rules: the delegates of a network may not know the newest one
+// yet.
+func languageOfRules(edition uint64) uint64 {
+	if edition == 0 {
+		return resolver.LanguageSQLite
+	}
+	return resolver.LanguageExact
+}
+
+// SetContract adds pending transactions that store a contract under a name, and make the tables of a program.
+// The source must compile and pass the test cases in its comments.
+func (v Verbs) SetContract(ctx context.Context, name string, source []byte) (edit.Prepared, error) {
+	return v.SetContractWith(ctx, name, source, "")
+}
+
+// SetContractWith is SetContract with the message for a module's instantiate, if the contract is new, or else
+// for its migrate. The empty one stands for {}. The error wraps ErrArguments if there is a message and
+// nothing takes it.
+func (v Verbs) SetContractWith(ctx context.Context, name string, source []byte, message string) (edit.Prepared, error) {
+	if _, builtin := resolver.BuiltinSource(name); builtin {
+		return edit.Prepared{}, fmt.Errorf("contract %q: %w: a built-in contract has this name", name, ref.ErrBadName)
+	}
+	if name == "" || len(name) > branch.MaxLogicNameBytes || value.CheckName(name) != nil {
+		return edit.Prepared{}, fmt.Errorf("contract %q: %w", name, ref.ErrBadName)
+	}
+	l, err := v.in.Ledger(ctx)
+	if err != nil {
+		return edit.Prepared{}, err
+	}
+	language, isProgram := languageOf(source, l.Edition)
+	if isProgram && strings.Contains(name, ".") {
+		return edit.Prepared{}, fmt.Errorf("contract %q: %w: functions are called as CONTRACT.FUNCTION, so its name cannot have a dot", name, ref.ErrBadName)
+	}
+
+	tested, err := test(ctx, surroundings{v}, TestRequest{Name: name, Source: source}, l.Edition)
+	if err != nil {
+		return edit.Prepared{}, err
+	}
+	for _, tried := range tested.Tried {
+		switch t := Plain(tried); {
+		case tried.Holds:
+		case isProgram:
+			return edit.Prepared{}, &ProgramError{&lang.Error{Line: t.Line, Column: 1, Message: t.Case + " comes to " + t.Got + ", not to " + cmp.Or(t.Want, "an answer")}}
+		default:
+			return edit.Prepared{}, fmt.Errorf("%w: line %d: %s answers %s, not %s", resolver.ErrProgram, t.Line, t.Case, t.Got, t.Want)
+		}
+	}
+	if isProgram {
+		return setProgram(ctx, v.in, name, language, string(source), message)
+	}
+	if message != "" {
+		return edit.Prepared{}, unusedMessage(name)
+	}
+	row := contractRow(name, kindResolver, value.Field{Name: contractSource, Enc: value.AppendText(nil, string(source))})
+	if rules := languageOfRules(l.Edition); rules != resolver.LanguageSQLite {
+		row.Fields = append(row.Fields, value.Field{Name: rulesLanguage, Enc: value.AppendUint(nil, rules)})
+	}
+	return edit.Apply(ctx, v.in, "contract", [][]table.Spec{{row}})
+}
+
+// contractRow returns what stores a contract.
+func contractRow(name, kind string, source ...value.Field) table.Spec {
+	return table.Spec{
+		Code: table.Put, Table: contractTable, Key: []rowkey.Component{rowkey.Text(name)},
+		Fields: append([]value.Field{{Name: contractKind, Enc: value.AppendText(nil, kind)}}, source...),
+	}
+}
+
+// Contract returns a contract at a revision. The empty revision includes pending transactions.
+func (v Verbs) Contract(ctx context.Context, name, at string) (Contract, error) {
+	if b, ok := builtinNamed(name); ok {
+		return builtinContract(b), nil
+	}
+
+	c, err := read(ctx, v.in, name, at)
+	if err != nil {
+		return c, err
+	}
+	now, err := query.StateAt(ctx, v.in, at)
+	if err != nil {
+		return c, err
+	}
+	err = c.setStanding(ctx, now)
+	return c, err
+}
+
+// setStanding sets what a state says of a program beside its source.
+func (c *Contract) setStanding(ctx context.Context, s query.Snapshot) error {
+	found, closed, err := find(ctx, s, c.Name)
+	if c.Closed = closed; found != nil && len(found.Waits) > 0 {
+		c.Waits = found.Waits[0].Name
+	}
+	return err
+}
+
+// find returns a program, nil if there is none, and whether it is closed.
+func find(ctx context.Context, s query.Snapshot, name string) (c *vm.Contract, closed bool, err error) {
+	runtime, ok := s.Ledger.Runtime.(*vm.Runtime)
+	if !ok {
+		return nil, false, nil
+	}
+	view := branch.NewOverlay(ctx, runtime, s.Tree)
+	if c, err = runtime.Find(view, name); c == nil {
+		return nil, false, err
+	}
+	closed, err = runtime.IsClosed(view, c)
+	return c, closed, err
+}
+
+func read(ctx context.Context, r *plumbing.Repository, name, at string) (Contract, error) {
+	row, err := query.Get(ctx, r, contractTable, name, at)
+	if errors.Is(err, query.ErrNoRow) || errors.Is(err, query.ErrNoTable) {
+		return Contract{}, fmt.Errorf("contract %q: %w", name, ErrNoContract)
+	}
+	if err != nil {
+		return Contract{}, err
+	}
+	return contractOf(name, row)
+}
+
+func contractOf(name string, row query.Row) (Contract, error) {
+	kind, _ := table.Lookup(row.Data, contractKind)
+	word, _ := value.AsText(kind)
+	enc, _ := table.Lookup(row.Data, rulesLanguage)
+	language, _ := value.AsUint(enc)
+	var in languages.Language
+	if string(word) == vm.KindProgram {
+		language = max(language, languages.First)
+		in, _ = languages.Of(branch.Edition).Numbered(language)
+	}
+
+	text, ok := vm.SourceIn(row.Data, in)
+	if !ok {
+		return Contract{}, fmt.Errorf("contract %q: %w: its row has no source", name, ErrNoContract)
+	}
+	source := []byte(text)
+	return Contract{Name: name, Kind: string(word), Source: source, Hash: object.Sum(source), Language: language}, nil
+}
+
+// Contracts calls fn for every contract, by name.
+func (v Verbs) Contracts(ctx context.Context, at string, fn func(Contract) error) error {
+	now, err := query.StateAt(ctx, v.in, at)
+	if err != nil {
+		return err
+	}
+	err = query.Rows(ctx, v.in, contractTable, at, func(row query.Row) error {
+		components, err := rowkey.Decode(row.Tuple)
+		if err != nil {
+			return err
+		}
+		c, err := contractOf(components[0].String(), row)
+		if errors.Is(err, ErrNoContract) {
+			return nil // an ordinary row in the table of contracts
+		}
+		if err != nil {
+			return err
+		}
+		if err := c.setStanding(ctx, now); err != nil {
+			return err
+		}
+		return fn(c)
+	})
+	if errors.Is(err, query.ErrNoTable) {
+		return nil
+	}
+	return err
+}
+
+// FoundBranch makes a branch with a merge logic: a built-in one, or a contract as it is at the start of the
+// branch. The branch begins with a block of its own, which fixes the logic for good.
+func (v Verbs) FoundBranch(ctx context.Context, name ref.Name, at, logic string) (ref.Branch, error) {
+	r := v.in
+	var b ref.Branch
+	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
+		if b, err = edit.DraftBranch(ctx, r, name, at); err != nil {
+			return err
+		}
+		l, w, err := c.Begin(ctx)
+		if err != nil {
+			return err
+		}
+		parent, err := l.Block(ctx, b.Head)
+		if err != nil {
+			return err
+		}
+		chosen := branch.MergeLogic{Name: logic}
+		var builtin bool
+		if chosen.Source, builtin = resolver.BuiltinSource(logic); !builtin {
+			contract, err := read(ctx, r, logic, b.Head.String())
+			if err != nil {
+				return err
+			}
+			chosen.Source, chosen.Language = contract.Source, contract.Language
+		}
+		signer, err := r.Sealer(ctx, l)
+		if err != nil {
+			return err
+		}
+		founding, err := l.Found(ctx, w, parent, branch.Founding{Name: string(name), Nonce: b.Nonce, Logic: chosen}, r.Now(), signer)
+		if err != nil {
+			return err
+		}
+		b.Head = founding.ID
+		c.SetBranch(ref.Branch{}, b)
+		return nil
+	})
+	return b, err
+}
+
+// MergeLogicOf returns the merge logic of a branch; nil if the branch has none.
+func MergeLogicOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (*MergeLogic, error) {
+	b, err := r.Refs.Branch(ctx, name)
+	if err != nil || b.Head == b.Root { // a branch with a merge logic has at least one block of its own
+		return nil, err
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	head, err := l.Block(ctx, b.Head)
+	if err != nil {
+		return nil, err
+	}
+	logic, err := l.MergeLogic(ctx, head, b.ID)
+	if err != nil || logic == nil {
+		return nil, err
+	}
+	return &MergeLogic{Name: logic.Name, Hash: logic.Hash(), Source: logic.Source}, nil
+}
+
+// MergeLogic returns the merge logic of a branch; nil if the branch has none.
+func (v Verbs) MergeLogic(ctx context.Context, name ref.Name) (*MergeLogic, error) {
+	return MergeLogicOf(ctx, v.in, name)
+}

@@ -1,0 +1,93 @@
+package contracts
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/contract/lang"
+	"aergo/contract/languages"
+	"aergo/contract/vm"
+	"aergo/internal/hint"
+	"aergo/ops/edit"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// IsModule says whether the contract is a WebAssembly module, whose source is binary.
+func (c *Contract) IsModule() bool { return c.IsProgram() && c.Language == languages.WebAssembly }
+
+// Text returns the source, or for a module a readable summary.
+func (c *Contract) Text() string {
+	if !c.IsModule() {
+		return string(c.Source)
+	}
+
+	var text strings.Builder
+	fmt.Fprintf(&text, "A WebAssembly module of %d bytes\nchecksum  %s\n", len(c.Source), c.Hash)
+	if offers, err := c.Describe(); err == nil {
+		fmt.Fprintf(&text, "table     %s\n", offers.Tables[0].Name)
+		for _, f := range offers.Functions {
+			var names []string
+			for _, p := range f.Parameters {
+				names = append(names, p.Name)
+			}
+			fmt.Fprintf(&text, "function  %-16s  %s\n", f.Name+"("+strings.Join(names, ", ")+")", f.Comment)
+		}
+	}
+	return text.String()
+}
+
+// checkModule refuses a module that blocks of an edition would not take. It has no cases.
+func checkModule(source string, edition uint64) error {
+	language, ok := languages.Of(edition).Numbered(languages.WebAssembly)
+	if !ok {
+		return &ProgramError{&lang.Error{
+			Message: fmt.Sprintf("edition %d does not support WebAssembly", edition), Help: "aergo upgrade brings the repository to the newest edition",
+		}}
+	}
+	_, err := language.Compile(source)
+	if err == nil {
+		_, err = vm.SourceFields(source, language)
+	}
+	return programError(err)
+}
+
+// start calls a module's instantiate or migrate, which takes the message.
+func (s *setting) start(function string) error {
+	message := s.message
+	s.message = ""
+	_, err := s.script.Call(&table.Call{
+		Contract: s.name, Function: function, Args: [][]byte{value.AppendText(nil, cmp.Or(message, "{}"))}, Steps: lang.MaxSteps,
+	})
+	if errors.Is(err, edit.ErrContractRefuses) {
+		return hint.With(err, fmt.Sprintf("nothing is set; write the message for %s last: aergo contract set %s FILE '{...}'", function, s.name))
+	}
+	return err
+}
+
+// explain gives the refusal of a call a hint that fits a module, whose source says nothing to people.
+func explain(err error, c *vm.Contract, function string) error {
+	if err == nil || c == nil || c.Language.Number != languages.WebAssembly {
+		return err
+	}
+	var own interface{ Hint() string }
+	if errors.Is(err, edit.ErrSteps) || errors.As(err, &own) && own.Hint() != "" {
+		return err
+	}
+
+	switch {
+	case errors.Is(err, edit.ErrNoFunction) && c.Function(function) == nil:
+		return hint.With(err, fmt.Sprintf(`a module takes messages, by execute or query: aergo call %s.execute '{%q:{}}'`, c.Name, function))
+	case errors.Is(err, edit.ErrContractRefuses):
+		return hint.With(err, "the JSON schema that comes with the module has its messages; aergo ls "+c.Tables[0].Name+" shows what it has stored")
+	}
+	return err
+}
+
+// unusedMessage is the error for a contract that is set with a message which nothing takes.
+func unusedMessage(contract string) error {
+	err := fmt.Errorf("%w: only the instantiate of a new module, and the migrate of one that replaces another, take a message", ErrArguments)
+	return hint.With(err, "leave it out: aergo contract set "+contract+" FILE")
+}

@@ -1,0 +1,69 @@
+package contracts
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"aergo/internal/problem"
+	"aergo/repo/object"
+)
+
+// ErrPlace says that a place is not one of an event of the branch.
+var ErrPlace = problem.New("repo.place", "no such place among the events")
+
+// place is a point among the events of a chain: BLOCK.N is behind the N-th event of a block, and BLOCK behind
+// all of them.
+type place struct {
+	block object.Hash
+	told  int
+}
+
+// allTold is the count of a place behind all events of its block.
+const allTold = math.MaxInt
+
+// A branch can move to a merge that has absorbed its head, as it does after a push. Its chain is then another
+// one, on which the calls that were told come again. Until that merge is passed, a place names where the
+// earlier chains were left, too: PLACE-PLACE.
+const (
+	placeSeparator = "-"
+	maxPlaces      = 64
+)
+
+func (p place) String() string {
+	if p.told == allTold {
+		return p.block.String()
+	}
+	return fmt.Sprintf("%s.%d", p.block, p.told)
+}
+
+// placesText writes a place with those at which earlier chains were left.
+func placesText(at place, left []leftChain) string {
+	parts := []string{at.String()}
+	for _, l := range left {
+		parts = append(parts, l.String())
+	}
+	return strings.Join(parts, placeSeparator)
+}
+
+// readPlaces reads what placesText writes, and nothing of an empty text.
+func readPlaces(text string) ([]place, error) {
+	if text == "" {
+		return nil, nil
+	}
+
+	var all []place
+	for part := range strings.SplitSeq(text, placeSeparator) {
+		id, number, isCounted := strings.Cut(part, ".")
+		block, err := object.ParseHash(id)
+		at := place{block, allTold}
+		if err == nil && isCounted {
+			at.told, err = strconv.Atoi(number)
+		}
+		if all = append(all, at); err != nil || at.told < 0 || len(all) > maxPlaces {
+			return nil, fmt.Errorf("%.80q: %w", text, ErrPlace)
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,223 @@
+package contracts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/contract/lang"
+	"aergo/contract/languages"
+	"aergo/contract/rule"
+	"aergo/contract/vm"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// setting is a program on its way into the pending transactions.
+type setting struct {
+	ctx     context.Context
+	script  *edit.Script
+	name    string
+	message string // for an upgrade that takes one
+	*lang.Interface
+}
+
+// setProgram adds pending transactions for a program, its tables, and its upgrades that have not run yet.
+func setProgram(ctx context.Context, r *plumbing.Repository, name string, language languages.Language, source, message string) (edit.Prepared, error) {
+	p, err := language.CompileAs(name, source)
+	if err != nil {
+		return edit.Prepared{}, programError(err)
+	}
+	fields, err := vm.SourceFields(source, language)
+	if err != nil {
+		return edit.Prepared{}, programError(err)
+	}
+	row := contractRow(name, vm.KindProgram, fields...)
+	if language.Number != languages.First {
+		row.Fields = append(row.Fields, value.Field{Name: vm.LanguageField, Enc: value.AppendUint(nil, language.Number)})
+	}
+
+	return edit.RunScript(ctx, r, "contract", false, func(script *edit.Script) error {
+		s := &setting{ctx: ctx, script: script, name: name, message: message, Interface: p.Describe()}
+		before, _, err := s.find(name)
+		if err != nil {
+			return err
+		}
+		if before != nil && before.Language.Number == languages.WebAssembly && language.Number != languages.WebAssembly {
+			row.Unset = []string{vm.ChecksumField}
+		}
+		if err := script.Write([]table.Spec{row}); err != nil { // before it closes tables
+			return err
+		}
+		if err := s.upgrade(); err != nil {
+			return err
+		}
+		if s.message != "" {
+			return unusedMessage(name)
+		}
+		if err := s.makeTables(func(edit.Rule) bool { return true }); err != nil {
+			return err
+		}
+		if language.Number != languages.First {
+			if err := s.closeCalled(name, map[string]bool{}); err != nil {
+				return err
+			}
+		}
+		return checkNames(p, source, s.columnsOf)
+	})
+}
+
+// find returns a contract as it is by now, nil if there is none, and whether it is closed.
+func (s *setting) find(name string) (c *vm.Contract, closed bool, err error) {
+	now, err := s.script.State()
+	if err != nil {
+		return nil, false, err
+	}
+	return find(s.ctx, now, name)
+}
+
+// upgrade calls the upgrade functions that have not run. They find the new columns, and fill them before the
+// new rules hold.
+func (s *setting) upgrade() error {
+	c, _, err := s.find(s.name)
+	if c == nil || len(c.Waits) == 0 {
+		return err
+	}
+	if err := s.makeTables(func(r edit.Rule) bool { return r.Kind == string(lang.RuleDefault) }); err != nil {
+		return err
+	}
+
+	if c.Language.Number == languages.WebAssembly {
+		return s.start(c.Waits[0].Name)
+	}
+	for _, f := range c.Waits {
+		if _, err := s.script.Call(&table.Call{Contract: s.name, Function: f.Name, Steps: lang.MaxSteps}); err != nil {
+			return fmt.Errorf("upgrade: %w", err)
+		}
+	}
+	return nil
+}
+
+// makeTables gives the tables of the program their columns, and those of their rules that are wanted.
+func (s *setting) makeTables(isWanted func(edit.Rule) bool) error {
+	for _, t := range s.Tables {
+		req, err := tableOf(s.script, t, s.name)
+		if err != nil {
+			return err
+		}
+		req.Rules = slices.DeleteFunc(req.Rules, func(r edit.Rule) bool { return !isWanted(r) })
+
+		if _, err := s.script.ChangeSchema(req); err != nil && strings.HasPrefix(err.Error(), "table "+t.Name) {
+			return err
+		} else if err != nil {
+			return fmt.Errorf("table %s: %w", t.Name, err)
+		}
+	}
+	return nil
+}
+
+// closeCalled makes sure that every contract that a closed one calls by name, directly or not, is closed too.
+// It closes those without tables, which affects nobody's rows, and refuses open ones with tables.
+func (s *setting) closeCalled(name string, seen map[string]bool) error {
+	c, closed, err := s.find(name)
+	if !closed || seen[name] {
+		return err
+	}
+	seen[name] = true
+
+	for _, f := range c.Functions {
+		for _, out := range f.Calls {
+			if err := s.close(name, out); err != nil {
+				return err
+			}
+			if err := s.closeCalled(out.Contract, seen); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// close closes a contract that a closed one calls, or refuses it.
+func (s *setting) close(caller string, out lang.Outside) error {
+	called, closed, err := s.find(out.Contract)
+	refusal := &lang.Error{Message: caller + " " + vm.CallsOpen + ": "}
+	switch {
+	case err != nil || closed:
+		return err
+	case called == nil:
+		refusal.Message += "there is no contract " + out.Contract + " yet, and anybody could make one"
+		refusal.Help = "aergo contract set " + out.Contract + " FILE stores it first"
+	case len(called.Tables) > 0:
+		refusal.Message += out.Contract + " is open"
+		refusal.Help = "write CLOSED after its tables; aergo contract close " + out.Contract + " closes its functions alone"
+	default:
+		return s.script.Write([]table.Spec{closing(out.Contract, true)})
+	}
+	return &ProgramError{refusal}
+}
+
+// closing returns what closes a contract by its row, or opens it again.
+func closing(name string, closed bool) table.Spec {
+	spec := table.Spec{Code: table.Put, Table: contractTable, Key: []rowkey.Component{rowkey.Text(name)}}
+	if closed {
+		spec.Fields = []value.Field{{Name: vm.ClosedField, Enc: value.AppendBool(nil, true)}}
+	} else {
+		spec.Unset = []string{vm.ClosedField}
+	}
+	return spec
+}
+
+// columnsOf returns the names of a table's columns, nil if there is no such table.
+func (s *setting) columnsOf(name string) ([]string, error) {
+	schema, err := s.script.Schema(name)
+	if err != nil || schema == nil {
+		return nil, err
+	}
+	names := slices.Clone(schema.Key)
+	for _, c := range schema.Columns {
+		names = append(names, c.Name)
+	}
+	return names, nil
+}
+
+// tableOf returns what a table lacks of what a program says of it.
+func tableOf(s *edit.Script, t *lang.Table, contractName string) (edit.SchemaChange, error) {
+	req := edit.SchemaChange{Table: t.Name}
+	schema, err := s.Schema(t.Name)
+	if err != nil {
+		return req, err
+	}
+	if schema == nil || !slices.Equal(schema.Key, t.Key) {
+		req.Key = t.Key
+	}
+	for _, c := range t.Columns {
+		typ, err := value.ParseType(c.Type)
+		if err != nil {
+			return req, err
+		}
+		digits := uint64(c.Digits)
+		if had, ok := schema.Column(c.Name); !ok || had.Type != typ || had.Found || digits > 0 && had.Digits != digits {
+			req.Columns = append(req.Columns, table.Column{Name: c.Name, Type: typ, Digits: digits})
+		}
+	}
+	for _, d := range t.Rules {
+		r, err := edit.RuleOf(d)
+		if err != nil {
+			return req, err
+		}
+		req.Rules = append(req.Rules, r)
+	}
+	set := rule.Of(t.Name, schema)
+	switch {
+	case t.Closed:
+		req.Rules = append(req.Rules, edit.Rule{Kind: string(rule.Closed), Table: contractName})
+	case set != nil && set.By == contractName:
+		req.DropRules = []string{string(rule.Closed)}
+	}
+	return req, nil
+}

@@ -1,0 +1,173 @@
+package contracts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/contract/cases"
+	"aergo/contract/lang"
+	"aergo/contract/languages"
+	sql "aergo/contract/resolver"
+	"aergo/contract/wasm"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/table"
+)
+
+// TestRequest asks for the cases in the comments of a contract to be run.
+type TestRequest struct {
+	Name   string
+	Source []byte
+	// With are other programs by their names, in place of those that the repository has.
+	With map[string][]byte
+}
+
+// Tested holds the results of a contract's cases, and the warnings of its language.
+type Tested struct {
+	cases.Result
+	Warnings []lang.Warning
+}
+
+// Surroundings is what cases see of a repository. Its door is one.
+type Surroundings interface {
+	Contracts(ctx context.Context, at string, fn func(Contract) error) error
+	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
+}
+
+// surroundings is Surroundings behind the door.
+type surroundings struct{ Verbs }
+
+// Schema implements Surroundings.
+func (s surroundings) Schema(ctx context.Context, tableName, at string) (*table.Schema, error) {
+	return query.Schema(ctx, s.in, tableName, at)
+}
+
+// Test compiles a contract and runs its cases, which reach the contracts of a repository, if that is not nil.
+func Test(ctx context.Context, in Surroundings, req TestRequest) (Tested, error) {
+	return test(ctx, in, req, branch.Edition)
+}
+
+// Compile compiles the source of a contract by itself, and returns the results of the test cases in its
+// comments.
+func Compile(ctx context.Context, source []byte) ([]sql.Tried, error) {
+	tested, err := Test(ctx, nil, TestRequest{Name: "contract", Source: source})
+	var out []sql.Tried
+	for _, t := range tested.Tried {
+		out = append(out, Plain(t))
+	}
+	return out, err
+}
+
+// Plain returns a line of a case in the form that resolvers use, in which Want equals Got if the case holds.
+func Plain(t cases.Tried) sql.Tried {
+	out := sql.Tried{Line: t.Line, Case: t.Case, Want: strings.TrimPrefix(t.Want, "answers "), Got: strings.TrimPrefix(t.Got, "answers "), Steps: t.Steps}
+	if t.Holds && !strings.HasPrefix(out.Want, "error: ") {
+		out.Got = out.Want
+	}
+	return out
+}
+
+// test is Test for a repository of an edition.
+func test(ctx context.Context, in Surroundings, req TestRequest, edition uint64) (Tested, error) {
+	if wasm.IsModule(string(req.Source)) {
+		return Tested{}, checkModule(string(req.Source), edition)
+	}
+	if len(req.Source) > MaxBytes {
+		return Tested{}, fmt.Errorf("contract: %w: %d bytes of at most %d", plumbing.ErrTooLarge, len(req.Source), MaxBytes)
+	}
+	language, isProgram := languageOf(req.Source, edition)
+	if !isProgram {
+		return testRules(ctx, req.Source, languageOfRules(edition))
+	}
+
+	source := string(req.Source)
+	p, err := language.Compile(source)
+	if err != nil {
+		return Tested{}, programError(err)
+	}
+	if err := checkNames(p, source, ownColumns(p.Describe())); err != nil {
+		return Tested{}, err
+	}
+	around, err := gather(ctx, in, req.With)
+	if err != nil {
+		return Tested{}, err
+	}
+
+	var out Tested
+	if inspector, ok := p.(lang.Inspector); ok {
+		out.Warnings = inspector.Inspect()
+	}
+	out.Result, err = cases.Run(cases.Source{Name: req.Name, Text: source, Language: language.Number}, around)
+	return out, programError(err)
+}
+
+// ownColumns returns what tells the columns of the tables that a program makes itself.
+func ownColumns(p *lang.Interface) func(name string) ([]string, error) {
+	return func(name string) (columns []string, _ error) {
+		for _, t := range p.Tables {
+			for _, c := range t.Columns {
+				if t.Name == name {
+					columns = append(columns, c.Name)
+				}
+			}
+		}
+		return columns, nil
+	}
+}
+
+// gather returns the programs and tables of a repository, which may be nil, and other programs on top of
+// them.
+func gather(ctx context.Context, in Surroundings, with map[string][]byte) (cases.Surroundings, error) {
+	var around cases.Surroundings
+	if in != nil {
+		around.Schema = func(name string) (*table.Schema, error) { return in.Schema(ctx, name, "") }
+		err := in.Contracts(ctx, "", func(c Contract) error {
+			if c.IsProgram() && with[c.Name] == nil {
+				around.Contracts = append(around.Contracts, cases.Source{Name: c.Name, Text: string(c.Source), Language: c.Language, Closed: c.Closed})
+			}
+			return nil
+		})
+		if err != nil && !errors.Is(err, plumbing.ErrOtherTable) { // a clone of some tables has no contracts
+			return around, err
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(with)) {
+		language, err := soundLanguage(with[name])
+		if err != nil {
+			return around, &ProgramError{&lang.Error{Message: name + ": " + err.Error()}}
+		}
+		around.Contracts = append(around.Contracts, cases.Source{Name: name, Text: string(with[name]), Language: language.Number})
+	}
+	return around, nil
+}
+
+// soundLanguage returns the language of a program that compiles.
+func soundLanguage(source []byte) (languages.Language, error) {
+	language, ok := languageOf(source, branch.Edition)
+	if !ok {
+		return language, errors.New("it has no functions to call")
+	}
+	_, err := language.Compile(string(source))
+	return language, err
+}
+
+// testRules runs the cases in the comments of a resolver.
+func testRules(ctx context.Context, source []byte, language uint64) (Tested, error) {
+	resolver, err := sql.CompileIn(language, source)
+	if err != nil {
+		return Tested{}, err
+	}
+	tried, err := resolver.Try(ctx)
+
+	var out Tested
+	for _, t := range tried {
+		out.Tried = append(out.Tried, cases.Tried{Line: t.Line, Case: t.Case, Want: "answers " + t.Want, Got: "answers " + t.Got, Steps: t.Steps, Holds: t.Holds()})
+	}
+	return out, err
+}

@@ -1,0 +1,128 @@
+package draft
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+	"aergo/repo/lock"
+	"aergo/repo/object"
+)
+
+// Folder has the drafts of a repository.
+type Folder struct {
+	fs    billy.Filesystem // in which plumbing.DraftsFolder lies
+	locks string           // the same for their locks, on the disk; empty if no other process has the repository
+}
+
+// Of returns the drafts of a repository.
+func Of(r *plumbing.Repository) Folder {
+	f := Folder{r.FS, r.Opts.DerivedPath}
+	if !r.IsDurableWhenSynced() && f.locks != "" {
+		// An object store takes changes only under its lock, and too slowly for each cell. Drafts stay on
+		// this machine.
+		f.fs = durable.Disk(filepath.Dir(f.locks))
+	}
+	return f
+}
+
+// Name is the path of a draft's file in the repository's folder.
+type Name string
+
+const ending = ".draft"
+
+// NameOf names somebody's draft by the ID of the branch, which stays when that gets another name.
+func NameOf(branch object.Hash, who object.Identity) Name {
+	return Name(prefixOf(branch) + hex.EncodeToString(who.Key[:16]) + ending)
+}
+
+func prefixOf(branch object.Hash) string {
+	return plumbing.DraftsFolder + "/" + hex.EncodeToString(branch[:16]) + "-"
+}
+
+// Names returns the drafts on a branch in order; for the zero ID, those on all.
+func (f Folder) Names(branch object.Hash) (names []Name, err error) {
+	files, err := durable.Names(f.fs, plumbing.DraftsFolder)
+	for _, file := range files {
+		file = path.Join(plumbing.DraftsFolder, file)
+		if path.Ext(file) == ending && (branch.IsZero() || strings.HasPrefix(file, prefixOf(branch))) {
+			names = append(names, Name(file))
+		}
+	}
+	slices.Sort(names)
+	return names, plumbing.Ignore(err, fs.ErrNotExist)
+}
+
+// Bytes returns the file of a draft; nothing if there is none, as after a commit.
+func (f Folder) Bytes(name Name) ([]byte, error) {
+	data, err := util.ReadFile(f.fs, string(name))
+	return data, plumbing.Ignore(err, fs.ErrNotExist)
+}
+
+// Read returns a draft; an empty one of nobody if there is none.
+func (f Folder) Read(name Name) (*Draft, error) {
+	data, err := f.Bytes(name)
+	if err != nil || len(data) == 0 {
+		return &Draft{}, err
+	}
+
+	d, err := decode(data)
+	switch {
+	case errors.Is(err, object.ErrLater):
+		return nil, fmt.Errorf("%s: %w", name, err)
+	case err != nil:
+		return nil, damaged(name)
+	}
+	return d, nil
+}
+
+type damaged Name
+
+func (d damaged) Error() string { return "the draft " + string(d) + " is damaged" }
+func (damaged) Unwrap() error   { return object.ErrMalformed }
+
+// Hint says what to try.
+func (damaged) Hint() string { return "remove that file from the repository's folder" }
+
+// Lock keeps other processes on this machine from changing a draft. Take it before any lock of the
+// repository.
+func (f Folder) Lock(ctx context.Context, name Name) (unlock func(), err error) {
+	if f.locks == "" {
+		return func() {}, nil
+	}
+	file := filepath.Join(f.locks, filepath.FromSlash(string(name))+".lock")
+	if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
+		return nil, err
+	}
+	return lock.NewFile(file, "a sheet").Acquire(ctx, nil)
+}
+
+// Write makes a draft durable, or removes it if it is empty. The caller holds its lock.
+func (f Folder) Write(name Name, d *Draft) error {
+	if len(d.Rows) == 0 {
+		err := f.fs.Remove(string(name))
+		if err == nil {
+			err = durable.Folder(f.fs, plumbing.DraftsFolder)
+		}
+		return plumbing.Ignore(err, fs.ErrNotExist)
+	}
+
+	if _, err := f.fs.Stat(plumbing.DraftsFolder); err != nil {
+		if err := errors.Join(f.fs.MkdirAll(plumbing.DraftsFolder, 0o777), durable.Folder(f.fs, ".")); err != nil {
+			return err
+		}
+	}
+	return durable.Replace(f.fs, string(name), d.encode(), 0o666)
+}

@@ -1,0 +1,370 @@
+package edit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/internal/problem"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+var (
+	// ErrUnmerged says that a branch has blocks, transactions or submissions that would be lost with it.
+	ErrUnmerged = problem.New("repo.unmerged", "branch is not merged")
+	// ErrCurrent says that a branch or tag cannot be deleted because it is checked out.
+	ErrCurrent = problem.New("repo.current", "branch is checked out")
+)
+
+// Branches returns all branches by name, and the name of the one that is checked out.
+func Branches(ctx context.Context, r *plumbing.Repository) (all []ref.Branch, current ref.Name, err error) {
+	err = r.Steady(ctx, func() error {
+		if all, err = r.Refs.Branches(ctx); err != nil {
+			return err
+		}
+		h, err := r.Refs.Head(ctx)
+		current = h.Branch
+		return err
+	})
+	return all, current, err
+}
+
+// CreateBranch makes a branch that starts at a revision, or at the checked out head if that is empty. The
+// cost does not depend on the size of the tables.
+func CreateBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (ref.Branch, error) {
+	var b ref.Branch
+	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
+		b, err = newBranch(ctx, r, c, name, at)
+		return err
+	})
+	return b, err
+}
+
+// MayAct fails if the Directory does not let the acting identity change anything. The owner is not checked,
+// so that making a branch does not have to read the Directory.
+func MayAct(ctx context.Context, r *plumbing.Repository) error {
+	who := r.Opts.Identity
+	if who == "" || who == r.Config().Owner {
+		return nil
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	s, err := r.Signer(ctx, who)
+	if errors.Is(err, key.ErrNoKey) {
+		return nil // without a key nothing is signed anyway
+	}
+	if err != nil {
+		return err
+	}
+	if bad := l.Directory.MayAct(s.Identity.Key, who, r.Now); bad != nil {
+		return fmt.Errorf("%w: %w", plumbing.ErrNotPermitted, bad)
+	}
+	return nil
+}
+
+func newBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, at string) (ref.Branch, error) {
+	if err := MayAct(ctx, r); err != nil {
+		return ref.Branch{}, err
+	}
+	b, err := DraftBranch(ctx, r, name, at)
+	if err == nil {
+		c.SetBranch(ref.Branch{}, b)
+	}
+	return b, err
+}
+
+// DraftBranch returns a new branch without setting its ref.
+func DraftBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (ref.Branch, error) {
+	if err := checkFree(ctx, r, name); err != nil {
+		return ref.Branch{}, err
+	}
+	start, parent, err := startOf(ctx, r, at)
+	if err != nil {
+		return ref.Branch{}, err
+	}
+
+	nonce := r.Now()
+	id := object.BranchID(r.Config().Directory, start, string(name), nonce)
+	return ref.Branch{Name: name, ID: id, Root: start, Head: start, Nonce: nonce, Parent: parent}, nil
+}
+
+// checkFree fails unless a name is valid, and no branch or tag has it.
+func checkFree(ctx context.Context, r *plumbing.Repository, name ref.Name) error {
+	if err := r.CheckNewName(ctx, name); err != nil {
+		return err
+	}
+	if _, err := r.Refs.Branch(ctx, name); err == nil {
+		return fmt.Errorf("branch %s: %w", name, ref.ErrExists)
+	}
+	if _, err := r.Refs.Tag(ctx, name); err == nil {
+		return fmt.Errorf("tag %s: %w", name, ref.ErrExists)
+	}
+	return nil
+}
+
+// startOf returns the block that a new branch starts at. If that is the checked out head, it reads only refs.
+func startOf(ctx context.Context, r *plumbing.Repository, at string) (start object.Hash, parent ref.Name, err error) {
+	if at != "" {
+		b, err := r.Resolve(ctx, at)
+		if err == nil {
+			err = walk.CheckWithin(ctx, r, b)
+		}
+		return b.ID, "", err
+	}
+	h, err := r.Refs.Head(ctx)
+	if err != nil {
+		return object.Hash{}, "", err
+	}
+	start, err = r.CheckedOut(ctx)
+	return start, h.Branch, err
+}
+
+// DeleteBranch deletes a branch. Unless force is set it fails with ErrUnmerged if the branch has blocks that
+// no other branch or tag has, pending transactions, or submissions that wait for a block.
+func DeleteBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, force bool) (ref.Branch, error) {
+	var b ref.Branch
+	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
+		if err := MayAct(ctx, r); err != nil {
+			return err
+		}
+		if b, err = r.Refs.Branch(ctx, name); err != nil {
+			return err
+		}
+		if h, err := r.Refs.Head(ctx); err == nil && h.Branch == name {
+			return fmt.Errorf("branch %s: %w", name, ErrCurrent)
+		}
+		contents, err := r.LoadPending(ctx, b)
+		if err != nil {
+			return err
+		}
+		if !force {
+			if p := plumbing.PendingIn(contents); p != nil {
+				return fmt.Errorf("branch %s: %w: transactions are pending on it (%d)", name, ErrUnmerged, p.Count())
+			}
+			inbox, err := r.Inbox(name).Load()
+			if err != nil {
+				return err
+			}
+			if n := len(inbox.Open); n > 0 {
+				return fmt.Errorf("branch %s: %w: submissions wait for a block of it (%d)", name, ErrUnmerged, n)
+			}
+			if merged, err := mergedElsewhere(ctx, r, b); err != nil || !merged {
+				if err == nil {
+					err = fmt.Errorf("branch %s: %w: its head %s is on no other branch", name, ErrUnmerged, b.Head.Short())
+				}
+				return err
+			}
+		}
+		if contents.Pending != nil {
+			c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: name, From: contents})
+		}
+		c.SetBranch(b, ref.Branch{})
+		return nil
+	})
+	return b, err
+}
+
+// mergedElsewhere says whether the head of a branch is an ancestor of another branch or a tag.
+func mergedElsewhere(ctx context.Context, r *plumbing.Repository, b ref.Branch) (bool, error) {
+	branches, err := r.Refs.Branches(ctx)
+	if err != nil {
+		return false, err
+	}
+	tags, err := r.Refs.Tags(ctx)
+	if err != nil {
+		return false, err
+	}
+	var heads []object.Hash
+	for _, o := range branches {
+		if o.Name != b.Name {
+			heads = append(heads, o.Head)
+		}
+	}
+	for _, t := range tags {
+		heads = append(heads, t.Block)
+	}
+	for _, h := range heads {
+		if in, err := r.IsAncestor(ctx, b.Head, h); err != nil || in {
+			return in, err
+		}
+	}
+	return false, nil
+}
+
+// Tags returns all tags by name.
+func Tags(ctx context.Context, r *plumbing.Repository) ([]ref.Tag, error) { return r.Refs.Tags(ctx) }
+
+// CreateTag makes a tag for the block that a revision names, with a record signed by the repository's usual
+// identity.
+func CreateTag(ctx context.Context, r *plumbing.Repository, name ref.Name, at, message string) (ref.Tag, error) {
+	var t ref.Tag
+	err := r.Update(ctx, "tag", func(c *plumbing.Change) error {
+		if err := checkFree(ctx, r, name); err != nil {
+			return err
+		}
+		if err := CheckMessage(message); err != nil {
+			return err
+		}
+		block, err := r.Resolve(ctx, at)
+		if err == nil {
+			err = walk.CheckWithin(ctx, r, block)
+		}
+		if err != nil {
+			return err
+		}
+		l, w, err := c.Begin(ctx)
+		if err != nil {
+			return err
+		}
+		tagger, err := r.Signer(ctx, r.Opts.Identity)
+		if err == nil {
+			err = MayAct(ctx, r)
+		}
+		if err != nil {
+			return err
+		}
+		record := object.Tag{
+			Lineage: l.Directory.Lineage, Name: string(name), Block: block.ID, Tagger: tagger.Identity, Message: message, TimeMillis: r.Now(),
+		}
+		data := record.Encode()
+		id := object.Sum(data)
+		sig := tagger.Private.Sign(key.DomainTag, l.Directory.Lineage, id)
+		if err := w.PutSealed(object.KindTag, id, data, sig[:]); err != nil {
+			return err
+		}
+		t = ref.Tag{Name: name, Object: id, Block: block.ID}
+		c.SetTag(ref.Tag{}, t)
+		return nil
+	})
+	return t, err
+}
+
+// DeleteTag deletes a tag.
+func DeleteTag(ctx context.Context, r *plumbing.Repository, name ref.Name) (ref.Tag, error) {
+	var t ref.Tag
+	err := r.Update(ctx, "tag", func(c *plumbing.Change) (err error) {
+		if err := MayAct(ctx, r); err != nil {
+			return err
+		}
+		if t, err = r.Refs.Tag(ctx, name); err != nil {
+			return err
+		}
+		if h, err := r.Refs.Head(ctx); err == nil && h.Tag == name {
+			return fmt.Errorf("tag %s: %w", name, ErrCurrent)
+		}
+		c.SetTag(t, ref.Tag{})
+		return nil
+	})
+	return t, err
+}
+
+// Checkout is the result of a checkout.
+type Checkout struct {
+	Branch  ref.Name
+	Tag     ref.Name
+	Block   object.Hash
+	Created bool
+	Left    uint64 // transactions that stay pending on the previous branch
+	Carried uint64 // pending transactions that have moved to the new branch
+}
+
+// Previous stands for what was checked out before.
+const Previous ref.Name = "-"
+
+// CheckOut checks out a branch or, for reading only, a tag; Previous is the one before. Pending transactions
+// stay on their branch.
+func CheckOut(ctx context.Context, r *plumbing.Repository, name ref.Name) (Checkout, error) {
+	var out Checkout
+	err := r.Update(ctx, "checkout", func(c *plumbing.Change) error {
+		h, err := r.Refs.Head(ctx)
+		if err != nil {
+			return err
+		}
+		if name == Previous {
+			if name, err = r.PreviousHead(ctx); err != nil {
+				return err
+			}
+		}
+		next := ref.Head{Branch: name}
+		b, err := r.Refs.Branch(ctx, name)
+		out.Branch, out.Block = name, b.Head
+		if errors.Is(err, ref.ErrNotFound) {
+			t, tagErr := r.Refs.Tag(ctx, name)
+			if tagErr != nil {
+				if errors.Is(tagErr, ref.ErrNotFound) {
+					tagErr = fmt.Errorf("%q: %w: no branch or tag has this name", name, plumbing.ErrNoRevision)
+				}
+				return tagErr
+			}
+			next = ref.Head{Tag: name}
+			out = Checkout{Tag: name, Block: t.Block}
+		} else if err != nil {
+			return err
+		}
+		if h == next {
+			return nil
+		}
+		if h.Branch != "" {
+			old, err := r.Refs.Branch(ctx, h.Branch)
+			if err != nil {
+				return err
+			}
+			contents, err := r.LoadPending(ctx, old)
+			if err != nil {
+				return err
+			}
+			if p := plumbing.PendingIn(contents); p != nil {
+				out.Left = p.Count()
+			}
+		}
+		c.SetHead(h, next)
+		return nil
+	})
+	return out, err
+}
+
+// CheckoutNew makes a branch and checks it out. If it starts at the head of the previous branch, the pending
+// transactions move to the new branch.
+func CheckoutNew(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (Checkout, error) {
+	var out Checkout
+	err := r.Update(ctx, "checkout", func(c *plumbing.Change) error {
+		h, err := r.Refs.Head(ctx)
+		if err != nil {
+			return err
+		}
+		b, err := newBranch(ctx, r, c, name, at)
+		if err != nil {
+			return err
+		}
+		out = Checkout{Branch: name, Block: b.Head, Created: true}
+		c.SetHead(h, ref.Head{Branch: name})
+		if h.Branch == "" {
+			return nil
+		}
+		old, err := r.Refs.Branch(ctx, h.Branch)
+		if err != nil {
+			return err
+		}
+		contents, err := r.LoadPending(ctx, old)
+		if err != nil {
+			return err
+		}
+		p := plumbing.PendingIn(contents)
+		switch {
+		case p == nil:
+		case old.Head != b.Head:
+			out.Left = p.Count()
+		default:
+			out.Carried = p.Count()
+			return c.MovePending(old.Name, contents, name)
+		}
+		return nil
+	})
+	return out, err
+}

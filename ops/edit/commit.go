@@ -1,0 +1,161 @@
+package edit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"aergo/branch"
+	"aergo/branch/journal"
+	"aergo/consensus/directory"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// CommitRequest has the settings of a commit.
+type CommitRequest struct {
+	Message    string
+	As         string    // identity that signs; empty for the repository's usual one
+	Author     string    // name of the real author, if that is not the signer; only the signer vouches for it
+	Date       time.Time // time that the author states; zero for now
+	AllowEmpty bool
+}
+
+// TimeMillis returns the time that the author states, or now if the request has none.
+func (req CommitRequest) TimeMillis(now uint64) uint64 {
+	if req.Date.IsZero() {
+		return now
+	}
+	return uint64(max(req.Date.UnixMilli(), 0))
+}
+
+// Committed describes the block and the batch of a commit.
+type Committed struct {
+	Branch       ref.Name
+	Block        object.Hash
+	Height       uint64
+	Batch        object.Hash
+	Transactions uint64
+	// Excluded are the excluded transactions. Only delegates exclude some, since they may have taken others
+	// first.
+	Excluded []exchange.Exclusion
+}
+
+// CommittedAs describes a block of a branch that holds one new batch.
+func CommittedAs(name ref.Name, block branch.Block, batch branch.Batch) Committed {
+	return Committed{Branch: name, Block: block.ID, Height: block.Height, Batch: batch.ID, Transactions: batch.Count}
+}
+
+// CheckMessage fails if a batch, an order or a tag cannot hold a message: with plumbing.ErrTooLarge, or with
+// value.ErrSyntax if it is not UTF-8.
+func CheckMessage(message string) error {
+	if len(message) > object.MaxMessageBytes {
+		return fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+	}
+	return branch.CheckText("message", message, object.MaxMessageBytes)
+}
+
+// Current is the checked out branch with its pending transactions, as a change has read them.
+type Current struct {
+	Branch  ref.Branch
+	Head    branch.Block
+	Pool    journal.Contents // as it is stored
+	Pending *branch.Pending  // nil for none
+}
+
+// ReadCurrent begins a change of the checked out branch or of its pool.
+func ReadCurrent(ctx context.Context, c *plumbing.Change) (on Current, err error) {
+	if on.Branch, on.Head, err = c.OnCurrentBranch(ctx); err != nil {
+		return on, err
+	}
+	on.Pool, err = c.Repo.LoadPending(ctx, on.Branch)
+	on.Pending = plumbing.PendingIn(on.Pool)
+	return on, err
+}
+
+// Commit signs all pending transactions of the checked out branch as one batch, and makes a block of it.
+func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Committed, error) {
+	var out Committed
+	err := r.Update(ctx, "commit", func(c *plumbing.Change) error {
+		on, err := ReadCurrent(ctx, c)
+		if err != nil {
+			return err
+		}
+		if on.Pending == nil {
+			if !req.AllowEmpty {
+				return cmp.Or(r.VanishedLately(ctx), fmt.Errorf("commit: %w: no transactions are pending", plumbing.ErrNothing))
+			}
+			on.Pending = branch.NewPending(on.Head)
+		}
+		out, err = Seal(ctx, c, on, req)
+		return err
+	})
+	return out, err
+}
+
+// Seal signs on.Pending as one batch, makes a block of it on on.Head, moves the branch there and empties its
+// pool.
+func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (Committed, error) {
+	block, batch, err := commit(ctx, c, on, req)
+	if err != nil {
+		return Committed{}, err
+	}
+
+	moved := on.Branch
+	moved.Head = block.ID
+	c.SetBranch(on.Branch, moved)
+	if on.Pool.Pending != nil {
+		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: moved.Name, From: on.Pool, Sealed: &journal.Sealed{Batch: batch.ID, Block: block.ID}})
+	}
+	return CommittedAs(moved.Name, block, batch), nil
+}
+
+// commit signs on.Pending as one batch, and makes a block of it on on.Head.
+func commit(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (branch.Block, branch.Batch, error) {
+	if err := CheckMessage(req.Message); err != nil {
+		return branch.Block{}, branch.Batch{}, err
+	}
+	sealer, author, err := Signers(ctx, c.Repo, c.Ledger, req.As)
+	if err != nil {
+		return branch.Block{}, branch.Batch{}, err
+	}
+	author.Identity.Name = cmp.Or(req.Author, author.Identity.Name)
+
+	now := c.Repo.Now()
+	return c.Ledger.Commit(ctx, c.Writer, on.Pending, branch.Commitment{
+		Branch: on.Branch.ID, Head: on.Head, Author: author, Sealer: sealer, Message: req.Message, Authored: req.TimeMillis(now), Now: now,
+	})
+}
+
+// Signers returns the identity that seals blocks here, and the one that signs batches: as, or the
+// repository's usual one.
+func Signers(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, as string) (sealer, author branch.Signer, err error) {
+	if sealer, err = r.Sealer(ctx, l); err != nil {
+		return
+	}
+
+	as = cmp.Or(as, r.Opts.Identity)
+	if author = sealer; as != sealer.Identity.Name {
+		author, err = otherAuthor(ctx, r, l, as)
+	}
+	author.Identity.Name = plumbing.AuthorName(l.Directory, author.Identity)
+	return sealer, author, err
+}
+
+// otherAuthor returns an identity that does not seal here, if the Directory lets it sign batches.
+func otherAuthor(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) (branch.Signer, error) {
+	author, err := r.Signer(ctx, name)
+	if err != nil {
+		return author, err
+	}
+
+	if l.Directory.KeyState(author.Identity.Key) == directory.Revoked {
+		err = fmt.Errorf("key of %s: %w: it is revoked", name, plumbing.ErrNotPermitted)
+	} else if bad := l.Directory.MayAct(author.Identity.Key, name, r.Now); bad != nil {
+		err = fmt.Errorf("%w: %w", plumbing.ErrNotPermitted, bad)
+	}
+	return author, err
+}

@@ -1,0 +1,150 @@
+package edit
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/ops/plumbing"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// errStop ends a walk over rows.
+var errStop = errors.New("enough")
+
+// eachRow calls fn for every row of the table as it was before the change.
+func (ch *schemaChanger) eachRow(fn func(tuple, row []byte) error) error {
+	prefix := rowkey.TablePrefix(ch.req.Table)
+	err := ch.tree.Range(ch.ctx, prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error { return fn(k[len(prefix):], row) })
+	return plumbing.Ignore(err, errStop)
+}
+
+// misfits gathers rows that do not fit, to name the first of them.
+type misfits struct {
+	count int
+	named []string
+}
+
+const maxNamedMisfits = 5
+
+func (m *misfits) add(tuple, enc []byte) {
+	if m.count++; m.count > maxNamedMisfits {
+		return
+	}
+	comps, err := rowkey.Decode(tuple)
+	if err != nil {
+		return
+	}
+	text := string(value.AppendJSON(nil, enc))
+	if runes := []rune(text); len(runes) > 40 {
+		text = string(runes[:40]) + "..."
+	}
+	m.named = append(m.named, format.FormatKey(comps)+" has "+text)
+}
+
+func (m *misfits) String() string {
+	if m.count > len(m.named) {
+		return fmt.Sprintf("%s, and %d more", strings.Join(m.named, ", "), m.count-len(m.named))
+	}
+	return strings.Join(m.named, ", ")
+}
+
+// convert returns the transactions that convert values to the newly declared types. It fails if a value does
+// not fit. If the table accepted any field before, the remaining fields of its rows become columns too.
+func (ch *schemaChanger) convert() ([][]table.Spec, error) {
+	if len(ch.retyped) == 0 {
+		return nil, nil
+	}
+	bad := map[string]*misfits{}
+	others := map[string]value.Type{} // fields that no column states
+	var out [][]table.Spec
+	err := ch.eachRow(func(tuple, row []byte) error {
+		spec := table.Spec{Code: table.Put, Table: ch.req.Table}
+		for name, enc := range ch.cells(tuple, row) {
+			c, ok := ch.next.For(string(name))
+			if !ok {
+				others[string(name)] = joined(others, string(name), normalize.TypeOf(enc))
+				continue
+			}
+			if c.Field() != string(name) || !slices.Contains(ch.retyped, c.Name) {
+				continue
+			}
+			now, fits := ch.converted(c, enc)
+			if !fits {
+				if bad[c.Name] == nil {
+					bad[c.Name] = &misfits{}
+				}
+				bad[c.Name].add(tuple, enc)
+			} else if now != nil && !slices.Contains(ch.next.Key, c.Name) {
+				spec.Fields = append(spec.Fields, value.Field{Name: string(name), Enc: now})
+			}
+		}
+		if len(spec.Fields) == 0 {
+			return nil
+		}
+		var err error
+		spec.Key, err = rowkey.Decode(tuple)
+		out = append(out, []table.Spec{spec})
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range ch.retyped {
+		if m := bad[name]; m != nil {
+			c, _ := ch.next.Column(name)
+			return nil, fmt.Errorf("table %s: %w: values of %s that are not of type %s: %s", ch.req.Table, ErrColumns, name, c.Type, m)
+		}
+	}
+	if ch.before.IsOpen() && ch.edition > 0 {
+		for _, name := range slices.Sorted(maps.Keys(others)) {
+			ch.next = ch.next.With(table.Column{Name: name, Type: others[name], Position: ch.next.Next(), Found: true})
+		}
+	}
+	return out, nil
+}
+
+func joined(types map[string]value.Type, name string, t value.Type) value.Type {
+	if before, ok := types[name]; ok {
+		return before.Join(t)
+	}
+	return t
+}
+
+// converted returns a value as it is to be written in a column, nil if it stays as it is, and false if it
+// does not fit.
+func (ch *schemaChanger) converted(c table.Column, enc []byte) (now []byte, fits bool) {
+	t := c.Type
+	if d := ch.dates[c.Name]; d != nil && !t.Fits(enc) {
+		if iso, ok := d.reading.AppendISO(nil, value.AppendPlain(nil, enc)); ok {
+			return value.AppendText(nil, string(iso)), true
+		}
+	}
+	if t.Fits(enc) || t == value.TypeText && t.Join(normalize.TypeOf(enc)) == t {
+		return nil, true // a column of texts shows numbers as texts
+	}
+	if fitted, ok := normalize.Fit(enc, t, 0); ok {
+		return fitted, true
+	}
+	text, isText := value.AsText(enc)
+	if !isText {
+		return nil, false
+	}
+	if len(text) == 0 {
+		return value.AppendNull(nil), true
+	}
+	if whole, ok := normalize.Whole(string(text)); ok && t == value.TypeInteger {
+		text = []byte(whole)
+	}
+	out, err := value.ParsePlain(nil, t, text)
+	if err != nil && c.Found && !slices.Contains(ch.next.Key, c.Name) {
+		return nil, true // it stays, as an exception
+	}
+	return out, err == nil
+}

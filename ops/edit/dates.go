@@ -1,0 +1,115 @@
+package edit
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/locale"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// dateColumn is a column whose values become dates.
+type dateColumn struct {
+	seen    locale.Dates
+	example []byte // a cell that is not in ISO 8601
+	reading locale.DateReading
+}
+
+// readDates finds out how the columns that become dates write them. It fails with format.ErrDateOrder if
+// neither their cells nor the request say whether the day or the month comes first.
+func (ch *schemaChanger) readDates() error {
+	stated, ok := locale.ParseOrder(ch.req.DateOrder)
+	if !ok {
+		return fmt.Errorf("%w: %.20q is neither dmy nor mdy", format.ErrDateOrder, ch.req.DateOrder)
+	}
+	ch.dates = map[string]*dateColumn{}
+	for _, name := range ch.retyped {
+		if c, _ := ch.next.Column(name); c.Type.IsDate() {
+			ch.dates[name] = &dateColumn{}
+		}
+	}
+	if len(ch.dates) == 0 {
+		return nil
+	}
+
+	var cell []byte
+	err := ch.eachRow(func(tuple, row []byte) error {
+		for field, enc := range ch.cells(tuple, row) {
+			c, _ := ch.next.For(string(field))
+			if d := ch.dates[c.Name]; d != nil && c.Field() == string(field) && !c.Dropped {
+				cell = value.AppendPlain(cell[:0], enc)
+				if (d.seen.Observe(0, cell) || d.seen.ObserveNumber(0, cell)) && d.example == nil && !c.Type.Fits(enc) {
+					d.example = slices.Clone(cell)
+				}
+			}
+		}
+		return nil
+	})
+	for _, name := range slices.Sorted(maps.Keys(ch.dates)) {
+		if err == nil {
+			err = ch.settleDates(name, stated)
+		}
+	}
+	return err
+}
+
+// settleDates decides how a column's cells are read, and says so by one of them.
+func (ch *schemaChanger) settleDates(name string, order locale.Order) error {
+	d := ch.dates[name]
+	only := &d.seen.Only
+	if order == locale.NoOrder {
+		var agreed bool
+		if order, agreed = d.seen.Order(); !agreed {
+			why := fmt.Sprintf("%q may have either first", only[locale.NoOrder].First.Text)
+			if day, month := only[locale.DayFirst], only[locale.MonthFirst]; day.N > 0 {
+				why = fmt.Sprintf("%q has the day first, and %q the month", day.First.Text, month.First.Text)
+			}
+			return fmt.Errorf("table %s, column %s: %w: %s", ch.req.Table, name, format.ErrDateOrder, why)
+		}
+	}
+	c, _ := ch.next.Column(name)
+	d.reading = d.seen.Reading(c.Type, order)
+
+	if only[locale.NoOrder].N > 0 { // where a wrong order would show
+		d.example = []byte(only[locale.NoOrder].First.Text)
+	}
+	if iso, ok := d.reading.AppendISO(nil, d.example); ok {
+		ch.out.Read = append(ch.out.Read, fmt.Sprintf("column %s: %q is %s now", name, d.example, iso))
+	}
+	return nil
+}
+
+// cells returns the fields of a row, and as further ones the parts of its key that become dates.
+func (ch *schemaChanger) cells(tuple, row []byte) iter.Seq2[[]byte, []byte] {
+	return func(yield func(field, enc []byte) bool) {
+		for field, enc := range table.Fields(row) {
+			if !yield(field, enc) {
+				return
+			}
+		}
+		for i, name := range ch.next.Key {
+			if ch.dates[name] == nil {
+				continue
+			}
+			comps, err := rowkey.Decode(tuple)
+			if err == nil && i < len(comps) && !yield([]byte(ch.fieldOf(name)), value.AppendText(nil, comps[i].String())) {
+				return
+			}
+		}
+	}
+}
+
+// dateKey returns a part of a key in ISO 8601 if its column becomes one of dates, and else as it is.
+func (ch *schemaChanger) dateKey(name string, c rowkey.Component) rowkey.Component {
+	if d := ch.dates[name]; d != nil {
+		if iso, ok := d.reading.AppendISO(nil, []byte(c.String())); ok {
+			return rowkey.Text(string(iso))
+		}
+	}
+	return c
+}

@@ -1,0 +1,168 @@
+package edit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/format/locale"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// ErrComma says that a number for a numeric column has a comma, whose meaning is not guessed.
+var ErrComma = problem.New("repo.comma", "has a comma")
+
+// ErrLayout says that a date for a date column is not in ISO 8601.
+var ErrLayout = problem.New("repo.date-layout", "is not in ISO 8601")
+
+// Grown is a column that has got another type, since a value did not fit the one that was found in the data.
+type Grown struct {
+	Table, Column string
+	From, To      value.Type
+}
+
+// Grown returns the columns that have got another type.
+func (s *Speller) Grown() []Grown { return s.grown }
+
+// Exceptions returns the values that were written as exceptions.
+func (s *Speller) Exceptions() []table.Exceptions { return s.exceptions }
+
+// fit converts a value to its column's form. If it does not fit an inferred type, the column is widened or
+// the value becomes an exception. A value that cannot be converted is returned as it is: the rules refuse it.
+func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte, error) {
+	if spec.Code == table.Append || spec.Code == table.Remove {
+		return enc, nil
+	}
+	lenient := column.TakesExceptions(s.edition) && spec.Code != table.Incr
+	if text, ok := value.AsText(enc); ok && len(text) == 0 && column.Found && column.Type.HasExceptions() {
+		return value.AppendNull(nil), nil
+	} else if ok && lenient {
+		if column.Type.IsNumber() && normalize.HasComma(text) {
+			return nil, fmt.Errorf("column %s of %s holds numbers, and %.40q %w", column.Name, spec.Table, text, ErrComma)
+		}
+		if iso := otherLayout(column, text); len(iso) > 0 {
+			err := fmt.Errorf("column %s of %s holds dates, and %.40q %w", column.Name, spec.Table, text, ErrLayout)
+			return nil, hint.With(err, "write "+strings.Join(iso, " or "))
+		}
+		enc = meant(column.Type, text, enc)
+	}
+
+	fitted, ok := normalize.Fit(enc, column.Type, int(column.Digits))
+	switch {
+	case ok && spec.Code == table.Incr:
+		return enc, nil
+	case ok:
+		return fitted, nil
+	}
+
+	to := column.Type.Join(normalize.TypeOf(enc))
+	if lenient && column.Type.IsDate() {
+		to = s.dateType(column.Type, enc, to)
+	}
+	if lenient && to == value.TypeText {
+		enc, _ = normalize.AsException(enc)
+		s.exceptions = table.AddException(s.exceptions, spec.Table, &column, rowkey.Append(nil, spec.Key...), enc)
+		return enc, nil
+	}
+	if !column.Found || s.edition == 0 || to == column.Type || spec.Code == table.Incr && to != value.TypeDecimal {
+		return enc, nil
+	}
+	fitted, _ = normalize.Fit(enc, to, int(column.Digits))
+	return fitted, s.grow(spec.Table, column, to)
+}
+
+// otherLayout returns what a text for a column of dates may mean, in ISO 8601, if it is a date in another
+// layout. As an exception it would look like the others in a file, and be missing from every comparison.
+func otherLayout(column table.Column, text []byte) (iso []string) {
+	if !column.Type.IsDate() || column.Declared {
+		return nil
+	}
+	var seen locale.Dates
+	if _, _, isISO := value.ParseDate(text); isISO || !seen.Observe(0, text) {
+		return nil
+	}
+	orders := []locale.Order{locale.DayFirst, locale.MonthFirst}
+	if order, shown := seen.Order(); shown && order != locale.NoOrder {
+		orders = []locale.Order{order}
+	}
+	t, _ := seen.Type()
+	for _, order := range orders {
+		if date, ok := seen.Reading(t, order).AppendISO(nil, text); ok {
+			iso = append(iso, string(date))
+		}
+	}
+	return slices.Compact(iso)
+}
+
+// meant returns the number or bool that a text says in a column of such values, and else the text's encoding.
+func meant(t value.Type, text, enc []byte) []byte {
+	way := locale.Words
+	switch {
+	case t.IsNumber():
+		t, way = value.TypeDecimal, locale.Point
+	case t != value.TypeBool:
+		return enc
+	}
+	if plain, ok := way.AppendPlain(nil, text); ok {
+		if out, err := value.ParsePlain(nil, t, plain); err == nil {
+			return out
+		}
+	}
+	return enc
+}
+
+// dateType returns the type of dates that a column grows to for a value, and else other. Dates grow to
+// timestamps. The first row of a table decides freely, since CREATE TABLE has one word for several types.
+func (s *Speller) dateType(t value.Type, enc []byte, other value.Type) value.Type {
+	text, _ := value.AsText(enc)
+	if _, is, ok := value.ParseDate(text); ok && (s.firstRow || t.Join(is) == is) {
+		return is
+	}
+	return other
+}
+
+// fitKey writes the dates in a key in their canonical form. Keys have no exceptions: a column whose type was
+// found becomes text for a key that is no such date, and a stated one refuses it.
+func (s *Speller) fitKey(spec *table.Spec, schema *table.Schema) error {
+	if schema == nil || len(schema.Key) != len(spec.Key) {
+		return nil
+	}
+	for i, name := range schema.Key {
+		column, _ := schema.Column(name)
+		if !column.Type.IsDate() {
+			continue
+		}
+		text, ok := value.CanonicalDate(nil, column.Type, []byte(spec.Key[i].String()))
+		switch {
+		case ok:
+			spec.Key = slices.Clone(spec.Key)
+			spec.Key[i] = rowkey.Text(string(text))
+		case spec.Code == table.Del: // a merge may have brought such a row
+		case !column.Found:
+			return fmt.Errorf("table %s: %w: the key %.40q is not a %v", spec.Table, ErrColumns, spec.Key[i].String(), column.Type)
+		default:
+			if err := s.grow(spec.Table, column, value.TypeText); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// grow gives a column another type, before the transaction at hand.
+func (s *Speller) grow(tableName string, column table.Column, to value.Type) error {
+	schema, err := s.schemas.Of(tableName)
+	if err != nil {
+		return err
+	}
+	s.grown = append(s.grown, Grown{Table: tableName, Column: column.Name, From: column.Type, To: to})
+	column.Type = to
+	column.Counter = column.Counter && column.CanCount()
+	s.define(tableName, schema, column)
+	return nil
+}

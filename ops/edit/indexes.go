@@ -1,0 +1,64 @@
+package edit
+
+import (
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/table"
+)
+
+// dropVoidIndexes drops the indexes that lack a column, so that their names are free. A merge leaves such a
+// one where one side has declared it, and the other has dropped the column.
+func (ch *schemaChanger) dropVoidIndexes() error {
+	isGone := func(id string) bool {
+		return !slices.ContainsFunc(ch.next.Columns, func(c table.Column) bool { return c.Field() == id })
+	}
+	ch.next.Indexes = slices.DeleteFunc(ch.next.Indexes, func(x table.Index) bool { return slices.ContainsFunc(x.Columns, isGone) })
+	return nil
+}
+
+// indexes changes the indexes that the table declares.
+func (ch *schemaChanger) indexes() error {
+	for _, name := range ch.req.DropIndexes {
+		at := slices.IndexFunc(ch.next.Indexes, func(x table.Index) bool { return x.Name == name })
+		if at < 0 {
+			return fmt.Errorf("table %s: %w: it has no index %q", ch.req.Table, ErrColumns, name)
+		}
+		ch.next.Indexes = slices.Delete(ch.next.Indexes, at, at+1)
+	}
+	for _, want := range ch.req.Indexes {
+		if err := ch.addIndex(want); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (ch *schemaChanger) addIndex(want table.Index) error {
+	refuse := func(format string, args ...any) error {
+		return fmt.Errorf("table %s: %w: %s", ch.req.Table, ErrColumns, fmt.Sprintf(format, args...))
+	}
+	switch {
+	case ch.edition < table.IndexEdition:
+		return fmt.Errorf("this repository is of edition %d, which declares no indexes: %w", ch.edition, branch.ErrUpgrade)
+	case ch.next.IsOpen() || len(ch.next.Key) == 0:
+		return refuse("only a table with declared columns and a key can have an index")
+	case slices.ContainsFunc(ch.next.Indexes, func(x table.Index) bool { return x.Name == want.Name }):
+		return refuse("it has an index %q already", want.Name)
+	}
+
+	x := table.Index{Name: want.Name}
+	for _, name := range want.Columns {
+		c, ok := ch.next.Column(name)
+		if !ok {
+			return refuse("it has no column %q", name)
+		}
+		x.Columns = append(x.Columns, c.Field())
+	}
+	if !x.IsSound() {
+		return refuse("an index needs a name that is valid for a column, and 1 to %d columns, none twice", table.MaxIndexColumns)
+	}
+	ch.next.Indexes = append(ch.next.Indexes, x)
+	return nil
+}

@@ -1,0 +1,137 @@
+package edit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/contract/vm"
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/largevalue"
+	"aergo/table/value"
+)
+
+// Shortener stores the long values of the rows that are written.
+type Shortener struct {
+	ctx     context.Context
+	change  *plumbing.Change
+	edition uint64 // by which the transactions will run
+}
+
+// NewShortener returns a shortener that writes within a change, for transactions that run by an edition.
+func NewShortener(ctx context.Context, c *plumbing.Change, edition uint64) Shortener {
+	return Shortener{ctx: ctx, change: c, edition: edition}
+}
+
+// put stores a piece.
+func (s *Shortener) put(h object.Hash, data []byte) error {
+	_, w, err := s.change.Begin(s.ctx)
+	if err != nil {
+		return err
+	}
+	return w.Put(object.KindBlob, h, data)
+}
+
+// specs returns operations in which long values have their names alone.
+func (s *Shortener) specs(overlay *branch.Overlay, specs []table.Spec) ([]table.Spec, error) {
+	copied := false
+	for i := range specs {
+		if err := blobstore.CheckNamed(s.ctx, s.change.Repo, specs[i].Fields); err != nil {
+			return nil, err
+		}
+		if !hasLong(specs[i].Fields) {
+			continue
+		}
+		if err := s.fits(fieldsBytes(specs[i].Fields)); err != nil {
+			return nil, err
+		}
+		if !copied {
+			specs, copied = slices.Clone(specs), true
+		}
+		k, err := rowkey.Row(specs[i].Table, specs[i].Key...)
+		if err != nil {
+			continue // encoding the operation reports it
+		}
+		row, _, err := overlay.Row(k)
+		if err == nil && s.edition > 0 && specs[i].Table != vm.ContractTable { // executing blocks needs the whole contract
+			err = largevalue.ShortenSpec(&specs[i], row, s.put)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return specs, nil
+}
+
+// anew returns an operation that stores again the long lists that spec appends to or removes from; nil if
+// they can stay as they are.
+func (s *Shortener) anew(overlay *branch.Overlay, spec *table.Spec) (*table.Spec, error) {
+	if s.edition == 0 || spec.Code != table.Append && spec.Code != table.Remove {
+		return nil, nil
+	}
+	k, err := rowkey.Row(spec.Table, spec.Key...)
+	if err != nil {
+		return nil, nil // encoding the operation reports it
+	}
+	row, _, err := overlay.Row(k)
+	if err != nil {
+		return nil, err
+	}
+	fields := largevalue.Grown(spec, row)
+	for i := range fields {
+		_, w, err := s.change.Begin(s.ctx)
+		if err != nil {
+			return nil, err
+		}
+		if fields[i].Enc, err = value.AppendAnew(s.ctx, nil, w, fields[i].Enc, s.put); err != nil {
+			return nil, fmt.Errorf("table %s: field %s: %w", spec.Table, fields[i].Name, err)
+		}
+	}
+	fields = slices.DeleteFunc(fields, func(f value.Field) bool { return len(f.Enc) == 0 })
+	if len(fields) == 0 {
+		return nil, nil
+	}
+	return &table.Spec{Code: table.Put, Table: spec.Table, Key: spec.Key, Fields: fields}, nil
+}
+
+// hasLong says whether any value is long enough to look at, or all together are.
+func hasLong(fields []value.Field) bool {
+	for i := range fields {
+		if len(fields[i].Enc) >= 512 {
+			return true
+		}
+	}
+	return len(fields) > 64 && fieldsBytes(fields) > table.ShortRowBytes
+}
+
+func fieldsBytes(fields []value.Field) int {
+	n := 0
+	for i := range fields {
+		n += len(fields[i].Name) + len(fields[i].Enc)
+	}
+	return n
+}
+
+// fits refuses a row that blocks of edition 0 cannot hold, if such are made.
+func (s *Shortener) fits(sizeBytes int) error {
+	if s.edition > 0 || sizeBytes <= table.ShortRowBytes {
+		return nil
+	}
+	return fmt.Errorf("row of %d bytes: %w: at most %d, until all delegates know long values", sizeBytes, table.ErrRowTooLarge, table.ShortRowBytes)
+}
+
+// Spec replaces the long values that an operation sets by their names. row is the present row, nil for none.
+func (s *Shortener) Spec(spec *table.Spec, row []byte) error {
+	if !hasLong(spec.Fields) {
+		return nil
+	}
+	if err := s.fits(fieldsBytes(spec.Fields)); err != nil || s.edition == 0 {
+		return err
+	}
+	return largevalue.ShortenSpec(spec, row, s.put)
+}

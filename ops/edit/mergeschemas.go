@@ -1,0 +1,223 @@
+package edit
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/merge"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/roweffect"
+	"aergo/table/value"
+)
+
+// schemaEdits are new values for fields of schema rows. A nil value removes the field.
+type schemaEdits map[merge.SchemaField][]byte
+
+// settleSchemas is makeBlocks for a merge that was refused for conflicts in schemas. Where the changes are
+// compatible, or the user has chosen a side, it gets the right result from up to three blocks, all of which
+// are valid by the closed edition: a commit that lets the merge run, the merge, and a commit that sets the
+// fields. It has a copy of the merge, whose plan it replaces.
+func (m merging) settleSchemas(ctx context.Context, refused *merge.SchemaConflictError) error {
+	before, after, err := m.planSettlement(refused)
+	if err != nil {
+		return err
+	}
+	m.settled = maps.Collect(maps.All(m.settled))
+	for _, c := range refused.Conflicts {
+		m.settled[c.SchemaField] = true
+	}
+
+	l := Through(m.ledger, m.writer)
+	signer, err := m.repo.Sealer(ctx, l)
+	if err != nil {
+		return err
+	}
+	commit := branch.Commitment{Branch: m.target.ID, Head: m.plan.Target, Author: signer, Sealer: signer, Now: m.repo.Now()}
+	commit.Message = "Prepare schemas for a merge"
+	head, err := commitSchemaEdits(ctx, l, m.writer, before, commit)
+	if err != nil {
+		return fmt.Errorf("%w: %w", refused, err)
+	}
+
+	m.ledger = l
+	if m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, m.plan.Source); err != nil {
+		return err
+	}
+	if m.choosesSide() {
+		m.plan.Reopen()
+	}
+	if err := m.makeBlocks(ctx); err != nil || m.out.UpToDate {
+		return err
+	}
+
+	if commit.Head, err = l.Block(ctx, m.out.Block); err != nil {
+		return err
+	}
+	if err := m.checkArrived(ctx, l.State(commit.Head), refused, after); err != nil {
+		return err
+	}
+	commit.Message = "Set the merged schemas"
+	commit.Now = m.repo.Now()
+	if head, err = commitSchemaEdits(ctx, l, m.writer, after, commit); err != nil {
+		return fmt.Errorf("%w: %w", refused, err)
+	}
+	m.out.Block, m.out.Height = head.ID, head.Height
+	return nil
+}
+
+// planSettlement returns the edits to commit before and after the merge. It fails with the conflicts that
+// need a decision.
+func (m *merging) planSettlement(refused *merge.SchemaConflictError) (before, after schemaEdits, err error) {
+	if len(m.Approvals) > 0 || plumbing.MayTake(m.ledger.Directory, m.target) != nil {
+		return nil, nil, refused // a protected branch takes the approved merge and no other block
+	}
+
+	before, after = schemaEdits{}, schemaEdits{}
+	var undecided []merge.SchemaConflict
+	for _, c := range refused.Conflicts {
+		fields := c.Merged
+		if fields == nil && !m.IsPushed { // the remote's key would sign the pusher's choice
+			fields = map[object.Mode][]value.Field{object.ModeOurs: c.Ours, object.ModeTheirs: c.Theirs}[m.Mode]
+		}
+		if fields == nil || m.settled[c.SchemaField] { // a second attempt would end like the first
+			undecided = append(undecided, c)
+			continue
+		}
+		if c.Before != nil {
+			before[c.SchemaField] = c.Before
+		}
+		for _, f := range fields {
+			after[merge.SchemaField{Table: c.Table, Field: f.Name}] = f.Enc
+		}
+	}
+	if len(undecided) > 0 {
+		return nil, nil, &merge.SchemaConflictError{Conflicts: undecided}
+	}
+	return before, after, nil
+}
+
+// checkArrived fails if the merge has left out a change of the source that the edits after it contain. With
+// --ours it puts the target's own value into the edits instead.
+func (m *merging) checkArrived(ctx context.Context, merged state.Tree, refused *merge.SchemaConflictError, after schemaEdits) error {
+	for _, c := range refused.Conflicts {
+		_, row, err := readSchemaRow(ctx, merged, c.Table)
+		if err != nil {
+			return err
+		}
+
+		has, _ := table.Lookup(row, c.Field)
+		switch {
+		case c.Expected == nil || value.Same(has, c.Expected):
+		case m.Mode == object.ModeOurs:
+			after[c.SchemaField] = c.Ours[0].Enc
+		default:
+			c.Problem += ", and the source's change does not apply here"
+			c.Advice = "merge or pull with --ours to keep this branch's definition; that also decides other conflicts"
+			return &merge.SchemaConflictError{Conflicts: []merge.SchemaConflict{c}}
+		}
+	}
+	return nil
+}
+
+// commitSchemaEdits makes a block on c.Head with one transaction for each table that the edits change, and
+// returns it; c.Head if they change nothing. It does not parse the schemas, so it works on damaged ones.
+func commitSchemaEdits(
+	ctx context.Context, l *branch.Ledger, w store.Writer, edits schemaEdits, c branch.Commitment,
+) (branch.Block, error) {
+	byTable := map[string]map[string][]byte{}
+	for f, enc := range edits {
+		if byTable[f.Table] == nil {
+			byTable[f.Table] = map[string][]byte{}
+		}
+		byTable[f.Table][f.Field] = enc
+	}
+
+	// The transactions have preconditions. A merge would rule on forced ones, which parses the target's
+	// schema, so a repair could not be merged into a branch that is still damaged.
+	p := branch.NewPending(c.Head)
+	author := table.NewAuthor(p.Open).Follow(l.Edition)
+	view := branch.NewOverlay(ctx, l.Runtime, l.State(c.Head))
+	for _, name := range slices.Sorted(maps.Keys(byTable)) {
+		effect, err := schemaEffect(ctx, l.State(c.Head), name, byTable[name])
+		if err != nil {
+			return c.Head, err
+		}
+		if len(effect.Fields) == 0 {
+			continue
+		}
+		payload, err := author.AppendUntried(nil, view, []table.Spec{defineSpec(name, effect)})
+		if err != nil {
+			return c.Head, err
+		}
+		p.Open.Add(&object.Transaction{Payload: payload})
+	}
+	if p.Count() == 0 {
+		return c.Head, nil
+	}
+
+	c.Authored = c.Now
+	block, _, err := l.Commit(ctx, w, p, c)
+	return block, err
+}
+
+// defineSpec returns the operation that has an effect on a table's schema row.
+func defineSpec(name string, effect execution.Effect) table.Spec {
+	spec := table.Spec{Code: table.Define, Table: name}
+	for _, f := range effect.Fields {
+		if f.Kind == execution.FieldUnset {
+			spec.Unset = append(spec.Unset, f.Name)
+		} else {
+			spec.Fields = append(spec.Fields, value.Field{Name: f.Name, Enc: f.Value})
+		}
+	}
+	return spec
+}
+
+// schemaEffect returns the effect that sets fields of a table's schema row. A value that contradicts the rest
+// of the row is adjusted: a column that has become the key cannot be dropped, whichever side is chosen.
+func schemaEffect(ctx context.Context, tree state.Tree, name string, fields map[string][]byte) (execution.Effect, error) {
+	k, row, err := readSchemaRow(ctx, tree, name)
+	if err != nil {
+		return execution.Effect{}, err
+	}
+	difference := func() execution.Effect {
+		effect := execution.Effect{Key: k}
+		for _, field := range slices.Sorted(maps.Keys(fields)) {
+			has, _ := table.Lookup(row, field)
+			if !value.Same(has, fields[field]) {
+				roweffect.AddField(&effect, field, fields[field])
+			}
+		}
+		return effect
+	}
+
+	effect := difference()
+	edited, _, err := table.Apply(nil, row, true, &effect)
+	if err != nil {
+		return effect, err
+	}
+	for _, d := range table.FindSchemaDefects(edited) {
+		if fields[d.Field] != nil && d.Repaired != nil {
+			fields[d.Field] = d.Repaired
+		}
+	}
+	return difference(), nil
+}
+
+// readSchemaRow returns the state key of a table's schema, and its row; nil if the table has none.
+func readSchemaRow(ctx context.Context, tree state.Tree, name string) (k, row []byte, err error) {
+	if k, err = rowkey.Schema(name); err != nil {
+		return nil, nil, err
+	}
+	row, _, err = tree.Get(ctx, k)
+	return k, row, err
+}

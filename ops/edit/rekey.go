@@ -1,0 +1,279 @@
+package edit
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// rekey makes other columns the key, and returns the transactions that move rows to their new keys. It fails
+// if these are not unique.
+func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
+	if len(ch.req.Key) == 0 || slices.Equal(ch.req.Key, ch.next.Key) {
+		if !slices.ContainsFunc(ch.next.Key, func(name string) bool { return ch.dates[name] != nil }) {
+			return nil, nil
+		}
+		ch.req.Key = ch.next.Key // its dates are written anew
+		return ch.moves(ch.next.Key)
+	}
+	old, rows, isField, others := ch.next.Key, 0, false, map[string]bool{}
+	components := 0
+	err := ch.eachRow(func(tuple, row []byte) error {
+		if rows++; rows == 1 {
+			comps, err := rowkey.Decode(tuple)
+			components = len(comps)
+			if err != nil {
+				return err
+			}
+		}
+		for _, name := range ch.req.Key {
+			_, has := table.Lookup(row, ch.fieldOf(name))
+			isField = isField || has
+		}
+		for name := range table.Fields(row) {
+			if _, stated := ch.next.For(string(name)); !stated && !others[string(name)] {
+				others[string(name)] = true
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	ch.next = ch.next.Copy()
+	ch.next.Key = slices.Clone(ch.req.Key)
+	switch {
+	case rows == 0, len(old) == 0 && !isField && components == len(ch.req.Key):
+		ch.next = ch.next.Copy()
+		return nil, nil // it only gets a name
+	case len(old) == 0 && components == 1:
+		old = []string{"key"}
+	case len(old) == 0:
+		for i := range components {
+			old = append(old, fmt.Sprintf("key%d", i+1))
+		}
+	}
+	if !ch.next.IsOpen() {
+		for _, name := range slices.Sorted(maps.Keys(others)) { // of old tables: they move with their rows
+			ch.next = ch.next.With(table.Column{Name: name, Position: ch.next.Next(), Found: ch.edition > 0})
+		}
+		for _, name := range old {
+			if _, stated := ch.next.Column(name); !stated && !slices.Contains(ch.req.Key, name) {
+				ch.next = ch.next.With(table.Column{Name: name, ID: ch.next.NewID(name), Position: ch.next.Next(), Found: ch.edition > 0})
+			}
+		}
+	}
+	ch.next = ch.next.Copy()
+	return ch.moves(old)
+}
+
+// fieldOf returns the name of a column's fields in rows.
+func (ch *schemaChanger) fieldOf(name string) string {
+	if c, ok := ch.next.Column(name); ok {
+		return c.Field()
+	}
+	return name
+}
+
+// moves returns the transactions that give each row the key that its columns say.
+func (ch *schemaChanger) moves(old []string) ([][]table.Spec, error) {
+	var dels, inserts []table.Spec
+	var bad misfits
+	taken, had := map[string][]rowkey.Component{}, map[string]bool{}
+	err := ch.eachRow(func(tuple, row []byte) error {
+		comps, err := rowkey.Decode(tuple)
+		if err != nil {
+			return err
+		}
+		key, fields, ok := ch.moved(old, comps, row)
+		if !ok {
+			bad.add(tuple, nil)
+			return nil
+		}
+		same := normalize.Common(key)
+		if other, twice := taken[same]; twice {
+			return fmt.Errorf("table %s: %w: rows %s and %s would have the same key, %s", ch.req.Table, ErrColumns, format.FormatKey(other), format.FormatKey(comps), format.FormatKey(key))
+		}
+		if taken[same] = comps; slices.Equal(old, ch.req.Key) && bytes.Equal(tuple, rowkey.Append(nil, key...)) {
+			return nil
+		}
+		had[string(tuple)] = true
+		dels = append(dels, table.Spec{Code: table.Del, Table: ch.req.Table, Key: comps})
+		inserts = append(inserts, table.Spec{Code: table.Insert, Table: ch.req.Table, Key: key, Fields: fields, Whole: true})
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if bad.count > 0 {
+		return nil, fmt.Errorf("table %s: %w: rows without a value in %s, which cannot be the key: %s", ch.req.Table, ErrColumns, strings.Join(ch.req.Key, ", "), &bad)
+	}
+	ch.moving = had
+	// A row moves by one transaction, unless some would move to where others are still.
+	crossing := slices.ContainsFunc(inserts, func(s table.Spec) bool { return had[string(rowkey.Append(nil, s.Key...))] })
+	var out [][]table.Spec
+	for i := range dels {
+		if crossing {
+			out = append(out, []table.Spec{dels[i]})
+			continue
+		}
+		out = append(out, []table.Spec{dels[i], inserts[i]})
+	}
+	for i := range inserts {
+		if crossing {
+			out = append(out, []table.Spec{inserts[i]})
+		}
+	}
+	return out, nil
+}
+
+// moved returns the new key of a row and the fields that it has then, and false if it has no such key.
+func (ch *schemaChanger) moved(old []string, comps []rowkey.Component, row []byte) (key []rowkey.Component, fields []value.Field, ok bool) {
+	fields = slices.DeleteFunc(table.FieldList(row), func(f value.Field) bool { c, _ := ch.next.For(f.Name); return c.Dropped })
+	for i, f := range fields {
+		if c, ok := ch.next.For(f.Name); ok && slices.Contains(ch.retyped, c.Name) {
+			if now, fits := ch.converted(c, f.Enc); fits && now != nil {
+				fields[i].Enc = now
+			}
+		}
+	}
+	for _, name := range ch.req.Key {
+		if i := slices.Index(old, name); i >= 0 && i < len(comps) {
+			key = append(key, ch.dateKey(name, comps[i]))
+			continue
+		}
+		field := ch.fieldOf(name)
+		at := slices.IndexFunc(fields, func(f value.Field) bool { return f.Name == field })
+		if at < 0 {
+			return nil, nil, false
+		}
+		c, _ := ch.next.Column(name)
+		component, ok := format.KeyOf(c.Type, fields[at].Enc)
+		if !ok {
+			return nil, nil, false
+		}
+		key = append(key, component)
+		fields = slices.Delete(fields, at, at+1)
+	}
+	for i, name := range old {
+		if i < len(comps) && !slices.Contains(ch.req.Key, name) {
+			enc, err := format.ValueOf(nil, comps[i])
+			if err != nil {
+				return nil, nil, false
+			}
+			if c, stated := ch.next.Column(name); stated { // the key may be written in another way
+				if fitted, ok := normalize.Fit(enc, c.Type, 0); ok {
+					enc = fitted
+				} else if fitted, ok := ch.converted(c, enc); ok && fitted != nil {
+					enc = fitted
+				}
+			}
+			fields = append(fields, value.Field{Name: ch.fieldOf(name), Enc: enc})
+		}
+	}
+	return key, fields, true
+}
+
+// mergeKeys returns the transactions that make one row of those whose keys are one, written differently. The
+// row whose key is like the column's stays; it gets the fields that it does not have, and where both have
+// one the other's value is lost, and told.
+func (ch *schemaChanger) mergeKeys() ([][]table.Spec, error) {
+	first := map[string][]byte{}
+	groups := map[string][][]byte{}
+	var order []string
+	err := ch.eachRow(func(tuple, _ []byte) error {
+		comps, err := rowkey.Decode(tuple)
+		if err != nil {
+			return err
+		}
+		same := normalize.Common(comps)
+		if one, twice := first[same]; !twice {
+			first[same] = slices.Clone(tuple)
+		} else if groups[same] = append(groups[same], slices.Clone(tuple)); len(groups[same]) == 1 {
+			groups[same] = [][]byte{one, groups[same][0]}
+			order = append(order, same)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	var out [][]table.Spec
+	for _, same := range order {
+		specs, err := ch.mergeRows(groups[same])
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, specs)
+	}
+	return out, nil
+}
+
+// mergeRows returns the transaction that makes one row of several.
+func (ch *schemaChanger) mergeRows(tuples [][]byte) ([]table.Spec, error) {
+	slices.SortStableFunc(tuples, func(a, b []byte) int { return ch.strange(a) - ch.strange(b) })
+	var specs []table.Spec
+	var kept []value.Field
+	put := table.Spec{Code: table.Put, Table: ch.req.Table}
+	for i, tuple := range tuples {
+		comps, err := rowkey.Decode(tuple)
+		if err != nil {
+			return nil, err
+		}
+		row, _, err := ch.tree.Get(ch.ctx, rowkey.RowFromEncoded(ch.req.Table, tuple))
+		if err != nil {
+			return nil, err
+		}
+		if i == 0 {
+			put.Key, kept = comps, table.FieldList(row)
+			continue
+		}
+		specs = append(specs, table.Spec{Code: table.Del, Table: ch.req.Table, Key: comps})
+		for _, f := range table.FieldList(row) {
+			at := slices.IndexFunc(kept, func(o value.Field) bool { return o.Name == f.Name })
+			switch {
+			case at < 0:
+				kept = append(kept, f)
+				put.Fields = append(put.Fields, f)
+			case value.KindOf(kept[at].Enc) == value.KindNull && value.KindOf(f.Enc) != value.KindNull:
+				kept[at] = f
+				put.Fields = append(put.Fields, f)
+			case !normalize.SamePlain(kept[at].Enc, f.Enc):
+				ch.out.Lost = append(ch.out.Lost, fmt.Sprintf("%s/%s: %s stays %s, and %s is gone",
+					ch.req.Table, format.FormatKey(put.Key), f.Name, value.AppendJSON(nil, kept[at].Enc), value.AppendJSON(nil, f.Enc)))
+			}
+		}
+	}
+	if len(put.Fields) > 0 {
+		specs = append(specs, put)
+	}
+	return specs, nil
+}
+
+// strange counts what a key has that the table's keys are not to have.
+func (ch *schemaChanger) strange(tuple []byte) int {
+	n := 0
+	comps, _ := rowkey.Decode(tuple)
+	for i, c := range comps {
+		t := value.TypeAny
+		if i < len(ch.next.Key) {
+			column, _ := ch.next.Column(ch.next.Key[i])
+			t = column.Type
+		}
+		if want, stated := table.ComponentType(t); stated && c.Type() != want {
+			n += 2
+		}
+	}
+	if !normalize.IsCommon(tuple) {
+		n++
+	}
+	return n
+}

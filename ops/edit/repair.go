@@ -1,0 +1,107 @@
+package edit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/merge"
+	"aergo/ops/plumbing"
+	"aergo/repo/ref"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
+	"aergo/table"
+)
+
+// TableDefect is a defect that a merge by an earlier release has left in the schema of a table.
+type TableDefect struct {
+	Table string
+	table.SchemaDefect
+}
+
+// FindTableDefects returns the defects of all schemas in a state.
+func FindTableDefects(ctx context.Context, tree state.Tree) ([]TableDefect, error) {
+	var defects []TableDefect
+	err := tree.Range(ctx, []byte{byte(rowkey.KindSchema)}, []byte{byte(rowkey.KindSchema) + 1}, func(k, row []byte) error {
+		_, name, _, err := rowkey.Split(k)
+		for _, d := range table.FindSchemaDefects(row) {
+			defects = append(defects, TableDefect{name, d})
+		}
+		return err
+	})
+	return defects, err
+}
+
+// RepairTables adds to a change a commit that repairs the schemas on a branch. It returns the defects, with
+// the values that their fields have now.
+func RepairTables(ctx context.Context, c *plumbing.Change, name ref.Name) ([]TableDefect, error) {
+	b, err := c.Repo.Refs.Branch(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	head, err := l.Block(ctx, b.Head)
+	if err != nil {
+		return nil, err
+	}
+	defects, err := FindTableDefects(ctx, l.State(head))
+	if err != nil || len(defects) == 0 {
+		return nil, err
+	}
+	if err := plumbing.MayTake(l.Directory, b); err != nil {
+		return nil, err
+	}
+
+	edits := schemaEdits{}
+	for i := range defects {
+		d := &defects[i]
+		if d.Repaired == nil {
+			if d.Repaired, err = lastValidValue(ctx, l, head, d); err != nil {
+				return nil, fmt.Errorf("table %s: %w", d.Table, err)
+			}
+		}
+		edits[merge.SchemaField{Table: d.Table, Field: d.Field}] = d.Repaired
+	}
+
+	sealer, author, err := Signers(ctx, c.Repo, l, "")
+	if err != nil {
+		return nil, err
+	}
+	block, err := commitSchemaEdits(ctx, l, w, edits, branch.Commitment{
+		Branch: b.ID, Head: head, Author: author, Sealer: sealer, Message: "Repair schemas that a merge damaged", Now: c.Repo.Now(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	return defects, Advance(ctx, c, b, block.ID)
+}
+
+// lastValidValue returns the value that a damaged field had on a branch before the damage; nil if it had
+// none. An index is dropped if a shallow clone lacks that block, but a key is never guessed.
+func lastValidValue(ctx context.Context, l *branch.Ledger, at branch.Block, d *TableDefect) ([]byte, error) {
+	for !at.Parent.IsZero() {
+		var row []byte
+		parent, err := l.Block(ctx, at.Parent)
+		if err == nil {
+			_, row, err = readSchemaRow(ctx, l.State(parent), d.Table)
+		}
+		if d.Field != table.KeyField && (plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound)) {
+			return nil, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		enc, has := table.Lookup(row, d.Field)
+		if !has || table.IsValidSchemaField(d.Field, enc) {
+			return enc, nil
+		}
+		at = parent
+	}
+	return nil, nil
+}

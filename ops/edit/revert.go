@@ -1,0 +1,340 @@
+package edit
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/format"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// Reverted describes the outcome of RevertUnchanged.
+type Reverted struct {
+	Committed
+	Kept []Kept // transactions that stay as they are, the latest first
+}
+
+// Kept is a transaction that a revert has left alone.
+type Kept struct {
+	Transaction exchange.TxID
+	Why         string // for people
+	// The row that has changed since, and its field; empty where something else is in the way.
+	Table string
+	Key   []rowkey.Component
+	Field string
+}
+
+// Revert undoes the effects of transactions on the checked out branch: of one, of all in a batch, or of all
+// that a block has applied (see explain.Select). It commits new transactions with the opposite effects: they
+// subtract numbers that were added, remove list elements that were appended, and restore fields and rows. If
+// one of those fields or rows has changed since, nothing changes and the error is ErrConflict.
+func Revert(ctx context.Context, r *plumbing.Repository, name, message string) (Committed, error) {
+	out, err := revert(ctx, r, name, message, false)
+	return out.Committed, err
+}
+
+// RevertUnchanged is like Revert, but skips a whole transaction if one of its rows or fields has changed
+// since, or if its opposite would break a rule.
+func RevertUnchanged(ctx context.Context, r *plumbing.Repository, name, message string) (Reverted, error) {
+	return revert(ctx, r, name, message, true)
+}
+
+func revert(ctx context.Context, r *plumbing.Repository, name, message string, keep bool) (out Reverted, err error) {
+	err = r.Update(ctx, "revert", func(c *plumbing.Change) error {
+		b, head, err := c.OnCurrentBranch(ctx)
+		if err != nil {
+			return err
+		}
+		l, w := c.Ledger, c.Writer
+		items, err := explain.Select(ctx, r, l, name)
+		if err != nil {
+			return err
+		}
+		if message == "" && strings.Contains(name, "..") {
+			message = "Revert " + name
+		}
+		if message == "" {
+			if message, err = revertMessage(ctx, l, items[0].Batch); err != nil {
+				return err
+			}
+		}
+		applied, err := traceItems(ctx, l, head, items)
+		if err != nil {
+			return err
+		}
+		p := branch.NewPending(head)
+		u := reverter{ctx: ctx, ledger: l, overlay: branch.NewOverlay(ctx, l.Runtime, l.State(head)), pending: p}
+		for i := len(applied) - 1; i >= 0; i-- {
+			err := u.revert(&applied[i])
+			if keep && (errors.Is(err, ErrConflict) || errors.Is(err, ErrRefused)) {
+				out.Kept = append(out.Kept, keptFor(&applied[i], err))
+				continue
+			}
+			if err != nil {
+				return fmt.Errorf("revert %s.%d: %w", applied[i].Batch.ID.Short(), applied[i].Index, err)
+			}
+			if err := p.CloseChunk(w, false); err != nil {
+				return err
+			}
+		}
+		switch {
+		case p.Count() == 0 && len(out.Kept) > 0:
+			return fmt.Errorf("revert: %w: all of it has been changed since", plumbing.ErrNothing)
+		case p.Count() == 0:
+			return fmt.Errorf("revert: %w: its changes have already been undone", plumbing.ErrNothing)
+		}
+
+		block, batch, err := commit(ctx, c, Current{Branch: b, Head: head, Pending: p}, CommitRequest{Message: message})
+		if err != nil {
+			return err
+		}
+		out.Committed = CommittedAs(b.Name, block, batch)
+		return Advance(ctx, c, b, block.ID)
+	})
+	return out, err
+}
+
+func keptFor(t *branch.Traced, why error) Kept {
+	out := Kept{Transaction: exchange.TxID{Batch: t.Batch.ID, Index: t.Index}, Why: why.Error()}
+	if changed := new(ChangedError); errors.As(why, &changed) {
+		out.Why, out.Table, out.Key, out.Field = "changed since", changed.Table, changed.Key, changed.Field
+	}
+	return out
+}
+
+// revertMessage quotes the first line of the message of what is taken back.
+func revertMessage(ctx context.Context, l *branch.Ledger, id object.Hash) (string, error) {
+	batch, err := l.Batch(ctx, id)
+	if err != nil {
+		return "", err
+	}
+	line, _, _ := strings.Cut(batch.Message, "\n")
+	if line = strings.TrimSpace(line); line == "" || len(line) > object.MaxMessageBytes/2 {
+		return "Revert batch " + id.Short(), nil
+	}
+	return fmt.Sprintf("Revert \"%s\"\n\nThis takes back batch %s.", line, id.Short()), nil
+}
+
+// traceItems returns the effects of transactions on a chain, oldest first. It executes the blocks that have
+// applied them again.
+func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) ([]branch.Traced, error) {
+	open := runset.ByBatch(items)
+	var blocks [][]branch.Traced
+	for b := head; len(open) > 0; {
+		body, err := l.Body(ctx, b)
+		if err != nil {
+			return nil, err
+		}
+		chosen := map[object.Hash][]object.Run{}
+		for i := range body.Entries {
+			e := &body.Entries[i]
+			for _, run := range e.Runs {
+				took := runset.Intersect(open[e.Batch], run)
+				chosen[e.Batch] = append(chosen[e.Batch], took...)
+				if open[e.Batch] = runset.Subtract(open[e.Batch], took); len(open[e.Batch]) == 0 {
+					delete(open, e.Batch)
+				}
+			}
+		}
+		var traced []branch.Traced
+		if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return len(chosen[e.Batch]) > 0 }) {
+			err = l.Trace(ctx, b, func(t branch.Traced) error {
+				if runset.Has(chosen[t.Batch.ID], t.Index) {
+					traced = append(traced, t)
+				}
+				return nil
+			})
+			if err != nil {
+				return nil, err
+			}
+		}
+		blocks = append(blocks, traced)
+		if b.Parent.IsZero() {
+			break
+		}
+		if b, err = l.Block(ctx, b.Parent); err != nil {
+			return nil, err
+		}
+	}
+	for batch := range open {
+		return nil, fmt.Errorf("batch %s: %w: it is not on this branch", batch.Short(), plumbing.ErrNoRevision)
+	}
+	slices.Reverse(blocks)
+	return slices.Concat(blocks...), nil
+}
+
+// reverter makes transactions with opposite effects, each on top of the ones before it.
+type reverter struct {
+	ctx     context.Context
+	ledger  *branch.Ledger
+	overlay *branch.Overlay
+	pending *branch.Pending
+}
+
+func (u *reverter) revert(t *branch.Traced) error {
+	builder := table.NewBuilder(u.pending.Open)
+	for i := len(t.Effects) - 1; i >= 0; i-- {
+		if rowkey.Kind(t.Effects[i].Key[0]) == rowkey.KindSystem {
+			continue // what rules keep beside rows follows from them
+		}
+		ops, err := u.opposite(&t.Effects[i], t.Before[i], t.After[i])
+		if err != nil {
+			return err
+		}
+		for j := range ops {
+			if err := builder.Add(&ops[j]); err != nil {
+				return err
+			}
+		}
+	}
+	if builder.Count() == 0 {
+		return nil
+	}
+	tx := object.Transaction{Payload: builder.AppendPayload(nil)}
+	_, excluded, err := u.overlay.Try(&tx, u.ledger.Runtime.Prepare(u.pending.Open.Names()))
+	if err != nil {
+		return err
+	}
+	if excluded != nil {
+		if excluded.Reason.HasWords() {
+			return refused{Exclusion: excluded}
+		}
+		return fmt.Errorf("%w: %s", ErrConflict, excluded.Reason)
+	}
+	u.pending.Open.Add(&tx)
+	return nil
+}
+
+// opposite returns the operations that undo an effect. There are none if the row is the same as before it.
+func (u *reverter) opposite(e *execution.Effect, before, after []byte) ([]table.Op, error) {
+	kind, name, tuple, err := rowkey.Split(e.Key)
+	if err != nil {
+		return nil, err
+	}
+	current, exists, err := u.overlay.Row(e.Key)
+	if err != nil {
+		return nil, err
+	}
+	if !exists {
+		current = nil
+	}
+	if bytes.Equal(current, before) && (current == nil) == (before == nil) {
+		return nil, nil
+	}
+	whole := kind == rowkey.KindRow && (e.Kind != execution.EffectFields || before == nil)
+	if whole && bytes.Equal(current, after) && (current == nil) == (after == nil) {
+		op, _ := table.DiffRows(name, tuple, current, before)
+		return []table.Op{op}, nil
+	}
+	if e.Kind != execution.EffectFields || current == nil {
+		return nil, changedSince(name, tuple, "")
+	}
+
+	put := table.Op{Code: table.Put, Table: name, Tuple: tuple, SawRow: true}
+	if kind == rowkey.KindSchema {
+		put.Code = table.Define
+	}
+	return u.oppositeFields(e, put, current, before, after)
+}
+
+// ChangedError says that a row, or one of its fields, has changed since the transaction that is being
+// reverted. It matches ErrConflict.
+type ChangedError struct {
+	Table string
+	Key   []rowkey.Component
+	Field string // empty for the row as a whole
+}
+
+func (e *ChangedError) Error() string {
+	text := fmt.Sprintf("%v: row %s of table %s has been changed since", ErrConflict, format.FormatKey(e.Key), e.Table)
+	if e.Field != "" {
+		text = "field " + e.Field + ": " + text
+	}
+	return text
+}
+
+// Is makes errors.Is(err, ErrConflict) true.
+func (e *ChangedError) Is(target error) bool { return target == ErrConflict }
+
+func changedSince(name string, tuple []byte, field string) error {
+	comps, err := rowkey.Decode(tuple)
+	if err != nil {
+		return err
+	}
+	return &ChangedError{Table: name, Key: comps, Field: field}
+}
+
+// oppositeFields returns the operations that undo changes of single fields: additions and removals whatever
+// the field's present value is, and new values only if the field has not changed since. put names the row,
+// and gets the old values.
+func (u *reverter) oppositeFields(e *execution.Effect, put table.Op, current, before, after []byte) ([]table.Op, error) {
+	name, tuple := put.Table, put.Tuple
+	var ops []table.Op
+	for i := range e.Fields {
+		f := &e.Fields[i]
+		delta := table.Op{Table: name, Tuple: tuple, Fields: []table.Arg{{Name: f.Name, Value: f.Value}}}
+		switch f.Kind {
+		case execution.FieldIncr:
+			negated, err := value.AppendNegated(nil, f.Value)
+			if err != nil {
+				return nil, err
+			}
+			delta.Code, delta.Fields[0].Value = table.Incr, negated
+			ops = append(ops, delta)
+			continue
+		case execution.FieldAdd, execution.FieldRemove:
+			was, _ := table.Lookup(before, f.Name)
+			if value.IsLong(was) {
+				var err error
+				if was, err = value.Whole(u.ctx, u.ledger.Objects, was); err != nil {
+					return nil, fmt.Errorf("table %s: field %s: %w", name, f.Name, err)
+				}
+			}
+			if value.Contains(was, f.Value) == (f.Kind == execution.FieldAdd) {
+				continue // it had no effect
+			}
+			delta.Code = table.Remove
+			if f.Kind == execution.FieldRemove {
+				delta.Code = table.Append
+			}
+			ops = append(ops, delta)
+			continue
+		}
+		was, _ := table.Lookup(before, f.Name)
+		made, _ := table.Lookup(after, f.Name)
+		now, _ := table.Lookup(current, f.Name)
+		switch {
+		case value.Same(now, was):
+			continue
+		case !value.Same(now, made):
+			return nil, changedSince(name, tuple, f.Name)
+		}
+		arg := table.Arg{Name: f.Name, Value: was}
+		if len(was) == 0 {
+			arg.Value = value.AppendAbsent(nil)
+		}
+		if !value.Absent(now) {
+			seen := value.Seen(now)
+			arg.Seen = seen[:]
+		}
+		put.Fields = append(put.Fields, arg)
+	}
+	if len(put.Fields) > 0 {
+		slices.SortFunc(put.Fields, func(a, b table.Arg) int { return strings.Compare(a.Name, b.Name) })
+		ops = append(ops, put)
+	}
+	return ops, nil
+}

@@ -1,0 +1,128 @@
+package edit
+
+import (
+	"errors"
+	"slices"
+
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Rewrite is a write that sets columns of a row to the values that they already have. It adds nothing to the
+// history, but if another transaction changes the row first, the values must be set back.
+type Rewrite struct {
+	Table   string
+	Key     []rowkey.Component
+	Columns []string
+}
+
+const (
+	// maxRewrites bounds the rewrites that a draft remembers. A draft with more depends on the whole state.
+	maxRewrites = 100_000
+	// maxGuardBytes bounds a value that WriteGuarded repeats.
+	maxGuardBytes = 1 << 10
+)
+
+// NoteRewrite records that the draft depends on a row as if it had changed the row.
+func (d *Draft) NoteRewrite(r Rewrite) {
+	d.rewriteCount++
+	if d.rewriteCount > maxRewrites {
+		return
+	}
+	t := d.top()
+	t.rewrites = append(t.rewrites, r)
+}
+
+// WrittenKeys returns the state keys of the rows that the draft changes or rewrites.
+func (d *Draft) WrittenKeys() [][]byte {
+	var keys [][]byte
+	for _, specs := range d.writes() {
+		for i := range specs {
+			if len(specs[i].Key) == 0 {
+				continue
+			}
+			if k, err := rowkey.Row(specs[i].Table, specs[i].Key...); err == nil {
+				keys = append(keys, k)
+			}
+		}
+	}
+	return keys
+}
+
+// writes returns the remembered transactions, and for each rewrite one that only names its row.
+func (d *Draft) writes() [][]table.Spec {
+	var all [][]table.Spec
+	for _, t := range d.levels {
+		all = append(all, t.rows...)
+		for _, r := range t.rewrites {
+			all = append(all, []table.Spec{{Table: r.Table, Key: r.Key}})
+		}
+	}
+	return all
+}
+
+// WriteGuarded is like WriteTo with asOne, for a transaction that may be applied to a later state than the
+// script's. The transaction begins by setting the rewritten cells to their current values. That changes
+// nothing, but gives it preconditions on these cells. A draft that changes no row still adds no transaction,
+// and the guards are left out if they would not fit.
+func (d *Draft) WriteGuarded(s *Script) (split bool, err error) {
+	var rows [][]table.Spec
+	var rewrites []Rewrite
+	for _, t := range d.levels {
+		if len(t.schemas) > 0 || slices.ContainsFunc(t.rows, isNotOfRows) {
+			return d.WriteTo(s, true)
+		}
+		rows = append(rows, t.rows...)
+		rewrites = append(rewrites, t.rewrites...)
+	}
+	if len(rows) == 0 || len(rewrites) == 0 || len(rewrites) > table.MaxOps {
+		return d.WriteTo(s, true)
+	}
+
+	var guards [][]table.Spec
+	for _, r := range rewrites {
+		guard, err := s.guardOf(r)
+		if err != nil {
+			return false, err
+		}
+		if len(guard.Fields)+len(guard.Unset) > 0 {
+			guards = append(guards, []table.Spec{guard})
+		}
+	}
+	if err := writeAsOne(s, append(guards, rows...)); !errors.Is(err, table.ErrTooManyOps) {
+		return false, err
+	}
+	return d.WriteTo(s, true)
+}
+
+// guardOf returns a put of the values that the script has in the cells of a rewrite. It leaves out large
+// values and files, and is empty if the row does not exist yet.
+func (s *Script) guardOf(r Rewrite) (table.Spec, error) {
+	guard := table.Spec{Code: table.Put, Table: r.Table, Key: r.Key}
+	fields, exists, err := s.Row(r.Table, r.Key)
+	if err != nil || !exists {
+		return guard, err
+	}
+	schema, err := s.Schema(r.Table)
+	if err != nil {
+		return guard, err
+	}
+
+	for _, name := range r.Columns {
+		_, isColumn := schema.Column(name)
+		i := slices.IndexFunc(fields, func(f value.Field) bool { return f.Name == name })
+		switch {
+		case i < 0 && isColumn:
+			guard.Unset = append(guard.Unset, name)
+		case i >= 0 && isSmall(fields[i].Enc):
+			guard.Fields = append(guard.Fields, value.Field{Name: name, Enc: slices.Clone(fields[i].Enc)})
+		}
+	}
+	return guard, nil
+}
+
+func isSmall(enc []byte) bool {
+	kind := value.KindOf(enc)
+	return len(enc) <= maxGuardBytes && kind != value.KindLong && kind != value.KindFile
+}

@@ -1,0 +1,266 @@
+package edit
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"aergo/branch"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/relation"
+	"aergo/contract/rule"
+	"aergo/contract/vm"
+	"aergo/format"
+	"aergo/internal/problem"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// Rule is a rule for a table: see package rule.
+type Rule struct {
+	Kind    string // check, required, unique, references, default, or closed by the contract in Table
+	Name    string `json:",omitempty"` // empty for what the rule says
+	Columns []string
+	Check   string   `json:",omitempty"` // the condition of a check
+	Table   string   `json:",omitempty"` // that it refers to
+	Key     []string `json:",omitempty"` // of that table; empty for whatever it is
+	Default []byte   // encoded
+}
+
+// ErrRule says that a table cannot have a rule.
+var ErrRule = problem.New("repo.rule", "not a rule")
+
+// RuleOf converts a rule that is defined in AERGOSQL.
+func RuleOf(d lang.Rule) (Rule, error) {
+	enc, err := d.Default.Append(nil)
+	return Rule{Kind: string(d.Kind), Name: d.Name, Columns: d.Columns, Check: d.Check, Table: d.Table, Key: d.Key, Default: enc}, err
+}
+
+// rules changes the rules of the table.
+func (ch *schemaChanger) rules() error {
+	if len(ch.req.Rules)+len(ch.req.DropRules) > 0 {
+		if err := ch.needsEdition("tables keep to rules"); err != nil {
+			return err
+		}
+	}
+	for _, name := range ch.req.DropRules {
+		at := slices.IndexFunc(ch.next.Rules, func(f value.Field) bool {
+			r, err := rule.Parse(f)
+			return f.Name == name || err == nil && slices.Contains([]string{name, "check (" + name + ")"}, r.Says(ch.next))
+		})
+		if at < 0 {
+			return fmt.Errorf("table %s: %w: it has no rule %q", ch.req.Table, ErrRule, name)
+		}
+		ch.next.Rules = slices.Delete(ch.next.Rules, at, at+1)
+	}
+	for _, want := range ch.req.Rules {
+		if err := ch.addRule(want); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (ch *schemaChanger) addRule(want Rule) error {
+	t := relation.Of(ch.req.Table, ch.next)
+	if t == nil {
+		return fmt.Errorf("table %s: %w: it states no key", ch.req.Table, ErrRule)
+	}
+	if want.Kind == string(rule.Closed) {
+		ch.setRule(&rule.Rule{ID: string(rule.Closed), Kind: rule.Closed, By: want.Table})
+		return nil
+	}
+	d := lang.Rule{Kind: lang.RuleKind(want.Kind), Name: want.Name, Columns: want.Columns, Check: want.Check, Table: want.Table}
+	if want.Default != nil {
+		var err error
+		if d.Default, err = lang.Of(want.Default); err != nil {
+			return err
+		}
+	}
+	r, err := rule.New(t, d)
+	if err != nil {
+		return fmt.Errorf("table %s: %w: %w", ch.req.Table, ErrRule, err)
+	}
+	switch {
+	case r.Kind != lang.RuleReferences:
+	case r.Table == ch.req.Table:
+		if err := ch.refersByKey(want, ch.next.Key); err != nil {
+			return err
+		}
+		ch.setRule(&rule.Rule{ID: string(rule.Referenced), Kind: rule.Referenced})
+	default:
+		if err := ch.refersTo(want); err != nil {
+			return err
+		}
+	}
+	ch.setRule(r)
+	return nil
+}
+
+func (ch *schemaChanger) setRule(r *rule.Rule) {
+	ch.next.Rules = slices.DeleteFunc(ch.next.Rules, func(f value.Field) bool { return f.Name == r.ID })
+	ch.next.Rules = append(ch.next.Rules, r.Field())
+}
+
+// refersByKey refuses a rule that names other columns than the key of the table that it refers to.
+func (ch *schemaChanger) refersByKey(want Rule, key []string) error {
+	if len(want.Key) > 0 && !slices.EqualFunc(want.Key, key, strings.EqualFold) {
+		return fmt.Errorf("table %s: %w: rows of %s are referred to by their key, %s, and not by %s", ch.req.Table, ErrRule, want.Table, strings.Join(key, ", "), strings.Join(want.Key, ", "))
+	}
+	return nil
+}
+
+// refersTo notes at another table that rows refer to its own.
+func (ch *schemaChanger) refersTo(want Rule) error {
+	name := want.Table
+	other, err := ch.schemas.Of(name)
+	if err != nil {
+		return err
+	}
+	if other == nil || len(other.Key) == 0 {
+		return fmt.Errorf("table %s: %w: it would refer to %s, which is no table with a key", ch.req.Table, ErrRule, name)
+	}
+	if err := ch.refersByKey(want, other.Key); err != nil {
+		return err
+	}
+	f := (&rule.Rule{ID: string(rule.Referenced), Kind: rule.Referenced}).Field()
+	if slices.ContainsFunc(other.Rules, func(o value.Field) bool { return o.Name == f.Name }) {
+		return nil
+	}
+	f.Name = table.RuleField(f.Name)
+	_, err = ch.write(0, []table.Spec{{Code: table.Define, Table: name, Fields: []value.Field{f}}})
+	ch.schemas.Forget(name)
+	return err
+}
+
+var (
+	// ErrBreaksRule says that a transaction would break a rule of a table. It is an ErrRefused.
+	ErrBreaksRule = problem.New("repo.breaks-rule", "a rule of the table does not hold")
+	// ErrContractRefuses says that a contract refuses a call. It is an ErrRefused.
+	ErrContractRefuses = problem.New("repo.contract-refuses", "the contract refuses")
+	// ErrClosed says that only a contract's functions may change the rows. It is an ErrBreaksRule.
+	ErrClosed = problem.New("edit.closed", "a contract has closed the table")
+	// ErrSteps says that a call takes too many steps. It is an ErrContractRefuses.
+	ErrSteps = problem.New("repo.steps", "the call takes too many steps")
+)
+
+// refused is the error about a transaction that would be excluded.
+type refused struct {
+	*object.Exclusion
+	at execution.Place // of the statement that refuses a call
+}
+
+// Refusal returns the error for a transaction that would be excluded. It wraps ErrRefused.
+func Refusal(x *object.Exclusion) error { return refused{Exclusion: x} }
+
+func (e refused) Error() string { return ErrRefused.Error() + ": " + reasonOf(e.Exclusion) }
+
+// Statement returns the contract and the line whose statement has refused a call; the line is 0 if none has.
+func (e refused) Statement() (name string, line int) { return e.at.Contract, e.at.Line }
+
+// Hint says where to look, by the names that the words begin with. It is empty where the kind of error says
+// more.
+func (e refused) Hint() string {
+	words := string(e.Found)
+	if hint := link.Hint(words); hint != "" {
+		return hint
+	}
+	if _, by, closed := strings.Cut(words, ": "+rule.OnlyFunctions+" "); closed {
+		by, _, _ = strings.Cut(by, " ")
+		return commandOn("aergo contract show", by, "shows the functions; a call is undone by another one")
+	}
+	if _, first, waits := strings.Cut(words, ": "+vm.Upgrading+": "); waits {
+		first, _, _ = strings.Cut(first, " ")
+		return commandOn("aergo call", first, "runs it")
+	}
+	switch {
+	case e.at.Line == 0 && strings.Contains(words, vm.OnlyAdministrators):
+		return "aergo directory shows who administers the repository"
+	case e.Reason == object.ReasonContract && e.at.Line > 0 && !e.Is(ErrSteps):
+		return commandOn("aergo contract show", e.at.Contract, fmt.Sprintf("shows why: line %d refuses the call", e.at.Line))
+	case e.Reason == object.ReasonRule:
+		name, _, _ := strings.Cut(words, ": ")
+		return commandOn("aergo schema", name, "shows the rules of the table")
+	}
+	return ""
+}
+
+// commandOn returns a command about a name, with what it does, and nothing if the name would need quotes.
+func commandOn(command, name, does string) string {
+	if name == "" || strings.ContainsFunc(name, func(c rune) bool {
+		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("._-", c)
+	}) {
+		return ""
+	}
+	return command + " " + name + " " + does
+}
+
+// Is matches the sentinel errors that describe the refusal.
+func (e refused) Is(target error) bool {
+	switch target {
+	case ErrRefused:
+		return true
+	case ErrBreaksRule:
+		return e.Reason == object.ReasonRule
+	case ErrClosed:
+		return e.Reason == object.ReasonRule && strings.Contains(string(e.Found), ": "+rule.OnlyFunctions)
+	case ErrContractRefuses:
+		return e.Reason == object.ReasonContract
+	case ErrSteps:
+		return e.Reason == object.ReasonContract && strings.Contains(string(e.Found), ": "+lang.TooManySteps)
+	}
+	return false
+}
+
+// reasonOf returns why a transaction is excluded, in words if the reason has some.
+func reasonOf(x *object.Exclusion) string {
+	if x.Reason.HasWords() && len(x.Found) > 0 {
+		return string(x.Found)
+	}
+	return x.Reason.String()
+}
+
+// placeOf names the row of an exclusion; it is empty if there is none.
+func placeOf(x *object.Exclusion) string {
+	if _, name, tuple, err := rowkey.Split(x.Key); err == nil {
+		if comps, err := rowkey.Decode(tuple); err == nil && len(comps) > 0 {
+			return "table " + name + ", row " + format.FormatKey(comps)
+		}
+	}
+	return ""
+}
+
+// RefusedRows turns a *branch.ExcludedError into one that names the first refused row and the reason.
+func RefusedRows(err error) error {
+	var excluded *branch.ExcludedError
+	if !errors.As(err, &excluded) || !excluded.Exclusions[0].Reason.HasWords() {
+		return err
+	}
+	x := &excluded.Exclusions[0]
+	where := placeOf(x)
+	if where != "" {
+		where += ": "
+	}
+	words := reasonOf(x)
+	if n := len(excluded.Exclusions) - 1; n > 0 {
+		words += fmt.Sprintf("; %d more rows are refused", n)
+	}
+	told := *x
+	told.Found = []byte(where + words)
+	return refused{Exclusion: &told}
+}
+
+// DefaultsOf returns the default values for new rows of a table.
+func DefaultsOf(name string, s *table.Schema) []value.Field {
+	set := rule.Of(name, s)
+	if set == nil {
+		return nil
+	}
+	return set.WithDefaults(nil, nil)
+}

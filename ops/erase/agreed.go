@@ -1,0 +1,130 @@
+package erase
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/erasure"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// Delegates agree on the tag of an erasure as on every other tag. All of them have the values still, so each
+// finds out by itself what the erasure has to say, and refuses it if it says anything else.
+
+// ErrOther says that an erasure does not say what erasing its values gives.
+var ErrOther = errors.New("it replaces something other than the values that it names")
+
+// Check fails if delegates may not agree on an erasure, which another one proposes: its signer may not erase
+// the values, or its record is not the one that they lead to. r is the repository as it is without the
+// erasure.
+func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasure.Signed, nowMillis uint64) error {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	if e.Block != l.Directory.ID {
+		return fmt.Errorf("%w: it cites a block of the Directory that is not in force", ErrNotYours)
+	}
+	dated := *e.Tag
+	dated.TimeMillis = max(dated.TimeMillis, nowMillis) // an expired key cannot backdate the tag
+	if err := Authorize(ctx, r, l, erasure.Signed{ID: e.ID, Tag: &dated, Record: e.Record}); err != nil {
+		return err
+	}
+	if r.Erasures().Holds(e.ID) {
+		return nil // the values are gone here
+	}
+	found, err := again(ctx, r, l, w, e)
+	if err != nil {
+		return err
+	}
+	want, got := sorted(e.Record), sorted(&found.Record)
+	whole := r.Lacking() == nil
+	if !sameOrFewer(want.Values, got.Values, whole) || !sameOrFewer(want.States, got.States, whole) || !sameOrFewer(want.Chunks, got.Chunks, whole) || !sameOrFewer(want.Blocks, got.Blocks, whole) {
+		return ErrOther
+	}
+	return nil
+}
+
+// again looks for the values of an erasure of one row, and rewrites the objects that hold them.
+func again(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, e erasure.Signed, heads ...object.Hash) (Found, error) {
+	rows := rowsOf(e)
+	if len(rows) != 1 {
+		return Found{}, fmt.Errorf("%w: it is about %d rows", ErrOther, len(rows))
+	}
+	rows[0].Heads = heads
+	return Row(ctx, r, l, w, r.Erasures(), rows[0])
+}
+
+// rowsOf returns what an erasure wants of each row.
+func rowsOf(e erasure.Signed) []Wanted { return rowsWith(e.Record.Values, e.Message) }
+
+func rowsWith(erased []erasure.Value, reason string) []Wanted {
+	type row struct{ table, key string }
+	type cell struct {
+		field string
+		hash  object.Hash
+	}
+	values := map[row]map[cell]bool{}
+	var all []Wanted
+	for _, v := range erased {
+		at := row{v.Table, v.Key}
+		if values[at] == nil {
+			values[at] = map[cell]bool{}
+			all = append(all, Wanted{
+				Table: v.Table, Tuple: []byte(v.Key), Reason: reason, Nulls: map[string]bool{},
+				Is: func(field string, enc []byte) bool { return values[at][cell{field, object.Sum(enc)}] },
+			})
+		}
+		values[at][cell{v.Field, v.Hash}] = true
+		all[slices.IndexFunc(all, func(w Wanted) bool { return w.Table == v.Table && string(w.Tuple) == v.Key })].Nulls[v.Field] = v.Empty
+	}
+	return all
+}
+
+func sorted(r *erasure.Record) erasure.Record {
+	byObject := func(a, b erasure.Replaced) int { return a.Object.Compare(b.Object) }
+	return erasure.Record{
+		Values: slices.SortedFunc(slices.Values(r.Values), func(a, b erasure.Value) int {
+			return cmp.Or(cmp.Compare(a.Field, b.Field), a.Hash.Compare(b.Hash))
+		}),
+		States: slices.SortedFunc(slices.Values(r.States), byObject),
+		Chunks: slices.SortedFunc(slices.Values(r.Chunks), byObject),
+		Blocks: slices.SortedFunc(slices.Values(r.Blocks), object.Hash.Compare),
+	}
+}
+
+// sameOrFewer says whether what was found is what a record says. A partial clone may find fewer.
+func sameOrFewer[T comparable](record, found []T, whole bool) bool {
+	if whole {
+		return slices.Equal(record, found)
+	}
+	return !slices.ContainsFunc(found, func(x T) bool { return !slices.Contains(record, x) })
+}
+
+// Agree adds to a change the erasures that the delegates have agreed on, in the history of some heads. Finish
+// has to follow.
+func Agree(ctx context.Context, c *plumbing.Change, fresh []erasure.Signed, heads []object.Hash) error {
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	for _, e := range erasure.Join(fresh) {
+		found, err := again(ctx, c.Repo, l, w, e, heads...)
+		if err != nil {
+			return err
+		}
+		if err := forget(ctx, c.Repo, found); err != nil {
+			return err
+		}
+	}
+	if err := emptyPools(c); err != nil {
+		return err
+	}
+	return markErasing(c.Repo)
+}

@@ -1,0 +1,160 @@
+package erase
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/branch/erasure"
+	"aergo/consensus/directory"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Authorize fails with ErrNotYours if the signer of an erasure may not erase what one of its blocks holds, or
+// if it replaces what another block holds. It looks at the blocks and objects that are here, which are those
+// that refs lead to, and received.
+func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.Signed, received ...object.Hash) error {
+	known := map[object.Hash]bool{}         // by Directory
+	holds := map[object.Hash]bool{{}: true} // states and chunks of the blocks
+	whole := true                           // not a partial clone, which lacks some of them
+	for _, id := range e.Record.Blocks {
+		if has, err := l.Objects.Has(ctx, id); err != nil {
+			return err
+		} else if !has {
+			continue
+		}
+		b, err := l.Block(ctx, id)
+		if err != nil {
+			return err
+		}
+		may, ok := known[b.Directory]
+		if !ok {
+			cited, err := l.DirectoryAt(ctx, b.Directory)
+			if err != nil {
+				return err
+			}
+			may = administers(l.Directory, cited, e.Tagger.Key, e.TimeMillis)
+			known[b.Directory] = may
+		}
+		if !may {
+			return fmt.Errorf("block %s: %w: key %x may not", id.Short(), ErrNotYours, e.Tagger.Key[:4])
+		}
+		err = addObjects(ctx, l.Chain, b, holds)
+		if plumbing.IsLacking(err) {
+			whole = false
+		} else if err != nil {
+			return err
+		}
+	}
+	if !whole {
+		return nil // what was replaced otherwise, executing the blocks that are here finds out
+	}
+	var others map[object.Hash]bool
+	for _, list := range [...][]erasure.Replaced{e.Record.States, e.Record.Chunks} {
+		for _, p := range list {
+			if holds[p.Object] {
+				continue
+			}
+			// An object that is not here seems to be if what replaces it is here for another reason.
+			has, err := l.Objects.Has(ctx, p.Object)
+			if err == nil && has && others == nil {
+				others, err = objectsHere(ctx, r, l, received)
+			}
+			if err != nil {
+				return err
+			}
+			if others[p.Object] {
+				return fmt.Errorf("object %s: %w: it is in another block", p.Object.Short(), ErrNotYours)
+			}
+		}
+	}
+	return nil
+}
+
+// objectsHere returns the states and chunks of all blocks that are here.
+func objectsHere(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, received []object.Hash) (map[object.Hash]bool, error) {
+	heads, err := walk.Heads(ctx, r)
+	if plumbing.Ignore(err, plumbing.ErrNoRepository) != nil { // a clone has no refs yet
+		return nil, err
+	}
+	ids, err := walk.Ancestors(ctx, l.Chain, append(heads, received...))
+	if err != nil {
+		return nil, err
+	}
+	out := map[object.Hash]bool{}
+	for _, id := range ids {
+		b, err := l.Block(ctx, id)
+		if err == nil && !b.Branch.IsZero() {
+			err = ignoreLacking(addObjects(ctx, l.Chain, b, out))
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// addObjects adds the state of a block, its access lists and the chunks of its batches to a set.
+func addObjects(ctx context.Context, c branch.Chain, b branch.Block, to map[object.Hash]bool) error {
+	to[b.Header.State], to[b.Header.Access] = true, true
+	body, err := c.Body(ctx, b)
+	if err != nil {
+		return err
+	}
+	for i := range body.Entries {
+		batch, err := c.Batch(ctx, body.Entries[i].Batch)
+		if err != nil {
+			return err
+		}
+		for _, chunk := range batch.Chunks {
+			to[chunk.Hash] = true
+		}
+	}
+	return nil
+}
+
+// administers says whether a key may administer a repository, or one that it was cloned from.
+func administers(ours, cited *directory.Directory, k directory.Key, atMillis uint64) bool {
+	for at := cited; at != nil; at = at.Upstream {
+		newest := at
+		if known := ours.Answers(at.Genesis); known != nil && known.Height > at.Height {
+			newest = known
+		}
+		if newest.Permission(k, directory.AnyBranch, atMillis) >= directory.Admin {
+			return true
+		}
+	}
+	return false
+}
+
+// Sign puts the tags of an erasure into a change, which name the newest block of the Directory. It counts
+// after those that are known.
+func Sign(ctx context.Context, c *plumbing.Change, known *erasure.Set, signer branch.Signer, reason string, all erasure.Record) ([]erasure.Signed, error) {
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	now := known.After(c.Repo.Now())
+	signed := erasure.Signed{Tag: &object.Tag{Tagger: signer.Identity, TimeMillis: now}, Record: &all}
+	if err := Authorize(ctx, c.Repo, l, signed); err != nil {
+		return nil, err
+	}
+	var out []erasure.Signed
+	for _, part := range all.Split() {
+		t := object.Tag{Lineage: l.Directory.Lineage, Block: l.Directory.ID, Tagger: signer.Identity, Message: reason, TimeMillis: now, Extensions: part.Extensions()}
+		t.Name = erasure.Prefix + object.Sum(t.Encode()).Short()
+		data := t.Encode()
+		id := object.Sum(data)
+		sig := signer.Private.Sign(key.DomainTag, l.Directory.Lineage, id)
+		if err := w.PutSealed(object.KindTag, id, data, sig[:]); err != nil {
+			return nil, err
+		}
+		c.SetTag(ref.Tag{}, ref.Tag{Name: ref.Name(t.Name), Object: id, Block: t.Block})
+		out = append(out, erasure.Signed{ID: id, Tag: &t, Record: &part})
+	}
+	return out, nil
+}

@@ -1,0 +1,102 @@
+package erase
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// fixedNames are the names of a chunk, which stay as they are.
+type fixedNames map[string]int
+
+// Name implements table.Namer.
+func (n fixedNames) Name(name string) int { return n[name] }
+
+// rewrite returns a chunk without the values, nil if it has none. Preconditions that named them name what is
+// in their places.
+func (d *redaction) rewrite(data []byte) ([]byte, error) {
+	c, err := object.DecodeChunk(data)
+	if err != nil {
+		return nil, err
+	}
+	names := fixedNames{}
+	for i, name := range c.Names {
+		names[name] = i
+	}
+	decoder, builder := table.NewDecoder(table.NewDict(c.Names)), table.NewBuilder(names)
+	long, changed := map[string]bool{}, false
+	for i := range c.Transactions {
+		tx := &c.Transactions[i]
+		ops, err := decoder.Decode(tx.Payload)
+		if tx.Kind != object.TransactionOperations || err != nil {
+			continue // which no branch has applied
+		}
+		touched := false
+		for j := range ops {
+			touched = d.operation(&ops[j]) || touched
+			for _, arg := range ops[j].Fields {
+				if _, ref, ok := value.AsLong(arg.Value); ok {
+					long[ref.Name()] = true
+				}
+				if ref, ok := value.AsFile(arg.Value); ok {
+					long[ref.Name()] = true
+				}
+			}
+		}
+		if !touched {
+			continue
+		}
+		builder.Reset()
+		for j := range ops {
+			if err := builder.Add(&ops[j]); err != nil {
+				return nil, err
+			}
+		}
+		tx.Payload, changed = builder.AppendPayload(nil), true
+	}
+	if !changed {
+		return nil, nil
+	}
+	for i, name := range c.Names { // what the dictionary names is kept
+		if object.IsStored(name) && !long[name] && !isArgument(c, name) {
+			c.Names[i] = fmt.Sprintf("erased.%d", i)
+		}
+	}
+	return c.Encode(), nil
+}
+
+// isArgument says whether a name is that of a file which a call of the chunk is given. Calls stay as they
+// are.
+func isArgument(c *object.Chunk, name string) bool {
+	ref, ok := object.ParseFileName(name)
+	return ok && slices.ContainsFunc(c.Transactions, func(tx object.Transaction) bool {
+		return tx.Kind == object.TransactionCall && bytes.Contains(tx.Payload, value.AppendFile(nil, ref))
+	})
+}
+
+// operation takes the values out of an operation, and says whether that has changed it.
+func (d *redaction) operation(op *table.Op) bool {
+	if !bytes.Equal(op.Key, d.key) || op.Code == table.Define {
+		return false
+	}
+	changed := false
+	set := func(old *[]byte, fresh []byte) {
+		changed = changed || !bytes.Equal(*old, fresh)
+		*old = fresh
+	}
+	set(&op.RowSeen, d.again(op.RowSeen))
+	for i := range op.Fields {
+		arg := &op.Fields[i]
+		set(&arg.Seen, d.again(arg.Seen))
+		fresh := d.value(arg.Name, arg.Value)
+		if op.Code == table.Incr && !value.IsNumber(fresh) {
+			fresh = value.AppendUint(nil, 0)
+		}
+		set(&arg.Value, fresh)
+	}
+	return changed
+}

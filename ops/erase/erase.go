@@ -1,0 +1,383 @@
+package erase
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/branch/erasure"
+	"aergo/branch/inbox"
+	"aergo/consensus/directory"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	"aergo/ops/draft"
+	"aergo/ops/index"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/ops/walk"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+var (
+	// ErrReason says that a reason is missing, or is no line of text.
+	ErrReason = problem.New("repo.erase-reason", "a reason is one line of 1 to 200 bytes")
+	// ErrFinal says that the tag of an erasure cannot be deleted.
+	ErrFinal = plumbing.ErrErasure
+	// ErrErased says that blocks were made on a state of which a value has been erased here since.
+	ErrErased = problem.New("repo.erased-since", "made with a value that has been erased here since")
+	// ErrWaiting says that transactions wait for a block, and could hold what is to be erased.
+	ErrWaiting = problem.New("repo.erase-pending", "transactions are pending")
+)
+
+// Request says what is to be erased.
+type Request struct {
+	Table, Key string
+	Fields     []string // none for all
+	Reason     string
+}
+
+// Erased says what has been erased.
+type Erased struct {
+	Tags   []ref.Name // that say so, and travel with the history
+	Values uint64
+	Blocks uint64 // that can no longer be executed
+	Here   bool   // only here: the network that runs the repository still has the values
+}
+
+const maxReasonBytes = 200
+
+// Erase removes the earlier values of a row's fields from the whole history, but not those that they have now
+// on the checked out branch. A signed record keeps the hash of each value, and the reason.
+//
+// In the turn of a delegate it makes the record only: every node erases the values itself once the record is
+// final.
+func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Erased, error) {
+	var out Erased
+	if n := len(req.Reason); n == 0 || n > maxReasonBytes || !utf8.ValidString(req.Reason) || strings.ContainsFunc(req.Reason, unicode.IsControl) {
+		return out, ErrReason
+	}
+	switch {
+	case r.Config().Network && r.Lower == nil:
+		return out, fmt.Errorf("erase: %w", plumbing.ErrDelegated)
+	case r.MayExecute() != nil:
+		return out, r.MayExecute()
+	case r.Boundary() != nil:
+		return out, fmt.Errorf("erase: some of the history is %w", plumbing.ErrBeyond)
+	}
+	if r.Lower != nil {
+		err := r.Update(ctx, "erase", func(c *plumbing.Change) error {
+			found, err := find(ctx, c, req)
+			if err != nil {
+				return err
+			}
+			return out.sign(ctx, c, req.Reason, found.Record)
+		})
+		return out, err
+	}
+	unlock, err := AcquireAll(ctx, r)
+	if err != nil {
+		return out, err
+	}
+	defer unlock()
+
+	wasInterrupted := IsInterrupted(r)
+	err = r.UpdateLocked(ctx, "erase", func(c *plumbing.Change) error {
+		if err := CheckNonePending(r); err != nil {
+			return err
+		}
+		if err := emptyPools(c); err != nil {
+			return err
+		}
+		found, err := find(ctx, c, req)
+		if err != nil {
+			return err
+		}
+		// What was typed goes first: after a crash nobody knows the words any more.
+		if err := forget(ctx, r, found); err != nil {
+			return err
+		}
+		if err := markErasing(r); err != nil {
+			return err
+		}
+		out.Here = hasNetwork(c.Ledger.Directory)
+		return out.sign(ctx, c, req.Reason, found.Record)
+	})
+	switch {
+	case err == nil:
+		return out, Purge(ctx, r)
+	case wasInterrupted: // the mark is that of an earlier erasure, whose values are still stored
+		return out, err
+	}
+	return out, errors.Join(err, unmarkErasing(r))
+}
+
+// forget takes what was found out of what people have typed: the arguments in the operation log, and the
+// drafts of sheets.
+func forget(ctx context.Context, r *plumbing.Repository, found Found) error {
+	for _, want := range rowsWith(found.Record.Values, "") {
+		whose, err := draft.Of(r).Forget(ctx, draft.Unwanted{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
+		for _, name := range whose {
+			r.Opts.Note(fmt.Sprintf("the draft of %q had an erased value, and has lost that cell", name))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return r.Log.Forget(ctx, found.Words)
+}
+
+// hasNetwork says whether delegates run a repository, or one that it was cloned from.
+func hasNetwork(d *directory.Directory) bool {
+	for ; d != nil; d = d.Upstream {
+		if d.Network() != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// AcquireAll acquires the lock of a repository and that of its mempool, in this order.
+func AcquireAll(ctx context.Context, r *plumbing.Repository) (unlock func(), err error) {
+	changing, err := r.Acquire(ctx)
+	if err != nil {
+		return nil, err
+	}
+	accepting, err := r.Opts.MempoolLock.Acquire(ctx, r.Opts.Waiting)
+	if err != nil {
+		changing()
+		return nil, err
+	}
+	return func() { accepting(); changing() }, nil
+}
+
+// find looks for what is to be erased, and rewrites the objects that hold it.
+func find(ctx context.Context, c *plumbing.Change, req Request) (Found, error) {
+	want, err := wanted(ctx, c.Repo, req)
+	if err != nil {
+		return Found{}, err
+	}
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return Found{}, err
+	}
+	found, err := Row(ctx, c.Repo, l, w, c.Repo.Erasures(), want)
+	if err == nil && len(found.Record.Values) == 0 {
+		err = hint.With(fmt.Errorf("erase: %w: row %s of table %s has no earlier value", plumbing.ErrNothing, req.Key, req.Table),
+			"current values are never erased: change the row with aergo put, or delete it, run aergo commit, and then erase")
+	}
+	return found, err
+}
+
+// sign signs what was found, and notes it.
+func (e *Erased) sign(ctx context.Context, c *plumbing.Change, reason string, found erasure.Record) error {
+	signer, err := c.Repo.Signer(ctx, c.Repo.Opts.Identity)
+	if err != nil {
+		return err
+	}
+	e.Values, e.Blocks = uint64(len(found.Values)), uint64(len(found.Blocks))
+	signed, err := Sign(ctx, c, c.Repo.Erasures(), signer, reason, found)
+	for _, part := range signed {
+		e.Tags = append(e.Tags, ref.Name(part.Name))
+	}
+	return err
+}
+
+// erasingFile exists from before an erasure is recorded until all that it replaces is gone.
+const erasingFile = "erasing"
+
+func markErasing(r *plumbing.Repository) error { return durable.Touch(r.FS, erasingFile) }
+
+func unmarkErasing(r *plumbing.Repository) error {
+	return plumbing.Ignore(r.FS.Remove(erasingFile), fs.ErrNotExist)
+}
+
+// IsInterrupted says whether an erasure has not yet removed all that it replaces. Purge completes it.
+func IsInterrupted(r *plumbing.Repository) bool {
+	_, err := r.FS.Stat(erasingFile)
+	return err == nil
+}
+
+// wanted finds the row and its present values.
+func wanted(ctx context.Context, r *plumbing.Repository, req Request) (Wanted, error) {
+	out := Wanted{Table: req.Table, Reason: req.Reason, Nulls: map[string]bool{}}
+	now, err := query.StateAt(ctx, r, "HEAD")
+	if err != nil {
+		return out, err
+	}
+	k, _, err := query.ParseKeyAt(ctx, r, now, req.Table, req.Key)
+	if err != nil {
+		return out, err
+	}
+	if _, _, out.Tuple, err = rowkey.Split(k); err != nil {
+		return out, err
+	}
+	row, _, err := now.Tree.Get(ctx, k)
+	if err != nil {
+		return out, err
+	}
+	sc, err := query.SchemaIn(ctx, now, req.Table)
+	if err != nil {
+		return out, err
+	}
+	named := map[string]bool{}
+	for _, name := range req.Fields {
+		if sc != nil {
+			if col, ok := sc.Column(name); ok {
+				name = col.Field()
+			}
+		}
+		named[name] = true
+	}
+	if sc != nil {
+		for _, col := range sc.Columns {
+			out.Nulls[col.Field()] = !col.Open && !col.Type.Fits(value.AppendText(nil, erasure.Text(req.Reason)))
+		}
+	}
+	out.Is = func(field string, enc []byte) bool {
+		current, _ := table.Lookup(row, field)
+		return (len(named) == 0 || named[field]) && !value.Same(current, enc)
+	}
+	return out, nil
+}
+
+// CheckNonePending fails with ErrWaiting if transactions are pending or submitted, which could hold what is
+// to be erased.
+func CheckNonePending(r *plumbing.Repository) error {
+	names, err := r.PendingBranches()
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		contents, err := r.PendingJournal(name).Load()
+		if err != nil {
+			return err
+		}
+		if plumbing.PendingIn(contents) != nil {
+			return fmt.Errorf("erase: %w on %s", ErrWaiting, name)
+		}
+	}
+	return eachInbox(r, func(box *inbox.Inbox, contents *inbox.Contents, name string) error {
+		if len(contents.Open) > 0 {
+			return fmt.Errorf("erase: %w: submissions to %s wait for their block", ErrWaiting, name)
+		}
+		return nil
+	})
+}
+
+// emptyPools adds to a change the emptying of pools with nothing pending, whose files still hold earlier
+// work.
+func emptyPools(c *plumbing.Change) error {
+	names, err := c.Repo.PendingBranches()
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		contents, err := c.Repo.PendingJournal(name).Load()
+		if err != nil {
+			return err
+		}
+		if plumbing.PendingIn(contents) == nil {
+			c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: name, From: contents})
+		}
+	}
+	return nil
+}
+
+// eachInbox calls fn for each folder of submissions.
+func eachInbox(r *plumbing.Repository, fn func(box *inbox.Inbox, contents *inbox.Contents, name string) error) error {
+	infos, err := durable.List(r.FS, plumbing.InboxesFolder)
+	if err != nil {
+		return plumbing.Ignore(err, fs.ErrNotExist)
+	}
+	for _, info := range infos {
+		folder := path.Join(plumbing.InboxesFolder, info.Name())
+		if files, err := durable.List(r.FS, folder); err != nil || len(files) == 0 {
+			continue
+		}
+		box := inbox.New(r.FS, folder)
+		contents, err := box.Load()
+		if err == nil {
+			err = fn(box, contents, info.Name())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Purge removes the objects that a repository's erasures have replaced, and everything else that may hold the
+// values: earlier pools, submissions that are in blocks, spooled objects, indexes, and damaged files that a
+// repair has kept. The blocks in keep stay, though no ref leads to them yet. The caller holds both locks: see
+// AcquireAll.
+func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) error {
+	if _, err := r.Ledger(ctx); err != nil { // opens the store
+		return err
+	}
+	if err := r.LoadErasures(ctx); err != nil {
+		return err
+	}
+	names, err := r.PendingBranches()
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		j := r.PendingJournal(name)
+		files, err := j.Files()
+		if err != nil {
+			return err
+		}
+		for i, n := range files {
+			if i < len(files)-1 {
+				if err := j.Remove(n); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	condense := func(box *inbox.Inbox, contents *inbox.Contents, _ string) error {
+		return box.Condense(contents)
+	}
+	if err := eachInbox(r, condense); err != nil {
+		return err
+	}
+	if err := errors.Join(util.RemoveAll(r.FS, "spool"), index.Forget(r)); err != nil {
+		return err
+	}
+	err = util.Walk(r.FS, ".", func(name string, info fs.FileInfo, err error) error {
+		if err == nil && !info.IsDir() && path.Ext(name) == ".damaged" && !plumbing.HasRefName(filepath.ToSlash(name)) {
+			err = r.FS.Remove(name)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if _, err = walk.Collect(ctx, r, keep...); err != nil {
+		return err
+	}
+	return unmarkErasing(r)
+}
+
+// Finish is Purge for a caller that holds no lock.
+func Finish(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) error {
+	unlock, err := AcquireAll(ctx, r)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return Purge(ctx, r, keep...)
+}

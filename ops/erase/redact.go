@@ -1,0 +1,330 @@
+// Package erase removes values from a history: it rewrites the states and the chunks of transactions that
+// hold them, and says in a signed record which object replaces which. See package erasure.
+//
+// It refuses to erase what the signer may not: only an administrator of the repository that made a block, or
+// of one that it was cloned from, may erase from the block.
+package erase
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/branch/erasure"
+	"aergo/internal/problem"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// ErrNotYours says that a block is of a repository which the signer of an erasure may not administer.
+var ErrNotYours = problem.New("repo.not-yours", "only an administrator of the repository that made a block can erase from it")
+
+// Wanted says which values of a row are to be erased.
+type Wanted struct {
+	Table string
+	Tuple []byte // the encoded key
+	// Is says whether an earlier value of a field is to be erased.
+	Is     func(field string, enc []byte) bool
+	Reason string
+	// Nulls are the fields that cannot hold text.
+	Nulls map[string]bool
+	// Done are erasures that are being adopted. An object that they put in the place of another is rewritten
+	// only if it still has one of the values.
+	Done *erasure.Set
+	// Heads are blocks whose history is looked at beside that of the refs.
+	Heads []object.Hash
+}
+
+// Found describes the values to be erased, and the objects that were rewritten without them.
+type Found struct {
+	Record erasure.Record
+	Words  []string // the values as people type them
+}
+
+// redaction finds the values of one row.
+type redaction struct {
+	ledger *branch.Ledger
+	writer store.Writer
+	erased *erasure.Set
+	Wanted
+	key []byte
+
+	out    Found
+	states map[object.Hash]object.Hash // roots that have been looked at, with what is in their places
+	chunks map[object.Hash]object.Hash
+	fresh  map[object.Hash]bool // states, chunks and access lists that the record replaces
+	values map[erasure.Value]bool
+	seen   map[string][]byte // what preconditions name: fields and rows with a value, and without it
+	short  bool              // nulls stand in the place of all values
+}
+
+// Row looks for the values in every block that refs lead to, and rewrites the objects that hold them. Known
+// is what other erasures say, whose objects are left as they are.
+func Row(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, known *erasure.Set, want Wanted) (Found, error) {
+	d := newRedaction(l, w, known, want)
+	heads, err := walk.Heads(ctx, r)
+	if err != nil {
+		return d.out, err
+	}
+	ids, err := walk.Ancestors(ctx, l.Chain, append(heads, want.Heads...))
+	if err != nil {
+		return d.out, err
+	}
+	for _, pass := range [...]func(context.Context, branch.Block) error{d.state, d.transactions} {
+		step := r.Counting("erasing", len(ids))
+		for _, id := range ids {
+			b, err := l.Block(ctx, id)
+			if err == nil && !b.Branch.IsZero() {
+				err = pass(ctx, b)
+			}
+			if err != nil {
+				return d.out, fmt.Errorf("block %s: %w", id.Short(), err)
+			}
+			step()
+		}
+	}
+	return d.out, nil
+}
+
+func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Wanted) *redaction {
+	return &redaction{
+		ledger: l, writer: w, erased: known, Wanted: want, key: rowkey.RowFromEncoded(want.Table, want.Tuple),
+		states: map[object.Hash]object.Hash{}, chunks: map[object.Hash]object.Hash{}, fresh: map[object.Hash]bool{},
+		values: map[erasure.Value]bool{}, seen: map[string][]byte{},
+	}
+}
+
+// state rewrites a block's state, if the row there, or what is open in it, has one of the values.
+func (d *redaction) state(ctx context.Context, b branch.Block) error {
+	root := b.Header.State
+	if _, done := d.states[root]; done {
+		return nil
+	}
+	d.states[root] = object.Hash{}
+	if has, err := d.ledger.Objects.Has(ctx, root); err != nil || !has { // before the boundary of a shallow clone
+		return err
+	}
+	edits, err := d.editsIn(ctx, d.ledger.Objects, root)
+	at := d.Done.InPlaceOf(root)
+	if err == nil && at != root {
+		if len(edits) > 0 {
+			d.states[root] = at
+		}
+		edits, err = d.editsIn(ctx, d.writer, at)
+	}
+	if err != nil || len(edits) == 0 {
+		return err
+	}
+	next, err := state.New(d.writer, at).Update(ctx, d.writer, edits, 1)
+	if err != nil {
+		return err
+	}
+	d.states[root], d.fresh[root] = next.Root(), true
+	d.out.Record.States = append(d.out.Record.States, erasure.Replaced{Object: root, By: next.Root()})
+	return nil
+}
+
+// editsIn returns the edits that take the values out of a state, in the order of keys: out of the row, out of
+// its open cells, and out of its fields if it is hidden.
+func (d *redaction) editsIn(ctx context.Context, from store.Reader, root object.Hash) ([]state.Edit, error) {
+	tree := state.New(from, root)
+	open, err := conflicts.Recorded(ctx, tree, string(d.key))
+	if err != nil {
+		return nil, err
+	}
+	shown, _, err := tree.Get(ctx, d.key)
+	if err != nil {
+		return nil, err
+	}
+	rows := [...][]byte{shown, open.Fields}
+	for i, row := range rows {
+		if row == nil {
+			continue
+		}
+		if rows[i], err = d.row(row); err != nil {
+			return nil, err
+		}
+		if !bytes.Equal(rows[i], row) {
+			d.note(row, rows[i])
+		}
+	}
+	edits := conflicts.Replace(string(d.key), open, rows[1], d.value)
+	if !bytes.Equal(rows[0], shown) {
+		edits = append(edits, state.Edit{Key: d.key, Value: rows[0]})
+	}
+	slices.SortFunc(edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
+	return edits, nil
+}
+
+// row returns a row without the values.
+func (d *redaction) row(row []byte) ([]byte, error) {
+	fields := table.FieldList(row)
+	for i := range fields {
+		fields[i].Enc = d.value(fields[i].Name, fields[i].Enc)
+	}
+	out, err := table.AppendRow(nil, fields)
+	if errors.Is(err, table.ErrRowTooLarge) {
+		for i := range fields {
+			if d.isText(fields[i].Enc) {
+				fields[i].Enc = value.AppendNull(nil)
+			}
+		}
+		out, err = table.AppendRow(nil, fields)
+	}
+	return out, err
+}
+
+// value returns what stands in a field in the place of a value, which is that value itself unless it is to be
+// erased.
+func (d *redaction) value(field string, enc []byte) []byte {
+	if value.Absent(enc) || value.KindOf(enc) == value.KindNull || d.isText(enc) || !d.Is(field, enc) {
+		return enc
+	}
+	v := erasure.Value{Table: d.Table, Key: string(d.Tuple), Field: field, Hash: object.Sum(enc), Empty: d.Nulls[field]}
+	if !d.values[v] {
+		d.values[v] = true
+		d.out.Record.Values = append(d.out.Record.Values, v)
+		d.out.Words = append(d.out.Words, string(value.AppendPlain(nil, enc)))
+	}
+	fresh := value.AppendNull(nil)
+	if !d.Nulls[field] && !d.short {
+		fresh = value.AppendText(nil, erasure.Text(d.Reason))
+	}
+	d.note(enc, fresh)
+	return fresh
+}
+
+// isText says whether a value is the text of an erasure.
+func (d *redaction) isText(enc []byte) bool {
+	text, ok := value.AsText(enc)
+	return ok && (string(text) == erasure.Text(d.Reason) || d.erased.IsText(string(text)))
+}
+
+// note remembers how preconditions name a value or a row, with it and without it.
+func (d *redaction) note(before, after []byte) {
+	old, fresh := value.Seen(before), value.Seen(after)
+	d.seen[string(old[:])] = fresh[:]
+}
+
+// again returns how a precondition names what it named before.
+func (d *redaction) again(seen []byte) []byte {
+	if fresh, ok := d.seen[string(seen)]; ok {
+		return fresh
+	}
+	return seen
+}
+
+// transactions rewrites the chunks of a block's batches, and notes whether the block can be executed again.
+func (d *redaction) transactions(ctx context.Context, b branch.Block) error {
+	body, err := d.ledger.Body(ctx, b)
+	if err != nil {
+		return ignoreLacking(err)
+	}
+	touched, replaced := !d.states[b.Header.State].IsZero(), d.fresh[b.Header.State]
+	for _, id := range [...]object.Hash{b.Parent, b.Absorbed} {
+		if id.IsZero() {
+			continue
+		}
+		before, err := d.ledger.Block(ctx, id)
+		if err != nil {
+			return err
+		}
+		touched = touched || !d.states[before.Header.State].IsZero()
+	}
+	for i := range body.Entries {
+		batch, err := d.ledger.Batch(ctx, body.Entries[i].Batch)
+		if err != nil {
+			return err
+		}
+		for _, chunk := range batch.Chunks {
+			by, err := d.chunk(ctx, chunk.Hash)
+			if err != nil {
+				return err
+			}
+			touched, replaced = touched || !by.IsZero(), replaced || d.fresh[chunk.Hash]
+		}
+	}
+	if touched {
+		if err := d.lists(b.Header.Access); err != nil {
+			return err
+		}
+		replaced = replaced || d.fresh[b.Header.Access]
+	}
+	if replaced || touched && d.Done.Of(b.ID) == nil {
+		d.out.Record.Blocks = append(d.out.Record.Blocks, b.ID)
+	}
+	return nil
+}
+
+// lists puts an empty record in the place of a block's access lists, if it has any. Calls make keys of the
+// values that they read, in ways that nobody can tell from the keys.
+func (d *redaction) lists(h object.Hash) error {
+	if h.IsZero() || d.fresh[h] {
+		return nil
+	}
+	by, data := erasure.NoLists()
+	if d.Done.InPlaceOf(h) == h && d.erased.InPlaceOf(h) == h {
+		d.fresh[h] = true
+		d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replaced{Object: h, By: by})
+	}
+	return d.writer.Put(object.KindAccess, by, data)
+}
+
+func ignoreLacking(err error) error {
+	if plumbing.IsLacking(err) {
+		return nil
+	}
+	return err
+}
+
+// chunk rewrites a chunk if it holds one of the values, and returns what is in its place.
+func (d *redaction) chunk(ctx context.Context, h object.Hash) (object.Hash, error) {
+	if by, done := d.chunks[h]; done {
+		return by, nil
+	}
+	d.chunks[h] = object.Hash{}
+	data, err := d.chunkWithout(ctx, d.ledger.Objects, h)
+	if at := d.Done.InPlaceOf(h); err == nil && at != h {
+		if data != nil {
+			d.chunks[h] = at
+		}
+		data, err = d.chunkWithout(ctx, d.writer, at)
+	}
+	if err != nil || data == nil {
+		return d.chunks[h], err
+	}
+	by := object.Sum(data)
+	if err := d.writer.Put(object.KindChunk, by, data); err != nil {
+		return object.Hash{}, err
+	}
+	d.chunks[h], d.fresh[h] = by, true
+	d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replaced{Object: h, By: by})
+	return by, nil
+}
+
+// chunkWithout returns a chunk without the values, nil if it has none or is not here.
+func (d *redaction) chunkWithout(ctx context.Context, from store.Reader, h object.Hash) ([]byte, error) {
+	data, err := from.Get(ctx, h)
+	if err != nil {
+		return nil, ignoreLacking(err)
+	}
+	if !bytes.Contains(data, d.Tuple) {
+		return nil, nil
+	}
+	fresh, err := d.rewrite(data)
+	if d.short = len(fresh) > object.MaxSizeBytes; d.short {
+		fresh, err = d.rewrite(data)
+		d.short = false
+	}
+	return fresh, err
+}

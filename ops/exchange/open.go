@@ -1,0 +1,49 @@
+package exchange
+
+import (
+	"time"
+
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// OpenCell is a cell with the value that a branch shows, and the claims against that value.
+type OpenCell struct {
+	Table  string             // empty if no row is in the way of a transaction that waits
+	Key    []rowkey.Component // empty for the table's schema
+	Name   string             // what the row has in a field called name or title
+	Field  string             // empty for whether the row is there
+	Ours   Version
+	Others []Claim
+}
+
+// Claim is a value that a branch does not show, or a transaction of which it has nothing.
+type Claim struct {
+	Version // of a transaction only By is set
+	// Waits says that it is a transaction, which is done as a whole or not at all.
+	Waits      bool
+	Operations []Operation
+}
+
+// Writer is the author of a cell's present value.
+type Writer struct {
+	Author      object.Identity
+	Time        time.Time   // time that the author's batch states
+	Transaction TxID        // zero if no transaction of the block declares to write the cell
+	Block       object.Hash // the block with the transaction; zero for the excluded transaction itself
+}
+
+// Version is the content of a cell on one side of a conflict.
+type Version struct {
+	// Known is false if only a hash of the content is here.
+	Known  bool
+	Exists bool          // whether the field or row exists
+	Value  []byte        // value of the field, encoded
+	Fields []value.Field // fields, if the cell is a whole row
+	// Delta says that Value is added to a number (table.Incr), or appended to or removed from a list;
+	// otherwise it is table.Put.
+	Delta table.Code
+	By    *Writer // nil if the content was never written, or its writer was not searched for
+}

@@ -1,0 +1,226 @@
+package explain
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/exchange"
+	"aergo/repo/object"
+	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/execution"
+)
+
+// bases sets the rows that the authors of transactions saw.
+func (s *search) bases(ctx context.Context, open []*disagreement) error {
+	byBatch := map[object.Hash][]*disagreement{}
+	for _, d := range open {
+		if len(d.ops) > 0 {
+			byBatch[d.Transaction.Batch] = append(byBatch[d.Transaction.Batch], d)
+		}
+	}
+	for _, list := range byBatch {
+		slices.SortFunc(list, func(a, b *disagreement) int { return cmp.Compare(a.Transaction.Index, b.Transaction.Index) })
+		err := s.basesOf(ctx, list[0].batch, list)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			return err // objects that are not found were never sent here
+		}
+	}
+	return nil
+}
+
+// basesOf sets the rows that the author of one batch saw: those of the block that the batch marks, changed by
+// the batch's own earlier transactions. If that is not the row that a transaction names, an ancestor of the
+// block may have it.
+func (s *search) basesOf(ctx context.Context, batch branch.Batch, list []*disagreement) error {
+	l := s.ledger
+	mark, err := l.Block(ctx, batch.Mark.Block)
+	if err != nil {
+		return err
+	}
+	earlier, err := earlierOnRows(ctx, l, batch, list)
+	if err != nil {
+		return err
+	}
+	rows, err := rowsAt(ctx, l, mark, keysOf(list))
+	if err != nil {
+		return err
+	}
+	overlay := branch.NewOverlay(ctx, l.Runtime, l.State(mark))
+	for _, d := range list {
+		for len(earlier) > 0 && earlier[0].index < d.Transaction.Index {
+			t := earlier[0]
+			earlier = earlier[1:]
+			if _, _, err := overlay.Try(t.tx, l.Runtime.Prepare(t.chunk.Names)); err != nil {
+				return err
+			}
+			for _, key := range t.keys {
+				h := rows[string(key)]
+				if h == nil {
+					continue
+				}
+				row, ok, err := overlay.Row(key)
+				if err != nil {
+					return err
+				}
+				if !ok {
+					row = nil
+				}
+				h.write(row, exchange.TxID{Batch: batch.ID, Index: t.index})
+			}
+		}
+		for i := range d.ops {
+			key := string(d.ops[i].Key)
+			d.seen[key] = rows[key].clone()
+		}
+		if err := s.searchBase(ctx, d, mark); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// earlierTx is a transaction of a batch, with the keys of the rows that it may write.
+type earlierTx struct {
+	index uint64
+	tx    *object.Transaction
+	chunk *object.Chunk
+	keys  [][]byte
+}
+
+// earlierOnRows returns, in order, the transactions of a batch that the rows before the listed ones depend
+// on: earlier writes to the same rows, and the writes that those depend on in turn.
+func earlierOnRows(ctx context.Context, l *branch.Ledger, batch branch.Batch, list []*disagreement) ([]earlierTx, error) {
+	relevant := map[string]bool{}
+	var out []earlierTx
+	last, next := list[len(list)-1].Transaction.Index, len(list)-1
+	for c, start := len(batch.Chunks)-1, batch.Count; c >= 0; c-- {
+		if start -= batch.Chunks[c].Count; start > last {
+			continue
+		}
+		chunk, err := l.Chunk(ctx, batch, c)
+		if err != nil {
+			return nil, err
+		}
+		dict := l.Runtime.Prepare(chunk.Names)
+		for i := len(chunk.Transactions) - 1; i >= 0; i-- {
+			index := start + uint64(i)
+			if index > last {
+				continue
+			}
+			t := earlierTx{index: index, tx: &chunk.Transactions[i], chunk: chunk}
+			var all [][]byte
+			needed := false
+			l.Runtime.Declare(t.tx, dict, nil, func(a execution.Access) {
+				if all = append(all, slices.Clone(a.Key)); a.Mode != execution.Read {
+					t.keys = append(t.keys, all[len(all)-1])
+					needed = needed || relevant[string(a.Key)]
+				}
+			})
+			if needed {
+				out = append(out, t)
+			}
+			if listed := next >= 0 && list[next].Transaction.Index == index; needed || listed {
+				for _, key := range all {
+					relevant[string(key)] = true
+				}
+				if listed {
+					next--
+				}
+			}
+		}
+	}
+	slices.Reverse(out)
+	return out, nil
+}
+
+// maxBaseBlocks bounds the ancestors of the marked block in which searchBase looks for a row. An author may
+// have seen an older row than that block has, since transactions stay pending while their branch moves on.
+const maxBaseBlocks = 1 << 10
+
+// searchBase searches a block's ancestors for the rows that a transaction names, if the block itself has
+// others. Rows that it does not find stay as they are.
+func (s *search) searchBase(ctx context.Context, d *disagreement, mark branch.Block) error {
+	var open []*table.Op
+	for i := range d.ops {
+		if op := &d.ops[i]; d.first[string(op.Key)] == i && !sawIn(op, d.seen[string(op.Key)].row) {
+			open = append(open, op)
+		}
+	}
+	b := mark
+	for n := 0; n < maxBaseBlocks && len(open) > 0 && !b.Parent.IsZero(); n++ {
+		parent, err := s.ledger.Block(ctx, b.Parent)
+		if err != nil {
+			return err
+		}
+		if parent.Header.State != b.Header.State {
+			for i := len(open) - 1; i >= 0; i-- {
+				row, ok, err := s.ledger.State(parent).Get(ctx, open[i].Key)
+				if err != nil {
+					return err
+				}
+				if ok && sawIn(open[i], row) {
+					d.seen[string(open[i].Key)] = &heldRow{row: row, by: map[string]exchange.TxID{}, at: &parent}
+					open = slices.Delete(open, i, i+1)
+				}
+			}
+		}
+		b = parent
+	}
+	return nil
+}
+
+// sawIn says whether a row can be the one that the author of an operation saw, by the hashes in the
+// operation.
+func sawIn(op *table.Op, row []byte) bool {
+	switch {
+	case op.Flags&table.Force != 0:
+		return true
+	case op.Code == table.Replace, op.Code == table.Del:
+		return seesRow(op.RowSeen, row)
+	case op.Code != table.Put && op.Code != table.Define, !op.SawRow:
+		return true
+	}
+	return row != nil && !slices.ContainsFunc(op.Fields, func(arg table.Arg) bool {
+		current, _ := table.Lookup(row, arg.Name)
+		return !sees(arg.Seen, current)
+	})
+}
+
+// baseWriters sets the writers of all known base versions.
+func (s *search) baseWriters(ctx context.Context, open []*disagreement) error {
+	from := map[object.Hash]*writerSearch{}
+	for _, d := range open {
+		for i := range d.Cells {
+			c := &d.Cells[i]
+			if !c.Base.Known || !c.Base.Exists {
+				continue
+			}
+			key := d.ops[c.Op].Key
+			held := d.seen[string(key)]
+			at := d.batch.Mark.Block
+			if held.at != nil {
+				at = held.at.ID
+			}
+			if from[at] == nil {
+				b, err := s.ledger.Block(ctx, at)
+				if err != nil {
+					return err
+				}
+				from[at] = &writerSearch{ledger: s.ledger, from: b}
+			}
+			if err := from[at].ask(ctx, key, c.Field, held, nil, &c.Base.By); err != nil {
+				return err
+			}
+		}
+	}
+	for _, b := range from {
+		if err := b.trace(ctx); err != nil && !errors.Is(err, store.ErrNotFound) {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,323 @@
+package explain
+
+import (
+	"bytes"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/exchange"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Place is a field, or a row as a whole, about which an operation and a branch disagree.
+type Place struct {
+	op     int    // number of the operation
+	Field  string // empty for the row as a whole
+	reason object.Reason
+}
+
+// disagreements returns every place in which the held rows contradict the operations of the transaction, by
+// the rules of table.Runner.Run. Of several operations on one row only the first counts, since the others
+// work on its result.
+func (d *disagreement) disagreements() []Place {
+	var out []Place
+	lenient := len(d.ops) == 1 && d.ops[0].Flags&table.Exact == 0
+	for i := range d.ops {
+		op := &d.ops[i]
+		if d.first[string(op.Key)] != i {
+			continue
+		}
+		for _, p := range Disagreements(op, d.held[string(op.Key)].row, lenient) {
+			p.op = i
+			out = append(out, p)
+		}
+	}
+	return out
+}
+
+// Disagreements returns the places in which a row contradicts one operation. If lenient is set, a field in
+// which another author has written the same value is no contradiction.
+func Disagreements(op *table.Op, row []byte, lenient bool) []Place {
+	exists := row != nil
+	switch op.Code {
+	case table.Incr, table.Append, table.Remove:
+		if !exists && op.Flags&table.Create == 0 {
+			return []Place{{reason: object.ReasonRowMissing}}
+		}
+		return exactDisagreements(op, row)
+	case table.Insert, table.Replace, table.Del:
+		switch {
+		case op.Flags&table.Force != 0:
+		case op.Code == table.Insert && exists:
+			return []Place{{reason: object.ReasonRowExists}}
+		case op.Code != table.Insert && !exists:
+			return []Place{{reason: object.ReasonRowGone}}
+		case op.Code != table.Insert && !seesRow(op.RowSeen, row):
+			return []Place{{reason: object.ReasonRowChanged}}
+		}
+		return nil
+	}
+	switch {
+	case op.Flags&table.Force != 0:
+		return nil
+	case op.SawRow && !exists:
+		return []Place{{reason: object.ReasonRowGone}}
+	case !op.SawRow && exists && !lenient:
+		return []Place{{reason: object.ReasonRowExists}}
+	}
+	var out []Place
+	for i := range op.Fields {
+		arg := &op.Fields[i]
+		current, _ := table.Lookup(row, arg.Name)
+		if !sees(arg.Seen, current) && !(lenient && value.Same(current, arg.Value)) {
+			out = append(out, Place{Field: arg.Name, reason: object.ReasonFieldChanged})
+		}
+	}
+	return out
+}
+
+// exactDisagreements returns the places in which a row contradicts an exact append or remove.
+func exactDisagreements(op *table.Op, row []byte) []Place {
+	if op.Code == table.Incr || op.Flags&table.Exact == 0 {
+		return nil
+	}
+	var out []Place
+	for i := range op.Fields {
+		arg := &op.Fields[i]
+		list, _ := table.Lookup(row, arg.Name)
+		if value.Contains(list, arg.Value) == (op.Code == table.Append) {
+			out = append(out, Place{Field: arg.Name, reason: object.ReasonFieldChanged})
+		}
+	}
+	return out
+}
+
+// sees says whether a hash is that of an encoded value. An empty hash stands for no value.
+func sees(hash, enc []byte) bool {
+	if len(hash) == 0 || value.Absent(enc) {
+		return len(hash) == 0 && value.Absent(enc)
+	}
+	h := value.Seen(enc)
+	return bytes.Equal(hash, h[:])
+}
+
+// seesRow says whether a hash is that of a whole row.
+func seesRow(hash, row []byte) bool {
+	v := table.Version(row)
+	return row != nil && bytes.Equal(hash, v[:])
+}
+
+// places returns the places in conflict. The first one is the place that the block names; the others are only
+// returned if all is set.
+func (d *disagreement) places(all bool) []Place {
+	if d.Op >= uint64(len(d.ops)) {
+		return nil
+	}
+	first := Place{op: int(d.Op), Field: d.Field, reason: d.Reason}
+	if d.compared {
+		return d.comparedPlaces(first)
+	}
+	found := d.disagreements()
+	at := slices.IndexFunc(found, func(p Place) bool { return p.op == first.op && p.Field == first.Field })
+	if at >= 0 {
+		if !d.waits || first.reason != object.ReasonRowGone {
+			first = found[at] // has the reason of the rule, which an order may have replaced
+		}
+		found = slices.Delete(found, at, at+1)
+	}
+	if !all {
+		return []Place{first}
+	}
+	return append([]Place{first}, found...)
+}
+
+// isCompared says whether a reason comes from comparing cells, in a merge that does so.
+func isCompared(r object.Reason) bool {
+	switch r {
+	case object.ReasonFieldChanged, object.ReasonRowChanged, object.ReasonRowGone, object.ReasonOurs, object.ReasonSuperseded:
+		return true
+	}
+	return false
+}
+
+// comparedPlaces is places for a merge that has compared cells: the cell that the block names, and the others
+// that it has left open. Cells in which the branch still holds what the author saw are no conflict: they were
+// only left open because the transaction is atomic.
+func (d *disagreement) comparedPlaces(first Place) []Place {
+	if first.reason == object.ReasonOurs || first.reason == object.ReasonSuperseded {
+		first.reason = d.changeReason(first.op, first.Field)
+	}
+	out := []Place{first}
+	for i := range d.disputes {
+		cell := &d.disputes[i]
+		op, touched := d.first[string(cell.Key)]
+		if !touched || cell.Field == first.Field && bytes.Equal(cell.Key, d.ops[first.op].Key) {
+			continue
+		}
+		if seen := d.seen[string(cell.Key)]; seen != nil && sameCell(seen.row, d.held[string(cell.Key)].row, cell.Field) {
+			continue
+		}
+		for j := range d.ops {
+			if o := &d.ops[j]; bytes.Equal(o.Key, cell.Key) && argOf(o, cell.Field) != nil {
+				op = j
+				break
+			}
+		}
+		out = append(out, Place{op: op, Field: cell.Field, reason: d.changeReason(op, cell.Field)})
+	}
+	return out
+}
+
+// changeReason returns the reason for a conflict about a cell that both sides have changed.
+func (d *disagreement) changeReason(op int, field string) object.Reason {
+	switch {
+	case field != "":
+		return object.ReasonFieldChanged
+	case d.held[string(d.ops[op].Key)].row == nil:
+		return object.ReasonRowGone
+	}
+	return object.ReasonRowChanged
+}
+
+// argOf returns an operation's argument for a field, nil if it does not name the field.
+func argOf(op *table.Op, field string) *table.Arg {
+	if at := slices.IndexFunc(op.Fields, func(arg table.Arg) bool { return arg.Name == field }); at >= 0 {
+		return &op.Fields[at]
+	}
+	return nil
+}
+
+// addCells adds the cells at some places to the conflict, with all versions but without their writers.
+func (d *disagreement) addCells(places []Place) error {
+	for _, p := range places {
+		op := &d.ops[p.op]
+		comps, err := keyOf(op)
+		if err != nil {
+			return err
+		}
+		for _, field := range d.fieldsOf(op, p) {
+			d.Cells = append(d.Cells, Cell{
+				Op: p.op, Table: op.Table, Key: comps, Field: field, Reason: p.reason,
+				Base: d.base(op, field), Ours: versionIn(d.held[string(op.Key)].row, field), Theirs: theirs(op, field),
+			})
+		}
+	}
+	return nil
+}
+
+// fieldsOf returns the names of the fields to show for a place. For a row that has changed these are the
+// fields that differ, if they are known; the empty name stands for the row as a whole.
+func (d *disagreement) fieldsOf(op *table.Op, p Place) []string {
+	if p.Field != "" {
+		return []string{p.Field}
+	}
+	var fields []string
+	ours := d.held[string(op.Key)].row
+	switch {
+	case p.reason == object.ReasonRowChanged && d.base(op, "").Known:
+		for _, f := range query.FieldDifferences(table.FieldList(d.seen[string(op.Key)].row), table.FieldList(ours)) {
+			fields = append(fields, f.Name)
+		}
+	case p.reason == object.ReasonRowExists:
+		for _, arg := range op.Fields {
+			if current, _ := table.Lookup(ours, arg.Name); !value.Same(current, arg.Value) {
+				fields = append(fields, arg.Name)
+			}
+		}
+	}
+	if len(fields) == 0 {
+		return []string{""}
+	}
+	return fields
+}
+
+// versionIn returns the version of a field, or of the row as a whole, in a known row.
+func versionIn(row []byte, field string) Version {
+	v := Version{Known: true, Exists: row != nil}
+	if field == "" {
+		v.Fields = table.FieldList(row)
+		return v
+	}
+	v.Value, v.Exists = table.Lookup(row, field)
+	return v
+}
+
+// theirs returns the version that an operation writes to a field, or to the row as a whole.
+func theirs(op *table.Op, field string) Version {
+	v := Version{Known: true, Exists: op.Code != table.Del}
+	if op.Code.IsDelta() {
+		v.Delta = op.Code
+	}
+	if field == "" {
+		for _, arg := range op.Fields {
+			if !value.Absent(arg.Value) {
+				v.Fields = append(v.Fields, value.Field{Name: arg.Name, Enc: arg.Value})
+			}
+		}
+		return v
+	}
+	if arg := argOf(op, field); arg != nil {
+		v.Value, v.Exists = arg.Value, !value.Absent(arg.Value)
+		return v
+	}
+	v.Exists = false // the operation deletes the row, or writes one without the field
+	return v
+}
+
+// base returns the version of a field, or of the row as a whole, that the author of an operation saw before
+// the transaction. It is only known if the row found here has the hash that the operation names.
+func (d *disagreement) base(op *table.Op, field string) Version {
+	held := d.seen[string(op.Key)]
+	if held == nil {
+		return Version{}
+	}
+	v := versionIn(held.row, field)
+	fieldwise := op.Code == table.Put || op.Code == table.Define
+	switch first := &d.ops[d.first[string(op.Key)]]; {
+	case first != op:
+		// This operation names the result of an earlier one, which has started from the row that first names.
+		v.Known = sawIn(first, held.row)
+	case op.Flags&table.Force != 0, !fieldwise && op.Code != table.Insert && op.Code != table.Replace && op.Code != table.Del:
+		// The operation names no hash: whatever was there is what the author saw.
+	case op.Code == table.Insert, fieldwise && !op.SawRow:
+		return versionIn(nil, field)
+	case !fieldwise:
+		v.Known = held.row != nil && seesRow(op.RowSeen, held.row)
+	case field == "":
+		v.Known = held.row != nil
+	case argOf(op, field) == nil:
+		v.Known = sawIn(op, held.row) // the operation names other fields of the row
+	default:
+		v.Known = sees(argOf(op, field).Seen, v.Value)
+	}
+	if !v.Known {
+		return Version{}
+	}
+	return v
+}
+
+// LimitTo returns operations with their effects on some cells only. The cells are in one row.
+func LimitTo(ops []exchange.Operation, cells []branch.Dispute) []exchange.Operation {
+	if len(ops) != 1 || slices.ContainsFunc(cells, func(d branch.Dispute) bool { return d.Field == "" }) {
+		return ops
+	}
+	o := ops[0]
+	isWhole := o.Code == table.Insert || o.Code == table.Replace || o.Code == table.Del
+	if isWhole {
+		o.Code = table.Put
+	}
+	o.Fields = nil
+	for _, cell := range cells {
+		at := slices.IndexFunc(ops[0].Fields, func(f value.Field) bool { return f.Name == cell.Field })
+		switch {
+		case at >= 0:
+			o.Fields = append(o.Fields, ops[0].Fields[at])
+		case isWhole: // it leaves nothing there; others say nothing about it
+			o.Fields = append(o.Fields, value.Field{Name: cell.Field, Enc: value.AppendAbsent(nil)})
+		}
+	}
+	return []exchange.Operation{o}
+}

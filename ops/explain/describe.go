@@ -1,0 +1,280 @@
+package explain
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/merge"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// describer puts the records of a block into words.
+type describer struct {
+	ledger  *branch.Ledger
+	at      branch.Block
+	earlier branch.Block // that has shown the values without a transaction which stand against those of at
+	names   naming
+	read    *OperationReader
+	batches map[object.Hash]branch.Batch
+	// searches find the writers that no record names, by the block from which they look back.
+	searches map[object.Hash]*writerSearch
+	// placed has, for writers that a record names, the ones that a search finds: only those know their block.
+	placed map[*Writer]**Writer
+}
+
+func newDescriber(ctx context.Context, l *branch.Ledger, at branch.Block) *describer {
+	return &describer{
+		ledger: l, at: at, names: naming{query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(at)))},
+		read: NewOperationReader(l), batches: map[object.Hash]branch.Batch{}, searches: map[object.Hash]*writerSearch{},
+		placed: map[*Writer]**Writer{},
+	}
+}
+
+// Describe returns cells of a block with their present column names, and the author and time of each value.
+func Describe(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*Open) ([]exchange.OpenCell, error) {
+	return DescribeSince(ctx, l, at, at, cells)
+}
+
+// DescribeSince is Describe for cells of a later block whose other values come from an earlier one.
+func DescribeSince(ctx context.Context, l *branch.Ledger, earlier, at branch.Block, cells []*Open) ([]exchange.OpenCell, error) {
+	d := newDescriber(ctx, l, at)
+	d.earlier = earlier
+	out := make([]exchange.OpenCell, len(cells))
+	for i, o := range cells {
+		if err := d.cell(ctx, o, &out[i]); err != nil {
+			return nil, err
+		}
+	}
+	return out, d.finish(ctx)
+}
+
+func (d *describer) cell(ctx context.Context, o *Open, to *exchange.OpenCell) (err error) {
+	to.Table, to.Key = rowOf(o.Row)
+	to.Field = o.Field
+	to.Others = make([]exchange.Claim, len(o.Others))
+	for i, x := range o.Others {
+		if to.Others[i], err = d.claim(ctx, o, x); err != nil {
+			return err
+		}
+		if x.Tx == (exchange.TxID{}) && d.earlier.ID != d.at.ID {
+			d.search(d.earlier, o, &to.Others[i].By)
+		}
+	}
+	if o.Row == "" {
+		return nil
+	}
+	if err := d.shown(ctx, o, &to.Ours); err != nil || len(to.Key) == 0 {
+		return err
+	}
+	to.Field, to.Ours.Fields = d.names.field(to.Table, o.Field), d.names.fields(to.Table, to.Ours.Fields)
+	for i := range to.Others {
+		to.Others[i].Fields = d.names.fields(to.Table, to.Others[i].Fields)
+	}
+	for _, f := range d.names.fields(to.Table, table.FieldList(o.Fields)) {
+		isName := strings.EqualFold(f.Name, "name") || strings.EqualFold(f.Name, "title")
+		if text, ok := value.AsText(f.Enc); ok && isName && to.Name == "" && f.Name != to.Field {
+			to.Name = string(text)
+		}
+	}
+	return nil
+}
+
+// rowOf returns the table and the key that a state key stands for.
+func rowOf(row string) (string, []rowkey.Component) {
+	x := exchange.ExclusionOf(object.Hash{}, object.Exclusion{Key: []byte(row)})
+	return x.Table, x.Key
+}
+
+func (d *describer) claim(ctx context.Context, o *Open, x Option) (c exchange.Claim, err error) {
+	if !x.Waits {
+		c.Version = versionOf(o.Field, x.Value)
+	}
+	if c.By, err = d.writer(ctx, x.Tx); err != nil || !x.Waits {
+		return c, err
+	}
+	c.Waits = true
+	if c.By == nil {
+		return c, nil
+	}
+	_, c.Operations, err = d.read.Read(ctx, d.batches[x.Tx.Batch], x.Tx.Index)
+	d.names.operations(c.Operations)
+	return c, ignoreMissing(err)
+}
+
+// shown sets the version that a cell shows. It may lack its writer until finish.
+func (d *describer) shown(ctx context.Context, o *Open, to *Version) (err error) {
+	*to = versionOf(o.Field, o.Shown.Value)
+	if to.By, err = d.writer(ctx, o.Shown.Tx); err == nil && o.Shown.Tx == (exchange.TxID{}) {
+		d.search(d.at, o, &to.By)
+	}
+	return err
+}
+
+func versionOf(field string, enc []byte) Version {
+	if field == "" {
+		return versionIn(enc, field)
+	}
+	return Version{Known: true, Exists: enc != nil, Value: enc}
+}
+
+// writer returns the author of a transaction, nil if that is not here.
+func (d *describer) writer(ctx context.Context, tx exchange.TxID) (*Writer, error) {
+	if tx == (exchange.TxID{}) {
+		return nil, nil
+	}
+	batch, known := d.batches[tx.Batch]
+	if !known {
+		var err error
+		if batch, err = d.ledger.Batch(ctx, tx.Batch); err != nil {
+			return nil, ignoreMissing(err)
+		}
+		d.batches[tx.Batch] = batch
+	}
+	return writerOf(batch, tx.Index), nil
+}
+
+func (d *describer) search(from branch.Block, o *Open, to **Writer) {
+	if d.searches[from.ID] == nil {
+		d.searches[from.ID] = &writerSearch{ledger: d.ledger, from: from}
+	}
+	s := d.searches[from.ID]
+	s.open = append(s.open, &openCell{[]byte(o.Row), o.Field, to})
+}
+
+// finish finds the writers that no record names.
+func (d *describer) finish(ctx context.Context) error {
+	for _, s := range d.searches {
+		if err := ignoreMissing(s.trace(ctx)); err != nil {
+			return err
+		}
+	}
+	for w, found := range d.placed {
+		if *found != nil {
+			w.Block = (*found).Block
+		}
+	}
+	return nil
+}
+
+// ignoreMissing returns nil for an error that says that an object was never sent here.
+func ignoreMissing(err error) error {
+	if errors.Is(err, store.ErrNotFound) || plumbing.IsLacking(err) {
+		return nil
+	}
+	return err
+}
+
+// recorded is a block whose records are read when they are first needed.
+type recorded struct {
+	block   branch.Block
+	records *Records
+}
+
+// listing returns the cells that list values of a transaction.
+func (r *recorded) listing(ctx context.Context, l *branch.Ledger, tx exchange.TxID) ([]*Open, error) {
+	if r.records == nil {
+		r.records = &Records{}
+		edition, err := branch.EditionOf(r.block)
+		if err != nil || edition < branch.LawEdition {
+			return nil, err
+		}
+		records, err := RecordsAt(ctx, l, r.block)
+		if err != nil {
+			return nil, ignoreLacking(err)
+		}
+		r.records = records
+	}
+	return r.records.Listing(tx), nil
+}
+
+// explain adds the cells to the conflicts whose values the block lists.
+func (r *recorded) explain(ctx context.Context, l *branch.Ledger, open []*disagreement) error {
+	d := newDescriber(ctx, l, r.block)
+	for _, c := range open {
+		if c.IsListed {
+			continue
+		}
+		cells, err := r.listing(ctx, l, c.Transaction)
+		if err == nil && len(cells) > 0 {
+			err = d.listed(ctx, c, cells)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return d.finish(ctx)
+}
+
+// listed gives a conflict the cells that list values of its transaction. Their fields keep the names of rows.
+func (d *describer) listed(ctx context.Context, c *disagreement, cells []*Open) error {
+	c.IsListed, c.Cells = true, make([]Cell, len(cells))
+	for i, o := range cells {
+		x, _ := o.Of(c.Transaction)
+		to := &c.Cells[i]
+		to.Table, to.Key = rowOf(o.Row)
+		to.Op, to.Field, to.Theirs = c.first[o.Row], o.Field, versionOf(o.Field, x.Value)
+		to.Theirs.By = writerOf(c.batch, c.Transaction.Index)
+		if at := slices.IndexFunc(c.ops, func(op table.Op) bool { return string(op.Key) == o.Row && argOf(&op, o.Field) != nil }); at >= 0 {
+			to.Op = at
+		}
+		switch {
+		case o.Field != "" && o.Field == c.Field && c.Reason == object.ReasonResolver:
+			to.Reason = c.Reason
+		case o.Field != "":
+			to.Reason = object.ReasonFieldChanged
+		case o.IsHidden:
+			to.Reason = object.ReasonRowGone
+		default:
+			to.Reason = object.ReasonRowChanged
+		}
+		if err := d.shown(ctx, o, &to.Ours); err != nil {
+			return err
+		}
+		if to.Ours.By != nil {
+			found := new(*Writer)
+			d.search(d.at, o, found)
+			d.placed[to.Ours.By] = found
+		}
+		if err := ignoreMissing(d.base(ctx, o, c.batch, &to.Base)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// base sets a cell's value in the newest block that two authors have both seen: that of the shown value, and
+// that of the batch theirs.
+func (d *describer) base(ctx context.Context, o *Open, theirs branch.Batch, to *Version) error {
+	common, err := d.ledger.Block(ctx, theirs.Mark.Block)
+	if err != nil {
+		return err
+	}
+	ours := d.at
+	if batch, known := d.batches[o.Shown.Tx.Batch]; known {
+		if ours, err = d.ledger.Block(ctx, batch.Mark.Block); err != nil {
+			return err
+		}
+	}
+	bases, err := merge.Base(ctx, d.ledger.Chain, ours, common)
+	if err != nil || len(bases) == 0 {
+		return err
+	}
+	row, _, err := d.ledger.State(bases[0]).Get(ctx, []byte(o.Row))
+	if err != nil {
+		return err
+	}
+	if *to = versionIn(row, o.Field); to.Exists {
+		d.search(bases[0], o, &to.By)
+	}
+	return nil
+}

@@ -1,0 +1,341 @@
+package explain
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// Excluded calls fn for every transaction that is excluded at a revision, with the reason that the deciding
+// block gives. The latest decision comes first.
+func Excluded(ctx context.Context, r *plumbing.Repository, rev string, fn func(exchange.Exclusion) error) error {
+	b, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
+	if err != nil {
+		return err
+	}
+	open, disputed, err := LeftOutAt(ctx, r.Loaded(), b)
+	if err != nil {
+		return err
+	}
+
+	report := func(list []exchange.Exclusion) error {
+		for i := range list {
+			for _, x := range list[i].ByCell(disputed[list[i].Transaction]) {
+				if err := fn(x); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	}
+	if err := findExclusions(ctx, r.Loaded(), b, open, report); err != nil {
+		return err
+	}
+	inherited, err := inheritedDisputes(ctx, r.Loaded(), b, open)
+	if err != nil {
+		return err
+	}
+	return report(inherited)
+}
+
+// inheritedDisputes returns the transactions in dispute at a block that no block of the chain has excluded: a
+// merge brought the dispute from its source. Each exclusion names the merge. It takes the transactions out of
+// left.
+func inheritedDisputes(ctx context.Context, l *branch.Ledger, b branch.Block, left map[exchange.TxID]bool) ([]exchange.Exclusion, error) {
+	var out []exchange.Exclusion
+	for len(left) > 0 && !b.Parent.IsZero() {
+		parent, err := l.Block(ctx, b.Parent)
+		if err != nil {
+			return nil, err
+		}
+		before, err := DisputedAt(ctx, l, parent)
+		if err != nil {
+			return nil, err
+		}
+		from := len(out)
+		for tx := range left {
+			if before[tx] == nil {
+				delete(left, tx)
+				out = append(out, exchange.Exclusion{Transaction: tx, Reason: object.ReasonInherited, Block: b.ID, Partial: true})
+			}
+		}
+		slices.SortFunc(out[from:], func(a, b exchange.Exclusion) int { return a.Transaction.Compare(b.Transaction) })
+		b = parent
+	}
+	return out, nil
+}
+
+// DisputedAt returns the transactions in open disputes at a block, each with the disputed cells.
+func DisputedAt(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exchange.TxID][]branch.Dispute, error) {
+	list, err := l.Disputes(ctx, b)
+	disputed := map[exchange.TxID][]branch.Dispute{}
+	for _, d := range list {
+		for _, left := range d.Left {
+			id := exchange.TxID{Batch: left.Batch, Index: left.Index}
+			if n := len(disputed[id]); n == 0 || disputed[id][n-1].Field != d.Field || !bytes.Equal(disputed[id][n-1].Key, d.Key) {
+				disputed[id] = append(disputed[id], d)
+			}
+		}
+	}
+	return disputed, err
+}
+
+// ExcludedAt returns the transactions that are excluded at a block.
+func ExcludedAt(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exchange.TxID]bool, error) {
+	open := map[exchange.TxID]bool{}
+	return open, l.Account(b).Excluded(ctx, func(batch object.Hash, index uint64) error {
+		open[exchange.TxID{Batch: batch, Index: index}] = true
+		return nil
+	})
+}
+
+// LeftOutAt returns the transactions that are excluded at a block or in an open dispute, and the disputed
+// cells of the latter.
+func LeftOutAt(ctx context.Context, l *branch.Ledger, b branch.Block) (all map[exchange.TxID]bool, disputed map[exchange.TxID][]branch.Dispute, err error) {
+	if all, err = ExcludedAt(ctx, l, b); err != nil {
+		return nil, nil, err
+	}
+	disputed, err = DisputedAt(ctx, l, b)
+	for id := range disputed {
+		all[id] = true
+	}
+	return all, disputed, err
+}
+
+// maxOpenBlocks bounds the blocks that openAt reads for exclusions without a dispute: those of edition 0, and
+// those that no row has caused.
+const maxOpenBlocks = 1 << 8
+
+// openAt counts the excluded transactions at a block that wait for a decision. It ignores blocks that are not
+// here.
+func openAt(ctx context.Context, chain branch.Chain, b branch.Block) (uint64, error) {
+	l := &branch.Ledger{Chain: chain}
+	open, disputed, err := LeftOutAt(ctx, l, b)
+	if err != nil {
+		return 0, ignoreLacking(err)
+	}
+	for tx := range disputed {
+		delete(open, tx)
+	}
+	n := uint64(len(disputed))
+	for range maxOpenBlocks {
+		if len(open) == 0 || b.Parent.IsZero() {
+			break
+		}
+		list, err := exclusionsBy(ctx, l, b, open)
+		if err != nil {
+			return n, ignoreLacking(err)
+		}
+		for i := range list {
+			if !list[i].Decided {
+				n++
+			}
+		}
+		if b, err = l.Block(ctx, b.Parent); err != nil {
+			return n, err
+		}
+	}
+	return n, nil
+}
+
+// ignoreLacking returns nil for an error that says that an object is not in a partial clone.
+func ignoreLacking(err error) error {
+	if plumbing.IsLacking(err) {
+		return nil
+	}
+	return err
+}
+
+// CountOpen sets the number of open transactions after a merge, unless that failed. The merge is done
+// already, so an error leaves the number at 0.
+func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.Merged, failed error) {
+	if failed != nil || m.DryRun || m.Block.IsZero() {
+		return
+	}
+	chain, err := r.Chain()
+	if err != nil {
+		return
+	}
+	if b, err := chain.Block(ctx, m.Block); err == nil {
+		m.Open, _ = openAt(ctx, chain, b)
+	}
+}
+
+// MarkPartial marks the transactions that another repository has excluded in part. Its answer does not say
+// so, but its block does.
+func MarkPartial(ctx context.Context, r *plumbing.Repository, m *exchange.Merged) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return
+	}
+	body, err := bodyOf(ctx, l, m.Block)
+	if err != nil {
+		return
+	}
+	for i := range m.Excluded {
+		_, m.Excluded[i].Partial = exclusionIn(body, m.Excluded[i].Transaction)
+	}
+}
+
+// Overruled is ExclusionsOf without the transactions that have been decided since.
+func Overruled(ctx context.Context, l *branch.Ledger, at branch.Block, entries []branch.AccountEntry) ([]exchange.Exclusion, error) {
+	list, err := ExclusionsOf(ctx, l, at, entries)
+	return slices.DeleteFunc(list, func(x exchange.Exclusion) bool { return x.Decided }), err
+}
+
+// findExclusions calls fn for each block that has excluded some of the open transactions, the latest block
+// first, with the exclusions in the block's order. It takes them out of open.
+func findExclusions(ctx context.Context, l *branch.Ledger, b branch.Block, open map[exchange.TxID]bool, fn func([]exchange.Exclusion) error) error {
+	for len(open) > 0 {
+		list, err := exclusionsBy(ctx, l, b, open)
+		if plumbing.IsLacking(err) {
+			return fmt.Errorf("%d transactions were excluded in earlier blocks: %w", len(open), plumbing.BeyondError(b))
+		}
+		if err != nil {
+			return err
+		}
+		if len(list) > 0 {
+			if err := fn(list); err != nil {
+				return err
+			}
+		}
+		if b.Parent.IsZero() {
+			break
+		}
+		if b, err = l.Block(ctx, b.Parent); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// exclusionsBy returns the open transactions that a block has excluded, and takes them out of open.
+func exclusionsBy(ctx context.Context, l *branch.Ledger, b branch.Block, open map[exchange.TxID]bool) ([]exchange.Exclusion, error) {
+	body, err := l.Body(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	var list []exchange.Exclusion
+	for i := range body.Entries {
+		for _, x := range body.Entries[i].Excluded {
+			id := exchange.TxID{Batch: body.Entries[i].Batch, Index: x.Index}
+			if !open[id] {
+				continue
+			}
+			delete(open, id)
+			e, err := explainAt(ctx, l, b, id, x)
+			if err != nil {
+				return nil, err
+			}
+			e.Partial = isPartial(&body.Entries[i], x.Index)
+			list = append(list, e)
+		}
+	}
+	return list, nil
+}
+
+// explainAt describes an exclusion of a block in words. The row and field of an inherited exclusion come from
+// the block that decided first, if that is here.
+func explainAt(ctx context.Context, l *branch.Ledger, b branch.Block, id exchange.TxID, x object.Exclusion) (exchange.Exclusion, error) {
+	edition, err := branch.EditionOf(b)
+	if err != nil {
+		return exchange.Exclusion{}, err
+	}
+	e := exchange.ExclusionOf(id.Batch, x)
+	if x.Reason == object.ReasonInherited {
+		body, err := bodyOf(ctx, l, x.Block)
+		if err != nil && !plumbing.IsLacking(err) {
+			return e, err
+		}
+		if first, _ := exclusionIn(body, id); first != nil {
+			was := exchange.ExclusionOf(id.Batch, *first)
+			e.Op, e.Table, e.Key, e.Field, e.Words = was.Op, was.Table, was.Key, was.Field, was.Words
+		}
+	}
+	if e.Block.IsZero() {
+		e.Block = b.ID
+	}
+	e.Decided = edition > 0 && e.Table != ""
+	return e, nil
+}
+
+// bodyOf returns the body of a block; an empty one with an error.
+func bodyOf(ctx context.Context, l *branch.Ledger, id object.Hash) (*object.Body, error) {
+	b, err := l.Block(ctx, id)
+	if err != nil {
+		return &object.Body{}, err
+	}
+	body, err := l.Body(ctx, b)
+	if err != nil {
+		return &object.Body{}, err
+	}
+	return body, nil
+}
+
+// exclusionIn returns why a body excludes a transaction, and whether it excludes only a part; nil if it does
+// not.
+func exclusionIn(body *object.Body, id exchange.TxID) (reason *object.Exclusion, partial bool) {
+	for i := range body.Entries {
+		e := &body.Entries[i]
+		for j := range e.Excluded {
+			if e.Batch == id.Batch && e.Excluded[j].Index == id.Index {
+				return &e.Excluded[j], isPartial(e, id.Index)
+			}
+		}
+	}
+	return nil, false
+}
+
+// isPartial says whether an entry applies a transaction except for some cells.
+func isPartial(e *object.Entry, index uint64) bool {
+	verdict, _ := runset.VerdictOf(e.Runs, index)
+	return verdict == object.VerdictPartial
+}
+
+// ExclusionsOf returns the reasons why the transactions of account entries are excluded, the oldest decision
+// first.
+func ExclusionsOf(ctx context.Context, l *branch.Ledger, at branch.Block, entries []branch.AccountEntry) ([]exchange.Exclusion, error) {
+	open := map[exchange.TxID]bool{}
+	for i := range entries {
+		for _, run := range entries[i].Runs {
+			for n := range run.Count {
+				open[exchange.TxID{Batch: entries[i].Batch, Index: run.First + n}] = true
+			}
+		}
+	}
+	if len(open) == 0 {
+		return nil, nil
+	}
+	list, err := OldestFirst(ctx, l, at, open)
+	if err != nil {
+		return nil, err
+	}
+	disputed, err := DisputedAt(ctx, l, at)
+	for i := range list {
+		list[i] = list[i].ByCell(disputed[list[i].Transaction])[0]
+	}
+	return list, err
+}
+
+// OldestFirst returns the exclusions of open transactions at a block, the oldest decision first, and then the
+// disputes that merges have brought.
+func OldestFirst(ctx context.Context, l *branch.Ledger, at branch.Block, open map[exchange.TxID]bool) ([]exchange.Exclusion, error) {
+	var lists [][]exchange.Exclusion
+	err := findExclusions(ctx, l, at, open, func(list []exchange.Exclusion) error {
+		lists = append(lists, list)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.Reverse(lists)
+	inherited, err := inheritedDisputes(ctx, l, at, open)
+	return slices.Concat(append(lists, inherited)...), err
+}

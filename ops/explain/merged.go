@@ -1,0 +1,161 @@
+package explain
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+)
+
+// maxMergedCells bounds the open cells that the report of a merge describes.
+const maxMergedCells = 10
+
+// Undecided counts the transactions of a merge or its source that are left waiting, or whose value is not
+// shown.
+type Undecided struct {
+	Fresh     uint64 // by this merge
+	Inherited uint64 // as on the source
+	Before    uint64 // as on the target before
+}
+
+// Merging names the blocks of a merge from edition 2 on. After may be Before or Source.
+type Merging struct{ Before, Source, After branch.Block }
+
+// Report adds to the report of a merge what is open because of it, and what it has taken back.
+func (g Merging) Report(ctx context.Context, l *branch.Ledger, m *exchange.Merged) (Undecided, error) {
+	var u Undecided
+	after, err := RecordsAt(ctx, l, g.After)
+	if err != nil {
+		return u, err
+	}
+	isOpen := func(x exchange.Exclusion) bool { return x.Table == "" || after.Against(x.Transaction) != nil }
+	m.Overruled = slices.DeleteFunc(m.Overruled, func(x exchange.Exclusion) bool { return !isOpen(x) })
+	for i := range m.Excluded {
+		m.Excluded[i].Decided = !isOpen(m.Excluded[i])
+	}
+	if len(after.Cells)+len(after.Standings) == 0 {
+		return u, nil
+	}
+	before, err := RecordsAt(ctx, l, g.Before)
+	if err != nil {
+		return u, err
+	}
+	source, err := RecordsAt(ctx, l, g.Source)
+	if err != nil {
+		return u, err
+	}
+
+	concerned, onSource := map[exchange.TxID]bool{}, verdictsAt(l, g.Source)
+	for tx, cells := range after.byTx {
+		isOld := len(before.Against(tx)) >= len(cells)
+		has, err := onSource.has(ctx, tx)
+		if err != nil {
+			return u, err
+		}
+		switch concerned[tx] = has || !isOld; {
+		case !concerned[tx]:
+		case isOld:
+			u.Before++
+		case source.Against(tx) != nil:
+			u.Inherited++
+		default:
+			u.Fresh++
+		}
+	}
+	cells := slices.DeleteFunc(slices.Clone(after.Cells), func(o *Open) bool {
+		return o.Row == "" || !slices.ContainsFunc(o.Others, func(x Option) bool { return concerned[x.Tx] })
+	})
+	m.CellCount = uint64(len(cells))
+	if m.Cells, err = Describe(ctx, l, g.After, cells[:min(len(cells), maxMergedCells)]); err != nil {
+		return u, err
+	}
+	return u, g.reportGivenUp(ctx, l, before, after, m)
+}
+
+// reportGivenUp adds the transactions that the target had, and that somebody has given up.
+func (g Merging) reportGivenUp(ctx context.Context, l *branch.Ledger, before, after *Records, m *exchange.Merged) error {
+	d, onTarget := newDescriber(ctx, l, g.After), verdictsAt(l, g.Before)
+	for _, id := range slices.SortedFunc(maps.Keys(after.Standings), cellmerge.Tx.Compare) {
+		was, is, tx := before.Standings[id], after.Standings[id], exchange.TxID(id)
+		isKnown := func(c exchange.Claim) bool { return c.By != nil && c.By.Transaction == tx }
+		if is.Said != cellmerge.GivenUp || was.IsAbsent || was.Said == cellmerge.GivenUp && !is.IsAbsent || slices.ContainsFunc(m.TakenBack, isKnown) {
+			continue
+		}
+		if has, err := onTarget.has(ctx, tx); err != nil {
+			return err
+		} else if !has {
+			continue
+		}
+		c, err := d.claim(ctx, nil, Option{Tx: tx, Waits: true})
+		if err != nil {
+			return err
+		}
+		if is.IsAbsent {
+			m.TakenBack = append(m.TakenBack, c)
+		} else {
+			m.Staying = append(m.Staying, c)
+		}
+	}
+	return nil
+}
+
+// verdicts reads the account of a block, each batch once.
+type verdicts struct {
+	ledger  *branch.Ledger
+	block   branch.Block
+	byBatch map[object.Hash][]object.Run
+}
+
+func verdictsAt(l *branch.Ledger, b branch.Block) verdicts {
+	return verdicts{l, b, map[object.Hash][]object.Run{}}
+}
+
+// has says whether the account has a transaction.
+func (v verdicts) has(ctx context.Context, tx exchange.TxID) (bool, error) {
+	runs, known := v.byBatch[tx.Batch]
+	if !known && tx != (exchange.TxID{}) {
+		batch, err := v.ledger.Batch(ctx, tx.Batch)
+		if err != nil {
+			return true, ignoreMissing(err) // it is older than a shallow clone, and so than both sides
+		}
+		if runs, err = v.ledger.Account(v.block).Runs(ctx, batch.Mark.Height, batch.ID); err != nil {
+			return false, err
+		}
+		v.byBatch[tx.Batch] = runs
+	}
+	_, has := runset.VerdictOf(runs, tx.Index)
+	return has, nil
+}
+
+// ReportPush adds to the answer of a push what is open there, if the block of the answer is here. The push is
+// done already, so an error leaves the answer as it is.
+func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, hasFollowed bool, m *exchange.Merged) {
+	l, err := r.Ledger(ctx)
+	if err != nil || l.Edition < branch.LawEdition {
+		return
+	}
+	after, err := l.Block(ctx, m.Block)
+	if err != nil {
+		return
+	}
+	pushed, err := l.Block(ctx, head)
+	if err != nil {
+		return
+	}
+	g := Merging{Before: after, Source: pushed, After: after}
+	if after.Absorbed == pushed.ID && !m.UpToDate {
+		if g.Before, err = l.Block(ctx, after.Parent); err != nil {
+			return
+		}
+	}
+	if hasFollowed {
+		_, _ = Merging{Before: pushed, Source: after, After: after}.Report(ctx, l, m)
+	}
+	_, _ = g.Report(ctx, l, m)
+}

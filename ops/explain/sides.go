@@ -1,0 +1,232 @@
+package explain
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/table"
+)
+
+// heldRow is a row on one side of a conflict.
+type heldRow struct {
+	row []byte // nil if it does not exist
+	// by has the transaction that has written a field last, by the field's name; the empty name stands for
+	// the row as a whole. It only has transactions that were replayed: other fields were written earlier.
+	by map[string]exchange.TxID
+	// at is the block in which searchBase has found the row; nil for the block that the batch marks.
+	at *branch.Block
+}
+
+// write replaces the row by the result of a transaction.
+func (h *heldRow) write(after []byte, tx exchange.TxID) {
+	for _, f := range query.FieldDifferences(table.FieldList(h.row), table.FieldList(after)) {
+		h.by[f.Name] = tx
+	}
+	if !sameCell(h.row, after, "") {
+		h.by[""] = tx
+	}
+	h.row = after
+}
+
+func (h *heldRow) clone() *heldRow { return &heldRow{row: h.row, by: maps.Clone(h.by), at: h.at} }
+
+// search finds the cells of conflicts that one block has decided.
+type search struct {
+	ledger *branch.Ledger
+	block  branch.Block
+	body   *object.Body
+	deep   bool // find all cells, and all three versions of each
+	within bool // the block has excluded the transactions; otherwise they would be excluded after it
+	byLaw  bool // the block is a merge in which no transaction has met what an earlier one has left
+}
+
+// explain adds the cells to conflicts.
+func (s *search) explain(ctx context.Context, open []*disagreement) error {
+	from, err := s.ours(ctx, open)
+	if err != nil {
+		return err
+	}
+	if s.deep {
+		if err := s.bases(ctx, open); err != nil {
+			return err
+		}
+	}
+	ours := &writerSearch{ledger: s.ledger, from: from}
+	for _, d := range open {
+		if err := d.addCells(d.places(s.deep)); err != nil {
+			return err
+		}
+		for i := range d.Cells {
+			c := &d.Cells[i]
+			key := d.ops[c.Op].Key
+			c.Theirs.By = writerOf(d.batch, d.Transaction.Index)
+			if err := ours.ask(ctx, key, c.Field, d.held[string(key)], &s.block, &c.Ours.By); err != nil {
+				return err
+			}
+		}
+	}
+	if err := ours.trace(ctx); err != nil && !plumbing.IsLacking(err) {
+		return err
+	}
+	if !s.deep {
+		return nil
+	}
+	return s.baseWriters(ctx, open)
+}
+
+// keysOf returns the state keys of all rows with operations, ascending.
+func keysOf(open []*disagreement) (keys [][]byte) {
+	for _, d := range open {
+		for i := range d.ops {
+			keys = append(keys, d.ops[i].Key)
+		}
+	}
+	slices.SortFunc(keys, bytes.Compare)
+	return slices.CompactFunc(keys, bytes.Equal)
+}
+
+// rowsAt returns rows of a block's state, by state key. The keys must be ascending.
+func rowsAt(ctx context.Context, l *branch.Ledger, b branch.Block, keys [][]byte) (map[string]*heldRow, error) {
+	values, err := l.State(b).GetAll(ctx, keys, 1)
+	rows := make(map[string]*heldRow, len(keys))
+	for i, row := range values {
+		rows[string(keys[i])] = &heldRow{row: row, by: map[string]exchange.TxID{}}
+	}
+	return rows, err
+}
+
+// ours sets the rows of the branch before each transaction. It returns the block whose state they come from,
+// except for writes of the deciding block itself.
+func (s *search) ours(ctx context.Context, open []*disagreement) (branch.Block, error) {
+	from := s.block
+	if s.within {
+		var err error
+		if from, err = s.ledger.Block(ctx, s.block.Parent); err != nil {
+			return from, err
+		}
+	}
+	rows, err := rowsAt(ctx, s.ledger, from, keysOf(open))
+	if err != nil {
+		return from, err
+	}
+	for _, d := range open {
+		d.hold(rows)
+	}
+	if !s.within || s.byLaw {
+		return from, nil
+	}
+	if !s.deep && !slices.ContainsFunc(open, func(d *disagreement) bool { return !d.asFound() }) {
+		return from, nil
+	}
+
+	// The block is executed again only if it writes one of the rows.
+	wanted := func(key []byte) bool { return rows[string(key)] != nil }
+	if err := eachWrite(ctx, s.ledger, s.block, s.body, wanted, func(declaredWrite) error { return errStop }); !errors.Is(err, errStop) {
+		return from, err
+	}
+	return from, s.replay(ctx, open, rows)
+}
+
+// hold copies the rows that the transaction has operations on.
+func (d *disagreement) hold(rows map[string]*heldRow) {
+	for i := range d.ops {
+		key := string(d.ops[i].Key)
+		d.held[key] = rows[key].clone()
+	}
+}
+
+// asFound says whether the held row has the conflicting content that the block states.
+func (d *disagreement) asFound() bool {
+	if d.Op >= uint64(len(d.ops)) {
+		return true
+	}
+	row := d.held[string(d.ops[d.Op].Key)].row
+	switch {
+	case d.Field != "":
+		current, _ := table.Lookup(row, d.Field)
+		return sees(d.found, current)
+	case d.found != nil:
+		return seesRow(d.found, row)
+	}
+	return (row != nil) == (d.Reason == object.ReasonRowExists)
+}
+
+// replay executes the deciding block again, and copies the rows before each transaction that the block has
+// excluded.
+func (s *search) replay(ctx context.Context, open []*disagreement, rows map[string]*heldRow) error {
+	order := newBlockOrder(s.body)
+	waiting := slices.Clone(open)
+	slices.SortFunc(waiting, func(a, b *disagreement) int { return cmp.Compare(order.of(a.Transaction), order.of(b.Transaction)) })
+
+	err := s.ledger.Trace(ctx, s.block, func(t branch.Traced) error {
+		id := exchange.TxID{Batch: t.Batch.ID, Index: t.Index}
+		now := order.of(id)
+		for len(waiting) > 0 && order.of(waiting[0].Transaction) < now {
+			waiting[0].holdBefore(rows)
+			waiting = waiting[1:]
+		}
+		if len(waiting) == 0 {
+			return errStop
+		}
+		for i := range t.Effects {
+			if h := rows[string(t.Effects[i].Key)]; h != nil {
+				h.write(t.After[i], id)
+			}
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, errStop) {
+		return err
+	}
+	for _, d := range waiting {
+		d.holdBefore(rows)
+	}
+	return nil
+}
+
+// holdBefore copies the rows as they are before the transaction. A merge that compares cells does so before
+// it executes any transaction, so that the rows held already may be the right ones.
+func (d *disagreement) holdBefore(rows map[string]*heldRow) {
+	if !d.compared || !d.asFound() {
+		d.hold(rows)
+	}
+}
+
+// blockOrder is the order in which a block executes transactions: its runs, by batch.
+type blockOrder map[object.Hash][]placedRun
+
+type placedRun struct {
+	object.Run
+	place int // of its first transaction in the block
+}
+
+func newBlockOrder(body *object.Body) blockOrder {
+	o, place := blockOrder{}, 0
+	for i := range body.Entries {
+		e := &body.Entries[i]
+		for _, run := range e.Runs {
+			o[e.Batch] = append(o[e.Batch], placedRun{run, place})
+			place += int(run.Count)
+		}
+	}
+	return o
+}
+
+// of returns how many transactions of the block come before one, and -1 if the block does not hold it.
+func (o blockOrder) of(id exchange.TxID) int {
+	for _, r := range o[id.Batch] {
+		if id.Index >= r.First && id.Index-r.First < r.Count {
+			return r.place + int(id.Index-r.First)
+		}
+	}
+	return -1
+}

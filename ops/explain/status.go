@@ -1,0 +1,97 @@
+package explain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/internal/problem"
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// ErrNewest says that the newest block of a branch is missing.
+var ErrNewest = problem.New("repo.newest", "the newest of")
+
+// Status returns the state of the checked out branch or tag: its head, pending transactions and open
+// disputes. It reads refs, pools and a few objects, so that its cost hardly depends on the size of the
+// repository.
+func Status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
+	var st query.Status
+	err := r.Steady(ctx, func() (err error) {
+		st, err = status(ctx, r)
+		return err
+	})
+	if err != nil {
+		return st, err
+	}
+	return st, r.CheckVanished(ctx)
+}
+
+// status is one attempt at Status.
+func status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
+	var st query.Status
+	h, err := r.Refs.Head(ctx)
+	if err != nil {
+		return st, err
+	}
+	st.Branch, st.Tag, st.Lacking, st.Volumes = h.Branch, h.Tag, r.Lacking(), r.Config().Volumes
+	st.Away, st.Values = blobstore.Away(r), r.Config().Values == plumbing.InVolumes
+	if st.Unexecuted, err = r.Unexecuted(); err != nil {
+		return st, err
+	}
+	if st.Head, err = r.CheckedOut(ctx); err != nil {
+		return st, err
+	}
+	chain, err := r.Chain()
+	if err != nil {
+		return st, err
+	}
+	b, err := chain.Block(ctx, st.Head)
+	if errors.Is(err, store.ErrNotFound) && !plumbing.IsLacking(err) {
+		// A folder that was copied while somebody committed is like that.
+		return st, fmt.Errorf("block %s, %w %s, is missing: %w", st.Head.Short(), ErrNewest, h.Branch+h.Tag, err)
+	}
+	if err != nil {
+		return st, err
+	}
+	st.Height = b.Height
+	if st.Open, err = openAt(ctx, chain, b); err != nil {
+		return st, err
+	}
+	if st.Outdated, err = r.Outdated(ctx); err != nil {
+		return st, err
+	}
+	names, err := r.PendingBranches() // few of many branches have ever had anything pending
+	if err != nil {
+		return st, err
+	}
+	for _, name := range names {
+		b, err := r.Refs.Branch(ctx, name)
+		if errors.Is(err, ref.ErrNotFound) {
+			continue // it is deleted
+		}
+		if err != nil {
+			return st, err
+		}
+		c, err := r.LoadPending(ctx, b)
+		if err != nil {
+			return st, err
+		}
+		p := plumbing.PendingIn(c)
+		switch {
+		case p == nil:
+		case b.Name == st.Branch:
+			st.Pending = p.Count()
+		default:
+			if st.Others == nil {
+				st.Others = map[ref.Name]uint64{}
+			}
+			st.Others[b.Name] = p.Count()
+		}
+	}
+	return st, nil
+}

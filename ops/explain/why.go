@@ -1,0 +1,327 @@
+package explain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Promised is the verdict on a transaction in the receipt of its submission.
+type Promised struct {
+	Receipt object.Hash
+	Time    time.Time
+	Verdict object.Verdict
+	Reason  *exchange.Exclusion // nil unless the transaction is excluded
+}
+
+// promised returns the verdict that a receipt gave on a transaction; nil if no receipt is known.
+func promised(ctx context.Context, r *plumbing.Repository, name ref.Name, tx exchange.TxID) (*Promised, error) {
+	c, err := r.Inbox(name).Load()
+	if err != nil {
+		return nil, err
+	}
+	receipt := c.Receipt(tx.Batch)
+	if receipt == nil {
+		return nil, ctx.Err()
+	}
+	verdict, known := runset.VerdictOf(receipt.Runs, tx.Index)
+	if !known {
+		return nil, nil
+	}
+	out := &Promised{Receipt: receipt.ID, Time: exchange.TimeOf(receipt.TimeMillis), Verdict: verdict}
+	for _, x := range receipt.Excluded {
+		if x.Index == tx.Index {
+			reason := exchange.ExclusionOf(tx.Batch, x)
+			out.Reason = &reason
+		}
+	}
+	return out, nil
+}
+
+// Select returns the transactions that a name stands for: one (BATCH.INDEX), all of a batch, or all that a
+// block or a range FROM..TO has applied. The name of a branch or tag means its block, even if it
+// looks like one of the others, as 2026.1 does.
+func Select(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) ([]object.Selection, error) {
+	if isRef(ctx, r, ref.Name(name)) {
+		return selectBlock(ctx, r, l, name)
+	}
+
+	if from, to, ok := strings.Cut(name, ".."); ok {
+		return selectRange(ctx, r, l, from, to)
+	}
+
+	prefix, index, _ := strings.Cut(name, ".")
+	if n, err := strconv.ParseUint(index, 10, 40); err == nil && plumbing.IsHashPrefix(prefix) {
+		batch, err := batchByPrefix(ctx, r, l, prefix)
+		if err != nil {
+			return nil, err
+		}
+		if n >= batch.Count {
+			return nil, fmt.Errorf("%q: %w: the batch has %d transactions, counted from 0", name, plumbing.ErrNoRevision, batch.Count)
+		}
+		return []object.Selection{{Batch: batch.ID, First: n, Count: 1}}, nil
+	}
+
+	switch batch, err := batchByPrefix(ctx, r, l, name); {
+	case errors.Is(err, plumbing.ErrNoRevision):
+		return selectBlock(ctx, r, l, name)
+	case err != nil:
+		return nil, err
+	case batch.Count == 0:
+		return nil, fmt.Errorf("batch %s: %w: it is empty", batch.ID.Short(), plumbing.ErrNothing)
+	default:
+		return []object.Selection{{Batch: batch.ID, First: 0, Count: batch.Count}}, nil
+	}
+}
+
+func isRef(ctx context.Context, r *plumbing.Repository, name ref.Name) bool {
+	if _, err := r.Refs.Branch(ctx, name); err == nil {
+		return true
+	}
+	_, err := r.Refs.Tag(ctx, name)
+	return err == nil
+}
+
+func batchByPrefix(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, prefix string) (branch.Batch, error) {
+	id, err := r.BatchByPrefix(ctx, prefix)
+	if err != nil {
+		return branch.Batch{}, err
+	}
+	return l.Batch(ctx, id)
+}
+
+// selectBlock returns all transactions that the block of a revision has applied.
+func selectBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) ([]object.Selection, error) {
+	b, err := r.Resolve(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	out, err := selectApplied(ctx, l, b)
+	if err == nil && len(out) == 0 {
+		err = fmt.Errorf("block %s: %w: it applied no transactions", b.ID.Short(), plumbing.ErrNothing)
+	}
+	return out, err
+}
+
+// selectRange returns, oldest first, the transactions that were applied by the first-parent chain of to since
+// from. An empty revision is the checked-out head.
+func selectRange(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from, to string) ([]object.Selection, error) {
+	base, err := r.Resolve(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	b, err := r.Resolve(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+
+	var blocks [][]object.Selection
+	for b.ID != base.ID {
+		if b.Height <= base.Height {
+			return nil, fmt.Errorf("%s..%s: %w: the second block does not descend from the first", from, to, plumbing.ErrNoRevision)
+		}
+		applied, err := selectApplied(ctx, l, b)
+		if err != nil {
+			return nil, err
+		}
+		blocks = append(blocks, applied)
+		if b, err = l.Block(ctx, b.Parent); err != nil {
+			return nil, err
+		}
+	}
+	slices.Reverse(blocks)
+	out := slices.Concat(blocks...)
+	if len(out) == 0 {
+		return nil, fmt.Errorf("%s..%s: %w: these blocks applied no transactions", from, to, plumbing.ErrNothing)
+	}
+	return out, nil
+}
+
+func selectApplied(ctx context.Context, l *branch.Ledger, b branch.Block) ([]object.Selection, error) {
+	body, err := l.Body(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	var out []object.Selection
+	for i := range body.Entries {
+		for _, run := range body.Entries[i].Runs {
+			if run.Verdict.Applied() {
+				out = append(out, object.Selection{Batch: body.Entries[i].Batch, First: run.First, Count: run.Count})
+			}
+		}
+	}
+	return out, nil
+}
+
+// Fate is the verdict on a transaction on one branch.
+type Fate struct {
+	Branch  ref.Name
+	Verdict object.Verdict
+	Block   object.Hash // the block with the verdict; zero if it is not here
+	Height  uint64
+	Reason  *exchange.Exclusion // nil unless the transaction is excluded
+	Ran     *Ran                // nil unless the transaction is a call that is applied
+	Circumstances
+}
+
+// Story describes a transaction, and its verdict on every branch.
+type Story struct {
+	Transaction exchange.TxID
+	Author      object.Identity
+	Message     string
+	Batch       query.Batch
+	Fates       []Fate // by branch; branches without a verdict are left out
+	Operations  []exchange.Operation
+}
+
+// Why describes a transaction with its verdict on every branch, the deciding blocks, and the reasons.
+func Why(ctx context.Context, r *plumbing.Repository, name string) (Story, error) {
+	s, batch, err := FindTransaction(ctx, r, name)
+	if err != nil {
+		return Story{}, err
+	}
+	l := r.Loaded()
+	branches, err := r.Refs.Branches(ctx)
+	if err != nil {
+		return Story{}, err
+	}
+	blocks, err := blocksWith(ctx, r, l, batch.ID)
+	if err != nil {
+		return Story{}, err
+	}
+	for _, b := range branches {
+		f, ok, err := verdictOn(ctx, l, b, batch, s.Transaction, blocks)
+		if err != nil {
+			return Story{}, err
+		}
+		if ok {
+			s.Fates = append(s.Fates, f)
+		}
+	}
+	if err := addCircumstances(ctx, r, l, &s); err != nil {
+		return s, err
+	}
+	if err := addCalls(ctx, l, &s); err != nil {
+		return s, err
+	}
+	namingAt(ctx, r, "").operations(s.Operations)
+	for i := range s.Fates {
+		f := &s.Fates[i]
+		names := namingAt(ctx, r, string(f.Branch))
+		names.exclusion(f.Reason)
+		names.conflict(f.Conflict)
+	}
+	return s, nil
+}
+
+// DecidedBy returns the transaction that a name stands for, and the last block up to a head that has decided
+// it; the zero hash if none has, or it is not here.
+func DecidedBy(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, head branch.Block, name string) (exchange.TxID, object.Hash, error) {
+	s, batch, err := FindTransaction(ctx, r, name)
+	if err != nil {
+		return exchange.TxID{}, object.Hash{}, err
+	}
+	blocks, err := blocksWith(ctx, r, l, batch.ID)
+	if err != nil {
+		return exchange.TxID{}, object.Hash{}, err
+	}
+	f, _, err := verdictOn(ctx, l, ref.Branch{Head: head.ID}, batch, s.Transaction, blocks)
+	return s.Transaction, f.Block, err
+}
+
+// verdictOn returns the verdict on a transaction on a branch, and the last block that has decided it; false
+// if none has. Unless blocks is nil, that block is one of them, and other bodies are not read.
+func verdictOn(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch.Batch, tx exchange.TxID, blocks map[object.Hash]bool) (Fate, bool, error) {
+	at, err := l.Block(ctx, b.Head)
+	if err != nil {
+		return Fate{}, false, err
+	}
+	runs, err := l.Account(at).Runs(ctx, batch.Mark.Height, batch.ID)
+	if err != nil {
+		return Fate{}, false, err
+	}
+	verdict, ok := runset.VerdictOf(runs, tx.Index)
+	if !ok {
+		return Fate{}, false, nil
+	}
+
+	f := Fate{Branch: b.Name, Verdict: verdict}
+	for {
+		if blocks == nil || blocks[at.ID] {
+			body, err := l.Body(ctx, at)
+			if err != nil {
+				return f, true, ignoreLacking(err) // the block may be beyond the boundary of a shallow clone
+			}
+			if f.takeFrom(at, body, tx) {
+				return f, true, nil
+			}
+		}
+		if at.Parent.IsZero() {
+			return f, true, nil
+		}
+		if at, err = l.Block(ctx, at.Parent); err != nil {
+			return Fate{}, false, err
+		}
+	}
+}
+
+// takeFrom completes a fate by a block, if that has decided the transaction. It says whether it has.
+func (f *Fate) takeFrom(b branch.Block, body *object.Body, tx exchange.TxID) bool {
+	if !slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return decides(&e, tx) }) {
+		return false
+	}
+
+	f.Block, f.Height = b.ID, b.Height
+	if x, _ := exclusionIn(body, tx); x != nil {
+		reason := exchange.ExclusionOf(tx.Batch, *x)
+		reason.Partial = f.Verdict == object.VerdictPartial
+		f.Reason = &reason
+	}
+	return true
+}
+
+// Transaction returns a transaction's author, message and operations, without its verdicts on the branches.
+func Transaction(ctx context.Context, r *plumbing.Repository, name string) (Story, error) {
+	s, _, err := FindTransaction(ctx, r, name)
+	if err == nil {
+		namingAt(ctx, r, "").operations(s.Operations)
+	}
+	return s, err
+}
+
+// FindTransaction is Transaction, and also returns the batch that holds the transaction.
+func FindTransaction(ctx context.Context, r *plumbing.Repository, name string) (Story, branch.Batch, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return Story{}, branch.Batch{}, err
+	}
+	items, err := Select(ctx, r, l, name)
+	if err != nil {
+		return Story{}, branch.Batch{}, err
+	}
+	if len(items) != 1 || items[0].Count != 1 {
+		return Story{}, branch.Batch{}, fmt.Errorf("%q: %w: name one transaction, as in 3f2a9c1e.17", name, plumbing.ErrNoRevision)
+	}
+	batch, err := l.Batch(ctx, items[0].Batch)
+	if err != nil {
+		return Story{}, branch.Batch{}, err
+	}
+	s := Story{
+		Transaction: exchange.TxID{Batch: batch.ID, Index: items[0].First}, Author: batch.Author, Message: batch.Message,
+		Batch: query.Batch{ID: batch.ID, Author: batch.Author, Message: batch.Message, Time: exchange.TimeOf(batch.TimeMillis), Total: batch.Count},
+	}
+	_, s.Operations, err = NewOperationReader(l).Read(ctx, batch, items[0].First)
+	return s, batch, err
+}

@@ -1,0 +1,140 @@
+package explain
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/exchange"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// writerOf returns the author of a transaction as the writer of a cell.
+func writerOf(batch branch.Batch, index uint64) *Writer {
+	return &Writer{Author: batch.Author, Time: exchange.TimeOf(batch.TimeMillis), Transaction: exchange.TxID{Batch: batch.ID, Index: index}}
+}
+
+// writerSearch finds the writers of cells at a block, in one walk back for all cells.
+type writerSearch struct {
+	ledger *branch.Ledger
+	from   branch.Block
+	open   []*openCell
+}
+
+// openCell is a cell without a writer yet. The empty field stands for the row as a whole.
+type openCell struct {
+	key   []byte
+	field string
+	to    **Writer
+}
+
+// ask adds a cell of a held row to the search, and sets its writer at once if a replayed transaction of block
+// has written it.
+func (s *writerSearch) ask(ctx context.Context, key []byte, field string, held *heldRow, block *branch.Block, to **Writer) error {
+	tx, known := held.by[field]
+	if !known {
+		s.open = append(s.open, &openCell{key, field, to})
+		return nil
+	}
+	batch, err := s.ledger.Batch(ctx, tx.Batch)
+	if err != nil {
+		return err
+	}
+	*to = writerOf(batch, tx.Index)
+	if block != nil {
+		(*to).Block = block.ID
+	}
+	return nil
+}
+
+// trace walks back until all writers are found. A cell that was never written gets none.
+func (s *writerSearch) trace(ctx context.Context) error {
+	at := s.from
+	var rows map[string]*heldRow
+	for len(s.open) > 0 && !at.Parent.IsZero() {
+		parent, err := s.ledger.Block(ctx, at.Parent)
+		if err != nil {
+			return err
+		}
+		if parent.Header.State != at.Header.State {
+			keys := s.keys()
+			if rows == nil {
+				if rows, err = rowsAt(ctx, s.ledger, at, keys); err != nil {
+					return err
+				}
+			}
+			before, err := rowsAt(ctx, s.ledger, parent, keys)
+			if err != nil {
+				return err
+			}
+			if err := s.compare(ctx, at, before, rows); err != nil {
+				return err
+			}
+			rows = before
+		}
+		at = parent
+	}
+	return nil
+}
+
+// keys returns the state keys of the open cells, ascending.
+func (s *writerSearch) keys() [][]byte {
+	keys := make([][]byte, len(s.open))
+	for i, q := range s.open {
+		keys[i] = q.key
+	}
+	slices.SortFunc(keys, bytes.Compare)
+	return slices.CompactFunc(keys, bytes.Equal)
+}
+
+// compare sets the writers of the cells that a block has changed.
+func (s *writerSearch) compare(ctx context.Context, at branch.Block, before, after map[string]*heldRow) error {
+	changed := map[string][]*openCell{}
+	var left []*openCell
+	for _, q := range s.open {
+		if sameCell(before[string(q.key)].row, after[string(q.key)].row, q.field) {
+			left = append(left, q)
+			continue
+		}
+		*q.to = &Writer{Author: at.Producer, Time: exchange.TimeOf(at.TimeMillis), Block: at.ID}
+		changed[string(q.key)] = append(changed[string(q.key)], q)
+	}
+	if s.open = left; len(changed) == 0 {
+		return nil
+	}
+	body, err := s.ledger.Body(ctx, at)
+	if err != nil {
+		return err
+	}
+	wanted := func(key []byte) bool { return changed[string(key)] != nil }
+	return eachWrite(ctx, s.ledger, at, body, wanted, func(t declaredWrite) error {
+		for _, q := range changed[string(t.access.Key)] {
+			if t.writes(q.field) {
+				w := *q.to
+				w.Author, w.Time, w.Transaction = t.batch.Author, exchange.TimeOf(t.batch.TimeMillis), exchange.TxID{Batch: t.batch.ID, Index: t.index}
+			}
+		}
+		return nil
+	})
+}
+
+// sameCell says whether two rows have the same value in a field, or as a whole if the field is empty.
+func sameCell(a, b []byte, field string) bool {
+	if field == "" {
+		return (a == nil) == (b == nil) && bytes.Equal(a, b)
+	}
+	return value.Same(cellOf(a, field), cellOf(b, field))
+}
+
+// writes says whether the write may change a field, or any field if the name is empty.
+func (t *declaredWrite) writes(field string) bool {
+	switch {
+	case field == "":
+		return true
+	case t.access.Part == execution.PartField:
+		return t.access.Field == field
+	}
+	return t.access.Part == execution.PartRow && t.access.Mode == execution.Write
+}

@@ -1,0 +1,64 @@
+package explain
+
+import (
+	"context"
+	"errors"
+
+	"aergo/branch"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/table/execution"
+)
+
+// declaredWrite is a write to a row that an applied transaction declares.
+type declaredWrite struct {
+	batch  branch.Batch
+	index  uint64
+	access execution.Access
+}
+
+// errStop ends a replay or an iteration whose caller has seen enough. It does not leave the package.
+var errStop = errors.New("stop")
+
+// errUntold says that a call has no access list, and can tell only the tables that it may change.
+var errUntold = errors.New("a call may change any row")
+
+// eachWrite calls fn, in block order, for all writes to wanted rows that the applied transactions of a body
+// declare. At a call that cannot tell its rows it executes the block, and begins again with what that shows.
+// The access is valid until fn returns.
+func eachWrite(ctx context.Context, l *branch.Ledger, in branch.Block, body *object.Body, wanted func(key []byte) bool, fn func(declaredWrite) error) error {
+	write := func(batch branch.Batch, index uint64, a execution.Access) error {
+		switch {
+		case a.Part == execution.PartAll && len(a.Key) > 0:
+			return errUntold
+		case a.Mode == execution.Read || !wanted(a.Key):
+			return nil
+		}
+		return fn(declaredWrite{batch, index, a})
+	}
+	if err := query.EachDeclared(ctx, l, in, body, write); !errors.Is(err, errUntold) {
+		return err
+	}
+
+	return l.Trace(ctx, in, func(t branch.Traced) error {
+		for i := range t.Effects {
+			for _, a := range accessesOf(&t.Effects[i]) {
+				if err := write(t.Batch, t.Index, a); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// accessesOf returns what an effect writes.
+func accessesOf(e *execution.Effect) (all []execution.Access) {
+	if e.Kind != execution.EffectFields {
+		return []execution.Access{{Key: e.Key, Part: execution.PartRow, Mode: execution.Write}}
+	}
+	for _, f := range e.Fields {
+		all = append(all, execution.Access{Key: e.Key, Part: execution.PartField, Field: f.Name, Mode: execution.Write})
+	}
+	return all
+}

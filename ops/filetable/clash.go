@@ -1,0 +1,108 @@
+package filetable
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/internal/problem"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+)
+
+// ErrClash says that a path would name both a file and a folder, which no disk can hold.
+var ErrClash = problem.New("filetable.clash", "a file and a folder cannot have one path")
+
+// Clashes finds paths that would name both a file and a folder. Merges can bring them, since each side may
+// have chosen its own.
+type Clashes struct {
+	folders map[string]bool
+	files   []string
+}
+
+// Add takes in a file.
+func (c *Clashes) Add(path string) {
+	if c.folders == nil {
+		c.folders = map[string]bool{}
+	}
+	c.files = append(c.files, path)
+	for folder := range foldersOf(path) {
+		if c.folders[folder] {
+			return
+		}
+		c.folders[folder] = true
+	}
+}
+
+// Err fails with ErrClash if a file has the path of a folder in which others are.
+func (c *Clashes) Err() error {
+	for _, f := range c.files {
+		if c.folders[f] {
+			return fmt.Errorf("%s: %w", f, ErrClash)
+		}
+	}
+	return nil
+}
+
+// foldersOf returns the folders that a path is in, the innermost first.
+func foldersOf(path string) func(yield func(string) bool) {
+	return func(yield func(string) bool) {
+		for i := strings.LastIndexByte(path, '/'); i > 0; i = strings.LastIndexByte(path[:i], '/') {
+			if !yield(path[:i]) {
+				return
+			}
+		}
+	}
+}
+
+// checkClashes fails with ErrClash if a new file would have the path of a folder, or be in what is a file.
+// What clashes already may stay.
+func (req *rowEdits) checkClashes(there *state.Cursor) error {
+	removed := map[string]bool{}
+	for _, row := range req.rows {
+		if row.data == nil {
+			removed[string(row.tuple)] = true
+		}
+	}
+	head := rowkey.TablePrefix(req.table)
+	isFile := func(tuple []byte) bool {
+		key := rowkey.RowFromEncoded(req.table, tuple)
+		return !removed[string(tuple)] && there.Seek(key) && bytes.Equal(there.Key(), key)
+	}
+	isFolder := func(path string) bool {
+		inside := rowkey.RowFromEncoded(req.table, tupleOf(path+"/"))
+		inside = inside[:len(inside)-1] // without the end of the text
+		for ok := there.Seek(inside); ok && bytes.HasPrefix(there.Key(), inside); ok = there.Next() {
+			if !removed[string(there.Key()[len(head):])] {
+				return true
+			}
+		}
+		return false
+	}
+	var added Clashes
+	looked := map[string]bool{}
+	for _, row := range req.rows {
+		if row.data == nil || isFile(row.tuple) {
+			continue
+		}
+		comps, err := rowkey.Decode(row.tuple)
+		if err != nil {
+			return err
+		}
+		path := comps[0].String()
+		if isFolder(path) {
+			return fmt.Errorf("%s is a folder: %w", path, ErrClash)
+		}
+		for folder := range foldersOf(path) {
+			if looked[folder] {
+				break
+			}
+			if looked[folder] = true; isFile(tupleOf(folder)) {
+				return fmt.Errorf("%s is a file: %w", folder, ErrClash)
+			}
+		}
+		added.Add(path)
+	}
+	return errors.Join(added.Err(), there.Err())
+}

@@ -1,0 +1,224 @@
+package filetable
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+
+	"aergo/ops/blobstore"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/table"
+)
+
+// PutRequest says where files go.
+type PutRequest struct {
+	Table string // empty for DefaultTable
+	// Mirror, if not nil, is a folder, or "" for the whole table, whose files are removed unless the stream
+	// has them.
+	Mirror *string
+}
+
+// Changed describes the result of a change to files.
+type Changed struct {
+	edit.Prepared
+	Files     uint64 // that came
+	SizeBytes uint64 // of them
+	Removed   uint64
+}
+
+// PutFiles stores the files of a stream written by a Packer, and adds a pending transaction for each that is
+// new or differs. Contents are stored first, so repeating an interrupted call resumes it.
+func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Changed, error) {
+	var out Changed
+	name, there, err := tableAt(ctx, v.in, req.Table, "")
+	if err != nil {
+		return out, err
+	}
+	w, err := blobstore.NewWriter(ctx, v.in)
+	if err != nil {
+		return out, err
+	}
+	defer w.Close()
+	edits := rowEdits{table: name, schema: newSchema(), check: w.Check}
+	came := map[string]bool{}
+	err = unpack(in, func(h Header, from io.Reader) error {
+		if err := CheckPath(h.Path); err != nil {
+			return err
+		}
+		if came[h.Path] {
+			return fmt.Errorf("%w: %s comes twice", ErrPath, h.Path)
+		}
+		came[h.Path] = true
+		ref, err := w.Store(&counted{from: from, report: func(n uint64) {
+			v.in.Opts.Progress(plumbing.Progress{Phase: "storing files", Done: (out.SizeBytes + n) >> 20})
+		}})
+		if err != nil {
+			return fmt.Errorf("%s: %w", h.Path, err)
+		}
+		out.Files++
+		out.SizeBytes += ref.SizeBytes
+		row, err := there.editOf(&File{Path: h.Path, SizeBytes: ref.SizeBytes, Hash: ref.Hash, Type: h.Type, Executable: h.Executable})
+		edits.rows = append(edits.rows, row)
+		return err
+	})
+	if err == nil {
+		err = w.Flush()
+	}
+	if err != nil {
+		return out, err
+	}
+	if req.Mirror != nil {
+		err := each(ctx, v.in, ListRequest{Table: name, Path: *req.Mirror}, nil, func(f File) error {
+			if !came[f.Path] {
+				out.Removed++
+				edits.rows = append(edits.rows, rowEdit{tuple: tupleOf(f.Path)})
+			}
+			return nil
+		})
+		if err := plumbing.Ignore(err, ErrNoFile); err != nil { // a new folder
+			return out, err
+		}
+	}
+	out.Prepared, err = editRows(ctx, v.in, "file put", edits)
+	return out, err
+}
+
+// StoreFile stores one file's content, and returns the reference for a column of type file.
+func (v Verbs) StoreFile(ctx context.Context, in io.Reader) (object.FileRef, error) {
+	w, err := blobstore.NewWriter(ctx, v.in)
+	if err != nil {
+		return object.FileRef{}, err
+	}
+	defer w.Close()
+	ref, err := w.Store(in)
+	if err == nil {
+		err = w.Flush()
+	}
+	return ref, err
+}
+
+// counted reports how much was read.
+type counted struct {
+	from   io.Reader
+	n      uint64
+	report func(n uint64)
+}
+
+// Read implements io.Reader.
+func (c *counted) Read(p []byte) (int, error) {
+	n, err := c.from.Read(p)
+	if c.n += uint64(n); n > 0 {
+		c.report(c.n)
+	}
+	return n, err
+}
+
+// Selection names files of a table.
+type Selection struct {
+	Table string   // empty for DefaultTable
+	Paths []string // files, folders with all that is in them, or patterns
+}
+
+// RemoveFiles adds pending transactions that remove files. It fails with ErrNoFile if a path matches none.
+func (v Verbs) RemoveFiles(ctx context.Context, req Selection) (Changed, error) {
+	var out Changed
+	name, _, err := tableAt(ctx, v.in, req.Table, "")
+	if err != nil {
+		return out, err
+	}
+	edits := rowEdits{table: name}
+	gone := map[string]bool{}
+	for _, p := range req.Paths {
+		err := eachNamed(ctx, v.in, ListRequest{Table: name, Path: p}, func(f File) error {
+			if !gone[f.Path] {
+				gone[f.Path] = true
+				edits.rows = append(edits.rows, rowEdit{tuple: tupleOf(f.Path)})
+			}
+			return nil
+		})
+		if err != nil {
+			return out, err
+		}
+	}
+	out.Removed = uint64(len(edits.rows))
+	out.Prepared, err = editRows(ctx, v.in, "file rm", edits)
+	return out, err
+}
+
+// CopyRequest says what is copied, and where to.
+type CopyRequest struct {
+	Table string // empty for DefaultTable
+	From  string // a file, or a folder with all that is in it
+	To    string // the path that it gets; a file goes into it if it is a folder or ends in a slash
+	At    string // the revision to copy from; empty for what is pending
+}
+
+// CopyFiles adds pending transactions that copy files. The copies share their content with the originals.
+func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (Changed, error) {
+	var out Changed
+	name, there, err := tableAt(ctx, v.in, req.Table, "")
+	if err != nil {
+		return out, err
+	}
+	from, to := strings.TrimSuffix(req.From, "/"), strings.TrimSuffix(req.To, "/")
+	if err := CheckPath(to); err != nil {
+		return out, err
+	}
+	into := to != req.To
+	if !into {
+		err := each(ctx, v.in, ListRequest{Table: name, Path: to}, nil, func(f File) error {
+			into = f.Path != to
+			return errStop
+		})
+		if err := plumbing.Ignore(plumbing.Ignore(err, errStop), ErrNoFile); err != nil {
+			return out, err
+		}
+	}
+	edits := rowEdits{table: name}
+	err = each(ctx, v.in, ListRequest{Table: name, Path: from, At: req.At}, nil, func(f File) error {
+		if into && f.Path == from {
+			f.Path = path.Join(to, path.Base(from))
+		} else {
+			f.Path = to + strings.TrimPrefix(f.Path, from)
+		}
+		if err := CheckPath(f.Path); err != nil {
+			return err
+		}
+		out.Files++
+		out.SizeBytes += f.SizeBytes
+		row, err := there.editOf(&f)
+		edits.rows = append(edits.rows, row)
+		return err
+	})
+	if err != nil {
+		return out, err
+	}
+	out.Prepared, err = editRows(ctx, v.in, "file cp", edits)
+	return out, err
+}
+
+// tableAt returns the name of a table, and the columns that it has at a revision or would be created with.
+func tableAt(ctx context.Context, r *plumbing.Repository, name, at string) (string, columns, error) {
+	name = cmp.Or(name, DefaultTable)
+	schema, err := query.Schema(ctx, r, name, at)
+	if err != nil {
+		return name, columns{}, err
+	}
+	if schema == nil { // a table without a schema may have rows of any kind
+		err := query.Rows(ctx, r, name, at, func(query.Row) error { return errStop })
+		if errors.Is(err, errStop) {
+			schema = &table.Schema{}
+		} else if err := plumbing.Ignore(err, query.ErrNoTable); err != nil {
+			return name, columns{}, err
+		}
+	}
+	there, err := columnsOf(name, schema)
+	return name, there, err
+}

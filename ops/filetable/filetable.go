@@ -1,0 +1,225 @@
+// Package filetable keeps files as rows of a table. The key is the path, a column of type file names the
+// content, and other columns hold metadata. So files merge by path, and everything that works for rows works
+// for them.
+//
+// Any table with one text key and a column of type file will do. No times or owners are kept, so equal
+// folders make equal rows. The package refuses paths that would lead out of the folder that the files are
+// written to.
+package filetable
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"unicode"
+
+	"aergo/internal/problem"
+	"aergo/ops/blobstore"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+var (
+	// ErrPath says that a path cannot name a file.
+	ErrPath = problem.New("filetable.path", "bad path of a file")
+	// ErrNoFile says that a table has no file of a path.
+	ErrNoFile = problem.New("filetable.no-file", "file not found")
+)
+
+// DefaultTable is the table of files unless another one is named.
+const DefaultTable = "files"
+
+// The columns that a new table of files has.
+const (
+	pathColumn       = "path"
+	contentColumn    = "content"
+	typeColumn       = "type"
+	executableColumn = "executable"
+)
+
+// maxPathBytes leaves room for the table's name in a state key.
+const maxPathBytes = 1 << 10
+
+// CheckPath fails with ErrPath unless a path is relative, with slashes between its parts, none of which is
+// empty, a dot or two.
+func CheckPath(p string) error {
+	switch {
+	case len(p) > maxPathBytes:
+		return fmt.Errorf("%w: %.60q... has more than %d bytes", ErrPath, p, maxPathBytes)
+	case p == "." || !fs.ValidPath(p) || strings.ContainsFunc(p, unicode.IsControl):
+		return fmt.Errorf("%w: %q", ErrPath, p)
+	}
+	return nil
+}
+
+// newSchema is that of a table that is made for files.
+func newSchema() *table.Schema {
+	s := &table.Schema{Key: []string{pathColumn}}
+	for i, c := range []table.Column{
+		{Name: pathColumn, Type: value.TypeText}, {Name: contentColumn, Type: value.TypeFile}, {Name: typeColumn, Type: value.TypeText},
+		{Name: executableColumn, Type: value.TypeBool},
+	} {
+		c.Position = uint64(i)
+		s = s.With(c)
+	}
+	return s
+}
+
+// columns are the columns of a table that say something of its files. Those that it lacks are empty.
+type columns struct{ content, mediaType, executable string }
+
+// columnsOf finds the columns, and fails with edit.ErrColumns if a table is not for files.
+func columnsOf(name string, s *table.Schema) (columns, error) {
+	var out columns
+	if s == nil {
+		s = newSchema()
+	}
+	for _, c := range s.Columns {
+		switch {
+		case slices.Contains(s.Key, c.Name):
+		case c.Type == value.TypeFile && (out.content == "" || c.Name == contentColumn):
+			out.content = c.Name
+		case c.Type == value.TypeText && c.Name == typeColumn:
+			out.mediaType = c.Name
+		case c.Type == value.TypeBool && c.Name == executableColumn:
+			out.executable = c.Name
+		}
+	}
+	isText := len(s.Key) == 1
+	if c, ok := s.Column(strings.Join(s.Key, "")); ok && c.Type != value.TypeText && c.Type != value.TypeAny {
+		isText = false
+	}
+	if out.content == "" || !isText {
+		return out, fmt.Errorf("table %s: %w: files want one key column of texts, and a column of type file", name, edit.ErrColumns)
+	}
+	return out, nil
+}
+
+// File is a file of a table.
+type File struct {
+	Path       string
+	SizeBytes  uint64
+	Hash       object.Hash
+	Type       string // media type; empty if it is not known
+	Executable bool
+	Here       bool // whether what it holds is here, as far as it was asked for
+}
+
+// Ref names what the file holds.
+func (f *File) Ref() object.FileRef { return object.FileRef{SizeBytes: f.SizeBytes, Hash: f.Hash} }
+
+// fileOf reads a row; it says false for one that has no file.
+func (c columns) fileOf(row query.Row) (File, bool) {
+	enc, _ := table.Lookup(row.Data, c.content)
+	ref, ok := value.AsFile(enc)
+	comps, err := rowkey.Decode(row.Tuple)
+	if !ok || err != nil || len(comps) != 1 {
+		return File{}, false
+	}
+	f := File{Path: comps[0].String(), SizeBytes: ref.SizeBytes, Hash: ref.Hash}
+	if enc, ok := table.Lookup(row.Data, c.mediaType); ok && c.mediaType != "" {
+		text, _ := value.AsText(enc)
+		f.Type = string(text)
+	}
+	if enc, ok := table.Lookup(row.Data, c.executable); ok && c.executable != "" {
+		f.Executable, _ = value.AsBool(enc)
+	}
+	return f, true
+}
+
+// editOf returns the edit that makes a row say what a file is.
+func (c columns) editOf(f *File) (rowEdit, error) {
+	fields := []value.Field{{Name: c.content, Enc: value.AppendFile(nil, f.Ref())}}
+	if c.mediaType != "" && f.Type != "" {
+		fields = append(fields, value.Field{Name: c.mediaType, Enc: value.AppendText(nil, f.Type)})
+	}
+	if c.executable != "" {
+		fields = append(fields, value.Field{Name: c.executable, Enc: value.AppendBool(nil, f.Executable)})
+	}
+	slices.SortFunc(fields, func(a, b value.Field) int { return cmp.Compare(a.Name, b.Name) })
+	data, err := table.AppendRow(nil, fields)
+	return rowEdit{tuple: tupleOf(f.Path), data: data}, err
+}
+
+func tupleOf(path string) []byte { return rowkey.Append(nil, rowkey.Text(path)) }
+
+// TypeOf returns the media type for a path's extension, or "". It uses a fixed list, so all machines agree.
+func TypeOf(p string) string { return mediaTypes[strings.ToLower(path.Ext(p))] }
+
+var mediaTypes = map[string]string{
+	".avif": "image/avif", ".bmp": "image/bmp", ".gif": "image/gif", ".ico": "image/vnd.microsoft.icon", ".jpeg": "image/jpeg", ".jpg": "image/jpeg",
+	".png": "image/png", ".svg": "image/svg+xml", ".tif": "image/tiff", ".tiff": "image/tiff", ".webp": "image/webp",
+	".aac": "audio/aac", ".flac": "audio/flac", ".mp3": "audio/mpeg", ".oga": "audio/ogg", ".ogg": "audio/ogg", ".wav": "audio/wav",
+	".mov": "video/quicktime", ".mp4": "video/mp4", ".mpeg": "video/mpeg", ".webm": "video/webm",
+	".css": "text/css", ".csv": "text/csv", ".htm": "text/html", ".html": "text/html", ".js": "text/javascript", ".md": "text/markdown", ".txt": "text/plain",
+	".json": "application/json", ".pdf": "application/pdf", ".xml": "application/xml", ".gz": "application/gzip", ".tar": "application/x-tar",
+	".zip": "application/zip", ".parquet": "application/vnd.apache.parquet", ".sqlite": "application/vnd.sqlite3",
+	".docx": "application/vnd.openxmlformats-officedocument.wordprocessingml.document",
+	".xlsx": "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+	".pptx": "application/vnd.openxmlformats-officedocument.presentationml.presentation",
+}
+
+// Door has the verbs of this package.
+type Door interface {
+	PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Changed, error)
+	StoreFile(ctx context.Context, in io.Reader) (object.FileRef, error)
+	RemoveFiles(ctx context.Context, req Selection) (Changed, error)
+	CopyFiles(ctx context.Context, req CopyRequest) (Changed, error)
+	ListFiles(ctx context.Context, req ListRequest, fn func(File) error) error
+	ReadFile(ctx context.Context, req ReadRequest, fn func(part []byte) error) error
+	Volumes(ctx context.Context) ([]blobstore.Volume, error)
+	AddVolume(ctx context.Context, place string) error
+	RemoveVolume(ctx context.Context, place string) error
+	RepairVolumes(ctx context.Context, place string) (objects uint64, err error)
+}
+
+// Verbs are the verbs of this package on one repository.
+type Verbs struct{ in *plumbing.Repository }
+
+// Of returns the verbs on a repository.
+func Of(r *plumbing.Repository) Verbs { return Verbs{r} }
+
+// ListFiles is List.
+func (v Verbs) ListFiles(ctx context.Context, req ListRequest, fn func(File) error) error {
+	return List(ctx, v.in, req, fn)
+}
+
+// Volumes describes the places where contents are stored. A write in progress may have reached only some of
+// them, so if one seems incomplete they are listed again under the lock.
+func (v Verbs) Volumes(ctx context.Context) ([]blobstore.Volume, error) {
+	all, err := blobstore.List(ctx, v.in)
+	if err != nil || !slices.ContainsFunc(all, func(at blobstore.Volume) bool { return at.Lacking > 0 }) {
+		return all, err
+	}
+	unlock, lockErr := v.in.Acquire(ctx)
+	if lockErr != nil { // a caller who may only read is told what is visible
+		return all, nil
+	}
+	defer unlock()
+	return blobstore.List(ctx, v.in)
+}
+
+// AddVolume is blobstore.Add.
+func (v Verbs) AddVolume(ctx context.Context, place string) error {
+	return blobstore.Add(ctx, v.in, place)
+}
+
+// RemoveVolume is blobstore.Remove.
+func (v Verbs) RemoveVolume(ctx context.Context, place string) error {
+	return blobstore.Remove(ctx, v.in, place)
+}
+
+// RepairVolumes is blobstore.Repair.
+func (v Verbs) RepairVolumes(ctx context.Context, place string) (objects uint64, err error) {
+	return blobstore.Repair(ctx, v.in, place)
+}

@@ -1,0 +1,161 @@
+package filetable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+)
+
+// ListRequest says which files to list.
+type ListRequest struct {
+	Table string // empty for DefaultTable
+	Path  string // a file, a folder, or else a pattern as package path has it; empty for all
+	At    string // a revision; empty for what is checked out, with what is pending
+	Here  bool   // say of each whether what it holds is here
+	After string // begin behind this path; empty for the first
+}
+
+// List calls fn for files in the order of their paths. It fails with ErrNoFile if req.Path is set and matches
+// none.
+func List(ctx context.Context, r *plumbing.Repository, req ListRequest, fn func(File) error) error {
+	here := func(object.Hash) bool { return false }
+	if req.Here {
+		var err error
+		if here, err = blobstore.Here(r); err != nil {
+			return err
+		}
+	}
+	if req.Table == "" {
+		req.Table = DefaultTable
+	}
+	return eachNamed(ctx, r, req, func(f File) error {
+		f.Here = here(f.Hash)
+		return fn(f)
+	})
+}
+
+// errStop ends a walk.
+var errStop = errors.New("enough")
+
+// eachNamed calls fn for the files that a path names: those that are called so, and else those of a pattern.
+func eachNamed(ctx context.Context, r *plumbing.Repository, req ListRequest, fn func(File) error) error {
+	if !strings.ContainsAny(req.Path, `*?[`) {
+		return each(ctx, r, req, nil, fn)
+	}
+	first, called := req, false
+	first.After = ""
+	err := each(ctx, r, first, nil, func(File) error {
+		called = true
+		return errStop
+	})
+	if called {
+		return each(ctx, r, req, nil, fn)
+	}
+	if !errors.Is(err, ErrNoFile) {
+		return err
+	}
+	pattern := strings.TrimSuffix(req.Path, "/")
+	if _, err := path.Match(pattern, ""); err != nil {
+		return fmt.Errorf("%w: pattern %q", ErrPath, pattern)
+	}
+	return each(ctx, r, req, func(p string) bool { return Matches(pattern, p) }, fn)
+}
+
+// each calls fn for a file or all that is in a folder, or, if matches is not nil, for all files that it
+// accepts.
+func each(ctx context.Context, r *plumbing.Repository, req ListRequest, matches func(string) bool, fn func(File) error) error {
+	schema, err := query.Schema(ctx, r, req.Table, req.At)
+	if err != nil {
+		return err
+	}
+	there, err := columnsOf(req.Table, schema)
+	if err != nil {
+		return err
+	}
+	found := false
+	visit := func(row query.Row) error {
+		f, ok := there.fileOf(row)
+		if !ok || req.After != "" && f.Path <= req.After || matches != nil && !matches(f.Path) {
+			return nil
+		}
+		found = true
+		return fn(f)
+	}
+	if folder := strings.TrimSuffix(req.Path, "/"); folder != "" && matches == nil {
+		err = eachWithin(ctx, r, req, folder, visit)
+	} else {
+		err = query.RowsFrom(ctx, r, req.Table, req.At, tupleOf(req.After), visit)
+	}
+	if errors.Is(err, query.ErrNoTable) && req.Table == DefaultTable {
+		err = nil
+	}
+	if err == nil && !found && req.Path != "" {
+		err = fmt.Errorf("%s: %w", req.Path, ErrNoFile)
+	}
+	return err
+}
+
+// eachWithin calls fn for the row of a file, and for those of what is in a folder.
+func eachWithin(ctx context.Context, r *plumbing.Repository, req ListRequest, folder string, fn func(query.Row) error) error {
+	for _, from := range [...]string{folder, folder + "/"} {
+		err := query.RowsFrom(ctx, r, req.Table, req.At, tupleOf(max(from, req.After)), func(row query.Row) error {
+			comps, err := rowkey.Decode(row.Tuple)
+			if err != nil {
+				return err
+			}
+			if p := comps[0].String(); p != folder && (from == folder || !strings.HasPrefix(p, from)) {
+				return errStop
+			}
+			return fn(row)
+		})
+		if err := plumbing.Ignore(err, errStop); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Matches says whether a pattern of package path matches a path, one of its folders or, if the pattern has no
+// slash, its last element.
+func Matches(pattern, p string) bool {
+	if !strings.Contains(pattern, "/") {
+		if ok, _ := path.Match(pattern, path.Base(p)); ok {
+			return true
+		}
+	}
+	for ; p != "."; p = path.Dir(p) {
+		if ok, _ := path.Match(pattern, p); ok || p == pattern {
+			return true
+		}
+	}
+	return false
+}
+
+// ReadRequest names bytes of a file.
+type ReadRequest struct {
+	SizeBytes uint64 // of all of the file
+	Hash      object.Hash
+	From      uint64 // the first byte
+	Count     uint64 // of bytes; what the file does not have does not come
+}
+
+// ReadFile calls fn with a file's content, in parts. The error wraps blobstore.ErrNotHere if this clone lacks
+// the content.
+func (v Verbs) ReadFile(ctx context.Context, req ReadRequest, fn func(part []byte) error) error {
+	ref := object.FileRef{SizeBytes: req.SizeBytes, Hash: req.Hash}
+	return blobstore.Copy(ctx, v.in, partWriter(fn), ref, req.From, req.Count)
+}
+
+// partWriter is a function as an io.Writer.
+type partWriter func(part []byte) error
+
+// Write implements io.Writer.
+func (w partWriter) Write(p []byte) (int, error) { return len(p), w(p) }

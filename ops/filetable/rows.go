@@ -1,0 +1,228 @@
+package filetable
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// rowEdit sets fields of a row, or removes it.
+type rowEdit struct {
+	tuple []byte // its encoded key
+	data  []byte // the fields to set, by the names of their columns, encoded as a row; nil removes the row
+}
+
+// rowEdits are edits of many rows of a table.
+type rowEdits struct {
+	table  string
+	schema *table.Schema // for a table that is not there yet
+	rows   []rowEdit     // of each row one at most
+	// check, if not nil, is called before anything changes, and while nobody else changes the repository. An
+	// error ends the edit.
+	check func() error
+}
+
+// notYet says that the delegates of a network do not know files, as far as is known here.
+type notYet struct{ error }
+
+func (e notYet) Unwrap() error { return e.error }
+
+// Hint says what to do.
+func (notYet) Hint() string {
+	return "try again when all delegates run aergo 0.2 or later, which they say by themselves; a clone hears of it by aergo pull, with the next block"
+}
+
+// fewRows is up to how many rows are edited as if each had been typed. More are executed as those of an
+// import are, in portions.
+const fewRows = 256
+
+// editRows adds pending transactions to the checked out branch, one for each row that an edit changes. Either
+// all are added or none.
+func editRows(ctx context.Context, r *plumbing.Repository, verb string, req rowEdits) (edit.Prepared, error) {
+	var out edit.Prepared
+	slices.SortFunc(req.rows, func(a, b rowEdit) int { return bytes.Compare(a.tuple, b.tuple) })
+	err := r.Update(ctx, verb, func(c *plumbing.Change) error {
+		if req.check != nil {
+			if err := req.check(); err != nil {
+				return err
+			}
+		}
+		s, err := query.StateAt(ctx, r, "")
+		if err != nil {
+			return err
+		}
+		there, err := req.checkIn(ctx, s)
+		if err != nil {
+			return err
+		}
+		return edit.Prepare(ctx, r, c, &out, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
+			if len(req.rows) <= fewRows {
+				return edit.Author(ctx, c, edit.Base{Ledger: l, Head: head, Pending: p}, req.transactions(there), &out)
+			}
+			_, w, err := c.Begin(ctx)
+			if err != nil {
+				return err
+			}
+			ingest, err := l.NewIngest(ctx, w, p, head)
+			if err != nil {
+				return err
+			}
+			defer ingest.Abort()
+			e := rowEditor{ctx: ctx, repo: r, req: &req, ingest: ingest, cursor: s.Tree.Cursor(ctx), schema: there, out: &out}
+			if err := e.run(l.Edition, branch.NewOverlay(ctx, l.Runtime, s.Tree)); err != nil {
+				return err
+			}
+			return edit.RefusedRows(ingest.Finish(ctx))
+		})
+	})
+	var at *edit.ApplyError
+	if errors.As(err, &at) {
+		err = at.Err
+	}
+	return out, err
+}
+
+// checkIn fails if the edits cannot be made in a state. It returns the table's schema there, nil for none.
+func (req *rowEdits) checkIn(ctx context.Context, s query.Snapshot) (*table.Schema, error) {
+	if s.Ledger.Edition == 0 {
+		return nil, notYet{fmt.Errorf("table %s: %w: files need blocks of edition 1, which not all delegates know yet", req.table, edit.ErrColumns)}
+	}
+	there, err := query.SchemaIn(ctx, s, req.table)
+	if err != nil {
+		return nil, err
+	}
+	return there, req.checkClashes(s.Tree.Cursor(ctx))
+}
+
+// transactions returns the edits as somebody would type them.
+func (req *rowEdits) transactions(there *table.Schema) [][]table.Spec {
+	var out [][]table.Spec
+	if there == nil && req.schema != nil {
+		out = append(out, []table.Spec{{Code: table.Define, Table: req.table, Fields: req.schema.Fields()}})
+	}
+	for _, row := range req.rows {
+		comps, err := rowkey.Decode(row.tuple)
+		if err != nil {
+			continue // no caller makes such a key
+		}
+		spec := table.Spec{Code: table.Put, Table: req.table, Key: comps, Fields: table.FieldList(row.data)}
+		if row.data == nil {
+			spec.Code = table.Del
+		}
+		out = append(out, []table.Spec{spec})
+	}
+	return out
+}
+
+// rowEditor makes transactions of many edits.
+type rowEditor struct {
+	ctx     context.Context
+	repo    *plumbing.Repository
+	req     *rowEdits
+	ingest  *branch.Ingest
+	cursor  *state.Cursor
+	schema  *table.Schema // nil if there is none yet
+	out     *edit.Prepared
+	builder *table.Builder
+	payload []byte
+}
+
+func (e *rowEditor) run(edition uint64, overlay *branch.Overlay) error {
+	if e.schema == nil && e.req.schema != nil {
+		e.schema = e.req.schema
+		payload, err := table.NewAuthor(e.ingest.Names()).Follow(edition).AppendPayload(nil, overlay, []table.Spec{{
+			Code: table.Define, Table: e.req.table, Fields: e.schema.Fields(),
+		}})
+		if err == nil {
+			err = e.add(payload)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for i, row := range e.req.rows {
+		if i&0xfff == 0 {
+			e.repo.Opts.Progress(plumbing.Progress{Phase: "changing rows", Done: uint64(i), Total: uint64(len(e.req.rows))})
+			if err := e.ctx.Err(); err != nil {
+				return err
+			}
+		}
+		if err := e.row(row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// row adds the transaction of an edit, unless the row is so already.
+func (e *rowEditor) row(want rowEdit) error {
+	key := rowkey.RowFromEncoded(e.req.table, want.tuple)
+	var old []byte
+	if e.cursor.Seek(key) && bytes.Equal(e.cursor.Key(), key) {
+		old = e.cursor.Value()
+	}
+	if err := e.cursor.Err(); err != nil {
+		return err
+	}
+	now, err := e.merged(old, want.data)
+	if err != nil {
+		return err
+	}
+	op, differs := table.DiffRows(e.req.table, want.tuple, old, now)
+	if !differs {
+		e.out.Unchanged++
+		return nil
+	}
+	if e.builder == nil {
+		e.builder = table.NewBuilder(e.ingest.Names())
+	}
+	e.builder.Reset()
+	if err := e.builder.Add(&op); err != nil {
+		return err
+	}
+	e.payload = e.builder.AppendPayload(e.payload[:0])
+	return e.add(e.payload)
+}
+
+// merged returns a row with the fields of an edit, nil if that removes it.
+func (e *rowEditor) merged(old, data []byte) ([]byte, error) {
+	if data == nil {
+		return nil, nil
+	}
+	fields := map[string][]byte{}
+	for name, v := range table.Fields(old) {
+		fields[string(name)] = v
+	}
+	for _, f := range table.FieldList(data) {
+		if c, ok := e.schema.Column(f.Name); ok {
+			f.Name = c.Field()
+		}
+		fields[f.Name] = f.Enc
+	}
+	var list []value.Field
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		list = append(list, value.Field{Name: name, Enc: fields[name]})
+	}
+	return table.AppendRow(nil, list)
+}
+
+func (e *rowEditor) add(payload []byte) error {
+	closed, err := e.ingest.Add(e.ctx, &object.Transaction{Payload: payload})
+	if closed {
+		e.builder = nil
+	}
+	return err
+}

@@ -1,0 +1,49 @@
+package filetable
+
+import (
+	"context"
+
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/table"
+)
+
+// Placement says where a file goes whose content is stored.
+type Placement struct {
+	File  File
+	Table string // empty for DefaultTable
+	IsNew bool   // it fails with table.ErrRowExists where there is a file of that path
+}
+
+// Transactions returns the transactions that put a file into a table as of a revision, for the caller to
+// submit. They create the table if necessary. The error wraps ErrPath, ErrClash or edit.ErrColumns, among
+// others.
+func (p Placement) Transactions(ctx context.Context, r *plumbing.Repository, at string) ([][]table.Spec, error) {
+	if err := CheckPath(p.File.Path); err != nil {
+		return nil, err
+	}
+	name, columns, err := tableAt(ctx, r, p.Table, at)
+	if err != nil {
+		return nil, err
+	}
+	row, err := columns.editOf(&p.File)
+	if err != nil {
+		return nil, err
+	}
+
+	s, err := query.StateAt(ctx, r, at)
+	if err != nil {
+		return nil, err
+	}
+	edits := rowEdits{table: name, schema: newSchema(), rows: []rowEdit{row}}
+	there, err := edits.checkIn(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+
+	all := edits.transactions(there)
+	if p.IsNew {
+		all[len(all)-1][0].Code = table.Insert
+	}
+	return all, nil
+}

@@ -1,0 +1,64 @@
+package finality
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Ancestry tells final blocks from others on a walk towards the root, in a repository that delegates
+// run.
+type Ancestry struct {
+	ledger *branch.Ledger
+	heads  []ref.Branch // their heads are final
+	below  bool         // the walk has reached a final block, and all of its ancestors are final
+}
+
+// NewAncestry returns an Ancestry for one walk, nil if the owner runs the repository alone.
+func NewAncestry(ctx context.Context, r *plumbing.Repository) (*Ancestry, error) {
+	if !r.Config().Network {
+		return nil, nil
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	heads, err := r.Refs.Branches(ctx)
+	return &Ancestry{ledger: l, heads: heads}, err
+}
+
+// IsFinal says whether the next block of the walk is final. It returns nil if a is nil: in a repository that
+// no network runs, no block is final.
+func (a *Ancestry) IsFinal(ctx context.Context, b branch.Block) (*bool, error) {
+	if a == nil {
+		return nil, nil
+	}
+	for _, head := range a.heads {
+		if a.below {
+			break
+		}
+		at, err := a.ancestorAt(ctx, head.Head, b)
+		if err != nil {
+			return nil, err
+		}
+		a.below = at == b.ID
+	}
+	final := a.below
+	return &final, nil
+}
+
+// ancestorAt returns the ancestor of a head at the height of b, the zero hash if it is not here.
+func (a *Ancestry) ancestorAt(ctx context.Context, id object.Hash, b branch.Block) (object.Hash, error) {
+	head, err := a.ledger.Block(ctx, id)
+	if err != nil || head.Height < b.Height {
+		return object.Hash{}, err
+	}
+	at, err := a.ledger.AtHeight(ctx, head, b.Height)
+	if plumbing.IsLacking(err) {
+		return object.Hash{}, nil
+	}
+	return at.ID, err
+}

@@ -1,0 +1,51 @@
+package finality
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/consensus/lightclient"
+	"aergo/ops/plumbing"
+)
+
+// AttestRequest asks a repository for its newest Finality, without the parts that the caller knows.
+type AttestRequest struct {
+	Changes uint64 // the height up to which the caller knows all changes of delegates
+	Size    uint64 // the size of the log of final blocks that the caller knows; 0 for none
+}
+
+// Attestation proves the newest final block of a repository's network.
+type Attestation struct {
+	Finality *lightclient.Finality   // without the changes that the caller knows; nil if no network runs the repository
+	Then     lightclient.Consistency // proves that the log still begins with the one that the caller knows; empty if it is not so large
+}
+
+// Attester is a Remote that a network may run.
+type Attester interface {
+	Attest(ctx context.Context, known AttestRequest) (Attestation, error)
+}
+
+// Attest returns the newest Finality for a caller who may know an earlier one.
+func Attest(ctx context.Context, r *plumbing.Repository, known AttestRequest) (Attestation, error) {
+	f, err := Newest(ctx, r)
+	if f == nil || err != nil {
+		return Attestation{}, err
+	}
+	out := Attestation{Finality: f.Since(known.Changes)}
+	if known.Size > 0 && known.Size <= f.Height() {
+		out.Then, err = ProveConsistency(ctx, r, known.Size, f.Height())
+	}
+	return out, err
+}
+
+// ProveConsistency proves that the log of the first now blocks begins with the log of the first then blocks.
+func ProveConsistency(ctx context.Context, r *plumbing.Repository, then, now uint64) (lightclient.Consistency, error) {
+	ids, err := Blocks(ctx, r)
+	if err != nil {
+		return lightclient.Consistency{}, err
+	}
+	if uint64(len(ids)) < now {
+		return lightclient.Consistency{}, fmt.Errorf("log of %d blocks: %w: only nodes of the network know all of them", now, ErrNoFinality)
+	}
+	return lightclient.ProveConsistency(ids[:now], then)
+}

@@ -1,0 +1,201 @@
+package finality
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"path"
+	"sync/atomic"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/consensus/lightclient"
+	"aergo/internal/problem"
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+)
+
+// A node's repository stores the newest lightclient.Finality of its network in File, and in BlocksFile the
+// ids of all final blocks of the Tree of Life, 32 bytes each, the block of height 1 first. BlocksFile only
+// grows. It is written before File, so that it always has the block to which File refers.
+const (
+	File       = plumbing.NetworkFolder + "/finality"
+	BlocksFile = plumbing.NetworkFolder + "/blocks"
+)
+
+// ErrNoFinality says that no network runs the repository, or that its delegates have not certified the
+// block.
+var ErrNoFinality = problem.New("repo.no-finality", "not certified by delegates")
+
+// Set stores the proof that a block of the Tree of Life is final, in place of the earlier proof, and the ids
+// of the final blocks up to that one, which is the last of newBlocks. newBlocks may begin with ids that are
+// stored already; there must be no gap. When Set returns, all of it is durable.
+//
+// The caller has verified f. If f lacks the Directory's genesis, Set adds it. It refuses a block that
+// contradicts a stored one with an error that wraps lightclient.ErrSplit, and an older f with
+// lightclient.ErrRolledBack; then nothing changes. Only the node that runs the repository calls Set, once at
+// a time.
+func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, newBlocks []object.Hash) error {
+	known, err := Newest(ctx, r)
+	if err != nil {
+		return err
+	}
+	if known != nil && known.Height() > f.Height() {
+		return fmt.Errorf("finality of height %d after %d: %w", f.Height(), known.Height(), lightclient.ErrRolledBack)
+	}
+	if len(f.Genesis) == 0 {
+		with := *f
+		if with.Genesis, err = r.Object(ctx, r.Config().Directory); err != nil {
+			return err
+		}
+		f = &with
+	}
+	data := f.Encode()
+	if len(data) > r.Opts.Limits.FinalityBytes {
+		return fmt.Errorf("finality of %d bytes: %w", len(data), plumbing.ErrTooLarge)
+	}
+	n := uint64(len(newBlocks))
+	if n == 0 || n > f.Height() || newBlocks[n-1] != f.ID() {
+		return fmt.Errorf("finality of height %d: %d blocks do not end with it", f.Height(), n)
+	}
+	if err := r.FS.MkdirAll(plumbing.NetworkFolder, 0o777); err != nil {
+		return err
+	}
+	if err := appendBlocks(r.FS, f.Height()-n, newBlocks); err != nil {
+		return err
+	}
+	if err := durable.Replace(r.FS, File, data, 0o644); err != nil {
+		return err
+	}
+	cached(r).Store(f)
+	if r.Opts.Changed != nil && (known == nil || known.Content.Tree != f.Content.Tree) { // other ledgers believe it only now
+		r.Opts.Changed()
+	}
+	return nil
+}
+
+// appendBlocks writes those ids of the blocks above a height that are not stored yet. It overwrites an id
+// that a crash has cut short.
+func appendBlocks(fs billy.Filesystem, height uint64, ids []object.Hash) (err error) {
+	f, err := fs.OpenFile(BlocksFile, os.O_RDWR|os.O_CREATE, 0o644)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
+	stored := uint64(size) / object.HashSize
+	if stored < height {
+		return fmt.Errorf("%s: block %d is missing", BlocksFile, stored+1)
+	}
+	known := ids[:min(stored-height, uint64(len(ids)))]
+	was := make([]byte, len(known)*object.HashSize)
+	if _, err := f.ReadAt(was, int64(height)*object.HashSize); err != nil && len(was) > 0 {
+		return err
+	}
+	if now := join(known); !bytes.Equal(was, now) {
+		return fmt.Errorf("final blocks above height %d: %w", height, lightclient.ErrSplit)
+	}
+	if len(known) == len(ids) {
+		return nil
+	}
+	end := int64(stored) * object.HashSize
+	if size > end {
+		if err := f.Truncate(end); err != nil {
+			return err
+		}
+	}
+	if _, err := f.Seek(end, io.SeekStart); err != nil {
+		return err
+	}
+	if _, err := f.Write(join(ids[len(known):])); err != nil {
+		return err
+	}
+	if err := durable.File(f); err != nil {
+		return err
+	}
+	return durable.Folder(fs, path.Dir(BlocksFile))
+}
+
+// join returns ids as BlocksFile has them.
+func join(ids []object.Hash) []byte {
+	out := make([]byte, 0, len(ids)*object.HashSize)
+	for _, id := range ids {
+		out = append(out, id[:]...)
+	}
+	return out
+}
+
+// cached holds the last argument of Set, nil if this process has not called it.
+func cached(r *plumbing.Repository) *atomic.Pointer[lightclient.Finality] {
+	return plumbing.Shared(r, func(*plumbing.Repository) *atomic.Pointer[lightclient.Finality] {
+		return &atomic.Pointer[lightclient.Finality]{}
+	})
+}
+
+// Newest returns the proof that was stored last, nil if there is none. It need not be verified again.
+func Newest(_ context.Context, r *plumbing.Repository) (*lightclient.Finality, error) {
+	if f := cached(r).Load(); f != nil {
+		return f, nil
+	}
+	return Read(r.FS, File)
+}
+
+// Read reads a lightclient.Finality from a file, nil if there is no such file.
+func Read(fs billy.Filesystem, name string) (*lightclient.Finality, error) {
+	data, err := plumbing.ReadFile(fs, name, lightclient.MaxFinalityBytes)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	f, err := lightclient.DecodeFinality(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return f, nil
+}
+
+// Blocks returns the stored ids of the final blocks of the Tree of Life, the block of
+// height 1 first. After a crash there may be ids above the height of Newest.
+func Blocks(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) {
+	return BlocksFrom(ctx, r, 1, math.MaxInt32)
+}
+
+// SetBlocks stores the ids of all final blocks up to a height, the block of height 1 first, for a node
+// that joined the network later.
+func SetBlocks(_ context.Context, r *plumbing.Repository, ids []object.Hash) error {
+	if err := r.FS.MkdirAll(plumbing.NetworkFolder, 0o777); err != nil {
+		return err
+	}
+	return appendBlocks(r.FS, 0, ids)
+}
+
+// BlocksFrom returns up to limit ids, beginning with the block at a height.
+func BlocksFrom(_ context.Context, r *plumbing.Repository, height uint64, limit int) ([]object.Hash, error) {
+	f, err := r.FS.Open(BlocksFile)
+	if err != nil {
+		return nil, plumbing.Ignore(err, os.ErrNotExist)
+	}
+	defer f.Close()
+	if _, err := f.Seek(int64(max(height, 1)-1)*object.HashSize, io.SeekStart); err != nil {
+		return nil, err
+	}
+	data, err := io.ReadAll(io.LimitReader(f, int64(limit)*object.HashSize))
+	if err != nil {
+		return nil, err
+	}
+	ids := make([]object.Hash, len(data)/object.HashSize)
+	for i := range ids {
+		ids[i] = object.Hash(data[i*object.HashSize:])
+	}
+	return ids, nil
+}

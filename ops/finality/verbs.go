@@ -1,0 +1,32 @@
+package finality
+
+import (
+	"context"
+
+	"aergo/consensus/lightclient"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// Verbs are the verbs of this package on one repository.
+type Verbs struct{ in *plumbing.Repository }
+
+// Of returns the verbs for a repository.
+func Of(r *plumbing.Repository) Verbs { return Verbs{r} }
+
+// SetFinality stores the proof that a block of the Tree of Life is final, in place of the earlier proof, and
+// the ids of the final blocks up to that one, which is the last of newBlocks.
+func (v Verbs) SetFinality(ctx context.Context, f *lightclient.Finality, newBlocks []object.Hash) error {
+	return Set(ctx, v.in, f, newBlocks)
+}
+
+// Finality returns the proof that SetFinality has stored last, nil if there is none.
+func (v Verbs) Finality(ctx context.Context) (*lightclient.Finality, error) { return Newest(ctx, v.in) }
+
+// FinalBlocks returns the stored ids of the final blocks of the Tree of Life, the block of height 1 first.
+func (v Verbs) FinalBlocks(ctx context.Context) ([]object.Hash, error) { return Blocks(ctx, v.in) }
+
+// Attest returns the newest Finality for a caller who may know an earlier one.
+func (v Verbs) Attest(ctx context.Context, known AttestRequest) (Attestation, error) {
+	return Attest(ctx, v.in, known)
+}

@@ -1,0 +1,290 @@
+// Package governance says what governs the next block of a network: who can be elected, who may continue the
+// default branch, whose submissions come first, and which amendment is due. It reads that from the Directory
+// and from the contract that the Directory names as its governor.
+//
+// Every answer is a function of two blocks, the newest of the Directory and the head of the default branch,
+// so all nodes come to the same one, whatever their engine is. A contract that gives no answer decides
+// nothing: the network goes on as without it, and Notices says why.
+//
+// The package changes nothing, and knows no turns.
+package governance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"aergo/branch/erasure"
+	"aergo/consensus"
+	"aergo/consensus/directory"
+	"aergo/consensus/epoch"
+	"aergo/ops/plumbing"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// maxAsked is the number of candidates, from the top of the ranking, about whom the governor is asked.
+const maxAsked = 256
+
+// Charter is what governs the block after one of the delegates' chain. It is immutable.
+type Charter struct {
+	Directory *directory.Directory
+	// Due is the amendment that the next block has to enact; nil for none.
+	Due *directory.Amendment
+	// Unknown wraps directory.ErrUnknownSetting if this program cannot go on with the settings of Due; else
+	// it is nil.
+	Unknown error
+	// Denied are the candidates whom the governor does not let be elected.
+	Denied []key.Public
+	// Notices are warnings for people: the governor gives no answer, or an adopted amendment is held up.
+	Notices []string
+	// Producers names the delegates that may make the next block of the default branch; nil if all with a
+	// seat may.
+	Producers []string
+
+	governor *governor             // nil for none
+	seated   []*directory.Identity // who are elected, or will be at the next election; only with a governor
+	inputs   []input               // of the governor, and of the proposed governors
+}
+
+// At returns the charter at a block of the Directory and a head of the default branch.
+func At(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
+	kept := plumbing.Shared(r, func(*plumbing.Repository) *cache { return &cache{} })
+	at := place{service, head, r.Erasures()}
+	if c := kept.get(at); c != nil {
+		return c, nil
+	}
+
+	c, err := read(ctx, r, service, head)
+	if err != nil {
+		return nil, fmt.Errorf("charter: %w", err)
+	}
+	kept.put(at, c)
+	return c, nil
+}
+
+func read(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	d, err := r.Directories.At(ctx, l.Objects, service)
+	if err != nil {
+		return nil, err
+	}
+	if d.Network() == nil {
+		return nil, directory.ErrNoNetwork
+	}
+	c := &Charter{Directory: d}
+	if len(d.Amendments()) == 0 { // so that there is no governor either
+		return c, nil
+	}
+
+	top, err := l.Block(ctx, head)
+	if err != nil {
+		return nil, err
+	}
+	if name := d.Network().Governor; name != "" {
+		if c.governor, err = governorAt(ctx, r, d, top, name); c.unanswered(err) != nil {
+			return nil, err
+		}
+	}
+	if c.governor != nil {
+		if err := c.askGovernor(ctx, top.Height+1); err != nil {
+			return nil, err
+		}
+	}
+	if err := c.readInputs(ctx, r.NewLedger(r.Store, d), top); err != nil {
+		return nil, err
+	}
+	return c, c.findDue(ctx, top.Height)
+}
+
+// unanswered notes an error by which the governor gives no answer, and returns any other.
+func (c *Charter) unanswered(err error) error {
+	if !errors.Is(err, errNoAnswer) {
+		return err
+	}
+	notice := fmt.Sprintf("the contract %s gives no answer, and the network goes on without one: %v", c.Directory.Network().Governor, err)
+	if !slices.Contains(c.Notices, notice) {
+		c.Notices = append(c.Notices, notice)
+	}
+	return nil
+}
+
+// askGovernor finds out who can be elected. It asks the other questions for their notices.
+func (c *Charter) askGovernor(ctx context.Context, height uint64) error {
+	ranking := c.Directory.Ranking()
+	ranking = ranking[:min(len(ranking), maxAsked)]
+	allowed, err := c.governor.allows(ctx, maySit, ranking)
+	if c.unanswered(err) != nil {
+		return err
+	}
+	for _, who := range ranking {
+		if !slices.Contains(allowed, who) {
+			c.Denied = append(c.Denied, who.Key)
+		}
+	}
+	c.seated = allowed[:min(len(allowed), c.Directory.Network().Seats)]
+
+	producers, err := c.producers(ctx, height)
+	if c.unanswered(err) != nil {
+		return err
+	}
+	if len(producers) < len(c.seated) {
+		c.Producers = namesOf(producers)
+	}
+
+	_, err = c.governor.priority(ctx, c.Directory.Owner.Name)
+	return c.unanswered(err)
+}
+
+// findDue finds the first amendment that is adopted, has its height, and can be put in force.
+func (c *Charter) findDue(ctx context.Context, height uint64) error {
+	all := c.Directory.Amendments()
+	for i := range all {
+		a := &all[i]
+		if a.Stage(0) != directory.Adopted {
+			continue
+		}
+		held, err := c.holds(ctx, a)
+		if err != nil {
+			return err
+		}
+
+		_, err = c.Directory.Network().With(a.Settings...)
+		unknown := errors.Is(err, directory.ErrUnknownSetting)
+		switch {
+		case held != "":
+			c.Notices = append(c.Notices, fmt.Sprintf("change %d is adopted, and waits: %s", a.Number, held))
+			continue
+		case unknown:
+			err = fmt.Errorf("the delegates have adopted change %d: %w", a.Number, err)
+			c.Notices = append(c.Notices, err.Error()+", and cannot follow once the change is due")
+		case err != nil:
+			c.Notices = append(c.Notices, fmt.Sprintf("change %d is adopted, and waits: %v", a.Number, err))
+			continue
+		}
+		if c.Due == nil && a.At <= height {
+			c.Due, c.Unknown = a, err
+		}
+	}
+	return nil
+}
+
+// holds returns why an adopted amendment has to wait, and an empty string if it need not. The governor has no
+// say about who governs: so the delegates can always get rid of it.
+func (c *Charter) holds(ctx context.Context, a *directory.Amendment) (string, error) {
+	if len(c.Directory.Ranking()) == 0 {
+		return "nobody can be elected", nil
+	}
+	if c.governor == nil {
+		return "", nil
+	}
+
+	for _, s := range a.Settings {
+		if s.Name == directory.SettingGovernor {
+			continue
+		}
+		may, err := c.governor.agrees(ctx, mayChange, text(s.Name), text(s.Value))
+		if c.unanswered(err) != nil {
+			return "", err
+		}
+		if !may {
+			return fmt.Sprintf("the contract %s does not allow %s", c.governor.name, s), nil
+		}
+	}
+	return "", nil
+}
+
+// Electorate returns the candidates and votes. Anybody whom the governor denies has resigned there.
+func (c *Charter) Electorate() consensus.Electorate {
+	return epoch.Without(c.Directory.Electorate(), c.Denied)
+}
+
+// MayProduce returns nil if the holder of a key may make the block of the default branch at a height.
+// Otherwise the error wraps ErrDenied, or is about reading.
+func (c *Charter) MayProduce(ctx context.Context, k directory.Key, height uint64) error {
+	if c.governor == nil {
+		return nil
+	}
+	allowed, err := c.producers(ctx, height)
+	if err != nil {
+		return plumbing.Ignore(err, errNoAnswer)
+	}
+
+	// A delegate that is about to lose its seat, or has resigned, may still have a turn.
+	who, _ := c.Directory.Record(k)
+	if may, err := c.governor.agrees(ctx, mayProduce, text(who.Identity), integer(height)); may {
+		return plumbing.Ignore(err, errNoAnswer)
+	}
+	return deniedError{c.governor.name, who.Identity, height, namesOf(allowed)}
+}
+
+func namesOf(all []*directory.Identity) []string {
+	var names []string
+	for _, i := range all {
+		names = append(names, i.Name)
+	}
+	return names
+}
+
+// producers returns those with a seat who may make the block at a height.
+func (c *Charter) producers(ctx context.Context, height uint64) ([]*directory.Identity, error) {
+	if n := c.Directory.Network(); n.HasLeader() && c.governor.has(mayProduce) {
+		return nil, noAnswer{fmt.Sprintf("with the engine %s nobody but the leader can make a block, so only %s counts, and not %s", n.Engine, maySit, mayProduce)}
+	}
+	return c.governor.allows(ctx, mayProduce, c.seated, integer(height))
+}
+
+// Priorities returns the priority of each of some authors: the submissions of the higher ones come first. It
+// is nil if all are the same, as they are when the governor gives no answer about one of them.
+func (c *Charter) Priorities(ctx context.Context, authors []directory.Key) (map[directory.Key]int64, error) {
+	if c.governor == nil || !c.governor.has(priority) {
+		return nil, nil
+	}
+
+	of := map[directory.Key]int64{}
+	for _, k := range authors {
+		who, known := c.Directory.Record(k)
+		if _, asked := of[k]; asked || !known || len(of) == maxAsked {
+			continue
+		}
+		var err error
+		if of[k], err = c.governor.priority(ctx, who.Identity); err != nil {
+			return nil, plumbing.Ignore(err, errNoAnswer)
+		}
+	}
+	return of, nil
+}
+
+// place is all that a charter depends on. An erasure changes what old states hold.
+type place struct {
+	service, head object.Hash
+	erased        *erasure.Set
+}
+
+// keptCharters is enough for the blocks that are not final.
+const keptCharters = 128
+
+type cache struct {
+	mu    sync.Mutex
+	known map[place]*Charter
+}
+
+func (c *cache) get(at place) *Charter {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.known[at]
+}
+
+func (c *cache) put(at place, charter *Charter) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.known == nil || len(c.known) == keptCharters {
+		c.known = map[place]*Charter{}
+	}
+	c.known[at] = charter
+}

@@ -1,0 +1,155 @@
+package governance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/contract/vm"
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// The functions that a governor may have.
+const (
+	maySit     = "may_sit"     // (name TEXT) RETURNS BOOLEAN
+	mayProduce = "may_produce" // (name TEXT, height INTEGER) RETURNS BOOLEAN
+	mayChange  = "may_change"  // (setting TEXT, value TEXT) RETURNS BOOLEAN
+	priority   = "priority"    // (name TEXT) RETURNS INTEGER
+)
+
+func questions() []string { return []string{maySit, mayProduce, priority, mayChange} }
+
+// QuestionSteps bounds the work of one answer. It is part of the rules, since a function that takes more
+// gives none.
+const QuestionSteps = 20_000
+
+// ErrDenied says that the governor does not let a delegate make a block.
+var ErrDenied = problem.New("charter.denied", "the governing contract gives the block to another delegate")
+
+type deniedError struct {
+	governor, who string
+	height        uint64
+	allowed       []string
+}
+
+func (e deniedError) Error() string {
+	return fmt.Sprintf("the contract %s gives the block at height %d to %s, not to %s", e.governor, e.height, strings.Join(e.allowed, " or "), e.who)
+}
+
+func (deniedError) Unwrap() error { return ErrDenied }
+
+// noAnswer says why the governor gives no answer. It is the same on every node.
+type noAnswer struct{ why string }
+
+var errNoAnswer = errors.New("no answer")
+
+func (e noAnswer) Error() string { return e.why }
+
+func (noAnswer) Unwrap() error { return errNoAnswer }
+
+// governor is the governing contract in one state.
+type governor struct {
+	name     string
+	contract *vm.Contract
+	repo     *plumbing.Repository
+	state    query.Snapshot
+}
+
+// governorAt returns the contract of a name after a block. The error is a noAnswer if there is none that
+// governs.
+func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Directory, head branch.Block, name string) (*governor, error) {
+	// No clock has a say: a function that asks for the time gets the earliest that the next block can have.
+	l := r.NewLedger(r.Store, d)
+	g := &governor{name: name, repo: r, state: query.Snapshot{Ledger: l, Tree: l.State(head), Next: branch.After(head, head.TimeMillis+1)}}
+
+	runtime, knowsContracts := l.Runtime.(*vm.Runtime)
+	if knowsContracts {
+		var err error
+		if g.contract, err = runtime.Find(branch.NewOverlay(ctx, runtime, g.state.Tree), name); err != nil {
+			return nil, err
+		}
+	}
+
+	switch {
+	case g.contract == nil:
+		return nil, noAnswer{"the default branch has no such contract"}
+	case !slices.ContainsFunc(questions(), g.has):
+		return nil, noAnswer{"it has none of the functions " + strings.Join(questions(), ", ")}
+	}
+	return g, nil
+}
+
+func (g *governor) has(function string) bool { return g.contract.Function(function) != nil }
+
+// ask returns the encoded answer of a function to nobody's call. What the function writes is dropped.
+func (g *governor) ask(ctx context.Context, function string, args ...[]byte) ([]byte, error) {
+	call := &table.Call{Contract: g.name, Function: function, Args: args, Steps: QuestionSteps}
+	out, err := edit.TryCall(ctx, g.repo, g.state, call, &directory.Key{})
+	if errors.Is(err, edit.ErrRefused) {
+		return nil, noAnswer{fmt.Sprintf("%s: %v", function, err)}
+	}
+	return out.Result, err
+}
+
+// agrees returns the answer to a question of yes or no. Without one it is yes.
+func (g *governor) agrees(ctx context.Context, function string, args ...[]byte) (bool, error) {
+	if !g.has(function) {
+		return true, nil
+	}
+	answer, err := g.ask(ctx, function, args...)
+	if err != nil {
+		return true, err
+	}
+	if yes, ok := value.AsBool(answer); ok {
+		return yes, nil
+	}
+	return true, noAnswer{function + " answers neither true nor false"}
+}
+
+// allows returns those for whose names a function says yes. All are allowed unless it answers about each, and
+// allows one.
+func (g *governor) allows(ctx context.Context, function string, all []*directory.Identity, more ...[]byte) ([]*directory.Identity, error) {
+	var allowed []*directory.Identity
+	for _, who := range all {
+		yes, err := g.agrees(ctx, function, append([][]byte{text(who.Name)}, more...)...)
+		if err != nil {
+			return all, err
+		}
+		if yes {
+			allowed = append(allowed, who)
+		}
+	}
+
+	if len(allowed) == 0 {
+		return all, noAnswer{function + " names nobody who can make blocks"}
+	}
+	return allowed, nil
+}
+
+// priority returns that of an identity, and 0 without an answer.
+func (g *governor) priority(ctx context.Context, name string) (int64, error) {
+	if !g.has(priority) {
+		return 0, nil
+	}
+	answer, err := g.ask(ctx, priority, text(name))
+	if err != nil {
+		return 0, err
+	}
+	if n, scale, ok := value.AsSmall(answer); ok && scale == 0 {
+		return n, nil
+	}
+	return 0, noAnswer{priority + " answers with no integer"}
+}
+
+func text(s string) []byte { return value.AppendText(nil, s) }
+
+func integer(n uint64) []byte { return value.AppendUint(nil, n) }

@@ -1,0 +1,271 @@
+package governance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/dirtyrows"
+	"aergo/consensus/directory"
+	"aergo/contract/vm"
+	"aergo/internal/hint"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
+)
+
+// A governor decides who has a seat, so only administrators may change its inputs: the contract, the
+// contracts that it calls, and the tables that it reads. Closing an input makes every node enforce that. But
+// an open governor is valid in edition 2: networks have enacted such governors, and an administrator can open
+// or drop a closed one. Their blocks have to stay valid, and all nodes have to get the same answers as
+// before.
+//
+// So the two checks in this file are made by a node when it takes a vote or makes a block, and never when it
+// validates the block of another delegate:
+//
+//   - CheckVotes refuses to propose or approve a governor with an open input.
+//   - Charter.CheckBlocks refuses a block in which a writer changes an input, from the moment that the
+//     governor is proposed.
+
+var (
+	// ErrOpenGovernor says that a contract gets no vote as governor, since writers could change its answers.
+	ErrOpenGovernor = errors.New("a governor has to be closed")
+	// ErrGovernorInput says that a writer has tried to change the answers of a governor.
+	ErrGovernorInput = errors.New("only an administrator changes a governor and its tables")
+)
+
+// Hints for ErrOpenGovernor and ErrGovernorInput.
+const (
+	HintOpenGovernor  = "run aergo contract close NAME for a contract, or declare a table CLOSED in its contract; then commit"
+	HintGovernorInput = "leave that change out, or have an administrator make it; aergo network status lists the governor's open tables"
+)
+
+// input is an input of a governor that is in force or proposed.
+type input struct {
+	vm.Input
+	governor  string
+	amendment *directory.Amendment // that proposes the governor; nil if it is in force
+}
+
+// String returns the name of the input, with its kind.
+func (in input) String() string {
+	switch {
+	case in.IsTable:
+		return "table " + in.Name
+	case in.Name == "":
+		return "any contract"
+	}
+	return "contract " + in.Name
+}
+
+// describeOpen says how writers can influence the governor through an open input.
+func (in input) describeOpen() string {
+	switch {
+	case in.IsTable:
+		return fmt.Sprintf("contract %s reads table %s, which is not closed", in.governor, in.Name)
+	case in.Name == "":
+		return fmt.Sprintf("contract %s calls a contract through a variable, which can name any", in.governor)
+	case in.Name == in.governor:
+		return fmt.Sprintf("contract %s is open or missing on the default branch", in.governor)
+	}
+	return fmt.Sprintf("contract %s calls contract %s, which is open or missing", in.governor, in.Name)
+}
+
+// isGuarded reports whether the governor is in force, or can still come into force.
+func (in input) isGuarded(nowMillis uint64) bool {
+	return in.amendment == nil || isPending(in.amendment, nowMillis)
+}
+
+func isPending(a *directory.Amendment, nowMillis uint64) bool {
+	stage := a.Stage(nowMillis)
+	return stage == directory.Open || stage == directory.Adopted
+}
+
+func (in input) refuseChange(author object.Identity) error {
+	err := fmt.Errorf("%w: %s may not change %s, on which the governor %s depends: %w",
+		plumbing.ErrNotPermitted, author.Name, in, in.governor, ErrGovernorInput)
+	return hint.With(err, HintGovernorInput)
+}
+
+// proposedGovernor returns the governor that an amendment names, or "".
+func proposedGovernor(a *directory.Amendment) string {
+	for _, s := range a.Settings {
+		if s.Name == directory.SettingGovernor {
+			return s.Value
+		}
+	}
+	return ""
+}
+
+// findInputs returns the inputs of a governor in the state after a block.
+func findInputs(ctx context.Context, l *branch.Ledger, head branch.Block, governor string, by *directory.Amendment) ([]input, error) {
+	runtime, knowsContracts := l.Runtime.(*vm.Runtime)
+	if governor == "" || !knowsContracts {
+		return nil, nil
+	}
+	found, err := runtime.Inputs(branch.NewOverlay(ctx, runtime, l.State(head)), governor, questions())
+	var inputs []input
+	for _, in := range found {
+		inputs = append(inputs, input{in, governor, by})
+	}
+	return inputs, err
+}
+
+// readInputs finds the inputs of the governor and of the proposed governors, and warns of the open inputs of
+// the former.
+func (c *Charter) readInputs(ctx context.Context, l *branch.Ledger, head branch.Block) (err error) {
+	if c.inputs, err = findInputs(ctx, l, head, c.Directory.Network().Governor, nil); err != nil {
+		return err
+	}
+	for _, in := range c.inputs {
+		if in.IsOpen && c.governor != nil { // a governor that gives no answer has a notice already
+			c.Notices = append(c.Notices, "the governing "+in.describeOpen()+": writers can change it through delegates that run aergo 0.3")
+		}
+	}
+
+	all := c.Directory.Amendments()
+	for i := range all {
+		if !isPending(&all[i], 0) {
+			continue
+		}
+		proposed, err := findInputs(ctx, l, head, proposedGovernor(&all[i]), &all[i])
+		if err != nil {
+			return err
+		}
+		c.inputs = append(c.inputs, proposed...)
+	}
+	return nil
+}
+
+// CheckVotes fails with ErrOpenGovernor if a change of the ledger's Directory proposes or approves a governor
+// that has an open input at head, the head of the default branch. after are the amendments after the change.
+func CheckVotes(ctx context.Context, l *branch.Ledger, head branch.Block, after []directory.Amendment) error {
+	before := l.Directory.Amendments()
+	for i := range after {
+		if i < len(before) && len(after[i].Yes) <= len(before[i].Yes) {
+			continue
+		}
+		inputs, err := findInputs(ctx, l, head, proposedGovernor(&after[i]), &after[i])
+		if err != nil {
+			return err
+		}
+		for _, in := range inputs {
+			if in.IsOpen {
+				return hint.With(fmt.Errorf("%w: %s: %w", plumbing.ErrNotPermitted, in.describeOpen(), ErrOpenGovernor), HintOpenGovernor)
+			}
+		}
+	}
+	return nil
+}
+
+// CheckBatch fails with ErrGovernorInput if a writer's batch has changed an open input in a rehearsal. before
+// and after are the rows that the rehearsal has changed. It only gives submitters an early answer: a batch
+// can act differently in its block, so CheckBlocks decides.
+func (c *Charter) CheckBatch(author object.Identity, before, after *dirtyrows.Rows, nowMillis uint64) error {
+	for _, in := range c.inputs {
+		if !in.IsOpen || !in.isGuarded(nowMillis) || c.Directory.Administers(author.Key) {
+			continue
+		}
+		for _, prefix := range in.Prefixes() {
+			if !reflect.DeepEqual(before.Below(prefix, nil), after.Below(prefix, nil)) {
+				return in.refuseChange(author)
+			}
+		}
+	}
+	return nil
+}
+
+// CheckBlocks fails with ErrGovernorInput if a writer changes an input in the new blocks of the default
+// branch. They lead from the charter's head to a new one, and l can read them.
+//
+// Closed inputs are checked, too: one merge can bring an administrator's transaction that opens a contract,
+// and a writer's that replaces it.
+func (c *Charter) CheckBlocks(ctx context.Context, l *branch.Ledger, from, to branch.Block, nowMillis uint64) error {
+	modified, err := c.findModified(ctx, l.State(from), l.State(to), nowMillis)
+	if err != nil || len(modified) == 0 {
+		return err
+	}
+
+	for block := to; block.Height > from.Height; {
+		body, err := l.Body(ctx, block)
+		if err != nil {
+			return err
+		}
+		for _, entry := range body.Entries {
+			if err := c.checkEntry(ctx, l, entry, modified); err != nil {
+				return err
+			}
+		}
+		if block, err = l.Block(ctx, block.Parent); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findModified returns the guarded inputs that differ between two states.
+func (c *Charter) findModified(ctx context.Context, before, after state.Tree, nowMillis uint64) ([]input, error) {
+	var modified []input
+	errDiffers := errors.New("differs")
+	for _, in := range c.inputs {
+		if !in.isGuarded(nowMillis) {
+			continue
+		}
+		for _, prefix := range in.Prefixes() {
+			within := state.Span{From: prefix, To: key.PrefixEnd(prefix)}
+			err := state.DiffWithin(ctx, before, after, within, func(_, _, _ []byte) error { return errDiffers })
+			if errors.Is(err, errDiffers) {
+				modified = append(modified, in)
+				break
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	return modified, nil
+}
+
+// checkEntry refuses the entry of a writer's batch if an applied transaction can have modified an input.
+func (c *Charter) checkEntry(ctx context.Context, l *branch.Ledger, entry object.Entry, modified []input) error {
+	batch, err := l.Batch(ctx, entry.Batch)
+	if err != nil || c.Directory.Administers(batch.Author.Key) {
+		return err
+	}
+	for _, run := range entry.Runs {
+		if !run.Verdict.Applied() {
+			continue
+		}
+		err := l.Transactions(ctx, batch, run.First, run.Count, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
+			at := slices.IndexFunc(modified, func(in input) bool { return in.mayBeChangedBy(l.Runtime, tx, chunk) })
+			if at < 0 {
+				return nil
+			}
+			return modified[at].refuseChange(batch.Author)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mayBeChangedBy reports whether a transaction can change the input in a way that closing it would forbid.
+// Blocks do not record the tables that a call has written, so every call counts as a change of an open table.
+func (in input) mayBeChangedBy(runtime branch.Runtime, tx *object.Transaction, chunk *object.Chunk) (found bool) {
+	if tx.Kind == object.TransactionCall {
+		return in.IsTable && in.IsOpen
+	}
+	runtime.Operations(tx, runtime.Prepare(chunk.Names), func(ops []table.Op) {
+		found = slices.ContainsFunc(ops, func(op table.Op) bool {
+			isReference := op.Code == table.Define && !in.IsOpen // writers may refer to a closed table
+			return !isReference && in.Holds(op.Key)
+		})
+	})
+	return found
+}

@@ -1,0 +1,43 @@
+// Package grep finds the cells that contain a text.
+//
+// It keeps no index, and reads no table: its callers bring the rows.
+package grep
+
+import (
+	"aergo/format"
+	"aergo/ops/fulltext"
+	"aergo/ops/query"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Cells returns a function that calls found for each cell of a row in which the finder finds its text. A
+// match in the key is reported as a field without a name.
+func Cells(finder *fulltext.Finder, found func(tableName, key string, field value.Field) error) func(query.Row) error {
+	var plain []byte
+	return func(row query.Row) error {
+		components, err := rowkey.Decode(row.Tuple)
+		if err != nil {
+			return err
+		}
+		key := format.FormatKey(components)
+		if plain = append(plain[:0], key...); finder.In(plain) {
+			if err := found(row.Table, key, value.Field{}); err != nil {
+				return err
+			}
+		}
+
+		for _, field := range table.FieldList(row.Data) {
+			if value.KindOf(field.Enc) == value.KindNull { // an empty cell does not have the word null
+				continue
+			}
+			if plain = value.AppendPlain(plain[:0], field.Enc); finder.In(plain) {
+				if err := found(row.Table, key, field); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	}
+}

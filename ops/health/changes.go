@@ -1,0 +1,33 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/ops/admin"
+	"aergo/repo/words"
+)
+
+// Changes returns a sentence for each change of the settings that is proposed, or adopted and not in force
+// yet.
+func Changes(n admin.NetworkInfo) []string {
+	var all []string
+	for _, a := range n.Changes {
+		var settings []string
+		for _, s := range a.Settings {
+			settings = append(settings, s.String())
+		}
+
+		standing := "is adopted"
+		switch {
+		case len(a.Yes) < a.Needs():
+			missing := slices.DeleteFunc(slices.Clone(a.Voters), func(name string) bool { return slices.Contains(a.Yes, name) || slices.Contains(a.No, name) })
+			standing = fmt.Sprintf("has %d of the %d votes that it needs; %s can type: aergo network approve %d", len(a.Yes), a.Needs(), strings.Join(missing, ", "), a.Number)
+		case a.At > 0:
+			standing += " for height " + number(a.At) + " of the default branch"
+		}
+		all = append(all, words.Clean(fmt.Sprintf("Change %d (%s) %s", a.Number, strings.Join(settings, " "), standing)))
+	}
+	return all
+}

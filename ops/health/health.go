@@ -1,0 +1,221 @@
+// Package health judges the health of a network from what one of its nodes knows. It is the only place that
+// does: /readyz, the metrics, the log, doctor, network status and the page Network all show its verdict.
+//
+// It knows no engine, reads no clock or file, and keeps no state: package net/monitor gathers the facts.
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"aergo/ops/admin"
+	"aergo/repo/words"
+)
+
+// State is the health of a network in one word. Scripts branch on it.
+type State string
+
+// The states. Those from NoDaemon on are red.
+const (
+	AtRest   State = "at-rest"   // nothing waits
+	AtWork   State = "at-work"   // what waits is expected to become final
+	Handover State = "handover"  // other delegates are taking over
+	NoDaemon State = "no-daemon" // no node runs here
+	Stopped  State = "stopped"   // the node has failed
+	Joining  State = "joining"   // the node does not have the state of the network yet
+	Behind   State = "behind"    // the node lacks blocks that are final at others
+	NoQuorum State = "no-quorum" // too few delegates are there
+	Stalled  State = "stalled"   // enough are there, and blocks do not become final
+)
+
+// States returns all states.
+func States() []State {
+	return []State{AtRest, AtWork, Handover, NoDaemon, Stopped, Joining, Behind, NoQuorum, Stalled}
+}
+
+// Verdict is the health of a network. Its texts are sentences without a full stop, and safe for a terminal.
+type Verdict struct {
+	State    State
+	Summary  string
+	Hint     string // what to do about a red state; empty for a green one
+	Warnings []Warning
+}
+
+// Warning is something that an operator should know, and that does not by itself keep anything from becoming
+// final.
+type Warning struct {
+	Code     string // a word that scripts branch on
+	Delegate string // whom it is about; empty for nobody
+	Text     string
+}
+
+// Governance is the code of warnings about the governing contract and adopted changes. There may be several
+// at a time.
+const Governance = "governance"
+
+// Green says whether what is submitted to the node can become final.
+func (v Verdict) Green() bool { return v.State == AtRest || v.State == AtWork || v.State == Handover }
+
+// Details returns the summary and the warnings on one line.
+func (v Verdict) Details() string {
+	parts := []string{v.Summary}
+	for _, w := range v.Warnings {
+		parts = append(parts, w.Text)
+	}
+	return strings.Join(parts, "; ")
+}
+
+// Of judges a network.
+func Of(n admin.NetworkInfo) Verdict {
+	v := stateOf(n)
+	if n.Running {
+		v.Warnings = slices.Concat(aboutDelegates(n), aboutPeers(n), aboutWork(n, v), aboutProducers(n))
+	}
+	for _, notice := range n.Notices {
+		v.Warnings = append(v.Warnings, Warning{Code: Governance, Text: words.Clean(notice)})
+	}
+	return v
+}
+
+// A network has stalled when work has waited for this long, and for so many slots, without anything becoming
+// final.
+const (
+	stallTime  = 20 * time.Second
+	stallSlots = 80
+)
+
+func hasStalled(n admin.NetworkInfo) bool {
+	return n.Queue.Stalled >= max(stallTime, stallSlots*time.Duration(n.Settings.SlotMillis)*time.Millisecond)
+}
+
+// A node is behind when it lacks so many final blocks, or has lacked one for so long.
+const (
+	behindBlocks = 500
+	behindTime   = 10 * time.Second
+)
+
+func stateOf(n admin.NetworkInfo) Verdict {
+	switch {
+	case n.Failure != "":
+		return Verdict{State: Stopped, Summary: "Stopped: the node has failed: " + words.Clean(n.Failure), Hint: "read the daemon's log; it restarts the node every second"}
+	case n.Joining:
+		return Verdict{
+			State: Joining, Summary: "This node has asked other nodes for the state of the network, and none has answered yet",
+			Hint: "the Directory has to know it: aergo directory add --help",
+		}
+	case !n.Running:
+		return Verdict{State: NoDaemon, Summary: "No daemon runs here, and this is what the files say", Hint: "start one: aergo daemon"}
+	case !n.Ready():
+		return withoutQuorum(n)
+	case n.Behind >= behindBlocks || n.Behind > 0 && n.BehindFor >= behindTime:
+		return Verdict{
+			State: Behind, Summary: "Behind: this node lacks " + words.Count(int64(n.Behind), "block that is", "blocks that are") + " final at the others",
+			Hint: "use another node until this one has caught up; if it does not, read its log",
+		}
+	case n.Waits:
+		return Verdict{
+			State: NoQuorum, Summary: "Waiting: too few delegates are there to make anything final: enough are connected, but too few of them vote",
+			Hint: "compare their clocks with date -u, and read their logs",
+		}
+	case hasStalled(n) && (n.Queue.Unsettled || n.Queue.Changes > 0):
+		return Verdict{
+			State: Stalled, Summary: fmt.Sprintf("Stalled: work waits, and nothing has become final for %s", n.Queue.Stalled.Truncate(time.Second)),
+			Hint: "compare the delegates' clocks with date -u, and read their logs",
+		}
+	case n.Handover:
+		return Verdict{State: Handover, Summary: "Other delegates are taking over"}
+	}
+
+	if work := waiting(n); len(work) > 0 {
+		return Verdict{State: AtWork, Summary: "At work: " + strings.Join(work, ", ")}
+	}
+	return Verdict{State: AtRest, Summary: "At rest: all is final, and there is nothing to do"}
+}
+
+func withoutQuorum(n admin.NetworkInfo) Verdict {
+	there, seats, needed := n.Presence()
+	if seats == 1 {
+		return Verdict{
+			State: NoQuorum, Summary: "Waiting: the only delegate who makes blocks is not there",
+			Hint: "start its daemon, or restore the connection to it; final blocks are safe",
+		}
+	}
+	return Verdict{
+		State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates are there to make anything final: %d of %d, and it takes %d", there, seats, needed),
+		Hint: "start the daemons of the others, or restore the connections to them; final blocks are safe",
+	}
+}
+
+// waiting lists what is not final. Blocks without content, which an engine makes for its own ends, are no
+// work once it rests.
+func waiting(n admin.NetworkInfo) []string {
+	var work []string
+	if n.Height > n.Final && (!n.Rests || n.Queue.Unsettled) {
+		work = append(work, words.Count(int64(n.Height-n.Final), "block", "")+" accepted and not final yet")
+	}
+	if count := n.Queue.Transactions + n.Queue.Relayed; count > 0 {
+		work = append(work, words.Count(int64(count), "transaction waits", "transactions wait"))
+	}
+	if n.Queue.Changes > 0 {
+		work = append(work, words.Count(int64(n.Queue.Changes), "push or other change waits", "pushes or other changes wait"))
+	}
+	return work
+}
+
+func aboutDelegates(n admin.NetworkInfo) []Warning {
+	var all []Warning
+	for _, d := range n.Delegates {
+		name := words.Clean(d.Label())
+		switch {
+		case !d.Sits:
+		case d.Jailed:
+			all = append(all, Warning{Code: "convicted", Delegate: name, Text: name + " has contradicted itself, and loses its seat"})
+		case n.Reaches(d):
+		case d.Awaited && !d.Replaced:
+			all = append(all, Warning{Code: "awaited", Delegate: name, Text: name + " has not been in touch with this node yet"})
+		default:
+			all = append(all, Warning{Code: "absent", Delegate: name, Text: name + " is not there"})
+		}
+	}
+	return all
+}
+
+func aboutPeers(n admin.NetworkInfo) []Warning {
+	var all []Warning
+	for _, p := range n.Peers {
+		if name := words.Clean(p.Name); p.Lags {
+			text := "the node of " + name + " is connected, but lacks final blocks: its log says why, and it may need a later version of aergo"
+			all = append(all, Warning{Code: "lagging", Delegate: name, Text: text})
+		}
+	}
+	return all
+}
+
+// aboutProducers warns if the governing contract gives the next block only to delegates that cannot make it.
+func aboutProducers(n admin.NetworkInfo) []Warning {
+	can := func(d admin.NetworkDelegate) bool {
+		return d.Sits && n.Reaches(d) && slices.Contains(n.Producers, d.Name)
+	}
+	if len(n.Producers) == 0 || slices.ContainsFunc(n.Delegates, can) {
+		return nil
+	}
+
+	text := fmt.Sprintf(`the default branch waits for %s, to whom the governing contract gives its next block; to go on without the contract: aergo network change --governor ""`,
+		words.Clean(strings.Join(n.Producers, " or ")))
+	return []Warning{{Code: Governance, Text: text}}
+}
+
+// aboutWork warns of what a green verdict does not tell. Submissions that no block takes do not make it red:
+// one for a branch that is gone would do so for good.
+func aboutWork(n admin.NetworkInfo, v Verdict) []Warning {
+	var all []Warning
+	if v.Green() && n.Queue.Busy {
+		all = append(all, Warning{Code: "busy", Text: "submissions arrive faster than they become final, so some clients are told to wait"})
+	}
+	if v.Green() && hasStalled(n) {
+		all = append(all, Warning{Code: "stuck", Text: fmt.Sprintf("no block has taken the submissions that wait here for %s", n.Queue.Stalled.Truncate(time.Second))})
+	}
+	return all
+}

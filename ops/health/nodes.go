@@ -1,0 +1,125 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"aergo/ops/admin"
+	"aergo/repo/words"
+)
+
+// Node is a delegate, a candidate or another node, in words for a table.
+type Node struct {
+	Name, Seat    string
+	Votes, Missed string // empty for a node that only follows
+	There         bool
+	Reached       string // the round trip, or why there is none
+	At            string // host and port
+}
+
+// Nodes lists delegates and candidates, and then the other nodes.
+func Nodes(n admin.NetworkInfo) []Node {
+	peers := map[string]admin.NetworkPeer{}
+	for _, p := range n.Peers {
+		if known, twice := peers[p.Name]; !twice || p.Connected && !known.Connected {
+			peers[p.Name] = p
+		}
+	}
+
+	var all []Node
+	for _, d := range n.Delegates {
+		if d.Replaced {
+			if d.Sits {
+				all = append(all, Node{Name: words.Clean(d.Label()), Seat: "until the next election", Votes: "0", Missed: number(d.Lost), Reached: "not there"})
+			}
+			continue
+		}
+
+		one := nodeOf(peers[d.Name])
+		one.Name, one.Seat, one.Votes, one.Missed = words.Clean(d.Label()), seat(d), number(d.Weight), number(d.Lost)
+		switch {
+		case d.Name == n.Self && n.Self != "":
+			one.There, one.Reached, one.At = true, "this node", ""
+		case d.Awaited:
+			one.Reached = "not there yet"
+		}
+
+		all = append(all, one)
+		delete(peers, d.Name)
+	}
+
+	for _, p := range n.Peers {
+		if _, left := peers[p.Name]; left && p.Name != n.Self {
+			all = append(all, nodeOf(p))
+		}
+	}
+	return all
+}
+
+func number(n uint64) string { return words.Number(int64(min(n, 1<<63-1))) }
+
+// nodeOf says how a node is reached, and where.
+func nodeOf(p admin.NetworkPeer) Node {
+	out := Node{Name: words.Clean(p.Name), Seat: "follows", There: p.Connected}
+	if at, err := url.Parse(p.Address); err == nil && at.Port() != "" {
+		out.At = at.Host
+	}
+
+	switch {
+	case !p.Connected:
+		out.Reached = "not there"
+	case p.RoundTrip == 0:
+		out.Reached = "there"
+	case p.RoundTrip < time.Millisecond:
+		out.Reached = "under 1 ms"
+	default:
+		out.Reached = fmt.Sprintf("%d ms", p.RoundTrip.Milliseconds())
+	}
+	return out
+}
+
+// seat says whether somebody makes blocks.
+func seat(d admin.NetworkDelegate) string {
+	switch {
+	case d.Jailed:
+		return "lost for good: it contradicted itself"
+	case d.Sits && d.Excluded > 0:
+		return "excluded until round " + number(d.Excluded)
+	case d.Sits && d.Resigned:
+		return "yes, and has resigned"
+	case d.Sits:
+		return "yes"
+	case d.Comes:
+		return "soon"
+	case d.Resigned:
+		return "has resigned"
+	}
+	return "candidate"
+}
+
+// MaxBranches is how many branches people are shown.
+const MaxBranches = 20
+
+// NotableBranches returns the branches that people look for: all if there are few, otherwise those that are
+// at work, and then the longest.
+func NotableBranches(all []admin.NetworkBranch) []admin.NetworkBranch {
+	if len(all) <= MaxBranches {
+		return all
+	}
+	rank := func(b admin.NetworkBranch) int {
+		if b.Accepted != b.Final {
+			return 0
+		}
+		return 1
+	}
+	first := slices.Clone(all)
+	slices.SortStableFunc(first, func(a, b admin.NetworkBranch) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.AcceptedHeight, a.AcceptedHeight))
+	})
+	first = first[:MaxBranches]
+	slices.SortFunc(first, func(a, b admin.NetworkBranch) int { return cmp.Compare(a.Name, b.Name) })
+	return first
+}

@@ -1,0 +1,96 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/form"
+	"aergo/format/formats"
+	"aergo/ops/importer/change"
+	"aergo/table"
+)
+
+// RunSince is like Run for a file that was exported at a revision. It keeps what others have changed since.
+// If they have changed the same cells, it fails with change.ErrDisputed and changes nothing. Counters are set
+// to the file's numbers, so importing it twice is harmless. name is the file's name in errors.
+func RunSince(ctx context.Context, door Door, name string, data []byte, rev string, req Request) (out Result, err error) {
+	e, v, err := copyAt(ctx, door, rev, req.Table, req.Format)
+	if err != nil {
+		return out, err
+	}
+	if err := e.Find(v, Reading{Format: req.Format, Order: req.Dates, Known: v.Reading.Known, once: &req}, data, false); err != nil {
+		return out, fmt.Errorf("%s: %w", name, err)
+	}
+	if len(e.Fresh) > 0 && !req.AddColumns {
+		return out, &UnknownColumnsError{Table: req.Table, Columns: e.Fresh}
+	}
+	e.Changes = slices.DeleteFunc(e.Changes, func(c format.Change) bool { return c.Removed && !req.DeleteMissing })
+	e.Changes = e.Changes.Where(func(c *format.Change, f *format.FieldChange) bool {
+		column, _ := e.Table.Schema.Column(f.Name)
+		return c.Removed || !isLostIn(req.Format, column.Type, f.Before, f.After)
+	})
+
+	since, _ := ChangedSince(ctx, door, req.Table, rev) // else all rows tell
+	m, err := e.Merge(ctx, since, change.Counters{})
+	if err != nil {
+		return out, err
+	}
+	if len(m.Disputed) > 0 {
+		return out, m.Disputed.Refusal(name)
+	}
+	transactions, _, err := e.Transactions(m.ForTable, change.Counters{})
+	if err != nil {
+		return out, err
+	}
+
+	out.Added, out.Changed, out.Removed = m.ForTable.Count()
+	out.Notes, out.Columns, out.Rows = e.File.Rows.Notes(), e.File.Rows.Columns(), uint64(e.File.Rows.Len())
+	switch {
+	case req.DryRun:
+	case req.IfChanged && len(transactions) == 0:
+		return out, fmt.Errorf("table %s: %w", req.Table, ErrUnchanged)
+	default:
+		out.Prepared, err = door.Apply(ctx, "import", transactions)
+	}
+	out.Unchanged += out.Rows - out.Added - out.Changed
+	return out, err
+}
+
+// copyAt returns empty edits whose copy is the table at a revision, and the view of that copy. The copy is
+// written as a file and read back, so that columns whose types have changed since are read like the file's.
+func copyAt(ctx context.Context, door Door, rev, tableName, as string) (*Edits, *View, error) {
+	then, err := Open(ctx, door, tableName, rev)
+	if err != nil {
+		return nil, nil, err
+	}
+	e := &Edits{}
+	if e.Table, err = Open(ctx, door, tableName, ""); err != nil {
+		return nil, nil, err
+	}
+	if !formats.CanEdit(as) {
+		as = jsonName
+	}
+	data, _, err := then.Show(ctx, as, form.Form{})
+	if err != nil {
+		return nil, nil, err
+	}
+
+	v := &View{Columns: change.NamesIn(then.Schema), Reading: Reading{Format: as}}
+	if v.Reading.Known, err = then.Known(ctx, rev, ""); err != nil { // the file may have been imported before
+		return nil, nil, err
+	}
+	if e.Copy, err = v.ReadOwn(e.Table, data); err != nil {
+		return nil, nil, fmt.Errorf("table %s at %s: %w", tableName, rev, err)
+	}
+
+	// Where texts have become dates since, the file's rows are read as those that the table has now.
+	if slices.ContainsFunc(then.Schema.Columns, func(c table.Column) bool {
+		now, _ := e.Table.Schema.For(c.Field())
+		return now.Type.IsDate() && !c.Type.IsDate()
+	}) {
+		v.Reading.Known, err = then.Known(ctx, "", rev)
+	}
+	return e, v, err
+}

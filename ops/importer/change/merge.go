@@ -1,0 +1,195 @@
+package change
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/internal/problem"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// Counters are the columns in which the edits of two people add up.
+type Counters struct {
+	Columns map[string]bool
+	Own     bool // the table's changes are the user's own: one that is like an edit in the file is that edit
+}
+
+// CountersOf returns the counters of a table.
+func CountersOf(schema *table.Schema) Counters {
+	all := Counters{Columns: map[string]bool{}}
+	for i := range schema.Columns {
+		if c := &schema.Columns[i]; c.Counter {
+			all.Columns[c.Name] = true
+		}
+	}
+	return all
+}
+
+// sum returns a counter after two edits of one number, and nil if the cell is none or holds anything else.
+func (all Counters) sum(mine, theirs *format.FieldChange) []byte {
+	if !all.Columns[mine.Name] || all.Own && normalize.SamePlain(mine.After, theirs.After) {
+		return nil
+	}
+	if !value.IsNumber(mine.Before) || !value.IsNumber(mine.After) || !value.IsNumber(theirs.After) {
+		return nil
+	}
+	sum, err := value.AppendNegated(nil, mine.Before)
+	for _, n := range [][]byte{mine.After, theirs.After} {
+		if err == nil {
+			sum, err = value.Add(sum, n)
+		}
+	}
+	if err != nil { // too large for a number, so people decide
+		return nil
+	}
+	return sum
+}
+
+// Merged is the result of merging a file and its table that have both changed since a common version.
+type Merged struct {
+	ForFile  List  // what the file needs to have the table's changes
+	ForTable List  // what the table needs to have the file's
+	Disputed Cells // have changed in both; the file's values are in ForTable
+}
+
+// Merge merges a file's edits, mine, with its table's changes, theirs. Both begin at the same version.
+func Merge(mine, theirs List, add Counters) (m Merged) {
+	edited := mine.ByKey()
+	for _, c := range theirs {
+		switch own := edited[string(c.Tuple)]; {
+		case own == nil:
+			m.ForFile = append(m.ForFile, c)
+		case own.Removed != c.Removed:
+			m.Disputed = append(m.Disputed, RowOf(c.Tuple, own.Removed, "changed"))
+		case !c.Removed:
+			m.cells(own, &c, add)
+		}
+	}
+	m.ForTable = mine
+	if len(theirs) > 0 {
+		m.ForTable = theirs.Inverse().Then(mine).Then(m.ForFile)
+	}
+	return m
+}
+
+// cells merges two changes that both leave their row there.
+func (m *Merged) cells(mine, theirs *format.Change, add Counters) {
+	rest := format.Change{Tuple: theirs.Tuple}
+	for _, f := range theirs.Fields {
+		if own := FieldIn(mine, f.Name); own != nil {
+			sum := add.sum(own, &f)
+			if sum == nil && !normalize.SamePlain(own.After, f.After) {
+				m.Disputed = append(m.Disputed, CellOf(theirs.Tuple, f.Name, own.After, f.After))
+			}
+			if sum == nil {
+				continue
+			}
+			f.Before, f.After = own.After, sum
+		}
+		rest.Fields = append(rest.Fields, f)
+	}
+	if len(rest.Fields) > 0 {
+		m.ForFile = append(m.ForFile, rest)
+	}
+}
+
+// Cell is a cell, or a whole row, in which a file and its table differ.
+type Cell struct {
+	Key   string `json:"key"`
+	Field string `json:"field,omitempty"` // empty for a whole row
+	// File and Table are the two values. Of a whole row they are words for people, and no values.
+	File  string `json:"file"`
+	Table string `json:"table"`
+	// Deleted is the side that lacks the whole row, "file" or "table".
+	Deleted string `json:"deleted,omitempty"`
+}
+
+func (c Cell) place() [2]string { return [2]string{c.Key, c.Field} }
+
+// CellOf returns a cell with two encoded values.
+func CellOf(tuple []byte, field string, inFile, inTable []byte) Cell {
+	return Cell{Key: KeyText(tuple), Field: field, File: PlainText(inFile), Table: PlainText(inTable)}
+}
+
+// RowOf returns the Cell for a row that only one side has. other describes the row on that side.
+func RowOf(tuple []byte, fileLacks bool, other string) Cell {
+	if fileLacks {
+		return Cell{Key: KeyText(tuple), File: "deleted", Table: other, Deleted: "file"}
+	}
+	return Cell{Key: KeyText(tuple), File: other, Table: "deleted", Deleted: "table"}
+}
+
+// KeyText returns an encoded key as people write it.
+func KeyText(tuple []byte) string {
+	comps, err := key.Decode(tuple)
+	if err != nil {
+		return "?"
+	}
+	return format.FormatKey(comps)
+}
+
+func (c Cell) String() string {
+	if c.Field == "" {
+		return fmt.Sprintf("row %s is %s in the file and %s in the table", c.Key, c.File, c.Table)
+	}
+	return fmt.Sprintf("%s %s is %q in the file and %q in the table", c.Key, c.Field, c.File, c.Table)
+}
+
+// Without returns the changes except those to the given cells and rows.
+func (all List) Without(cells Cells) List {
+	at := cells.byPlace()
+	rows := slices.DeleteFunc(slices.Clone(all), func(c format.Change) bool { return at[[2]string{KeyText(c.Tuple)}] != nil })
+	return rows.Where(func(c *format.Change, f *format.FieldChange) bool {
+		return at[[2]string{KeyText(c.Tuple), f.Name}] == nil
+	})
+}
+
+// Cells has each cell once.
+type Cells []Cell
+
+func (all Cells) byPlace() map[[2]string]*Cell {
+	at := make(map[[2]string]*Cell, len(all))
+	for i := range all {
+		at[all[i].place()] = &all[i]
+	}
+	return at
+}
+
+// With returns the cells and later ones, which replace those of the same places.
+func (all Cells) With(later Cells) Cells {
+	at := later.byPlace()
+	return append(slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return at[c.place()] != nil }), later...)
+}
+
+// Tell says whether all contains each of the others, with the same value in the table.
+func (all Cells) Tell(others Cells) bool {
+	at := all.byPlace()
+	return !slices.ContainsFunc(others, func(c Cell) bool { return at[c.place()] == nil || at[c.place()].Table != c.Table })
+}
+
+// Some returns the first few cells, for display, and how many more there are.
+func (all Cells) Some() (some Cells, more int) {
+	const most = 10
+	return all[:min(len(all), most)], max(len(all)-most, 0)
+}
+
+// ErrDisputed says that cells have changed in the file and in the table.
+var ErrDisputed = problem.New("files.disputed", "cells have changed in the file and in the table")
+
+// Refusal returns the error that the cells of a file are in dispute. It wraps ErrDisputed.
+func (all Cells) Refusal(file string) error {
+	var words []string
+	some, more := all.Some()
+	for _, c := range some {
+		words = append(words, c.String())
+	}
+	if more > 0 {
+		words = append(words, fmt.Sprintf("and %d more", more))
+	}
+	return fmt.Errorf("%s: %w: %s", file, ErrDisputed, strings.Join(words, "; "))
+}

@@ -1,0 +1,238 @@
+package importer
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/ops/importer/change"
+	"aergo/ops/query"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// comparison finds the changes that lead from a table to a file. It reports every cell whose bytes differ;
+// the caller decides which of them count.
+type comparison struct {
+	file     File
+	columns  map[string]column // that are compared, by the table's names
+	isPlain  bool              // rows with equal bytes are equal
+	isPart   bool              // rows that the file lacks are no changes
+	emit     func(*format.Change) error
+	progress func() error // is called for each row of the file
+
+	seen   []bool // of each row of the file, whether the table has it
+	change format.Change
+}
+
+// column has the two names of a column. The file's is empty if it lacks the column.
+type column struct{ inTable, inFile string }
+
+// newComparison compares the columns that the file or any of the other versions has. The change given to emit
+// is valid until it returns.
+func newComparison(f File, emit func(*format.Change) error, others ...File) *comparison {
+	c := &comparison{file: f, columns: map[string]column{}, emit: emit, progress: func() error { return nil }}
+	c.isPlain = len(f.Reading.Dates) == 0
+
+	inFile := f.Names.Reversed()
+	for _, version := range append(others, f) {
+		for _, name := range version.Names {
+			c.columns[name], c.isPlain = column{name, inFile[name]}, c.isPlain && inFile[name] == name
+		}
+	}
+	return c
+}
+
+// old compares the rows that the table has: first those whose keys the file writes alike or lacks, ascending,
+// then those that it spells in another way. check, which may be nil, is called in between.
+func (c *comparison) old(ctx context.Context, t *Table, check func() error) error {
+	c.seen = make([]bool, c.file.Rows.Len())
+	next, stop := iter.Pull(c.fileRows)
+	defer stop()
+
+	var strays []row // of the table, each with the number of the row that has its key in another spelling
+	at, more := next()
+	err := t.from.Rows(ctx, t.Name, t.rev, func(r query.Row) error {
+		for more && bytes.Compare(at.tuple, r.Tuple) < 0 {
+			at, more = next()
+		}
+		if more && bytes.Equal(at.tuple, r.Tuple) {
+			return c.both(r.Tuple, r.Data, &at)
+		}
+		if i, ok := c.file.keys().other(r.Tuple); ok {
+			strays = append(strays, row{i, bytes.Clone(r.Tuple), bytes.Clone(r.Data)})
+		} else if !c.isPart {
+			return c.row(format.Change{Tuple: r.Tuple, Removed: true}, r.Data, nil)
+		}
+		return nil
+	})
+	if err == nil && check != nil {
+		err = check()
+	}
+
+	for _, r := range strays {
+		if err == nil && !c.seen[r.at] { // else the table has the row twice
+			err = c.both(r.tuple, r.data, c.file.rowAt(r.at, true))
+		}
+	}
+	return err
+}
+
+// fileRows yields the rows of the file, each valid until the next.
+func (c *comparison) fileRows(yield func(row) bool) {
+	_ = c.file.Rows.Each(func(i int, tuple, data []byte) error { // which Sort has read before
+		if !yield(row{i, tuple, data}) {
+			return errEnough
+		}
+		return nil
+	})
+}
+
+// errEnough ends a walk through rows.
+var errEnough = errors.New("enough rows")
+
+// fresh follows old, with the rows that only the file has.
+func (c *comparison) fresh() (err error) {
+	for from := 0; from < len(c.seen) && err == nil; from++ {
+		if c.seen[from] {
+			continue
+		}
+		to := from
+		for to < len(c.seen) && !c.seen[to] {
+			to++
+		}
+		err = c.file.Rows.EachIn(from, to, func(_ int, tuple, data []byte) error {
+			if err := c.progress(); err != nil {
+				return err
+			}
+			return c.row(format.Change{Tuple: tuple, Added: true}, nil, data)
+		})
+		from = to
+	}
+	return err
+}
+
+// both compares a row of the table with the file's.
+func (c *comparison) both(tuple, inTable []byte, inFile *row) error {
+	c.seen[inFile.at] = true
+	if err := c.progress(); err != nil || c.isPlain && bytes.Equal(inTable, inFile.data) {
+		return err
+	}
+	return c.row(format.Change{Tuple: tuple}, inTable, inFile.data)
+}
+
+// row emits a change with the cells in which two encoded rows differ. A field that a row lacks is nil.
+func (c *comparison) row(head format.Change, inTable, inFile []byte) error {
+	fields := c.change.Fields[:0]
+	var tables, files table.Finder
+	for name, enc := range table.Fields(inFile) {
+		k, compared := c.columns[c.file.Names[string(name)]]
+		before, _ := tables.Lookup(inTable, k.inTable)
+		if after := c.file.plain(k.inFile, enc); compared && !bytes.Equal(before, after) {
+			fields = append(fields, format.FieldChange{Name: k.inTable, Before: before, After: after})
+		}
+	}
+	for name, enc := range table.Fields(inTable) {
+		k, compared := c.columns[string(name)]
+		if _, there := files.Lookup(inFile, k.inFile); compared && !there {
+			fields = append(fields, format.FieldChange{Name: k.inTable, Before: enc})
+		}
+	}
+	slices.SortFunc(fields, func(a, b format.FieldChange) int { return strings.Compare(a.Name, b.Name) })
+
+	c.change = head
+	c.change.Fields = fields
+	return c.emit(&c.change)
+}
+
+// Since holds a table's changes since a block. The zero value means that they are unknown.
+type Since struct {
+	Changes change.List
+	IsAll   bool // the schema has not changed as well
+}
+
+// ChangedSince returns a table's changes since a block, which may be "". Callers may ignore the error and use
+// the result: the block can be gone after an undo and a garbage collection.
+func ChangedSince(ctx context.Context, door Door, tableName, block string) (s Since, err error) {
+	if block == "" {
+		return s, nil
+	}
+	isAll := true
+	err = door.Diff(ctx, block, "", tableName, query.WholeDifferences(ctx, door, func(d query.Difference) error {
+		if d.Schema {
+			isAll = false
+			return nil
+		}
+		tuple, err := key.Encode(d.Key...)
+		c := format.Change{Tuple: tuple, Added: d.Kind == query.Added, Removed: d.Kind == query.Removed}
+		for _, f := range d.Fields {
+			c.Fields = append(c.Fields, format.FieldChange{Name: f.Name, Before: shownValue(f.Old), After: shownValue(f.New)})
+		}
+		s.Changes = append(s.Changes, c)
+		return err
+	}))
+	s.IsAll = isAll && err == nil
+	return s, err
+}
+
+// Beyond returns the changes that lead from a version of the file to the table, with keys spelled as in that
+// version. It covers the columns of f and of others. If since.IsAll, it reads no rows of the table.
+func (t *Table) Beyond(ctx context.Context, f File, since Since, others ...File) (all change.List, err error) {
+	c := newComparison(f, func(back *format.Change) (err error) {
+		c := format.Change{Tuple: bytes.Clone(back.Tuple), Added: back.Removed, Removed: back.Added}
+		for _, cell := range back.Fields {
+			if value.IsLong(cell.Before) && !value.Equal(cell.Before, cell.After) {
+				if cell.Before, err = t.from.ReadValue(ctx, cell.Before); err != nil {
+					return err
+				}
+			}
+			if before, after := shownValue(cell.After), shownValue(cell.Before); !normalize.SamePlain(before, after) {
+				c.Fields = append(c.Fields, format.FieldChange{Name: cell.Name, Before: bytes.Clone(before), After: bytes.Clone(after)})
+			}
+		}
+		if change.IsSomething(&c) {
+			all = append(all, c)
+		}
+		return nil
+	}, others...)
+
+	if since.IsAll {
+		return c.rebased(since.Changes), nil
+	}
+	if err = c.old(ctx, t, nil); err == nil {
+		err = c.fresh()
+	}
+	return f.Keyed(all), err
+}
+
+// rebased returns the table's changes as they lead on from the file, in the columns that are compared.
+func (c *comparison) rebased(changed change.List) (all change.List) {
+	for _, now := range c.file.Keyed(changed) {
+		had := c.file.rowAt(c.file.Rows.Find(now.Tuple))
+		switch {
+		case had == nil && now.Removed:
+			continue
+		case now.Removed: // with all cells that the file has
+			now.Fields = nil
+			for _, name := range slices.Sorted(maps.Keys(c.columns)) {
+				now.Fields = append(now.Fields, format.FieldChange{Name: name})
+			}
+		}
+		now.Added = had == nil
+		all = append(all, change.List{now}.Where(func(_ *format.Change, f *format.FieldChange) bool {
+			k, compared := c.columns[f.Name]
+			if f.Before = nil; had != nil {
+				f.Before = c.file.plain(k.inFile, cellIn(had.data, k.inFile))
+			}
+			return compared && !normalize.SamePlain(f.Before, f.After)
+		})...)
+	}
+	return all
+}

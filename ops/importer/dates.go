@@ -1,0 +1,122 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/format"
+	"aergo/ops/edit"
+	"aergo/ops/importer/change"
+	"aergo/ops/query"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// A column of cells like 01/02/2024 stays text until the user says whether the day or the month comes first.
+// Said of a file that is already imported, this applies to the table's whole column.
+
+// SettleDates converts the file's columns to dates if they are text only because req.Dates was unknown, and
+// adds the result to out. It is a separate operation that follows the import.
+func SettleDates(ctx context.Context, door Door, req Request, out *Result) error {
+	if req.Dates == "" {
+		return nil
+	}
+	t, err := Open(ctx, door, req.Table, "")
+	if errors.Is(err, query.ErrNoTable) || errors.Is(err, ErrKey) { // after a dry run
+		return nil
+	} else if err != nil {
+		return err
+	}
+	columns, err := t.undecided(ctx, req.Dates, out.Columns)
+	if err != nil || len(columns) == 0 {
+		return err
+	}
+	rows := out.Changed + out.Unchanged
+	changed := rows
+	if !req.DryRun {
+		done, err := door.ChangeSchema(ctx, edit.SchemaChange{Table: req.Table, Columns: columns, DateOrder: req.Dates})
+		if err != nil {
+			return fmt.Errorf("the file's rows are taken in, but its dates are still text: %w", err)
+		}
+		changed = max(out.Changed, min(rows, done.Transactions-1)) // one is for the schema
+		out.Notes, out.Branch, out.Pending = append(out.Notes, done.Read...), done.Branch, done.Pending
+		out.Transactions += done.Transactions
+	}
+
+	for _, c := range columns {
+		out.Columns[format.Place(out.Columns, c.Name)].Type = c.Type
+		if !req.DryRun {
+			out.Grown = append(out.Grown, edit.Grown{Table: req.Table, Column: c.Name, From: value.TypeText, To: c.Type})
+		}
+	}
+	out.Changed, out.Unchanged = changed, rows-changed
+	return nil
+}
+
+// undecided returns those of a file's columns that the order of day and month makes dates, with their types.
+func (t *Table) undecided(ctx context.Context, order string, inFile []format.Column) (out []table.Column, err error) {
+	for _, k := range inFile {
+		c, _ := t.Schema.Column(k.Name)
+		if !c.Found || c.Type != value.TypeText {
+			continue
+		}
+		// The first rows spare ordinary texts a reading of the whole table.
+		var types [3]value.Type
+		for i, try := range []Reading{{LastRow: sampled}, {LastRow: sampled, Order: order}, {Order: order}} {
+			if types[i], err = t.typeAsNew(ctx, c.Name, try); err != nil {
+				return nil, err
+			}
+			if types[i].IsDate() != (try.Order != "") {
+				break
+			}
+		}
+		if c.Type = types[2]; c.Type.IsDate() {
+			out = append(out, c)
+		}
+	}
+	return out, nil
+}
+
+// typeAsNew returns the type that a column would get if its cells were a new file, and any if that were
+// refused.
+func (t *Table) typeAsNew(ctx context.Context, column string, r Reading) (value.Type, error) {
+	opt, err := r.options(nil, t.Edition)
+	if err != nil {
+		return value.TypeAny, err
+	}
+	part := slices.Index(t.Schema.Key, column)
+	if opt.Key = []string{column}; part < 0 { // only a key takes no exceptions
+		opt.Key, opt.Heads = nil, func(byte, []string) bool { return true }
+	}
+	sheet, err := format.NewSheet(opt)
+	if err != nil {
+		return value.TypeAny, err
+	}
+
+	line := 0
+	add := func(text string) error {
+		line++
+		if more, err := sheet.Add(line, []format.SheetCell{{Text: text, IsEmpty: text == ""}}); !more || err != nil {
+			return errEnough
+		}
+		return nil
+	}
+	if err = add(column); err == nil {
+		err = t.from.Rows(ctx, t.Name, t.rev, func(row query.Row) error {
+			if comps, _ := key.Decode(row.Tuple); part >= 0 && part < len(comps) {
+				return add(comps[part].String())
+			}
+			return add(change.PlainText(cellIn(row.Data, column)))
+		})
+	}
+	if err != nil && !errors.Is(err, errEnough) {
+		return value.TypeAny, err
+	}
+	if rows, refused := sheet.Table(); refused == nil {
+		return rows.Columns()[0].Type, nil
+	}
+	return value.TypeAny, nil
+}

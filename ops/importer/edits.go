@@ -1,0 +1,189 @@
+package importer
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/format"
+	"aergo/ops/edit"
+	"aergo/ops/importer/change"
+	"aergo/table/normalize"
+)
+
+// Edits are the user's changes to a file since the version that it descends from.
+type Edits struct {
+	Table      *Table // as it is now
+	Copy, File File   // that version, and the file
+
+	Changes change.List // from the copy to the file
+	Fresh   []string    // columns that the table does not have
+	Renamed []Renamed   // columns that it has under another name
+	// WasCalled maps fields to the outdated column names that the file still uses.
+	WasCalled change.Names
+
+	notes []string // on what a spreadsheet alone has changed
+}
+
+// Find reads a file and compares it with the copy. With asIs it looks neither for renamed columns nor for
+// keys that have lost their leading zeros. Any error is about the file.
+func (e *Edits) Find(v *View, r Reading, data []byte, asIs bool) (err error) {
+	e.File, err = inEitherOrder(r, func(r Reading) (File, error) { return v.Read(e.Table, r, data) }, func(f File) (change.List, error) {
+		return Between(e.Copy, f)
+	})
+	if err == nil && !asIs {
+		e.File = e.File.resaved(e.Copy)
+	}
+	if err == nil && !asIs && r.once == nil {
+		err = e.rename(v)
+	}
+	if err != nil {
+		return err
+	}
+	return e.find()
+}
+
+// MatchWith matches the rows of a keyless file again, this time against the copy with version applied to it.
+func (e *Edits) MatchWith(version change.List) (err error) {
+	if len(version) == 0 || !e.File.HidesKey() || e.Copy.Reading.Known == nil {
+		return nil
+	}
+	if e.File.Reading.Known, err = e.Copy.Reading.Known.After(e.Copy.AsWritten(version)); err != nil {
+		return err
+	}
+	if e.File, err = e.File.Again(e.File.Data); err != nil {
+		return err
+	}
+	return e.find()
+}
+
+// find finds the edits, once copy and file have been read.
+func (e *Edits) find() (err error) {
+	if e.Copy, err = e.Copy.withKeysOf(e.File); err != nil {
+		return err
+	}
+	if e.File, err = e.File.withKeysOf(e.Copy); err != nil {
+		return err
+	}
+	all, err := Between(e.Copy, e.File)
+	if err != nil {
+		return err
+	}
+	all, e.notes = edited(e.Copy, e.File, all)
+
+	// A column that the table has dropped stays as a new one if somebody has edited it.
+	for _, c := range all {
+		for _, f := range c.Fields {
+			if !c.Removed && e.File.Names[f.Name] == "" {
+				e.File.Names[f.Name] = f.Name
+			}
+		}
+	}
+	e.Fresh, e.Changes = e.File.UnknownTo(e.Table.Schema), e.inTable(all)
+	if len(e.File.Names.Reversed()) < len(e.File.Names) {
+		return fmt.Errorf("%w: two of its columns match the same column of the table", edit.ErrColumns)
+	}
+	return nil
+}
+
+// inTable returns the changes between copy and file by the table's names of columns. It adds those in the
+// columns that the copy has under another name, or not at all.
+func (e *Edits) inTable(all change.List) change.List {
+	before := e.Copy.Names.Reversed()
+	all = all.Where(func(c *format.Change, f *format.FieldChange) bool {
+		was, is := e.Copy.Names[f.Name], e.File.Names[f.Name]
+		if f.Name = is; c.Removed {
+			f.Name = was
+		}
+		return f.Name != "" && (c.Added || c.Removed || was == is)
+	})
+
+	for _, k := range e.File.Rows.Columns() {
+		name := e.File.Names[k.Name]
+		if name == "" || before[name] == k.Name {
+			continue
+		}
+		var more change.List
+		_ = e.File.Rows.Each(func(_ int, tuple, data []byte) error { // which Sort has read before
+			if had := e.Copy.rowAt(e.Copy.Rows.Find(tuple)); had != nil {
+				f := format.FieldChange{Name: name, Before: e.Copy.plain(before[name], cellIn(had.data, before[name]))}
+				if f.After = bytes.Clone(e.Copy.plain(before[name], cellIn(data, k.Name))); !normalize.SamePlain(f.Before, f.After) {
+					more = append(more, format.Change{Tuple: had.tuple, Fields: []format.FieldChange{f}})
+				}
+			}
+			return nil
+		})
+		all = all.Then(more)
+	}
+	return all
+}
+
+// Between returns the rows that differ between two versions, by their own names of the columns that both
+// have.
+func Between(a, b File) (all change.List, err error) {
+	err = format.Changes(a.Rows, b.Rows, func(c format.Change) error {
+		c.Fields = slices.DeleteFunc(c.Fields, func(f format.FieldChange) bool { return normalize.SamePlain(f.Before, f.After) })
+		if change.IsSomething(&c) {
+			all = append(all, c)
+		}
+		return nil
+	})
+	return all, err
+}
+
+// withKeysOf returns the file with keys that compare with those of another version, which may be wider.
+func (f File) withKeysOf(other File) (File, error) {
+	wide := f
+	wide.Options.Types = maps.Clone(f.Options.Types)
+	for i, name := range f.Options.Key {
+		has := f.Rows.Columns()[i].Type
+		if to := has.Join(other.Rows.Columns()[i].Type); to != has {
+			wide.Options.Types[name] = to
+		}
+	}
+	if maps.Equal(wide.Options.Types, f.Options.Types) {
+		return f, nil
+	}
+	return wide.Again(f.Data)
+}
+
+// Question returns an error if the user has to confirm the edits before they are taken in.
+func (e *Edits) Question() error {
+	var removed [][]byte
+	for i := range e.Changes {
+		if e.Changes[i].Removed {
+			removed = append(removed, e.Changes[i].Tuple)
+		}
+	}
+	isNew := func(tuple []byte) bool { return e.File.hasRow(tuple) && !e.Copy.hasRow(tuple) }
+	if lost := normalize.FindLostZeros(1, slices.Values(removed), e.Copy.hasRow, isNew); lost != nil {
+		return zerosError(lost)
+	}
+	if gone, had := len(removed), e.Copy.Rows.Len(); gone > max(had-gone, 1) || gone > 0 && isBlank(e.File.Data) {
+		return fmt.Errorf("%w: %d of %d are gone", ErrMostRows, gone, had)
+	}
+	return nil
+}
+
+// zerosError names one of the keys that have lost their zeros, and would come in once more.
+func zerosError(lost *normalize.LostZeros) error {
+	return fmt.Errorf("%w: %q is %q now", normalize.ErrZeros, format.FormatKey(lost.Before), format.FormatKey(lost.After))
+}
+
+// Merge merges the edits with what the table has changed since the copy.
+func (e *Edits) Merge(ctx context.Context, since Since, add change.Counters) (change.Merged, error) {
+	since.IsAll = since.IsAll && len(e.File.without(e.Copy)) == 0
+	theirs, err := e.Table.Beyond(ctx, e.Copy, since, e.File)
+	return change.Merge(e.Changes, theirs, add), err
+}
+
+// Notes returns notes for the user on how the edits were found.
+func (e *Edits) Notes() []string {
+	notes := slices.Concat(e.notesOnEdits(), e.notesOnDates(), e.File.styles(), e.notes)
+	if len(e.Fresh) > 0 {
+		notes = append(notes, e.noteOnColumns())
+	}
+	return notes
+}

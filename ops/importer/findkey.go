@@ -1,0 +1,49 @@
+package importer
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+
+	"aergo/format/findkey"
+	"aergo/ops/edit"
+)
+
+// findKey gives a request without a key the one found in the file, or in the first of several. It consumes
+// in, and returns a reader of the same bytes.
+func (im *importer) findKey(in io.Reader) (io.Reader, error) {
+	req, out, plain := &im.req, &im.out, im.req
+	plain.Types = nil // which the key may not have
+	opt, err := plain.options(nil, 0)
+	if err != nil {
+		return nil, err
+	}
+	data, err := io.ReadAll(in)
+	if err != nil {
+		return nil, err
+	}
+	first := Part{Format: req.Format, Bytes: int64(len(data))}
+	if len(req.Parts) > 0 {
+		first = req.Parts[0]
+	}
+	found, err := findkey.In(first.Format, data[:min(max(first.Bytes, 0), int64(len(data)))], opt, req.Table)
+	if err != nil && first.Name != "" {
+		err = fmt.Errorf("%s: %w", first.Name, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	// Rows that were put there have keys already, and only its name says which column holds those.
+	if (im.before.texts || im.before.integers) && !found.Named {
+		return nil, fmt.Errorf("table %s: %w: no key column is given", req.Table, edit.ErrColumns)
+	}
+	req.Key, out.FoundKey, out.Sheet = []string{found.Key}, found.Key, found.Sheet
+	if len(req.Parts) == 0 {
+		req.Sheet = found.Sheet
+	}
+	if found.Note != "" {
+		out.Notes = append(out.Notes, found.Note)
+	}
+	return bytes.NewReader(data), nil
+}

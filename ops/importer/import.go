@@ -1,0 +1,269 @@
+package importer
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"aergo/branch"
+	"aergo/format"
+	"aergo/format/autoconvert"
+	"aergo/format/formats"
+	"aergo/ops/edit"
+	"aergo/ops/importer/change"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/state/key"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// errDryRun rolls a dry run back.
+var errDryRun = errors.New("dry run")
+
+// Run changes a table to the content of a file that has no base. It adds pending transactions to the checked
+// out branch, one for each row that is new or differs, and with DeleteMissing for each row that the file does
+// not have. It keeps the file in memory once.
+func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request) (Result, error) {
+	im := &importer{req: req, repo: r, restyled: autoconvert.Tally{}}
+	if err := key.CheckTable(req.Table); err != nil {
+		return im.out, err
+	}
+	if err := r.MayExecute(); err != nil {
+		return im.out, err
+	}
+	err := r.Update(ctx, "import", func(c *plumbing.Change) (err error) {
+		if im.before, err = presentOf(ctx, r, req.Table); err != nil {
+			return err
+		}
+		if err := im.read(ctx, in); err != nil {
+			return err
+		}
+		return edit.Prepare(ctx, r, c, &im.out.Prepared, func(_ *branch.Ledger, p *branch.Pending, head branch.Block) error {
+			return im.run(ctx, c, p, head)
+		})
+	})
+	if errors.Is(err, errDryRun) {
+		err = nil
+	}
+	return im.out, err
+}
+
+// importer makes a table's rows those of a file.
+type importer struct {
+	req    Request
+	out    Result
+	repo   *plumbing.Repository
+	before *present
+	file   File
+	ingest *ingest
+
+	done     uint64 // rows of the file
+	restyled autoconvert.Tally
+}
+
+// read reads the file. Columns of the schema have the types that it states.
+func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
+	req, t := &im.req, &im.before.Table
+	if len(req.Key) == 0 && !HasKey(t.Schema) {
+		if in, err = im.findKey(in); err != nil {
+			return err
+		}
+	}
+	opt, err := req.options(t.Schema, t.Edition)
+	if err != nil {
+		return err
+	}
+	// A key whose type no schema states is a text if the table has no others.
+	if name := opt.Key[0]; len(opt.Key) == 1 && opt.Types[name] == value.TypeAny && opt.Found[name] == value.TypeAny && im.before.texts && !im.before.integers {
+		opt.Types[name] = value.TypeText
+	}
+
+	im.repo.Opts.Progress(plumbing.Progress{Phase: "reading"})
+	var data []byte
+	if req.File != "" && formats.HasForm(req.Format) {
+		if data, err = io.ReadAll(in); err != nil {
+			return err
+		}
+		in = bytes.NewReader(data)
+	}
+	var rows *format.Table
+	if len(req.Parts) > 0 {
+		rows, err = readParts(in, req.Parts, opt)
+	} else {
+		rows, opt, err = readRows(req.Format, in, opt)
+	}
+	if err != nil {
+		return err
+	}
+
+	r := Reading{Format: req.Format, once: req}
+	if r.Known, err = t.Known(ctx, ""); err == nil {
+		im.file, err = r.fileOf(data, rows, opt)
+	}
+	return err
+}
+
+// run adds the transactions to those that are pending.
+func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block) (err error) {
+	t, rows, pending := &im.before.Table, im.file.Rows, p.Count()
+	g := t.grow(rows.Columns(), im.req.Types)
+	im.out.Rows, im.out.Columns, im.out.Grown = uint64(rows.Len()), rows.Columns(), g.grown
+	im.out.Notes = slices.Concat(im.out.Notes, rows.Notes(), formats.Doubts(rows))
+	if len(g.fresh) > 0 && !t.Schema.IsOpen() && !im.req.AddColumns {
+		return &UnknownColumnsError{Table: t.Name, Columns: g.fresh}
+	}
+	first, err := im.tie(g.schema)
+	if err != nil {
+		return err
+	}
+
+	if im.ingest, err = im.newIngest(ctx, c, p, head, g.schema); err != nil {
+		return err
+	}
+	defer im.ingest.Abort()
+	for _, specs := range append(t.define(g.schema), first...) {
+		if err := im.ingest.tried(specs[0]); err != nil {
+			return err
+		}
+	}
+	if err := im.compare(ctx); err != nil {
+		return err
+	}
+
+	im.out.Unchanged, im.out.Notes = im.out.Rows-im.out.Added-im.out.Changed, append(im.out.Notes, im.notes()...)
+	if p.Count() == pending && im.req.IfChanged {
+		return fmt.Errorf("table %s: %w", t.Name, ErrUnchanged)
+	}
+	if im.req.DryRun {
+		return errDryRun
+	}
+	return edit.RefusedRows(im.ingest.Finish(ctx))
+}
+
+// compare adds a transaction for each row in which the file and the table differ.
+func (im *importer) compare(ctx context.Context) error {
+	c := newComparison(im.file, im.take)
+	c.isPart, c.progress = !im.req.DeleteMissing, func() error {
+		if im.done++; im.done&0x3fff != 1 {
+			return nil
+		}
+		im.repo.Opts.Progress(plumbing.Progress{Phase: "importing", Done: im.done - 1, Total: im.out.Rows})
+		return ctx.Err()
+	}
+	if err := c.old(ctx, &im.before.Table, func() error { return im.checkKeys(ctx, c) }); err != nil {
+		return err
+	}
+	if im.ingest.takesAsItIs(im.file.Rows) {
+		im.out.Added = im.out.Rows
+		return im.ingest.all(im.file.Rows, c.progress)
+	}
+	return c.fresh()
+}
+
+// checkKeys refuses keys that would make a row twice.
+func (im *importer) checkKeys(ctx context.Context, c *comparison) error {
+	had := func(yield func([]byte) bool) {
+		_ = im.before.Rows(ctx, "", "", func(r query.Row) error { // which the comparison has read before
+			if !yield(r.Tuple) {
+				return errEnough
+			}
+			return nil
+		})
+	}
+	wasKey := func(tuple []byte) bool { i, _ := im.file.Rows.Find(tuple); return c.seen[i] }
+	isFound := func(i int) bool { _, stated := im.req.Types[im.out.Columns[i].Name]; return !stated } // who states it means it
+	if lost := normalize.FindLostZeros(2, had, wasKey, im.file.hasRow); lost != nil && slices.ContainsFunc(lost.Columns, isFound) {
+		return zerosError(lost)
+	}
+
+	for _, two := range im.file.keys().doubled {
+		if !c.seen[two[0]] || !c.seen[two[1]] {
+			return im.file.Rows.Twice(two[0], two[1])
+		}
+	}
+	return nil
+}
+
+// take adds the transaction for a row, without what the file only writes differently.
+func (im *importer) take(c *format.Change) error {
+	switch {
+	case c.Added:
+		im.out.Added++
+	case c.Removed:
+		im.out.Removed++
+	default:
+		if c.Fields = slices.DeleteFunc(c.Fields, im.isSame); len(c.Fields) == 0 {
+			return nil
+		}
+		im.out.Changed++
+		see(im.restyled, c)
+		for _, f := range c.Fields {
+			if im.ingest.columns[f.Name].Counter && f.After != nil {
+				im.out.Counters.Set(im.req.Table, f.Name)
+			}
+		}
+	}
+	spec, err := im.before.specOf(c, change.Counters{})
+	if err != nil {
+		return err
+	}
+	return im.ingest.row(spec, c.Added)
+}
+
+// isSame says whether a cell of the file is the one that the table has.
+func (im *importer) isSame(f format.FieldChange) bool {
+	t, was, is := im.ingest.columns[f.Name].Type, f.Before, f.After
+	tells := im.req.Format == jsonName // types, and null from a missing field and an empty text
+	switch {
+	case is == nil:
+		return !tells
+	case was == nil:
+		return !tells && normalize.SamePlain(nil, is)
+	case value.HasChanges(was):
+		was, _ = im.before.ReadValue(im.ingest.ctx, was)
+	}
+	if value.Equal(was, is) || !tells && normalize.SamePlain(was, is) || isLostIn(im.req.Format, t, was, is) {
+		return true
+	}
+	if text, ok := value.AsText(was); ok && !tells && t == value.TypeAny && string(text) == "null" && value.KindOf(is) == value.KindNull {
+		return true // the text null and the value are one cell
+	}
+	a, _ := normalize.Fit(was, t, 0)
+	b, _ := normalize.Fit(is, t, 0)
+	return value.Equal(a, b)
+}
+
+// isLostIn says whether a value of a column differs from the file's only by what a format cannot hold:
+// Parquet has null for an exception, and timestamps in UTC. That is no edit, with a base or without.
+func isLostIn(formatName string, t value.Type, inTable, inFile []byte) bool {
+	if formatName != "parquet" || value.Absent(inTable) {
+		return false
+	}
+	if value.Absent(inFile) || value.KindOf(inFile) == value.KindNull {
+		return t.IsException(inTable)
+	}
+	was, _ := value.AsText(inTable)
+	is, _ := value.AsText(inFile)
+	if t != value.TypeTimestampZ || !bytes.HasSuffix(is, []byte("Z")) {
+		return false
+	}
+	a, _, ok := value.ParseDate(was)
+	b, _, also := value.ParseDate(is)
+	return ok && also && a.Equal(b)
+}
+
+// notes names the columns in which several cells change as if a spreadsheet had only written them anew.
+// Without a base nobody knows, so an import takes them as they are.
+func (im *importer) notes() (notes []string) {
+	const advice = "if a spreadsheet has only reformatted them, import the file with --base HEAD"
+	for _, kind := range im.restyled.Kinds() {
+		if c := im.restyled[kind]; c.Same > 1 || kind.Manner == autoconvert.LongNumber {
+			notes = append(notes, fmt.Sprintf("%s: %d cells change, as %s to %s; %s", kind.Column, c.Same, c.Before, c.After, advice))
+		}
+	}
+	return notes
+}

@@ -1,0 +1,214 @@
+package importer
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/format"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/largevalue"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// present is a table as it is before an import, which holds the repository's lock.
+type present struct {
+	Table
+	query.Snapshot
+	view            *branch.Overlay
+	keys            *query.Keys
+	texts, integers bool // it has rows whose keys begin with such
+
+	atKey, atRow []byte // what Rows is at, as it is stored
+}
+
+func presentOf(ctx context.Context, r *plumbing.Repository, tableName string) (*present, error) {
+	s, err := query.StateAt(ctx, r, "")
+	if err != nil {
+		return nil, err
+	}
+	p := &present{Snapshot: s, view: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)}
+	p.Table = Table{Name: tableName, Edition: s.Ledger.Edition, from: p}
+	schemas := query.NewSchemas(ctx, p.view)
+	if p.Schema, err = schemas.Of(tableName); err != nil {
+		return nil, err
+	}
+	p.keys = query.NewKeys(ctx, s.Tree, p.view, schemas)
+	p.texts, p.integers, err = p.keys.Kinds(tableName)
+	return p, err
+}
+
+// Rows calls fn with the rows of the one table.
+func (p *present) Rows(ctx context.Context, _, _ string, fn func(query.Row) error) error {
+	defer func() { p.atKey = nil }()
+	prefix := key.TablePrefix(p.Name)
+	return p.Tree.Range(ctx, prefix, key.PrefixEnd(prefix), func(k, row []byte) error {
+		p.atKey, p.atRow = k[len(prefix):], row
+		return fn(query.Row{Tuple: p.atKey, Data: p.Schema.Show(row)})
+	})
+}
+
+// stored returns a row as the state has it. That at which Rows is costs nothing.
+func (p *present) stored(ctx context.Context, tuple []byte) ([]byte, error) {
+	if bytes.Equal(tuple, p.atKey) {
+		return p.atRow, nil
+	}
+	row, _, err := p.Tree.Get(ctx, key.RowFromEncoded(p.Name, tuple))
+	return row, err
+}
+
+// ReadValue returns all that a long value holds, or the value itself if that is erased.
+func (p *present) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
+	if whole, err := value.Whole(ctx, p.Ledger.Objects, enc); err == nil {
+		return whole, nil
+	}
+	return enc, nil
+}
+
+// ingest adds transactions that are each about another row of one table. Unlike edit.Apply it neither keeps
+// nor tries them: they run while the next are made, and memory does not grow with their number.
+type ingest struct {
+	*branch.Ingest
+	ctx      context.Context
+	before   *present
+	columns  map[string]table.Column // after the import, by name
+	defaults []value.Field           // of new rows, in columns that the file does not have
+	asStored bool                    // rows of the file are fields and values as the table has them
+	isMixed  bool                    // the table has keys of other types than the file
+	short    edit.Shortener
+
+	tx object.Transaction
+	// Both are nil when a chunk begins, which has a new dictionary of names.
+	author   *table.Author
+	template *table.Template
+}
+
+// newIngest returns the ingest of the file. schema is the table's new one, which has all of the file's
+// columns.
+func (im *importer) newIngest(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block, schema *table.Schema) (*ingest, error) {
+	before, columns := im.before, im.file.Rows.Columns()
+	_, w, err := c.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	in := &ingest{ctx: ctx, before: before, columns: map[string]table.Column{}, asStored: true, short: edit.NewShortener(ctx, c, before.Edition)}
+	byField := map[string]bool{}
+	for _, c := range columns {
+		if column, _ := schema.Column(c.Name); !c.Key {
+			in.columns[c.Name], byField[column.Field()] = column, true
+			in.asStored = in.asStored && column.ID == "" && (column.Digits == 0 || int(column.Digits) == c.Digits)
+		}
+	}
+	in.defaults = slices.DeleteFunc(edit.DefaultsOf(before.Name, schema), func(f value.Field) bool { return byField[f.Name] })
+	want, _ := table.ComponentType(columns[0].Type)
+	in.isMixed = before.texts && want != key.TypeText || before.integers && want != key.TypeInt
+
+	in.Ingest, err = before.Ledger.NewIngest(ctx, w, p, head)
+	return in, err
+}
+
+// row adds an operation on a row, whose fields have the names of their columns.
+func (in *ingest) row(spec table.Spec, isNew bool) (err error) {
+	for i, f := range spec.Fields {
+		column := in.columns[f.Name]
+		spec.Fields[i].Name = column.Field()
+		spec.Fields[i].Enc, _ = normalize.Fit(f.Enc, column.Type, int(column.Digits))
+	}
+	for i, name := range spec.Unset {
+		column := in.columns[name]
+		spec.Unset[i] = column.Field()
+	}
+
+	var old oneRow
+	if isNew {
+		spec.Fields = append(spec.Fields, in.defaults...)
+	} else {
+		old, err = in.before.stored(in.ctx, key.Append(nil, spec.Key...))
+	}
+	if isNew && in.isMixed { // it is written like the others
+		spec.Key, _, err = in.before.keys.Find(spec.Table, spec.Key)
+	}
+	if err == nil {
+		err = in.short.Spec(&spec, old)
+	}
+	if err == nil {
+		err = in.add(in.writer().AppendUntried(in.tx.Payload[:0], old, []table.Spec{spec}))
+	}
+	if err != nil {
+		return fmt.Errorf("row %s: %w", format.FormatKey(spec.Key), err)
+	}
+	return nil
+}
+
+// tried adds an operation that is no row of the file.
+func (in *ingest) tried(spec table.Spec) error {
+	if err := in.short.Spec(&spec, nil); err != nil {
+		return err
+	}
+	return in.add(in.writer().AppendPayload(nil, in.before.view, []table.Spec{spec}))
+}
+
+// takesAsItIs says whether the rows of a file can go into the table by all, which is faster than by row.
+func (in *ingest) takesAsItIs(rows *format.Table) bool {
+	_, isUniform := rows.FieldNames()
+	return isUniform && in.asStored && len(in.defaults) == 0 && !in.before.texts && !in.before.integers
+}
+
+// all inserts the rows of a file into an empty table. It calls progress before each.
+func (in *ingest) all(rows *format.Table, progress func() error) error {
+	names, _ := rows.FieldNames()
+	return rows.EachValues(0, rows.Len(), func(_ int, tuple, values []byte) (err error) {
+		if err := progress(); err != nil {
+			return err
+		}
+		if len(values) > table.ShortRowBytes/2 || value.MayHoldFile(values) { // the dictionary has to name files
+			comps, _ := key.Decode(tuple) // which the file has just encoded
+			return in.row(table.Spec{Code: table.Insert, Table: in.before.Name, Key: comps, Fields: largevalue.JoinFields(names, values)}, true)
+		}
+		if in.template == nil {
+			if in.template, err = table.NewTemplate(in.Names(), in.before.Name, names); err != nil {
+				return err
+			}
+		}
+		return in.add(in.template.AppendPayload(in.tx.Payload[:0], tuple, values))
+	})
+}
+
+func (in *ingest) writer() *table.Author {
+	if in.author == nil {
+		in.author = table.NewAuthor(in.Names()).Follow(in.before.Edition)
+	}
+	return in.author
+}
+
+// add appends a transaction, unless it could not be made.
+func (in *ingest) add(payload []byte, err error) error {
+	if err != nil {
+		return err
+	}
+	in.tx.Payload = payload
+	closed, err := in.Add(in.ctx, &in.tx)
+	if closed {
+		in.author, in.template = nil, nil
+	}
+	return err
+}
+
+// oneRow is a view that has one encoded row under every key, or none.
+type oneRow []byte
+
+func (r oneRow) Exists([]byte) (bool, error)      { return r != nil, nil }
+func (r oneRow) Row([]byte) ([]byte, bool, error) { return r, r != nil, nil }
+
+func (r oneRow) Field(_ []byte, name string) ([]byte, bool, error) {
+	enc, ok := table.Lookup(r, name)
+	return enc, ok, nil
+}

@@ -1,0 +1,112 @@
+package importer
+
+import (
+	"slices"
+
+	"aergo/format"
+	"aergo/ops/importer/change"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/normalize"
+)
+
+// spellings finds the rows of a file by keys that its table writes differently: see package normalize.
+type spellings struct {
+	rows    *format.Table
+	types   []key.Type     // of the key's columns; 0 for any
+	tag     byte           // begins the last key that had them, and tells the type of its first part
+	texts   bool           // keys may have texts
+	odd     map[string]int // rows whose keys are not written as most are, by normalize.Common
+	doubled [][2]int       // rows that name one row
+}
+
+func spellingsOf(rows *format.Table) *spellings {
+	s := &spellings{rows: rows, odd: map[string]int{}}
+	for _, c := range rows.Columns() {
+		if want, stated := table.ComponentType(c.Type); c.Key {
+			s.types, s.texts = append(s.types, want), s.texts || !stated || want == key.TypeText
+		}
+	}
+	if !s.texts {
+		return s
+	}
+
+	i := -1
+	for tuple := range rows.Keys {
+		if i++; normalize.IsCommon(tuple) {
+			continue
+		}
+		if j, twice := s.other(tuple); twice {
+			s.doubled = append(s.doubled, [2]int{i, j})
+		}
+		comps, _ := key.Decode(tuple) // as IsCommon has done
+		s.odd[normalize.Common(comps)] = i
+	}
+	return s
+}
+
+// other returns the row that has a key in another spelling.
+func (s *spellings) other(tuple []byte) (i int, ok bool) {
+	if len(s.odd) == 0 && s.hasTypes(tuple) && (!s.texts || normalize.IsCommon(tuple)) {
+		return 0, false
+	}
+	comps, err := key.Decode(tuple)
+	if err != nil {
+		return 0, false
+	}
+	if i, ok = s.odd[normalize.Common(comps)]; ok {
+		return i, true
+	}
+	for _, other := range normalize.Others(comps) {
+		if i, ok = s.rows.Find(key.Append(nil, other...)); ok {
+			return i, true
+		}
+	}
+	return 0, false
+}
+
+// hasTypes says whether the parts of a key have the types that the file's have.
+func (s *spellings) hasTypes(tuple []byte) bool {
+	if len(s.types) == 1 && tuple[0] == s.tag { // which spares most rows of a table the decoding
+		return true
+	}
+	comps, _ := key.Decode(tuple)
+	has := slices.EqualFunc(comps, s.types, func(c key.Component, want key.Type) bool { return c.Type() == want })
+	if has {
+		s.tag = tuple[0]
+	}
+	return has
+}
+
+// asNew returns a key as a new row of the file has it: a text where its column has texts, though the key may
+// be an integer, and the other way round.
+func (s *spellings) asNew(tuple []byte) []byte {
+	comps, err := key.Decode(tuple)
+	if err != nil || len(comps) > len(s.types) {
+		return tuple
+	}
+	_, cells := s.rows.FieldNames() // which tell no types, unlike JSON
+	for i := range comps {
+		if n, ok := normalize.AsInteger(comps[i]); ok && s.types[i] == key.TypeInt {
+			comps[i] = n
+		} else if comps[i].Type() == key.TypeInt && (s.types[i] != 0 || cells) {
+			comps[i] = key.Text(comps[i].String())
+		}
+	}
+	return key.Append(nil, comps...)
+}
+
+// Keyed returns changes of the table with the keys that the file has.
+func (f File) Keyed(all change.List) change.List {
+	all = slices.Clone(all)
+	for i := range all {
+		c, s := &all[i], f.keys()
+		if c.Tuple = s.asNew(c.Tuple); c.Added || f.hasRow(c.Tuple) {
+			continue
+		}
+		if row := f.rowAt(s.other(c.Tuple)); row != nil {
+			c.Tuple = row.tuple
+		}
+	}
+	return all
+}

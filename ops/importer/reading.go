@@ -1,0 +1,245 @@
+package importer
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"sync"
+	"unicode/utf8"
+
+	"aergo/format"
+	"aergo/format/form"
+	"aergo/format/formats"
+	"aergo/format/keyless"
+	"aergo/format/locale"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+const (
+	csvName   = "csv"
+	jsonName  = "json"
+	linesName = "jsonl"
+)
+
+// Reading holds the settings for reading a file that the file itself does not show. The zero value detects
+// everything (see format.Options).
+type Reading struct {
+	Format    string `json:"format,omitempty"` // csv if empty
+	Sheet     string `json:"sheet,omitempty"`
+	Encoding  string `json:"encoding,omitempty"`
+	Delimiter string `json:"delimiter,omitempty"`
+	Decimal   string `json:"decimal,omitempty"`
+	HeaderRow int    `json:"header_row,omitempty"`
+	LastRow   int    `json:"-"`
+	// Order says whether the day or the month comes first in the file as it is now: dmy or mdy.
+	Order string `json:"-"`
+	// Layouts are the date formats that the file's columns had last.
+	Layouts map[string]locale.Layout `json:"layouts,omitempty"`
+	// Dates are the formats in which a spreadsheet has rewritten dates and codes in text columns: see
+	// autoconvert.Plain.
+	Dates map[string]string `json:"dates,omitempty"`
+	// Below counts the lines below the table. Unlike LastRow it stays right when rows are added.
+	Below int `json:"below,omitempty"`
+	// Known has the rows of the base, if the file shows no key.
+	Known *keyless.Known `json:"-"`
+
+	once  *Request // the import that reads the file; nil for a working file
+	loose []string // columns that do not fit their types: named once they are read as found, twice as text
+}
+
+// IsText says whether the file is CSV or TSV.
+func (r *Reading) IsText() bool { return r.Format == "" || formats.IsSeparated(r.Format) }
+
+// Request returns the import that reads the file in the same way.
+func (r *Reading) Request() Request {
+	req := Request{
+		Format: r.Format, Sheet: r.Sheet, Encoding: r.Encoding, Delimiter: r.Delimiter, Decimal: r.Decimal,
+		HeaderRow: r.HeaderRow, LastRow: r.LastRow,
+	}
+	if r.once != nil {
+		req = *r.once
+	}
+	req.Dates = r.Order
+	return req
+}
+
+// Renamed returns a copy for the file after some of its columns have got new names.
+func (r Reading) Renamed(names map[string]string) Reading {
+	r.Dates, r.Layouts = moved(r.Dates, names), moved(r.Layouts, names)
+	return r
+}
+
+// moved returns what is known of columns, under the new names that some have. The result is never nil.
+func moved[T any](of map[string]T, names map[string]string) map[string]T {
+	out := make(map[string]T, len(of))
+	for name, v := range of {
+		out[cmp.Or(names[name], name)] = v
+	}
+	return out
+}
+
+// options says how a file is read for a table of an edition. Declared columns keep their types; the others
+// are inferred, starting from the types that they have now. stated is nil for a table without a schema.
+func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Options, err error) {
+	opt = format.Options{
+		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},
+		Encoding: req.Encoding, HeaderRow: req.HeaderRow, LastRow: req.LastRow, Sheet: req.Sheet, Typed: edition >= table.TypesEdition,
+	}
+	var ok bool
+	if opt.DateOrder, ok = locale.ParseOrder(req.Dates); !ok {
+		return opt, format.Because(format.ErrDateOrder, "%q is not an order of day and month", req.Dates)
+	}
+	if opt.Delimiter, err = format.Character("delimiter", req.Delimiter, ""); err == nil {
+		opt.Decimal, err = format.Character("decimal mark", req.Decimal, ".,")
+	}
+	if err != nil {
+		return opt, err
+	}
+
+	if stated != nil {
+		opt.AnyCase = true
+		for _, c := range stated.Columns {
+			// A cell of CSV does not tell by itself that it is a list or bytes.
+			told := req.Format == jsonName || c.Type != value.TypeList && c.Type != value.TypeBytes && c.Type != value.TypeAny
+			if c.Found && told {
+				opt.Found[c.Name] = c.Type
+			} else if !c.Open {
+				opt.Types[c.Name] = c.Type
+			}
+		}
+		if len(req.Key) == 0 {
+			opt.Key = stated.Key
+		} else if err := CheckKey(req.Table, stated, req.Key); err != nil {
+			return opt, err
+		}
+	}
+
+	for name, t := range req.Types {
+		before, ok := opt.Types[name]
+		if found, is := opt.Found[name]; is && found.Join(t) != t {
+			before, ok = found, true
+		}
+		if ok && before != t {
+			return opt, &ColumnTypeError{Table: req.Table, Column: name, Has: before, Asked: t}
+		}
+		opt.Types[name] = t
+	}
+	return opt, nil
+}
+
+// options says how a file is read that has a base. The schema may be nil.
+func (r *Reading) options(schema *table.Schema, edition uint64) (format.Options, error) {
+	req, empty := r.Request(), "" // an empty cell is nothing, whatever the column holds
+	opt, err := req.options(schema, edition)
+	opt.Null, opt.AnyCase = cmp.Or(opt.Null, &empty), r.once != nil // other capitals rename a working file's column
+	opt.Digits, opt.Layouts = r.digits(opt.Key), r.Layouts
+	for _, name := range r.loose {
+		if t, stated := opt.Types[name]; stated && t.HasExceptions() {
+			delete(opt.Types, name)
+			opt.Found[name] = t
+		} else {
+			opt.Types[name] = value.TypeText
+		}
+	}
+	return opt, err
+}
+
+// readBytes reads a file that is in memory.
+func (r Reading) readBytes(data []byte, opt format.Options) (f File, err error) {
+	r = r.Renamed(nil)
+	r.Format, r.Order = cmp.Or(r.Format, csvName), ""
+	if r.Below > 0 {
+		last, err := formats.LastLine(r.Format, r.Sheet, data)
+		if err != nil {
+			return f, err
+		}
+		opt.LastRow = max(last-r.Below, 1)
+	}
+	if opt.Encoding != "" && r.once == nil && ShowsUnicode(data) { // whatever it was, somebody has saved it so
+		opt.Encoding = ""
+	}
+
+	var rows *format.Table
+	if r.Format == linesName && isBlank(data) && !isKeyless(opt) { // of a table without rows
+		rows, err = format.ReadJSON(bytes.NewReader(data), opt)
+	} else {
+		rows, opt, err = readRows(r.Format, bytes.NewReader(data), opt)
+	}
+	if err != nil {
+		return f, err
+	}
+	dialect := rows.Dialect()
+	maps.Copy(r.Layouts, dialect.Layouts())
+	return r.fileOf(data, rows, opt)
+}
+
+// fileOf gives the rows that have been read their keys, if the file shows none, and sorts them.
+func (r Reading) fileOf(data []byte, rows *format.Table, opt format.Options) (File, error) {
+	f := File{File: form.File{Format: r.Format, Data: data, Rows: rows, Options: opt}, Reading: r, Names: map[string]string{}}
+	f.keys = sync.OnceValue(func() *spellings { return spellingsOf(rows) })
+	for _, c := range rows.Columns() {
+		if !c.Key {
+			f.Names[c.Name] = c.Name
+		}
+	}
+	if isKeyless(opt) {
+		if err := keyless.Identify(rows, r.Known, keyless.Extent(r.once == nil || r.once.DeleteMissing)); err != nil {
+			return f, err
+		}
+	}
+	return f, rows.Sort()
+}
+
+// readRows reads one file, and returns the options with which it is edited.
+func readRows(formatName string, in io.Reader, opt format.Options) (*format.Table, format.Options, error) {
+	if !isKeyless(opt) {
+		rows, err := formats.Read(formatName, in, opt)
+		return rows, opt, err
+	}
+	data, err := io.ReadAll(in)
+	if err != nil {
+		return nil, opt, err
+	}
+	return keyless.Read(formatName, data, opt)
+}
+
+// readParts reads several files as one. What the first shows of the columns' types holds for the others.
+func readParts(in io.Reader, all []Part, opt format.Options) (*format.Table, error) {
+	opt.Types, opt.Found, opt.Layouts = maps.Clone(opt.Types), maps.Clone(opt.Found), map[string]locale.Layout{}
+	var parts []format.Part
+	for _, p := range all {
+		part := io.LimitReader(in, p.Bytes)
+		t, _, err := readRows(p.Format, part, opt)
+		if err == nil {
+			_, err = io.Copy(io.Discard, part) // what stands below the table
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", p.Name, err)
+		}
+		for _, c := range t.Columns() {
+			switch _, stated := opt.Types[c.Name]; {
+			case stated || t.Len() == 0:
+			case opt.Typed && !c.Key && c.Type.HasExceptions(): // which the next may have, too
+				opt.Found[c.Name] = c.Type
+			default:
+				opt.Types[c.Name] = c.Type
+			}
+		}
+		dialect := t.Dialect()
+		maps.Copy(opt.Layouts, dialect.Layouts())
+		parts = append(parts, format.Part{Name: p.Name, Table: t})
+	}
+	return format.Join(parts)
+}
+
+func isKeyless(opt format.Options) bool { return keyless.Is(opt.Key) || opt.Heads != nil }
+
+func isBlank(data []byte) bool { return len(bytes.TrimSpace(data)) == 0 }
+
+// ShowsUnicode says whether a text is valid UTF-8 beyond ASCII, or begins with the byte order mark of UTF-16.
+func ShowsUnicode(text []byte) bool {
+	return utf8.Valid(text) && utf8.RuneCount(text) < len(text) || bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff"))
+}

@@ -1,0 +1,168 @@
+package importer
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/ops/importer/change"
+	"aergo/table"
+)
+
+// Renaming a column in a spreadsheet leaves a file that lacks the old column and has a new one with the same
+// values. The two are treated as one column, so its history and the edits of others are kept.
+
+// Renamed is a column that has another name in a file than in its table.
+type Renamed struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+const (
+	// sampled is how many rows show whether two columns are one.
+	sampled = 1000
+	// maxPairs bounds the columns that are compared with each other: a file with more that are new is another
+	// one.
+	maxPairs = 1000
+	// mostAlike allows one value in this many to differ between a column and its renamed self.
+	mostAlike = 4
+)
+
+// findRenamed returns the columns that a has and b lacks, and that b has under a name which its table does
+// not know.
+func findRenamed(a, b File, schema *table.Schema) (out []Renamed) {
+	gone, fresh := a.without(b), b.UnknownTo(schema)
+	if len(gone) == 0 || len(fresh) == 0 || len(gone)*len(fresh) > maxPairs {
+		return nil
+	}
+	alike := compareColumns(a, b, gone, fresh)
+	for i, from := range gone {
+		best := slices.IndexFunc(fresh, func(to string) bool { return strings.EqualFold(from, to) })
+		if best < 0 {
+			best = mostAlikeIn(alike[i])
+		}
+		if best < 0 && len(gone) == 1 && len(fresh) == 1 && a.placeOf(from) == b.placeOf(fresh[0]) && 2*alike[0][0].same >= alike[0][0].all {
+			best = 0 // nothing else is new, and it stands where the other one did
+		}
+		if best >= 0 && !slices.ContainsFunc(out, func(r Renamed) bool { return r.To == fresh[best] }) {
+			out = append(out, Renamed{from, fresh[best]})
+		}
+	}
+	return out
+}
+
+// mostAlikeIn returns the column that is likely to be the one that was compared with all; -1 for none.
+func mostAlikeIn(all []likeness) int {
+	best := -1
+	for j := range all {
+		if all[j].isOne() && (best < 0 || all[j].same > all[best].same) {
+			best = j
+		}
+	}
+	return best
+}
+
+// noteOnColumns says which columns the table gets, and which it keeps though the file has left them out.
+func (e *Edits) noteOnColumns() string {
+	note := "new in the table: " + strings.Join(e.Fresh, ", ")
+	if gone := e.Copy.without(e.File); len(gone) > 0 {
+		note += "; not in the file, and kept in the table: " + strings.Join(gone, ", ")
+	}
+	return note
+}
+
+// placeOf returns where a column stands.
+func (f File) placeOf(name string) int {
+	columns := f.Rows.Columns()
+	return columns[format.Place(columns, name)].Position
+}
+
+// without returns the columns that the table knows, or is to, and that another version does not have.
+func (f File) without(other File) (names []string) {
+	has := other.Names.Reversed()
+	for _, k := range f.Rows.Columns() {
+		if name := f.Names[k.Name]; name != "" && has[name] == "" {
+			names = append(names, k.Name)
+		}
+	}
+	return names
+}
+
+// likeness counts the rows that have something in one of two columns, and those that have the same in both.
+type likeness struct {
+	same, all int
+	first     string // value that both have
+	several   bool   // values that both have
+}
+
+// isOne says whether two columns are likely to be one. One value in all rows tells nothing.
+func (n *likeness) isOne() bool { return n.several && (n.all-n.same)*mostAlike <= n.all }
+
+func compareColumns(a, b File, gone, fresh []string) [][]likeness {
+	out := make([][]likeness, len(gone))
+	for i := range out {
+		out[i] = make([]likeness, len(fresh))
+	}
+	for at := range min(a.Rows.Len(), sampled) {
+		before := a.rowAt(at, true)
+		after := b.rowAt(b.Rows.Find(before.tuple))
+		for i := 0; after != nil && i < len(gone); i++ {
+			was := change.PlainText(cellIn(before.data, gone[i]))
+			for j := range fresh {
+				out[i][j].see(was, change.PlainText(cellIn(after.data, fresh[j])))
+			}
+		}
+	}
+	return out
+}
+
+func (n *likeness) see(was, is string) {
+	if was == "" && is == "" {
+		return
+	}
+	if n.all++; was != is {
+		return
+	}
+	if n.same++; n.same == 1 {
+		n.first = is
+	}
+	n.several = n.several || is != n.first
+}
+
+// rename finds the columns that have another name in the file, and reads it again with their types.
+func (e *Edits) rename(v *View) (err error) {
+	as := View{Columns: v.Columns.Clone()}
+	e.WasCalled = change.Names{}
+	for field, old := range v.Was { // the file may have been saved over a new name
+		if e.File.Names[old] == old && e.Copy.Names[old] == "" && e.File.Names[v.Columns[field]] == "" {
+			as.Columns[field], e.WasCalled[field] = old, old
+		}
+	}
+	for _, r := range findRenamed(e.Copy, e.File, e.Table.Schema) {
+		column, _ := e.Table.Schema.Column(e.Copy.Names[r.From])
+		if e.WasCalled[column.Field()] != "" {
+			continue
+		}
+		if as.Columns[column.Field()] = r.To; column.Name == r.From { // else others have renamed it first
+			e.Renamed = append(e.Renamed, r)
+		}
+	}
+	if !maps.Equal(as.Columns, v.Columns) {
+		e.File, err = as.Read(e.Table, e.File.Reading, e.File.Data)
+	}
+	return err
+}
+
+// UnderNewNames returns the changes with the file's renames applied.
+func (e *Edits) UnderNewNames(all change.List) change.List {
+	for _, r := range e.Renamed {
+		all = all.Where(func(_ *format.Change, f *format.FieldChange) bool {
+			if f.Name == r.From {
+				f.Name = r.To
+			}
+			return true
+		})
+	}
+	return all
+}

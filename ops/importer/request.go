@@ -1,0 +1,119 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+var (
+	// ErrUnchanged says that an import would change nothing.
+	ErrUnchanged = problem.New("repo.unchanged", "nothing changed")
+	// ErrMostRows says that a file has lost most of its rows.
+	ErrMostRows = problem.New("files.most-rows", "file has lost most of its rows")
+	// ErrKey says that no column is known to be a table's key.
+	ErrKey = problem.New("files.key", "no column is known to be the key")
+)
+
+// Request has the settings of an import.
+type Request struct {
+	Table         string
+	Format        string                // name of a format, such as "csv" or "json"; empty for what the file begins like
+	Key           []string              // key columns; empty for those of the table's schema, or to find them
+	Null          *string               // text that stands for null in CSV; nil for none
+	Trim          bool                  // ignore spaces around unquoted cells and column names of CSV
+	Types         map[string]value.Type // types of columns, by name; the others are inferred
+	AddColumns    bool                  // add columns that the schema does not have
+	DeleteMissing bool                  // delete rows that the file does not have
+	IfChanged     bool                  // fail with ErrUnchanged if nothing would change
+	DryRun        bool                  // change nothing, and say what would change
+	Parts         []Part                // the files that the input is made of, if it is several
+	File          string                // path of the working file that shows the table from now on; see TiesTable
+
+	// What the file does not show; the zero values leave it to the file (see format.Options).
+	Encoding  string // by its usual name, such as windows-1252
+	Delimiter string // one character between cells of CSV
+	Decimal   string // the mark before decimals, a point or a comma
+	Dates     string // dmy or mdy: whether the day or the month comes first
+	HeaderRow int    // line with the columns' names
+	LastRow   int    // last line of the table
+	Sheet     string // sheet, table or member of a file that has several
+}
+
+// Part is one of several files that are imported at once. They come one after the other.
+type Part struct {
+	Name   string
+	Format string // as in Request
+	Bytes  int64
+}
+
+// Result counts the rows of an import.
+type Result struct {
+	edit.Prepared
+	Rows    uint64 // rows in the file
+	Added   uint64
+	Changed uint64
+	Removed uint64
+	Columns []format.Column
+	Notes   []string // what people should know of how the file was read
+	// FoundKey is the detected key of a new table, and Sheet the workbook's sheet on which it was found.
+	FoundKey, Sheet string
+}
+
+// UnknownColumnsError names columns of a file that the table does not have. It matches edit.ErrColumns.
+type UnknownColumnsError struct {
+	Table   string
+	Columns []string
+}
+
+func (e *UnknownColumnsError) Error() string {
+	return fmt.Sprintf("table %s has no column %s", e.Table, strings.Join(e.Columns, ", "))
+}
+
+// Is makes errors.Is(err, edit.ErrColumns) true.
+func (e *UnknownColumnsError) Is(target error) bool { return target == edit.ErrColumns }
+
+// ColumnTypeError says that an import asks for another type than a column has. It matches edit.ErrColumns.
+type ColumnTypeError struct {
+	Table, Column string
+	Has, Asked    value.Type
+}
+
+func (e *ColumnTypeError) Error() string {
+	return fmt.Sprintf("table %s: %v: column %q is of type %s", e.Table, edit.ErrColumns, e.Column, e.Has)
+}
+
+// Is makes errors.Is(err, edit.ErrColumns) true.
+func (e *ColumnTypeError) Is(target error) bool { return target == edit.ErrColumns }
+
+// CheckKey fails with edit.ErrColumns if the requested key is not the table's. The schema may be nil.
+func CheckKey(tableName string, schema *table.Schema, asked []string) error {
+	if len(asked) == 0 || !HasKey(schema) || slices.Equal(schema.Key, asked) {
+		return nil
+	}
+	return &otherKeyError{tableName, schema.Key}
+}
+
+// HasKey says whether a schema, which may be nil, has a key. That of a dropped table has none.
+func HasKey(schema *table.Schema) bool { return schema != nil && len(schema.Key) > 0 }
+
+type otherKeyError struct {
+	table string
+	key   []string
+}
+
+func (e *otherKeyError) Error() string {
+	return fmt.Sprintf("table %s already has a key: %s", e.table, strings.Join(e.key, ", "))
+}
+
+func (e *otherKeyError) Unwrap() error { return edit.ErrColumns }
+
+func (e *otherKeyError) Hint() string {
+	return "leave --key out, or recreate the table from the file: aergo sql 'DROP TABLE NAME', then aergo add FILE --key COLUMN"
+}

@@ -1,0 +1,212 @@
+package importer
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/format/autoconvert"
+	"aergo/ops/importer/change"
+	"aergo/repo/state/key"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// A spreadsheet reformats cells when it saves a file: 2024-01-13 becomes 13.01.2024, 00150 becomes 150, and
+// 9783161484100 becomes 9.78316E+12. A reformatting of most cells of a column is not an edit. For dates and
+// codes the column gets a layout, by which its edited and new cells are read as well.
+
+// edited returns the user's changes from a to b, and notes on those that only a spreadsheet has made. It
+// records the layouts that it finds in b.
+func edited(a, b File, all change.List) (change.List, []string) {
+	tally := autoconvert.Tally{}
+	for i := range all {
+		see(tally, &all[i])
+	}
+	var notes []string
+	spoilt := map[string][]autoconvert.Manner{}
+	for _, kind := range tally.Kinds() {
+		layout, is := judge(a, b, kind, tally[kind])
+		switch {
+		case !is || b.Reading.Dates[kind.Column] != "" && kind.Manner >= autoconvert.Code:
+		case layout != "":
+			b.Reading.Dates[kind.Column] = layout
+		default:
+			spoilt[kind.Column] = append(spoilt[kind.Column], kind.Manner)
+			notes = append(notes, fmt.Sprintf("%s: %s is read as %s, which it was", kind.Column, tally[kind].After, tally[kind].Before))
+		}
+	}
+	if len(a.Reading.Dates)+len(b.Reading.Dates)+len(spoilt) == 0 {
+		return all, nil
+	}
+
+	return all.Where(func(_ *format.Change, f *format.FieldChange) bool {
+		isSpoilt := slices.ContainsFunc(spoilt[f.Name], func(m autoconvert.Manner) bool {
+			before := change.PlainText(f.Before)
+			return slices.Contains(autoconvert.All(before), m) && m.IsSame(before, change.PlainText(f.After))
+		})
+		f.Before, f.After = a.plain(f.Name, f.Before), b.plain(f.Name, f.After)
+		return !isSpoilt && !normalize.SamePlain(f.Before, f.After)
+	}), notes
+}
+
+// see counts the cells of a change that had a value.
+func see(tally autoconvert.Tally, c *format.Change) {
+	for _, f := range c.Fields {
+		if f.Before != nil {
+			tally.See(f.Name, change.PlainText(f.Before), change.PlainText(f.After))
+		}
+	}
+}
+
+// judge says whether a spreadsheet has reformatted a kind of text between a and b, and in which layout.
+func judge(a, b File, kind autoconvert.Kind, c *autoconvert.Count) (layout string, is bool) {
+	isOfKind := func(text string) bool { return slices.Contains(autoconvert.All(text), kind.Manner) }
+	switch kind.Manner {
+	case autoconvert.Date:
+		layout = c.Layout()
+		return layout, layout != "" && 2*c.Touched > a.countTexts(kind.Column, isOfKind)
+	case autoconvert.Code:
+		var width autoconvert.Width
+		codes := a.countTexts(kind.Column, func(text string) bool { width.See(text); return normalize.IsCode(text) })
+		layout = width.Layout()
+		return layout, (c.Same > 1 || layout != "" && codes > 2) && normalize.FewKept*b.countTexts(kind.Column, isOfKind) <= c.Same
+	}
+	telling := c.Same > 1 || slices.Contains([]autoconvert.Manner{autoconvert.LongNumber, autoconvert.LongDecimal, autoconvert.Formula}, kind.Manner)
+	if kind.Manner == autoconvert.Moment { // only where the file has no place for what is lost
+		written := string(b.Reading.Layouts[kind.Column])
+		telling = strings.Contains(written, "%y") || strings.Contains(written, "%M") && !strings.Contains(written, "%S")
+	}
+	return "", telling && 2*(a.countTexts(kind.Column, isOfKind)-c.Touched) <= c.Same
+}
+
+// countTexts counts the cells of a column whose plain forms are of some kind.
+func (f File) countTexts(name string, is func(text string) bool) (n int) {
+	_ = f.Rows.Each(func(_ int, _, row []byte) error { // which Sort has read before
+		if is(change.PlainText(cellIn(row, name))) {
+			n++
+		}
+		return nil
+	})
+	return n
+}
+
+// plain returns a value of a column as the table has it.
+func (f File) plain(column string, enc []byte) []byte {
+	if layout := f.Reading.Dates[column]; layout != "" && enc != nil {
+		if text, ok := autoconvert.Plain(layout, change.PlainText(enc)); ok {
+			return value.AppendText(nil, text)
+		}
+	}
+	return enc
+}
+
+// AsWritten translates changes of the table into the file's keys, column names, and formats of dates and
+// codes.
+func (f File) AsWritten(all change.List) change.List {
+	return f.Keyed(all).Named(f.Names.Reversed()).Where(func(_ *format.Change, cell *format.FieldChange) bool {
+		if text, ok := value.AsText(cell.After); ok && f.Reading.Dates[cell.Name] != "" {
+			cell.After = value.AppendText(nil, autoconvert.In(f.Reading.Dates[cell.Name], string(text)))
+		}
+		return true
+	})
+}
+
+// styles says how a file writes columns in another way than their table.
+func (f File) styles() (notes []string) {
+	for _, name := range slices.Sorted(maps.Keys(f.Reading.Dates)) {
+		layout, plain := f.Reading.Dates[name], "2024-01-13"
+		if autoconvert.IsCodes(layout) {
+			plain, _ = autoconvert.Plain(layout, "1")
+		}
+		notes = append(notes, fmt.Sprintf("%s: %s is read as %s", name, autoconvert.In(layout, plain), plain))
+	}
+	return notes
+}
+
+// notesOnEdits returns the notes on how the file was read, except those on columns without edits, from which
+// nothing is taken in.
+func (e *Edits) notesOnEdits() []string {
+	edited := map[string]bool{}
+	for i := range e.Changes {
+		if e.Changes[i].Added {
+			return e.File.Rows.Notes()
+		}
+		for _, f := range e.Changes[i].Fields {
+			edited[f.Name] = true
+		}
+	}
+	return slices.DeleteFunc(e.File.Rows.Notes(), func(note string) bool {
+		return slices.ContainsFunc(e.File.Rows.Columns(), func(c format.Column) bool {
+			return !edited[e.File.Names[c.Name]] && strings.HasPrefix(note, c.Name+": ")
+		})
+	})
+}
+
+// notesOnDates names dates that somebody has written in another way than the rest of their column, as
+// spreadsheets do in new rows.
+func (e *Edits) notesOnDates() (notes []string) {
+	seen := map[string]bool{}
+	for i := range e.Changes {
+		for _, f := range e.Changes[i].Fields {
+			text := change.PlainText(f.After)
+			if seen[f.Name] || e.File.Reading.Dates[f.Name] != "" || !autoconvert.IsOtherDate(text) {
+				continue
+			}
+			seen[f.Name] = true
+			dates, others, example := 0, 0, ""
+			e.Copy.countTexts(f.Name, func(text string) bool {
+				if autoconvert.IsDate(text) {
+					dates, example = dates+1, text
+				} else if text != "" {
+					others++
+				}
+				return false
+			})
+			if dates > others {
+				notes = append(notes, fmt.Sprintf("%s: %s stays as it is written, although the column has dates such as %s", f.Name, text, example))
+			}
+		}
+	}
+	return notes
+}
+
+// digits returns how many digits the codes of columns have that the file writes without zeros in front.
+func (r Reading) digits(columns []string) map[string]int {
+	digits := map[string]int{}
+	for _, name := range columns {
+		if layout := r.Dates[name]; autoconvert.IsCodes(layout) {
+			digits[name] = len(layout)
+		}
+	}
+	return digits
+}
+
+// resaved restores the leading zeros that a spreadsheet has dropped from the keys since version a. It does so
+// only where all codes of a column had the same length.
+func (f File) resaved(a File) File {
+	lost := normalize.FindLostZeros(2, a.Rows.Keys, a.hasRow, f.hasRow)
+	if lost == nil {
+		return f
+	}
+	as := f
+	as.Reading.Dates = maps.Clone(f.Reading.Dates)
+	for _, i := range lost.Columns {
+		var width autoconvert.Width
+		for tuple := range a.Rows.Keys {
+			if comps, err := key.Decode(tuple); err == nil && i < len(comps) {
+				width.See(comps[i].String())
+			}
+		}
+		if as.Reading.Dates[f.Options.Key[i]] = width.Layout(); width.Layout() == "" {
+			return f
+		}
+	}
+	as.Options.Digits = as.Reading.digits(f.Options.Key)
+	if again, err := as.Again(f.Data); err == nil { // else two rows would have one key
+		return again
+	}
+	return f
+}

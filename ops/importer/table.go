@@ -1,0 +1,147 @@
+package importer
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/form"
+	"aergo/format/formats"
+	"aergo/format/keyless"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/table"
+	"aergo/table/largevalue"
+	"aergo/table/value"
+)
+
+// Door is the part of repo.Door that files with a base need. The repository may be open in another process.
+type Door interface {
+	rowReader
+	Status(ctx context.Context) (query.Status, error)
+	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
+	Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error
+	Apply(ctx context.Context, verb string, transactions [][]table.Spec) (edit.Prepared, error)
+	ChangeSchema(ctx context.Context, req edit.SchemaChange) (edit.SchemaChanged, error)
+}
+
+type rowReader interface {
+	query.ValueReader
+	Rows(ctx context.Context, tableName, at string, fn func(query.Row) error) error
+}
+
+// Table is a table that files are compared with.
+type Table struct {
+	Name    string
+	Schema  *table.Schema // as it was when the table was opened
+	Edition uint64        // of the repository
+
+	from rowReader
+	rev  string
+}
+
+// Open returns a table at a revision, or with pending changes if rev is "". It fails with ErrKey if the table
+// has no key, since no file can show it then.
+func Open(ctx context.Context, door Door, name, rev string) (*Table, error) {
+	schema, err := door.Schema(ctx, name, rev)
+	if err != nil {
+		return nil, err
+	}
+	if !HasKey(schema) || len(schema.Columns) == 0 {
+		return nil, fmt.Errorf("table %s: %w", name, ErrKey)
+	}
+	t := &Table{Name: name, Schema: schema, Edition: plumbing.NewEdition, from: door, rev: rev}
+	st, err := door.Status(ctx)
+	if st.Outdated != nil {
+		t.Edition = st.Outdated.Edition
+	}
+	return t, err
+}
+
+// Known returns the rows of a keyless table at some revisions, each as of the first revision that has it. It
+// returns nil for a table with a key.
+func (t *Table) Known(ctx context.Context, revs ...string) (*keyless.Known, error) {
+	if t.Schema == nil || !keyless.Is(t.Schema.Key) {
+		return nil, nil
+	}
+	known, seen := keyless.Of(t.Schema), map[string]bool{}
+	for i, rev := range revs {
+		err := t.from.Rows(ctx, t.Name, rev, query.WholeRows(ctx, t.from, func(row query.Row) error {
+			if seen[string(row.Tuple)] {
+				return nil
+			}
+			if i+1 < len(revs) {
+				seen[string(row.Tuple)] = true
+			}
+			return known.Add(row.Tuple, row.Data)
+		}))
+		if err != nil {
+			return nil, err
+		}
+	}
+	return known, nil
+}
+
+// Show exports the table in a format and a form, and returns the file and its number of rows.
+func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, rows uint64, err error) {
+	written := cmp.Or(as, csvName)
+	if as == linesName {
+		written = jsonName // whose rows stand on a line each
+	}
+
+	columns, whole := format.SchemaColumns(t.Schema), func(row []byte) []byte { return row }
+	if !formats.IsSeparated(written) {
+		whole = withAll(columns)
+	}
+	each := func(fn func(tuple, row []byte) error) error {
+		rows = 0
+		return t.from.Rows(ctx, t.Name, t.rev, query.WholeRows(ctx, t.from, func(row query.Row) error {
+			rows++
+			return fn(row.Tuple, whole(row.Data))
+		}))
+	}
+	var out bytes.Buffer
+	w, err := f.NewWriter(written, &out, format.Output{Table: t.Name, Rows: each, Columns: func() ([]format.Column, error) { return columns, nil }}, t.Schema)
+	if err != nil {
+		return nil, 0, err
+	}
+	err = errors.Join(each(w.WriteRow), w.Close())
+
+	if data = out.Bytes(); as == linesName {
+		data = bytes.ReplaceAll(bytes.TrimSuffix(bytes.TrimPrefix(data, []byte("[\n")), []byte("]\n")), []byte(",\n"), []byte("\n"))
+		data = bytes.TrimPrefix(data, []byte("[")) // of no rows
+	}
+	return data, rows, err
+}
+
+// withAll returns a function that gives rows null for the fields that they do not have: a file shows all
+// columns.
+func withAll(columns []format.Column) func(row []byte) []byte {
+	var names []string
+	for _, c := range columns {
+		if !c.Key {
+			names = append(names, c.Name)
+		}
+	}
+	slices.Sort(names)
+	return func(row []byte) []byte {
+		fields := table.FieldList(row)
+		if len(fields) == len(names) {
+			return row
+		}
+		all := make([]value.Field, 0, len(names))
+		for _, name := range names {
+			f := value.Field{Name: name, Enc: value.AppendNull(nil)}
+			if len(fields) > 0 && fields[0].Name == name {
+				f, fields = fields[0], fields[1:]
+			}
+			all = append(all, f)
+		}
+		return largevalue.AppendGiven(nil, all)
+	}
+}

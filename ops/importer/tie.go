@@ -1,0 +1,49 @@
+package importer
+
+import (
+	"aergo/format/form"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// TiesTable has a row for each working file, keyed by path. The row names the file's table in TieField, and
+// holds its form (see package form).
+const (
+	TiesTable = "aergo-files"
+	TieField  = "table"
+)
+
+// FormPut returns the put that stores a file's form in its row of TiesTable. row is nil if there is none yet.
+// The put has no fields if the form is unchanged.
+func FormPut(path string, row []byte, file form.File, schema *table.Schema) (table.Spec, error) {
+	put := tiePut(path)
+	f, err := form.Of(file, schema)
+	if err == nil {
+		err = f.Store(&put, row)
+	}
+	return put, err
+}
+
+func tiePut(path string) table.Spec {
+	return table.Spec{Code: table.Put, Table: TiesTable, Key: []key.Component{key.Text(path)}}
+}
+
+// tie returns the transaction that notes which file shows the table, and in which form; none if no file does.
+func (im *importer) tie(schema *table.Schema) ([][]table.Spec, error) {
+	if im.req.File == "" {
+		return nil, nil
+	}
+	put := tiePut(im.req.File)
+	if im.before.Edition > 0 { // else rows hold no long values
+		row, _, err := im.before.view.Row(key.RowFromEncoded(TiesTable, key.Append(nil, put.Key...)))
+		if err == nil {
+			put, err = FormPut(im.req.File, row, im.file.File, schema)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	put.Fields = append(put.Fields, value.Field{Name: TieField, Enc: value.AppendText(nil, im.req.Table)})
+	return [][]table.Spec{{put}}, nil
+}

@@ -1,0 +1,123 @@
+package importer
+
+import (
+	"bytes"
+	"slices"
+
+	"aergo/format"
+	"aergo/ops/edit"
+	"aergo/ops/importer/change"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// growth is what columns of a file make of a table's schema.
+type growth struct {
+	schema *table.Schema
+	fresh  []string     // columns that are new
+	grown  []edit.Grown // columns that have outgrown their types
+}
+
+// grow returns the table's schema with some columns of a file. Types that somebody has stated stay, and those
+// in byHand count as stated from now on.
+func (t *Table) grow(columns []format.Column, byHand map[string]value.Type) growth {
+	g, next := growth{schema: t.Schema.Copy()}, t.Schema.Next()
+	if !HasKey(t.Schema) {
+		g.schema.Key = format.KeyNames(columns)
+	}
+	for _, c := range columns {
+		_, isStated := byHand[c.Name]
+		if c.Position < 0 { // a key that the file does not show
+			c.Position, isStated = len(columns)-1, true
+		}
+		if at := slices.IndexFunc(g.schema.Columns, func(k table.Column) bool { return k.Name == c.Name }); at >= 0 {
+			column := &g.schema.Columns[at]
+			if column.Found && column.Type != c.Type {
+				g.grown = append(g.grown, edit.Grown{Table: t.Name, Column: c.Name, From: column.Type, To: c.Type})
+			}
+			if column.Found || column.Open {
+				column.Type, column.Found, column.Open = c.Type, !isStated, false
+				column.Counter = column.Counter && column.CanCount()
+			}
+			continue
+		}
+
+		column := table.Column{Name: c.Name, Type: c.Type, Position: uint64(c.Position)}
+		if t.Schema != nil {
+			column.Position = next + uint64(len(g.fresh))
+		}
+		if t.Edition > 0 {
+			column.ID, column.Found, column.Digits = t.Schema.NewID(c.Name), !isStated, uint64(c.Digits)
+		}
+		g.schema.Columns, g.fresh = append(g.schema.Columns, column), append(g.fresh, c.Name)
+	}
+	return g
+}
+
+// define returns the transaction that gives the table another schema; none if it has that one.
+func (t *Table) define(schema *table.Schema) [][]table.Spec {
+	had := map[string][]byte{}
+	for _, f := range t.Schema.Copy().Fields() {
+		had[f.Name] = f.Enc
+	}
+	fields := slices.DeleteFunc(schema.Fields(), func(f value.Field) bool { return bytes.Equal(had[f.Name], f.Enc) })
+	if len(fields) == 0 {
+		return nil
+	}
+	return [][]table.Spec{{{Code: table.Define, Table: t.Name, Fields: fields}}}
+}
+
+// specOf returns the operation that makes a change of a row. Edits of some counters add their differences;
+// all others write their numbers.
+func (t *Table) specOf(c *format.Change, add change.Counters) (spec table.Spec, err error) {
+	spec = table.Spec{Code: table.Put, Table: t.Name, Literal: add.Columns == nil}
+	if spec.Key, err = key.Decode(c.Tuple); c.Removed {
+		spec.Code = table.Del
+		return spec, err
+	}
+	spec.Fields = make([]value.Field, 0, len(c.Fields))
+	for _, f := range c.Fields {
+		if add.Columns[f.Name] && f.Before != nil {
+			spec.Saw = append(spec.Saw, value.Field{Name: f.Name, Enc: f.Before})
+		}
+		if f.After == nil {
+			spec.Unset = append(spec.Unset, f.Name)
+		} else {
+			spec.Fields = append(spec.Fields, value.Field{Name: f.Name, Enc: f.After})
+		}
+	}
+	return spec, err
+}
+
+// Transactions returns the transactions that rename and add columns as the file has, and then change rows.
+// grown lists the key columns whose type is widened; other columns are widened when they get their values.
+func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]table.Spec, grown []edit.Grown, err error) {
+	t := e.Table
+	for _, r := range e.Renamed {
+		column, _ := t.Schema.Column(r.From)
+		column.Rename(r.To)
+		all = append(all, t.define(t.Schema.With(column))...)
+	}
+
+	var columns []format.Column
+	for i, c := range e.File.Rows.Columns() {
+		if c.Key {
+			c.Name = t.Schema.Key[i]
+		}
+		if had, _ := t.Schema.Column(c.Name); c.Key && had.Found || slices.Contains(e.Fresh, c.Name) {
+			columns = append(columns, c)
+		}
+	}
+	g := t.grow(columns, nil)
+	all = append(all, t.define(g.schema)...)
+
+	for _, c := range e.UnderNewNames(rows) {
+		spec, err := t.specOf(&c, add)
+		if err != nil {
+			return nil, nil, err
+		}
+		all = append(all, []table.Spec{spec})
+	}
+	return all, g.grown, nil
+}

@@ -1,0 +1,152 @@
+package index
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"slices"
+	"sync"
+
+	"aergo/ops/columnar"
+	"aergo/ops/query"
+	"aergo/repo/object"
+)
+
+// runBytes is how much memory the entries may take that are sorted at once. More of them go through files.
+const runBytes = 64 << 20
+
+// build writes the file with all entries that an index has in a table's state.
+func build(ctx context.Context, f folder, d *Definition, t *query.TableReader) error {
+	draft, err := f.draft() // first, since a folder that is read-only makes the rest needless
+	if err != nil {
+		return err
+	}
+	defer discard(draft)
+
+	rows := columnar.NewTable(t, false).NewReader(ctx, d.fields)
+	defer rows.Stop()
+	rows.Range(nil, nil, false, nil)
+
+	s := &sorter{folder: f}
+	defer s.close()
+	for {
+		b, err := rows.Next()
+		if err != nil {
+			return err
+		}
+		if b == nil {
+			break
+		}
+
+		for row := range b.Len() {
+			if !d.isOfWords {
+				s.add(d.appendEntry(s.data, b, row))
+				continue
+			}
+			for _, e := range d.wordEntries(b, row) {
+				s.add(append(s.data, e...))
+			}
+		}
+		if s.sizeBytes() > runBytes {
+			if err := s.spill(); err != nil {
+				return err
+			}
+		}
+	}
+
+	tree, _ := t.State()
+	return f.write(ctx, draft, name{state: tree.Root()}, s.all())
+}
+
+// sorter sorts entries.
+type sorter struct {
+	folder  folder
+	data    []byte
+	places  []place
+	spilled []*file
+}
+
+// place is where an entry lies in the data. Its first bytes decide most comparisons without a look there.
+type place struct {
+	head     [2]uint64
+	from, to uint32
+}
+
+// add takes the data with one more entry after them, or with none.
+func (s *sorter) add(data []byte) {
+	if len(data) > len(s.data) {
+		var head [16]byte
+		copy(head[:], data[len(s.data):])
+		s.places = append(s.places, place{
+			head: [2]uint64{binary.BigEndian.Uint64(head[:]), binary.BigEndian.Uint64(head[8:])},
+			from: uint32(len(s.data)), to: uint32(len(data)),
+		})
+	}
+	s.data = data
+}
+
+func (s *sorter) sizeBytes() int { return len(s.data) + 24*len(s.places) }
+
+// all returns the entries, ascending.
+func (s *sorter) all() entries {
+	runs := []entries{s.sorted()}
+	for _, spilled := range s.spilled {
+		runs = append(runs, spilled.from(nil))
+	}
+	return mergedAll(runs)
+}
+
+// sorted returns the entries that are in memory. It sorts their halves side by side.
+func (s *sorter) sorted() entries {
+	var sorting sync.WaitGroup
+	var halves []entries
+	for _, half := range [][]place{s.places[:len(s.places)/2], s.places[len(s.places)/2:]} {
+		sorting.Go(func() { slices.SortFunc(half, s.compare) })
+		halves = append(halves, func() (entry, error) {
+			if len(half) == 0 {
+				return entry{}, nil
+			}
+			p := half[0]
+			half = half[1:]
+			return entry{bytes: s.data[p.from:p.to]}, nil
+		})
+	}
+	sorting.Wait()
+	return mergedAll(halves)
+}
+
+func (s *sorter) compare(a, b place) int {
+	switch {
+	case a.head[0] != b.head[0]:
+		return cmp.Compare(a.head[0], b.head[0])
+	case a.head[1] != b.head[1]:
+		return cmp.Compare(a.head[1], b.head[1])
+	}
+	return bytes.Compare(s.data[a.from:a.to], s.data[b.from:b.to])
+}
+
+// spill moves the entries that are in memory into a draft.
+func (s *sorter) spill() error {
+	draft, err := s.folder.draft()
+	if err != nil {
+		return err
+	}
+	run := &file{disk: draft}
+	s.spilled = append(s.spilled, run)
+
+	if err := writeFile(draft, object.Hash{}, s.sorted()); err != nil {
+		return unavailable(err)
+	}
+	if !run.readDirectory(object.Hash{}) {
+		return unavailable(errDamaged)
+	}
+	s.data, s.places = s.data[:0], s.places[:0]
+	return nil
+}
+
+func (s *sorter) close() {
+	for _, run := range s.spilled {
+		discard(run.disk)
+	}
+}

@@ -1,0 +1,179 @@
+package index
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"aergo/contract/lang"
+	"aergo/contract/rule"
+	"aergo/ops/columnar"
+	"aergo/ops/fulltext"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
+)
+
+// Origin says why a table has an index.
+type Origin string
+
+// The origins.
+const (
+	Declared   Origin = "index"
+	Unique     Origin = "unique"
+	References Origin = "references"
+)
+
+// Definition is an index of a table.
+type Definition struct {
+	Table   string
+	Name    string // of a rule's index, that of the rule
+	Origin  Origin
+	Columns []string // as they are called now
+
+	fields    []columnar.Field
+	isOfWords bool
+}
+
+// Of returns the indexes of a table: those that its schema declares, then those of its rules. An index
+// whose column is gone, as can happen in a merge, is left out. The schema may be nil.
+func Of(name string, s *table.Schema) []Definition {
+	if s.IsOpen() || len(s.Key) == 0 {
+		return nil
+	}
+
+	var all []Definition
+	add := func(d Definition, ids []string) {
+		for _, id := range ids {
+			at := slices.IndexFunc(s.Columns, func(c table.Column) bool { return c.Field() == id })
+			if at < 0 {
+				return
+			}
+			c := s.Columns[at]
+			f := columnar.Field{Name: id, Type: c.Type}
+			if part := slices.Index(s.Key, c.Name); part >= 0 {
+				f = columnar.Field{InKey: true, Part: part, Type: c.Type}
+			}
+			d.Columns, d.fields = append(d.Columns, c.Name), append(d.fields, f)
+		}
+		all = append(all, d)
+	}
+
+	for _, x := range s.Indexes {
+		add(Definition{Table: name, Name: x.Name, Origin: Declared}, x.Columns)
+	}
+	for _, f := range s.Rules {
+		if r, err := rule.Parse(f); err == nil && (r.Kind == lang.RuleUnique || r.Kind == lang.RuleReferences) {
+			add(Definition{Table: name, Name: r.ID, Origin: Origin(r.Kind)}, r.Columns)
+		}
+	}
+	return all
+}
+
+// version changes whenever files or entries are written in another way. Those of other versions are not
+// found.
+const version = 1
+
+// id names the entries under the sum of some erasures. Indexes of the same columns share them.
+func (d *Definition) id(erased object.Hash) object.Hash {
+	b := fmt.Appendf(nil, "%d %s %q", version, erased, d.Table)
+	for _, f := range d.fields {
+		b = fmt.Appendf(b, " %q %t %d %s", f.Name, f.InKey, f.Part, f.Type)
+	}
+	if d.isOfWords {
+		b = append(b, " words "+fulltext.Version...)
+	}
+	return object.Sum(b)
+}
+
+// An entry is the keys of a row's values (see columnar.Field.AppendKey), each cut to maxKeyBytes, then the
+// encoded key of the row, and its length in two bytes. A row with an irregular value has irregularMark
+// instead of all keys. One with null in the first column has no entry.
+const (
+	maxKeyBytes   = 128
+	irregularMark = 0xff
+)
+
+// appendEntry appends the entry of a row in a batch of the index's fields, or nothing if it has none.
+func (d *Definition) appendEntry(dst []byte, b *columnar.Batch, row int) []byte {
+	if columnar.IsNull(b.Columns[0].At(row)) {
+		return dst
+	}
+
+	start := len(dst)
+	for i := range d.fields {
+		if b.IsIrregular(d.fields, i, row) {
+			dst = append(dst[:start], irregularMark)
+			break
+		}
+		most := len(dst) + maxKeyBytes
+		dst = d.fields[i].AppendKey(dst, b.Columns[i].At(row))
+		dst = dst[:min(len(dst), most)]
+	}
+	tuple := b.Keys.At(row)
+	return binary.BigEndian.AppendUint16(append(dst, tuple...), uint16(len(tuple)))
+}
+
+// entriesOf returns all entries of a row, ascending.
+func (d *Definition) entriesOf(b *columnar.Batch, row int) [][]byte {
+	if d.isOfWords {
+		return d.wordEntries(b, row)
+	}
+	if only := d.appendEntry(nil, b, row); only != nil {
+		return [][]byte{only}
+	}
+	return nil
+}
+
+// tupleOf returns the encoded key of an entry's row, and false if it is not an entry.
+func tupleOf(entry []byte) ([]byte, bool) {
+	end := len(entry) - 2
+	if end < 0 || int(binary.BigEndian.Uint16(entry[end:])) > end {
+		return nil, false
+	}
+	return entry[end-int(binary.BigEndian.Uint16(entry[end:])) : end], true
+}
+
+// Search asks for rows by the keys of their values: see columnar.Field.AppendKey.
+type Search struct {
+	// Equal lists, for each of the leading columns, the keys that a row may have there.
+	Equal [][][]byte
+	// From and To are the least and the greatest key in the next column; nil for no bound.
+	From, To []byte
+}
+
+// maxSpans bounds the spans of a search, if columns after the first would make more.
+const maxSpans = 1024
+
+// spans returns where the entries of the rows lie, with those of irregular values.
+func (s Search) spans() []state.Span {
+	cut := func(prefix, k []byte) []byte { return slices.Concat(prefix, k[:min(len(k), maxKeyBytes)]) }
+	prefixes := [][]byte{nil}
+	for i, keys := range s.Equal {
+		if i > 0 && len(keys) > 1 && len(prefixes)*len(keys) > maxSpans {
+			s.From, s.To = nil, nil
+			break
+		}
+		var longer [][]byte
+		for _, prefix := range prefixes {
+			for _, k := range keys {
+				longer = append(longer, cut(prefix, k))
+			}
+		}
+		prefixes = longer
+	}
+
+	var spans []state.Span
+	for _, prefix := range prefixes {
+		span := state.Span{From: prefix, To: key.PrefixEnd(prefix)}
+		if s.To != nil {
+			span = state.Span{From: cut(prefix, []byte(columnar.FirstKey)), To: key.PrefixEnd(cut(prefix, s.To))}
+		}
+		if s.From != nil {
+			span.From = cut(prefix, s.From)
+		}
+		spans = append(spans, span)
+	}
+	return append(spans, state.Span{From: []byte{irregularMark}})
+}

@@ -1,0 +1,168 @@
+package index
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"aergo/branch/erasure"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// indexesFolder lies in the folder for derived data.
+const indexesFolder = "indexes"
+
+// keptStates is for how many states an index keeps files, beside those that they are based on.
+const keptStates = 8
+
+// folder has the files of one definition.
+type folder struct {
+	repo   *plumbing.Repository
+	erased object.Hash // the sum of its erasures
+	id     object.Hash
+	path   string
+}
+
+func folderOf(r *plumbing.Repository, d *Definition, under *erasure.Set) folder {
+	erased := under.Sum()
+	id := d.id(erased)
+	path := filepath.Join(r.Opts.DerivedPath, indexesFolder, prefixOf(erased)+id.String()[:32])
+	return folder{repo: r, erased: erased, id: id, path: path}
+}
+
+// prefixOf returns what the names of folders begin with under the sum of some erasures.
+func prefixOf(erased object.Hash) string { return erased.String()[:8] + "-" }
+
+// removeErased removes the folders that were made under other erasures. An erasure does that itself, but not
+// on the other machines that share an object store.
+func (f folder) removeErased() {
+	root := filepath.Dir(f.path)
+	found, _ := os.ReadDir(root)
+	for _, e := range found {
+		if !strings.HasPrefix(e.Name(), prefixOf(f.erased)) {
+			_ = os.RemoveAll(filepath.Join(root, e.Name())) // or Sweep does
+		}
+	}
+}
+
+// name is what a file is called.
+type name struct {
+	state object.Hash
+	base  object.Hash // zero if the file has all entries
+}
+
+func (n name) String() string {
+	if n.base.IsZero() {
+		return n.state.String()
+	}
+	return n.state.String() + "-" + n.base.String()
+}
+
+// whole returns the name of the file that has all entries: this one, or the one that it is based on.
+func (n name) whole() name {
+	if n.base.IsZero() {
+		return n
+	}
+	return name{state: n.base}
+}
+
+func parseName(text string) (n name, ok bool) {
+	state, base, isBased := strings.Cut(text, "-")
+	var err error
+	if n.state, err = object.ParseHash(state); err == nil && isBased {
+		n.base, err = object.ParseHash(base)
+	}
+	return n, err == nil
+}
+
+func (f folder) pathOf(n name) string { return filepath.Join(f.path, n.String()) }
+
+// seal ties a file to its folder and its name.
+func (f folder) seal(n name) object.Hash {
+	return object.Sum(slices.Concat(f.id[:], n.state[:], n.base[:]))
+}
+
+// list returns the files, the newest first. A folder that cannot be read has none.
+func (f folder) list() []name {
+	found, _ := os.ReadDir(f.path)
+	var names []name
+	written := map[name]time.Time{}
+	for _, e := range found {
+		n, ok := parseName(e.Name())
+		if info, err := e.Info(); ok && err == nil {
+			names, written[n] = append(names, n), info.ModTime()
+		}
+	}
+	slices.SortStableFunc(names, func(a, b name) int { return written[b].Compare(written[a]) })
+	return names
+}
+
+func (f folder) open(n name) (*file, error) {
+	return openFile(f.pathOf(n), f.seal(n))
+}
+
+// remove removes a file if it can. One that stays, as it does on Windows while it is open, goes at another
+// time.
+func (f folder) remove(n name) { _ = os.Remove(f.pathOf(n)) }
+
+// draft makes a file that nobody else looks at. It fails with ErrUnavailable.
+func (f folder) draft() (*os.File, error) {
+	if err := os.MkdirAll(f.path, 0o755); err != nil {
+		return nil, unavailable(err)
+	}
+	draft, err := os.CreateTemp(f.path, "draft")
+	if err != nil {
+		return nil, unavailable(err)
+	}
+	return draft, nil
+}
+
+func discard(draft *os.File) {
+	_ = draft.Close()
+	_ = os.Remove(draft.Name()) // or Sweep does
+}
+
+// write fills a draft and gives it a name. Then it removes the oldest files. It fails with ErrUnavailable.
+func (f folder) write(ctx context.Context, draft *os.File, n name, all entries) error {
+	err := errors.Join(writeFile(draft, f.seal(n), all), f.share(draft), draft.Close())
+	if err == nil {
+		err = os.Rename(draft.Name(), f.pathOf(n))
+	}
+	if err != nil {
+		return unavailable(err)
+	}
+
+	// An erasure removes all files after it is recorded. If it is not recorded yet, it finds this one.
+	if f.repo.ErasedMeanwhile(ctx); f.repo.Erasures().Sum() != f.erased {
+		f.remove(n)
+		return unavailable(errors.New("values were erased meanwhile"))
+	}
+
+	f.removeErased()
+	names := slices.DeleteFunc(f.list(), func(other name) bool { return other == n })
+	f.keepOnly(append(names[:min(len(names), keptStates-1)], n))
+	return nil
+}
+
+// share lets those read a draft who may read its folder.
+func (f folder) share(draft *os.File) error {
+	info, err := os.Stat(f.path)
+	if err == nil {
+		_ = draft.Chmod(info.Mode().Perm() &^ 0o111) // some file systems have no such rights
+	}
+	return err
+}
+
+// keepOnly removes all files but some, and those that they are based on.
+func (f folder) keepOnly(kept []name) {
+	for _, n := range f.list() {
+		if !slices.ContainsFunc(kept, func(k name) bool { return k == n || k.whole() == n }) {
+			f.remove(n)
+		}
+	}
+}

@@ -1,0 +1,101 @@
+package index
+
+import (
+	"context"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/ops/columnar"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+)
+
+// Sweep removes the files of indexes that no branch has, those for states that the repository no longer has,
+// and drafts. What it cannot remove stays.
+func Sweep(ctx context.Context, r *plumbing.Repository) error {
+	root := filepath.Join(r.Opts.DerivedPath, indexesFolder)
+	if _, err := os.Stat(root); err != nil || !IsKept(r) {
+		return nil //nolint:nilerr // there is nothing to remove
+	}
+	folders, err := wanted(ctx, r)
+	if err != nil {
+		return err
+	}
+
+	kept := map[string]bool{root: true}
+	for _, f := range folders {
+		kept[f.path] = true
+		for _, n := range f.list() {
+			stored, err := isStored(ctx, r, n.state)
+			if err != nil {
+				return err
+			}
+			if stored {
+				kept[f.pathOf(n)], kept[f.pathOf(n.whole())] = true, true
+			}
+		}
+	}
+
+	return filepath.WalkDir(root, func(at string, e fs.DirEntry, err error) error {
+		if err == nil && !kept[at] {
+			if _ = os.RemoveAll(at); e.IsDir() {
+				return fs.SkipDir
+			}
+		}
+		return nil
+	})
+}
+
+// wanted returns the folders of the indexes that some branch has, or the present state. A state that cannot
+// be read has none.
+func wanted(ctx context.Context, r *plumbing.Repository) (map[object.Hash]folder, error) {
+	branches, err := r.Refs.Branches(ctx)
+	if err != nil {
+		return nil, err
+	}
+	revisions := []string{""}
+	for _, b := range branches {
+		revisions = append(revisions, b.Head.String())
+	}
+
+	folders := map[object.Hash]folder{}
+	for _, at := range revisions {
+		tables, _ := query.Tables(ctx, r, at)
+		for _, t := range tables {
+			schema, _ := query.Schema(ctx, r, t.Name, at)
+			for _, d := range Of(t.Name, schema) {
+				f := folderOf(r, &d, r.Erasures())
+				folders[f.id] = f
+			}
+		}
+	}
+	return folders, ctx.Err()
+}
+
+// usualDerivedFolder is where the command line keeps derived data, in the folder of a repository.
+const usualDerivedFolder = "derived"
+
+// Forget removes every value of the repository that queries have cached: all index files, and the columns
+// in memory. A query that runs meanwhile may create new ones.
+func Forget(r *plumbing.Repository) error {
+	columnar.Forget(r)
+
+	if IsKept(r) {
+		// Folders stay, since such a query may be about to fill one.
+		err := filepath.WalkDir(filepath.Join(r.Opts.DerivedPath, indexesFolder), func(at string, e fs.DirEntry, err error) error {
+			if err == nil && !e.IsDir() {
+				err = os.Remove(at)
+			}
+			return plumbing.Ignore(err, fs.ErrNotExist)
+		})
+		if err != nil || filepath.Base(r.Opts.DerivedPath) == usualDerivedFolder {
+			return err
+		}
+	}
+	return util.RemoveAll(r.FS, path.Join(usualDerivedFolder, indexesFolder))
+}

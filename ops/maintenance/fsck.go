@@ -1,0 +1,379 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"strings"
+
+	"aergo/ops/blobstore"
+	"aergo/ops/erase"
+	"aergo/ops/finality"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/ops/walk"
+	"aergo/repo/durable"
+	"aergo/repo/key"
+	"aergo/repo/lock"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// Problem is one fault in the stored files.
+type Problem struct {
+	File   string // in the repository's folder; empty if it is about no file
+	Offset int64  // in bytes; -1 if it is about no place in the file
+	What   string
+	Object object.Hash // zero if no object is known to be bad
+	Table  string      `json:",omitempty"` // whose schema is damaged; empty for other faults
+}
+
+// FsckReport counts the stored data, and lists its faults.
+type FsckReport struct {
+	Packs, Objects uint64
+	Bytes          uint64 // of packs and indexes
+	TornBytes      uint64 // left by a crash, of no harm
+	Reachable      uint64 // objects to which refs or pools lead
+	Refs           uint64
+	Pools          uint64 // files
+	Operations     uint64
+	Files          uint64 // that branches, tags and pools name
+	FilesElsewhere uint64 // of these, those that a clone without files only names
+	Problems       []Problem
+}
+
+// Fsck reads every stored byte, and reports damage to packs, refs,
+// pools and the operation log, missing objects, and schemas that a merge has damaged. It
+// changes nothing. Verify checks whether blocks are valid.
+//
+// Others may write and collect garbage meanwhile. If they did, and something seems wrong, Fsck checks again
+// with the locks held.
+func Fsck(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
+	before := written(r)
+	report, err := check(ctx, r)
+	if err == nil && len(report.Problems) == 0 || ctx.Err() != nil || written(r) == before {
+		return report, err
+	}
+	for _, l := range [...]lock.Lock{r.Opts.Lock, r.Opts.MempoolLock} {
+		unlock, lockErr := l.Acquire(ctx, r.Opts.Waiting)
+		if lockErr != nil {
+			return report, err
+		}
+		defer unlock()
+	}
+	return check(ctx, r)
+}
+
+// written returns a text that changes when the packs, the operation log or an inbox are written to, or
+// something is removed.
+func written(r *plumbing.Repository) string {
+	var sizes strings.Builder
+	look := func(folder string) []os.FileInfo {
+		infos, err := durable.List(r.FS, folder)
+		if err != nil {
+			return nil
+		}
+		for _, info := range infos {
+			fmt.Fprintf(&sizes, "%s/%s %d\n", folder, info.Name(), info.Size())
+		}
+		return infos
+	}
+	look(".")
+	look(plumbing.PacksFolder)
+	for _, branch := range look(plumbing.InboxesFolder) {
+		look(path.Join(plumbing.InboxesFolder, branch.Name()))
+	}
+	return sizes.String()
+}
+
+// check is Fsck for files that stay as they are.
+func check(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
+	f := fsck{repo: r}
+	if err := f.packs(ctx); err != nil {
+		return f.out, err
+	}
+	if _, err := r.Ledger(ctx); err != nil {
+		if ctx.Err() != nil {
+			return f.out, err
+		}
+		f.problem(plumbing.ConfigFile, err)
+	}
+	roots := &walk.Roots{}
+	var err error
+	f.out.Refs, err = roots.AddRefs(ctx, r, func(err error) error {
+		f.split(plumbing.RefsFolder, err)
+		return ctx.Err()
+	})
+	if err != nil {
+		return f.out, err
+	}
+	f.head(ctx)
+	if err := f.pools(roots); err != nil {
+		return f.out, err
+	}
+	if err := f.inboxes(); err != nil {
+		return f.out, err
+	}
+	f.finality()
+	if erase.IsInterrupted(r) {
+		f.problem("erasing", errors.New("an erasure was interrupted: aergo gc completes it"))
+	}
+	if err := f.operations(ctx); err != nil {
+		return f.out, err
+	}
+	if err := f.reachable(ctx, roots); err != nil {
+		return f.out, err
+	}
+	err = f.checkTables(ctx)
+	return f.out, err
+}
+
+// fsck is a running Fsck with its report.
+type fsck struct {
+	repo *plumbing.Repository
+	out  FsckReport
+}
+
+func (f *fsck) problem(file string, err error) {
+	p := Problem{File: file, Offset: -1, What: err.Error()}
+	var missing *walk.MissingError
+	if errors.As(err, &missing) {
+		p.Object = missing.Hash
+	}
+	var content *missingFile
+	if errors.As(err, &content) {
+		p.Object = content.ref.Hash
+	}
+	f.out.Problems = append(f.out.Problems, p)
+}
+
+// split reports each of several errors that were joined.
+func (f *fsck) split(file string, err error) {
+	if err == nil {
+		return
+	}
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		for _, err := range joined.Unwrap() {
+			f.split(file, err)
+		}
+		return
+	}
+	f.problem(file, err)
+}
+
+func (f *fsck) packs(ctx context.Context) error {
+	disk, err := f.repo.OpenStore()
+	if err != nil {
+		return err
+	}
+	if err := f.packsOf(ctx, plumbing.PacksFolder, disk); err != nil {
+		return err
+	}
+	held, err := blobstore.Open(f.repo)
+	if err != nil {
+		return err
+	}
+	return held.Disks(func(name string, disk *store.Disk) error {
+		disk.Forget()
+		return f.packsOf(ctx, name, disk)
+	})
+}
+
+// packsOf reads the packs of a folder.
+func (f *fsck) packsOf(ctx context.Context, folder string, disk plumbing.Store) error {
+	told := map[string]bool{}
+	stats, err := disk.Fsck(ctx, func(e *store.CorruptError) error {
+		p := Problem{File: path.Join(folder, e.File), Offset: e.Offset, What: e.Reason, Object: e.Object}
+		if !told[p.File] {
+			p.What, told[p.File] = p.What+f.sharers(p.File), true
+		}
+		f.out.Problems = append(f.out.Problems, p)
+		return nil
+	})
+	f.out.Packs += uint64(stats.Packs)
+	f.out.Objects += uint64(stats.Objects)
+	f.out.Bytes += uint64(stats.PackBytes + stats.IndexBytes)
+	f.out.TornBytes += uint64(stats.TornBytes)
+	return err
+}
+
+// sharers describes the clones that share a damaged file; empty if there are none.
+func (f *fsck) sharers(file string) string {
+	names, more := durable.OtherNames(f.repo.FS, file)
+	if more > 0 {
+		names = append(names, fmt.Sprintf("%d in folders that are not known here", more))
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "; clones share the file, and have the same damage: " + strings.Join(names, ", ")
+}
+
+// operations reads the operation log, and looks for the branches, tags and pools that it left.
+func (f *fsck) operations(ctx context.Context) error {
+	gone := plumbing.NewVanishing(f.repo)
+	for entry, err := range f.repo.Log.List(ctx) {
+		if err != nil {
+			f.problem(plumbing.OperationsFile, err)
+			return ctx.Err()
+		}
+		f.out.Operations++
+		files, err := gone.See(ctx, entry)
+		if err != nil {
+			return err
+		}
+		for _, v := range files {
+			f.problem(v.File, v.Err)
+		}
+	}
+	return nil
+}
+
+// head checks that HEAD names a branch or a tag.
+func (f *fsck) head(ctx context.Context) {
+	if _, err := f.repo.CheckedOut(ctx); err != nil && ctx.Err() == nil {
+		f.problem(path.Join(plumbing.RefsFolder, "HEAD"), err)
+	}
+}
+
+// pools reads every file of every pool, and adds the current pools to the roots.
+func (f *fsck) pools(roots *walk.Roots) error {
+	names, err := f.repo.PendingBranches()
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		j := f.repo.PendingJournal(name)
+		files, err := j.Files()
+		if err != nil {
+			return err
+		}
+		for i, n := range files {
+			f.out.Pools++
+			c, torn, err := j.Check(n)
+			if err != nil {
+				f.problem(path.Join(plumbing.PoolsFolder, name.File()), err)
+				continue
+			}
+			f.out.TornBytes += uint64(torn)
+			if i == len(files)-1 {
+				roots.Pools = append(roots.Pools, walk.Pool{Branch: name, Contents: c})
+			}
+		}
+	}
+	return nil
+}
+
+// inboxes reads the accepted batches, and checks their signatures and those of their receipts.
+func (f *fsck) inboxes() error {
+	names, err := mempool.Branches(f.repo)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		file, b := plumbing.InboxFile(name), f.repo.Inbox(name)
+		c, err := b.Load()
+		if err != nil {
+			f.problem(file, err)
+			continue
+		}
+		f.out.Pools++
+		torn, err := b.TornBytes(c)
+		if err != nil {
+			return err
+		}
+		f.out.TornBytes += uint64(torn)
+		for _, a := range c.Open {
+			err := key.Verify(key.Public(a.Batch.Author.Key), key.DomainBatch, a.Batch.Lineage, a.Batch.ID, a.Seal)
+			if err = errors.Join(err, a.Receipt.Verify()); err != nil {
+				f.problem(file, err)
+			}
+		}
+		for i := range c.Settled {
+			if err := c.Settled[i].Receipt.Verify(); err != nil {
+				f.problem(file, err)
+			}
+		}
+	}
+	return nil
+}
+
+// reachable checks that all objects to which the roots lead are stored.
+func (f *fsck) reachable(ctx context.Context, roots *walk.Roots) error {
+	seen := walk.HashSet{}
+	told := map[string]bool{}
+	tell := func(err error) error {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if what := err.Error(); !told[what] {
+			told[what] = true
+			f.problem("", err)
+		}
+		return nil
+	}
+	files, w := blobstore.Set{}, seen.Stored(f.repo)
+	present := w.Found
+	w.Fault, w.File = tell, files.Add
+	w.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {
+		if err := present(ctx, kind, h); err != nil {
+			return tell(err)
+		}
+		return nil
+	}
+	err := roots.Walk(ctx, w)
+	f.out.Reachable = uint64(len(seen))
+	if err != nil {
+		return err
+	}
+	return f.files(ctx, files)
+}
+
+// files checks that the contents of all files are here, unless this is a clone without some of them.
+func (f *fsck) files(ctx context.Context, files blobstore.Set) error {
+	f.out.Files = uint64(len(files))
+	lacking, err := blobstore.Lacking(ctx, f.repo, files)
+	if err != nil {
+		return err
+	}
+	for ref, whole := range lacking {
+		if whole && f.repo.Config().Files != "" {
+			f.out.FilesElsewhere++
+			continue
+		}
+		f.problem("", &missingFile{ref})
+	}
+	return ctx.Err()
+}
+
+// missingFile says that a repository lacks the content of a file, or a part of it.
+type missingFile struct{ ref object.FileRef }
+
+func (e *missingFile) Error() string {
+	return fmt.Sprintf("content of file %s, %d bytes, is missing", e.ref.Hash, e.ref.SizeBytes)
+}
+
+// finality reads the proofs of the repository's own network and of its remotes.
+func (f *fsck) finality() {
+	own, err := finality.Read(f.repo.FS, finality.File)
+	if err != nil {
+		f.problem(finality.File, err)
+	}
+	if own != nil {
+		ids, err := finality.Blocks(context.Background(), f.repo)
+		if err == nil && (uint64(len(ids)) < own.Height() || ids[own.Height()-1] != own.ID()) {
+			err = fmt.Errorf("%w: they do not lead to height %d", object.ErrMalformed, own.Height())
+		}
+		if err != nil {
+			f.problem(finality.BlocksFile, err)
+		}
+	}
+	for name := range f.repo.Config().Remotes {
+		if _, err := finality.Read(f.repo.FS, remote.AttestedFile(name)); err != nil {
+			f.problem(remote.AttestedFile(name), err)
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"time"
+
+	"aergo/ops/blobstore"
+	"aergo/ops/index"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+)
+
+// GC removes unreachable objects: those to which neither branches, tags, the branches of remotes and pools
+// lead, nor the newest operations, so that those can still be undone. It fails, and removes nothing, if a
+// reachable object is missing. A crash loses no reachable object, and the next GC finishes the work. Memory
+// grows with the number of objects that stay.
+func GC(ctx context.Context, r *plumbing.Repository) (walk.GCReport, error) {
+	if err := finishErasing(ctx, r); err != nil {
+		return walk.GCReport{}, err
+	}
+	unlock, err := r.Acquire(ctx)
+	if err != nil {
+		return walk.GCReport{}, err
+	}
+	defer unlock()
+	report, err := walk.Collect(ctx, r)
+	if err != nil {
+		return report, err
+	}
+	if err := index.Sweep(ctx, r); err != nil {
+		return report, err
+	}
+	volumes, err := blobstore.Open(r)
+	if err != nil {
+		return report, err
+	}
+	for _, at := range volumes.Folders() {
+		if err := sweep(ctx, r, at); err != nil {
+			return report, err
+		}
+	}
+	return report, sweep(ctx, r, r.FS)
+}
+
+// sweep deletes the objects that no file of a folder in an object store needs any more. Without the right to
+// delete, it leaves that to somebody who has it.
+func sweep(ctx context.Context, r *plumbing.Repository, at any) error {
+	store, ok := at.(interface {
+		Sweep(ctx context.Context, now time.Time) (int, error)
+	})
+	if !ok {
+		return nil
+	}
+	_, err := store.Sweep(ctx, r.Opts.Clock())
+	if errors.Is(err, fs.ErrPermission) {
+		r.Opts.Note("the object store does not let you list and delete objects: those that are no longer needed are kept")
+		return nil
+	}
+	return err
+}

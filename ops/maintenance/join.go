@@ -1,0 +1,43 @@
+package maintenance
+
+import (
+	"context"
+	"path"
+
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+)
+
+const (
+	// smallPackBytes is the size below which a pack counts as small.
+	smallPackBytes = 8 << 20
+	// ManyPacks is how many small packs a repository may have before JoinPacks joins them.
+	ManyPacks = 32
+)
+
+// JoinPacks merges the small packs into a few large ones if there are at least many, and says whether it did.
+// Small commits leave many packs over time, and reading everything opens as many files. Frames that were
+// compressed in a hurry are compressed well, and the rest are copied as they are. No object is removed.
+func JoinPacks(ctx context.Context, r *plumbing.Repository, many int) (bool, error) {
+	infos, err := durable.List(r.FS, plumbing.PacksFolder)
+	if err != nil {
+		return false, err
+	}
+	for _, info := range infos {
+		if path.Ext(info.Name()) == ".aergo" && info.Size() < smallPackBytes {
+			many--
+		}
+	}
+	if many > 0 {
+		return false, nil
+	}
+	unlock, err := r.Acquire(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer unlock()
+	if _, err := r.Chain(); err != nil { // which opens the store
+		return false, err
+	}
+	return true, r.Store.Join(ctx)
+}

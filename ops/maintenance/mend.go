@@ -1,0 +1,369 @@
+package maintenance
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+
+	"aergo/branch/wal"
+	"aergo/ops/blobstore"
+	"aergo/ops/erase"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/ops/walk"
+	"aergo/repo/object"
+	"aergo/repo/oplog"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// MendReport says what Mend has done and what is still wrong.
+type MendReport struct {
+	Done     []string // a line for each thing that was mended, or lost for good
+	Received uint64   // objects that came from remotes
+	Left     FsckReport
+}
+
+// Mend repairs a damaged repository: first the files, from what can be read of them, then lost refs, from the
+// operation log, then missing objects, from the remotes or from the repositories at the paths in from.
+// Backups among those also restore lost pending work and stashes. Everything received is checked. A file that
+// could not be read in full is kept, with the ending .damaged. A crash loses nothing: the next Mend goes on.
+// Last, each branch with a damaged schema gets a commit that repairs it.
+func Mend(ctx context.Context, r *plumbing.Repository, from ...string) (MendReport, error) {
+	m := mending{repo: r, from: from, cut: map[string]bool{}}
+	if r.Config().Values == plumbing.InVolumes { // what is damaged there may have to come from elsewhere
+		if err := plumbing.Ignore(m.volumes(ctx), blobstore.ErrVolume); err != nil {
+			return m.out, err
+		}
+	}
+	if err := m.run(ctx); err != nil {
+		return m.out, err
+	}
+	err := m.files(ctx)
+	if err != nil {
+		return m.out, err
+	}
+	if err := m.repairTables(ctx); err != nil {
+		return m.out, err
+	}
+	m.out.Left, err = Fsck(ctx, r)
+	return m.out, err
+}
+
+// mending is a running Mend.
+type mending struct {
+	repo *plumbing.Repository
+	from []string
+	out  MendReport
+
+	volumesDone bool
+	backups     []*earlier
+	trails      []*trail        // of the pools, if there are backups
+	cut         map[string]bool // the folders of pools of which this repair has dropped a part
+}
+
+func (m *mending) done(format string, args ...any) {
+	m.out.Done = append(m.out.Done, fmt.Sprintf(format, args...))
+}
+
+func (m *mending) run(ctx context.Context) error {
+	r := m.repo
+	unlock, err := erase.AcquireAll(ctx, r)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	if err := m.log(ctx); err != nil {
+		return err
+	}
+	fixed, lost, err := r.Refs.Mend(ctx)
+	for _, file := range fixed {
+		m.done("%s: one bit corrected", path.Join(plumbing.RefsFolder, file))
+	}
+	if err != nil {
+		return err
+	}
+	if err := m.poolFiles(ctx); err != nil {
+		return err
+	}
+	if err := m.pools(); err != nil {
+		return err
+	}
+	if err := m.packs(ctx); err != nil {
+		return err
+	}
+	if err := r.Recover(ctx); err != nil {
+		return err
+	}
+	if err := m.lostWork(ctx); err != nil {
+		return err
+	}
+	if err := m.refs(ctx, lost); err != nil {
+		return err
+	}
+	if err := m.objects(ctx); err != nil {
+		return err
+	}
+	if err := m.heads(ctx); err != nil {
+		return err
+	}
+	if err := m.vanished(ctx); err != nil || !erase.IsInterrupted(r) {
+		return err
+	}
+	if err := erase.Purge(ctx, r); err != nil {
+		m.done("erasing: %v", err) // something is still missing, and fsck says what
+		return ctx.Err()
+	}
+	m.done("erasing: an interrupted erasure has been completed")
+	return nil
+}
+
+func (m *mending) log(ctx context.Context) error {
+	fixed, err := m.repo.Log.Mend(ctx)
+	if err != nil || fixed == nil {
+		return err
+	}
+	if fixed.Lines > 0 {
+		m.done("%s: one bit corrected", plumbing.OperationsFile)
+	}
+	switch {
+	case fixed.Lost == 0:
+	case fixed.Kept == "":
+		m.done("%s: the file is gone; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Lost)
+	default:
+		m.done("%s: part could not be read, and is kept as %s; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Kept, fixed.Lost)
+	}
+	return nil
+}
+
+// pools mends the pending transactions and the accepted submissions.
+func (m *mending) pools() error {
+	pools, err := m.repo.PendingBranches()
+	if err != nil {
+		return err
+	}
+	inboxes, err := mempool.Branches(m.repo)
+	if err != nil {
+		return err
+	}
+	var mend []func() (*wal.Mended, error)
+	for _, name := range pools {
+		mend = append(mend, m.repo.PendingJournal(name).Mend)
+	}
+	for _, name := range inboxes {
+		mend = append(mend, m.repo.Inbox(name).Mend)
+	}
+	for _, fn := range mend {
+		fixed, err := fn()
+		if fixed != nil && fixed.LostBytes > 0 {
+			m.cut[path.Dir(fixed.File)] = true
+		}
+		switch {
+		case err != nil:
+			return err
+		case fixed == nil:
+		case fixed.LostBytes == 0:
+			m.done("%s: one bit corrected", fixed.File)
+		case fixed.Kept == "":
+			m.done("%s: the file is gone, and with it %d bytes", fixed.File, fixed.LostBytes)
+		default:
+			m.done("%s: %d bytes could not be read; the file is kept as %s", fixed.File, fixed.LostBytes, fixed.Kept)
+		}
+	}
+	return nil
+}
+
+func (m *mending) packs(ctx context.Context) error {
+	disk, err := m.repo.OpenStore()
+	if err != nil {
+		return err
+	}
+	fixed, err := disk.Repair(ctx)
+	if fixed.Packs > 0 {
+		m.done("%s: %d packs rewritten with %d objects; %d bits corrected", plumbing.PacksFolder, fixed.Packs, fixed.Objects, fixed.Bits)
+	}
+	for _, name := range fixed.Kept {
+		m.done("%s: part of it could not be read; the file is kept", path.Join(plumbing.PacksFolder, name))
+	}
+	return err
+}
+
+// refs sets the refs that are gone to what the newest operation on each says. lost are the files of those
+// that could not be read.
+func (m *mending) refs(ctx context.Context, lost []string) error {
+	r := m.repo
+	if r.Config().Network {
+		return nil // the delegates tell what they are
+	}
+	seen := map[string]bool{}
+	for entry, err := range r.Log.List(ctx) {
+		if err != nil {
+			return err
+		}
+		for _, ch := range entry.Refs {
+			file := plumbing.RefFile(ch.Name)
+			if seen[file] || ch.Name == plumbing.ConfigFile {
+				continue
+			}
+			seen[file] = true
+			if _, err := r.FS.Stat(file); ch.After == nil || err == nil {
+				continue
+			}
+			if err := r.SetRecorded(ctx, oplog.Change{Name: ch.Name, Before: ch.After}); err != nil {
+				return err
+			}
+			m.done("%s: set to what it was after operation %d", file, entry.N)
+		}
+	}
+	if _, err := r.Refs.Head(ctx); errors.Is(err, ref.ErrNotFound) {
+		if err := r.Refs.SetHead(ctx, ref.Head{}, ref.Head{Branch: plumbing.DefaultBranch}); err != nil {
+			return err
+		}
+		seen[plumbing.RefFile("HEAD")] = true
+		m.done("%s: set to %s", plumbing.RefFile("HEAD"), plumbing.DefaultBranch)
+	}
+	for _, file := range lost {
+		if !seen[path.Join(plumbing.RefsFolder, file)] && !strings.HasPrefix(file, "remotes/") {
+			m.done("%s: could not be read, and no operation says what it was", path.Join(plumbing.RefsFolder, file))
+		}
+	}
+	return nil
+}
+
+// objects takes missing objects from the remotes, until none is missing.
+func (m *mending) objects(ctx context.Context) error {
+	r := m.repo
+	if _, err := r.OpenStore(); err != nil {
+		return err
+	}
+	from := m.from
+	if len(from) == 0 {
+		remotes, err := remote.List(ctx, r)
+		if err != nil {
+			return err
+		}
+		for _, info := range remotes {
+			from = append(from, string(info.Name))
+		}
+	}
+	for _, name := range from {
+		roots, err := walk.RootsOf(ctx, r)
+		if err != nil {
+			return err
+		}
+		if missing, err := isMissingAny(ctx, r, roots); err != nil || !missing {
+			return err
+		}
+		got, err := remote.Complete(ctx, r, name, roots)
+		if ctx.Err() != nil {
+			return err
+		}
+		if err != nil {
+			m.done("%s: nothing could be fetched: %v", name, err)
+			continue
+		}
+		m.out.Received += got.Objects
+		if got.Objects > 0 {
+			m.done("%s: %d missing objects were fetched from there", name, got.Objects)
+		}
+	}
+	return nil
+}
+
+// heads sets branches whose newest block is lost for good back to the newest operation whose block is here. A
+// folder that was copied while it was in use has such branches.
+func (m *mending) heads(ctx context.Context) error {
+	r := m.repo
+	branches, err := r.Refs.Branches(ctx)
+	if err != nil || r.Config().Network {
+		return err
+	}
+	lost := map[string]object.Hash{}
+	for _, b := range branches {
+		if has, err := r.Store.Has(ctx, b.Head); err != nil {
+			return err
+		} else if !has {
+			lost[path.Join("branches", string(b.Name))] = b.Head
+		}
+	}
+	if len(lost) == 0 {
+		return nil
+	}
+	for entry, err := range r.Log.List(ctx) {
+		if err != nil {
+			return err
+		}
+		for _, ch := range entry.Refs {
+			head, ok := lost[ch.Name]
+			if !ok {
+				continue
+			}
+			for _, state := range [...]json.RawMessage{ch.After, ch.Before} {
+				named, err := plumbing.NamedByRef(ch.Name, state)
+				if err != nil {
+					return err
+				}
+				if has, err := r.Store.Has(ctx, named.Head); err != nil || !has {
+					continue
+				}
+				if err := r.SetRecorded(ctx, oplog.Change{Name: ch.Name, Before: state}); err != nil {
+					return err
+				}
+				m.done("%s: block %s is lost; set back to block %s", plumbing.RefFile(ch.Name), head, named.Head.Short())
+				delete(lost, ch.Name)
+				break
+			}
+		}
+	}
+	return nil
+}
+
+// vanished records in the operation log that pending work whose files are gone is lost, so that nobody looks
+// for them any more.
+func (m *mending) vanished(ctx context.Context) error {
+	gone := plumbing.NewVanishing(m.repo)
+	var lost []plumbing.Vanished
+	for entry, err := range m.repo.Log.List(ctx) {
+		if err != nil {
+			return err
+		}
+		files, err := gone.See(ctx, entry)
+		if err != nil {
+			return err
+		}
+		lost = append(lost, files...)
+	}
+	for _, v := range lost {
+		if v.Pool == "" {
+			continue
+		}
+		// Operations name the files that are gone, so the pool must not use their numbers again.
+		if err := m.putPool(v.Pool, v.Last+1, nil, true); err != nil {
+			return err
+		}
+		err := m.repo.UpdateLocked(ctx, repairVerb, func(c *plumbing.Change) error {
+			contents, err := m.repo.PendingJournal(v.Pool).Load()
+			c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: v.Pool, From: contents})
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		m.done("%s: %v; what was pending there, if anything, is lost", v.File, v.Err)
+	}
+	return nil
+}
+
+// isMissingAny says whether the roots lead to an object that is not here.
+func isMissingAny(ctx context.Context, r *plumbing.Repository, roots *walk.Roots) (bool, error) {
+	err := roots.Walk(ctx, walk.HashSet{}.Stored(r))
+	if errors.Is(err, store.ErrCorrupt) || errors.Is(err, store.ErrNotFound) || errors.Is(err, object.ErrMalformed) {
+		return true, nil
+	}
+	return false, err
+}

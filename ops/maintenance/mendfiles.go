@@ -1,0 +1,42 @@
+package maintenance
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+)
+
+// files repairs the contents of files, and fetches missing ones from the same sources as objects. What nobody
+// has stays missing, and Fsck reports it.
+func (m *mending) files(ctx context.Context) error {
+	r := m.repo
+	if _, err := r.FS.Stat(plumbing.ContentsFolder); err != nil && len(r.Config().Volumes) == 0 {
+		return nil //nolint:nilerr // there have never been any
+	}
+	if err := m.volumes(ctx); err != nil {
+		return err
+	}
+	for _, from := range append(slices.Clone(m.from), "") {
+		got, err := remote.FilesOf(r).FetchFiles(ctx, remote.FilesRequest{Remote: from})
+		if err == nil && got.Files > got.Missing {
+			m.done("%s: the contents of %d files were fetched", plumbing.ContentsFolder, got.Files-got.Missing)
+		}
+	}
+	return ctx.Err()
+}
+
+// volumes repairs the volumes, once.
+func (m *mending) volumes(ctx context.Context) error {
+	if m.volumesDone {
+		return nil
+	}
+	if _, err := blobstore.Repair(ctx, m.repo, ""); err != nil {
+		return fmt.Errorf("%s: %w", plumbing.ContentsFolder, err)
+	}
+	m.volumesDone = true
+	return nil
+}

@@ -1,0 +1,87 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"aergo/branch/wal"
+	"aergo/ops/erase"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/ops/walk"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// Fetch is remote.Fetch that first repairs stored objects that are damaged here, if the remote has all of
+// them.
+func Fetch(ctx context.Context, r *plumbing.Repository, remoteName string, branch ref.Name) (remote.Fetched, error) {
+	out, err := remote.Fetch(ctx, r, remoteName, branch)
+	repaired := recovered(ctx, r, remoteName, err)
+	if len(repaired) == 0 {
+		return out, err
+	}
+	out, err = remote.Fetch(ctx, r, remoteName, branch)
+	out.Repaired = repaired
+	return out, errors.Join(err, finishErasing(ctx, r))
+}
+
+// Pull is remote.Pull that repairs as Fetch does.
+func Pull(ctx context.Context, r *plumbing.Repository, req remote.PullRequest) (remote.Pulled, error) {
+	out, err := remote.Pull(ctx, r, req)
+	repaired := recovered(ctx, r, req.Remote, err)
+	if len(repaired) == 0 {
+		return out, err
+	}
+	out, err = remote.Pull(ctx, r, req)
+	out.Fetched.Repaired = repaired
+	return out, errors.Join(err, finishErasing(ctx, r))
+}
+
+// finishErasing completes an interrupted erasure, if there is one.
+func finishErasing(ctx context.Context, r *plumbing.Repository) error {
+	if !erase.IsInterrupted(r) {
+		return nil
+	}
+	return erase.Finish(ctx, r)
+}
+
+// recovered repairs the stored objects if an exchange with a remote has failed for damage to them: it takes
+// what is missing from that remote. It moves no refs, and returns what it has done, a line each; none if the
+// failure has another reason, or if the remote does not have all that is missing. Then Mend is left to the
+// user.
+func recovered(ctx context.Context, r *plumbing.Repository, remoteName string, failure error) []string {
+	if !isDamage(failure) || ctx.Err() != nil {
+		return nil
+	}
+	unlock, err := r.Acquire(ctx)
+	if err != nil {
+		return nil
+	}
+	defer unlock()
+
+	m := mending{repo: r, from: []string{cmp.Or(remoteName, string(remote.DefaultName))}}
+	if m.packs(ctx) != nil || m.objects(ctx) != nil {
+		return nil
+	}
+	roots, err := walk.RootsOf(ctx, r)
+	if err != nil {
+		return nil
+	}
+	if missing, err := isMissingAny(ctx, r, roots); err != nil || missing {
+		return nil
+	}
+	return m.out.Done
+}
+
+// isDamage says whether an error is one of stored objects that are missing or cannot be read.
+func isDamage(err error) bool {
+	for _, kind := range [...]error{store.ErrCorrupt, store.ErrNotFound, wal.ErrDamaged, object.ErrMalformed} {
+		if errors.Is(err, kind) {
+			return !plumbing.IsLacking(err)
+		}
+	}
+	return false
+}

@@ -1,0 +1,102 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/repo/ref"
+	"aergo/table"
+)
+
+// branchDefects are the damaged schemas at the head of a branch.
+type branchDefects struct {
+	branch  ref.Name
+	defects []edit.TableDefect
+}
+
+// findDamagedBranches returns the branches that have damaged schemas. It skips branches and states that
+// cannot be read: the other checks report those, unless a partial clone lacks them on purpose.
+func findDamagedBranches(ctx context.Context, r *plumbing.Repository) ([]branchDefects, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, ctx.Err()
+	}
+
+	var damaged []branchDefects
+	branches, _ := r.Refs.Branches(ctx)
+	for _, b := range branches {
+		head, err := l.Block(ctx, b.Head)
+		if err != nil {
+			continue
+		}
+		defects, _ := edit.FindTableDefects(ctx, l.State(head))
+		if len(defects) > 0 {
+			damaged = append(damaged, branchDefects{b.Name, defects})
+		}
+	}
+	return damaged, ctx.Err()
+}
+
+// checkTables reports the damaged schemas of all branches.
+func (f *fsck) checkTables(ctx context.Context) error {
+	damaged, err := findDamagedBranches(ctx, f.repo)
+	for _, b := range damaged {
+		for _, d := range b.defects {
+			what := fmt.Sprintf("branch %s, table %s: %s", b.branch, d.Table, d.Problem)
+			f.out.Problems = append(f.out.Problems, Problem{Offset: -1, What: what, Table: d.Table})
+		}
+	}
+	return err
+}
+
+// repairTables commits a repair to each branch that has damaged schemas. A branch that cannot take the commit
+// does not keep the others from getting theirs.
+func (m *mending) repairTables(ctx context.Context) error {
+	damaged, err := findDamagedBranches(ctx, m.repo)
+	if err != nil {
+		return err
+	}
+	for _, b := range damaged {
+		if m.repo.Config().Network {
+			m.done("branch %s: not repaired, since delegates make its blocks; run aergo fsck --repair in a clone, and push", b.branch)
+			continue
+		}
+
+		var repaired []edit.TableDefect
+		err := m.repo.Update(ctx, repairVerb, func(c *plumbing.Change) (err error) {
+			repaired, err = edit.RepairTables(ctx, c, b.branch)
+			return err
+		})
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case errors.Is(err, plumbing.ErrProtected):
+			m.done("branch %s: not repaired, since it is protected; run aergo fsck --repair in a clone, and aergo propose", b.branch)
+		case err != nil:
+			m.done("branch %s: not repaired: %v", b.branch, err)
+		default:
+			for _, d := range repaired {
+				m.done("branch %s, table %s: %s", b.branch, d.Table, describeRepair(d))
+			}
+		}
+	}
+	return nil
+}
+
+// describeRepair says what a damaged field has become.
+func describeRepair(d edit.TableDefect) string {
+	field := table.DescribeSchemaField(d.Field)
+	column, isColumn := table.ParseColumn(d.Field, d.Repaired)
+	switch {
+	case d.Repaired == nil:
+		return "removed " + field
+	case !isColumn:
+		return "restored " + field + " from before the merge"
+	case column.ID != "":
+		return fmt.Sprintf("repaired %s; its name is now %q", field, column.Name)
+	}
+	return "repaired " + field
+}

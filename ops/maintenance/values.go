@@ -1,0 +1,84 @@
+package maintenance
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/object"
+)
+
+// MoveValues moves the long values of tables to where they are to be kept from now on: in the volumes, or
+// beside the rows. New ones are always written beside the rows, and each GC moves them. A crash loses
+// nothing, and the next GC goes on.
+func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (walk.GCReport, error) {
+	move := toRows
+	if toVolumes {
+		move = toVolumesNext
+	}
+	err := r.Update(ctx, "store", func(c *plumbing.Change) error { return move(ctx, c) })
+	if err != nil {
+		return walk.GCReport{}, err
+	}
+	report, err := GC(ctx, r)
+	if err != nil {
+		err = fmt.Errorf("the new location of long values is recorded, and aergo gc will move them: %w", err)
+	}
+	return report, err
+}
+
+// toVolumesNext makes the next GC move long values to the volumes.
+func toVolumesNext(_ context.Context, c *plumbing.Change) error {
+	if err := blobstore.TakesValues(c.Repo); err != nil {
+		return err
+	}
+	return setValues(c, plumbing.InVolumes)
+}
+
+// toRows copies the values that only the volumes have beside the rows, so that no row needs the volumes any
+// more.
+func toRows(ctx context.Context, c *plumbing.Change) error {
+	r := c.Repo
+	if r.Config().Values == "" {
+		return nil
+	}
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	values, err := walk.LiveValues(ctx, r)
+	if err == nil {
+		values, err = blobstore.Unpacked(r, values)
+	}
+	if err != nil {
+		return err
+	}
+	step := r.Counting("moving values", len(values))
+	for _, h := range values {
+		data, err := l.Objects.Get(ctx, h)
+		if err == nil {
+			err = w.Put(object.KindBlob, h, data)
+		}
+		if err != nil {
+			return err
+		}
+		step()
+	}
+	return setValues(c, "")
+}
+
+// setValues adds the location of long values to a change.
+func setValues(c *plumbing.Change, where string) error {
+	if c.Repo.Config().Values == where {
+		return nil
+	}
+	next, err := c.Repo.FreshConfig()
+	if err != nil {
+		return err
+	}
+	next.Values = where
+	c.Config = &next
+	return nil
+}

@@ -1,0 +1,263 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/branch/erasure"
+	"aergo/ops/erase"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/ops/walk"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// VerifyRequest says what to verify.
+type VerifyRequest struct {
+	All bool   // everything that branches, tags and remotes' branches lead to
+	Rev string // otherwise what this leads to; empty for what is checked out
+}
+
+// Verified counts the blocks, transactions and signatures that a Verify has found valid.
+type Verified struct {
+	Blocks       uint64 // executed again
+	Foreign      uint64 // of other repositories: hashes, links and signatures only
+	Transactions uint64
+	Signatures   uint64 // of blocks, batches, orders and tags
+	Excluded     uint64
+	Tags         uint64
+	Beyond       uint64 // before the boundary of a shallow clone: links and signatures of headers
+	Erased       uint64 // blocks that were made with erased values
+	Proved       uint64 // of a filtered clone: links, signatures and the rows by proof; not executed
+}
+
+// UnexecutedFile, in a repository's folder, exists while a clone has blocks that it took on trust.
+const UnexecutedFile = plumbing.UnexecutedFile
+
+// EnsureExecuted executes the blocks that a clone took on trust, unless that has been done. The error wraps
+// plumbing.ErrUnexecuted if one is not valid.
+func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
+	return walk.EnsureExecuted(ctx, r)
+}
+
+// Verify executes every block again, from the root, ancestors first and each once:
+// signatures, rights, orders, verdicts and roots. Foreign blocks that merges took in are
+// executed by the rules of their own Directory where that is possible. The first fault
+// ends it: the error names the block and wraps branch.ErrInvalid or store.ErrCorrupt.
+//
+// A shallow clone is executed from its boundary, whose states are taken as the headers name
+// them. In a filtered clone nothing is executed: the rows are those that the headers name.
+func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Verified, error) {
+	v := verification{repo: r}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return v.out, err
+	}
+	r.ErasedMeanwhile(ctx)
+	r.Store.Forget() // only what is on the disk counts
+	heads, err := v.heads(ctx, req)
+	if err != nil {
+		return v.out, err
+	}
+	taken, err := r.Unexecuted()
+	if err != nil {
+		return v.out, err
+	}
+	if taken != nil { // the first time everything is executed that came with the clone
+		all, err := walk.Heads(ctx, r)
+		if err != nil {
+			return v.out, err
+		}
+		heads = append(heads, all...)
+	}
+	ids, err := walk.Ancestors(ctx, l.Chain, heads)
+	if err != nil {
+		return v.out, err
+	}
+	v.validator = walk.NewFullValidator(l)
+	if err := v.limits(ctx); err != nil {
+		return v.out, err
+	}
+	step := r.Counting("verifying", len(ids))
+	err = v.validator.CheckAll(ctx, ids, func(b walk.Classified) error {
+		step()
+		return v.block(ctx, b)
+	})
+	if err != nil {
+		return v.out, walk.Blame(ctx, taken, err)
+	}
+	if err := protectedHeads(ctx, r, l); err != nil {
+		return v.out, err
+	}
+	return v.out, walk.Executed(ctx, r, ids)
+}
+
+// protectedHeads checks that the protected branches stand on blocks that were made under their rules. Those
+// of remotes are checked as they are fetched.
+func protectedHeads(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
+	for _, rule := range l.Directory.Protections() {
+		b, err := r.Refs.Branch(ctx, ref.Name(rule.Branch))
+		if errors.Is(err, ref.ErrNotFound) { // as in a bundle of other branches
+			continue
+		}
+		if err == nil {
+			err = l.Judge().Shown(ctx, l.Directory, rule.Branch, b.ID, b.Head)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// verification is a running Verify.
+type verification struct {
+	repo      *plumbing.Repository
+	validator *walk.Validator
+	out       Verified
+	nodes     walk.HashSet // of states, that have been read
+}
+
+// limits tells the validator which blocks a partial clone cannot execute.
+func (v *verification) limits(ctx context.Context) error {
+	v.nodes = walk.HashSet{}
+	v.validator.ByProof = v.repo.IsFiltered()
+	if v.repo.Boundary() == nil {
+		return nil
+	}
+	here, err := walk.HistoryOf(ctx, v.repo)
+	v.validator.HeadersOnly = func(id object.Hash) bool { return !here.Whole[id] }
+	return err
+}
+
+// heads returns the blocks from which to begin, and checks the tags if all refs are to be verified.
+func (v *verification) heads(ctx context.Context, req VerifyRequest) ([]object.Hash, error) {
+	if !req.All {
+		b, err := v.repo.Resolve(ctx, req.Rev)
+		return []object.Hash{b.ID}, err
+	}
+	heads, err := walk.Heads(ctx, v.repo)
+	if err != nil {
+		return nil, err
+	}
+	erased, err := plumbing.ReadErasures(ctx, v.repo)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range erasure.Join(erased) {
+		if err := erase.Authorize(ctx, v.repo, v.repo.Loaded(), e); err != nil {
+			return nil, fmt.Errorf("tag %s: %w", e.Name, err)
+		}
+	}
+	tags, err := v.repo.Refs.Tags(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range tags {
+		if err := v.tag(ctx, t); err != nil {
+			return nil, fmt.Errorf("tag %s: %w", t.Name, err)
+		}
+	}
+	return heads, nil
+}
+
+func (v *verification) tag(ctx context.Context, t ref.Tag) error {
+	if t.Object.IsZero() {
+		return nil
+	}
+	l := v.repo.Loaded()
+	data, err := l.Objects.Get(ctx, t.Object)
+	if err != nil {
+		return err
+	}
+	// The same checks as for a tag that comes from elsewhere.
+	if err := remote.CheckSeal(ctx, l, object.KindTag, t.Object, data); err != nil {
+		return err
+	}
+	record, err := object.DecodeTag(data)
+	if err != nil {
+		return err
+	}
+	if record.Name != string(t.Name) || record.Block != t.Block {
+		return fmt.Errorf("%w: its record is about %q at %s", branch.FaultTag, record.Name, record.Block.Short())
+	}
+	v.out.Tags++
+	v.out.Signatures++
+	return nil
+}
+
+// block counts a block that has been checked.
+func (v *verification) block(ctx context.Context, b walk.Classified) error {
+	switch {
+	case b.Branch.IsZero():
+		v.out.Signatures++
+		return nil
+	case v.validator.HeadersOnly != nil && v.validator.HeadersOnly(b.ID):
+		v.out.Beyond++
+		return v.header(ctx, b)
+	case v.validator.ByProof:
+		v.out.Proved++
+		if err := v.header(ctx, b); err != nil {
+			return err
+		}
+		v.count(b.Body)
+		v.out.Signatures-- // it has counted the header's, too
+		return v.rows(ctx, b)
+	case v.repo.Erasures().Of(b.ID) != nil:
+		v.out.Erased++
+	case b.Own || v.elsewhere(ctx, b):
+		v.out.Blocks++
+	default:
+		v.out.Foreign++
+	}
+	v.count(b.Body)
+	return nil
+}
+
+// header checks the signature of a block that is not executed.
+func (v *verification) header(ctx context.Context, b walk.Classified) error {
+	l := v.validator.Ledger
+	data, err := l.Objects.Get(ctx, b.ID)
+	if err != nil {
+		return err
+	}
+	if err := remote.CheckSeal(ctx, l, object.KindHeader, b.ID, data); err != nil {
+		return walk.InBlock(b.Block, err)
+	}
+	v.out.Signatures++
+	return nil
+}
+
+// rows reads what a filtered clone has of a block's state and account: nodes whose hashes lead
+// up to the roots in the header.
+func (v *verification) rows(ctx context.Context, b walk.Classified) error {
+	objects := v.validator.Ledger.Objects
+	c := walk.Walker{From: objects, Rows: v.repo.Lacking().Rows(), Known: v.nodes.Has}
+	c.Found = func(ctx context.Context, _ object.Kind, h object.Hash) error {
+		v.nodes[h] = struct{}{}
+		_, err := objects.Get(ctx, h)
+		return err
+	}
+	return walk.InBlock(b.Block, c.States(ctx, b.Block))
+}
+
+// elsewhere says whether a foreign block is valid under its own Directory. This repository does
+// not depend on the answer, since a merge ran the transactions again.
+func (v *verification) elsewhere(ctx context.Context, b walk.Classified) bool {
+	l := *v.validator.Ledger
+	l.Directory = b.Origin
+	return l.Validate(ctx, b.Block) == nil
+}
+
+func (v *verification) count(body *object.Body) {
+	batches := map[object.Hash]bool{}
+	for i := range body.Entries {
+		batches[body.Entries[i].Batch] = true
+		v.out.Excluded += uint64(len(body.Entries[i].Excluded))
+	}
+	v.out.Transactions += body.Transactions()
+	v.out.Signatures += uint64(1 + len(batches) + len(body.Orders))
+}

@@ -1,0 +1,338 @@
+package mempool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/dirtyrows"
+	"aergo/branch/inbox"
+	"aergo/ops/pipeline"
+	"aergo/ops/plumbing"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// tip is a branch with the block that the next one follows, and the ledger that executes them.
+type tip struct {
+	ledger *branch.Ledger
+	branch ref.Branch
+	head   branch.Block
+}
+
+// standing is what has to be known of a branch to accept batches for it.
+type standing struct {
+	tip
+	producer branch.Signer // who signs the receipts
+	lasts    bool          // it holds for other groups, too: the receipts are signed here, and durable when they are synced
+	from     inputs
+}
+
+// inputs are what a standing follows from. In a network, where only the node in this process moves branches,
+// a standing holds for as long as this stays the same.
+type inputs struct {
+	network   bool
+	sealer    bool   // a loop makes blocks
+	changes   uint64 // of the refs, before they were read
+	directory object.Hash
+	owner     string
+}
+
+// survey looks up what a group needs. What was looked up for the one before holds while the branch ends where
+// it did: a batch may have been made on a block that is newer.
+func (p *Pool) survey(ctx context.Context, name ref.Name, before standing, group []*request) (at standing, err error) {
+	r := p.home
+	if err := r.RefreshConfig(); err != nil {
+		return at, err
+	}
+	now := r.Config()
+	at.from = inputs{network: now.Network, sealer: p.HasSealer(), changes: r.Refs.Changes(), directory: now.DirectoryHead(), owner: now.Owner}
+	if before.lasts && at.from.network && before.from == at.from {
+		return before, nil
+	}
+	if at.branch, err = r.Refs.Branch(ctx, name); err != nil {
+		return at, err
+	}
+	// The changes may have been of other refs. What delegates have accepted may have moved though this branch
+	// has not.
+	before.from.changes = at.from.changes
+	if before.lasts && before.from == at.from && at.branch == before.branch {
+		if at.head, err = r.Tip(ctx, before.ledger, at.branch); err != nil || at.head.ID == before.head.ID {
+			return before, err
+		}
+	}
+	if at.ledger, err = r.Ledger(ctx); err != nil {
+		return at, err
+	}
+	if at.head, err = r.Tip(ctx, at.ledger, at.branch); err != nil {
+		return at, err
+	}
+	at.producer, err = receiptSigner(ctx, r, at.ledger, group)
+	at.lasts = at.from.sealer && r.IsDurableWhenSynced()
+	return at, err
+}
+
+// acceptGroup accepts the batches of a group with one write, and sets the answer or the error of each
+// request. If it fails itself, no batch was accepted.
+func acceptGroup(ctx context.Context, r *plumbing.Repository, at standing, q *queue, group []*request) error {
+	if len(group) == 0 {
+		return nil
+	}
+	defer q.show(at.tip)
+	meter := pipeline.Of(r)
+
+	end := meter.Begin(pipeline.Verify)
+	err := checkSeals(ctx, at.ledger.Keys, at.ledger.Workers.Workers(), group)
+	end()
+	if err != nil {
+		return err
+	}
+
+	fresh, err := rehearseGroup(ctx, r, at, q, group)
+	if err != nil || len(fresh) == 0 {
+		return err
+	}
+
+	defer meter.Begin(pipeline.Store)()
+	if err := q.inbox.Accept(q.contents, fresh); err != nil {
+		q.rehearsal = nil
+		return err
+	}
+	Of(r).notifyAccepted(at.branch.Name, fresh)
+	return nil
+}
+
+// rehearseGroup runs the batches of a group behind the open ones, and sets the answer or the error of each
+// request. It returns the batches that have a new receipt, which is not durable yet.
+func rehearseGroup(ctx context.Context, r *plumbing.Repository, at standing, q *queue, group []*request) ([]*branch.Accepted, error) {
+	defer pipeline.Of(r).Begin(pipeline.Rehearse)()
+
+	b := at.branch
+	if !q.stands(at.tip) {
+		if err := q.rehearse(ctx, at.tip, nil); err != nil {
+			return nil, err
+		}
+	}
+
+	var fresh []*branch.Accepted
+	var freshBytes int
+	for _, req := range group {
+		if req.err != nil {
+			continue
+		}
+		if req.out, req.err = at.earlierAnswer(ctx, q.contents, fresh, req.Batch); req.err != nil || req.out.State != "" {
+			continue
+		}
+		if q.contents.OpenBytes+freshBytes+req.SizeBytes() > r.Opts.Limits.PoolBytes {
+			req.err = fmt.Errorf("branch %s: %w: %d bytes wait for a block", b.Name, ErrFull, q.contents.OpenBytes+freshBytes)
+			continue
+		}
+		var accepted *branch.Accepted
+		accepted, req.err = accept(ctx, r, q, b, at.producer, req.Accepted)
+		if req.err == nil && accepted == nil {
+			req.out, req.err = at.status(ctx, q.contents, req.Batch.ID, &req.Batch)
+			continue
+		}
+		if req.err != nil {
+			if q.rehearsal == nil { // the next ones run without this batch
+				if err := q.rehearse(ctx, at.tip, fresh); err != nil {
+					return nil, err
+				}
+			}
+			continue
+		}
+		fresh, freshBytes = append(fresh, accepted), freshBytes+req.SizeBytes()
+		req.out = Submitted{Branch: b.Name, Batch: req.Batch.ID, State: SubmissionAccepted, Receipt: &accepted.Receipt}
+	}
+	return fresh, nil
+}
+
+// receiptSigner returns the owner, who signs receipts. If r lacks the owner's key, and no loop of r seals the
+// batches, the key of a caller who submits will do.
+func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, group []*request) (branch.Signer, error) {
+	producer, err := r.Sealer(ctx, l)
+	if err == nil || !errors.Is(err, key.ErrNoKey) {
+		return producer, err
+	}
+	if !Of(r).HasSealer() {
+		for _, req := range group {
+			if producer, err := req.by.Sealer(ctx, l); err == nil {
+				return producer, nil
+			}
+		}
+	}
+	return producer, fmt.Errorf("%w: only the owner of the repository signs receipts there: %w", plumbing.ErrNotPermitted, err)
+}
+
+// earlierAnswer returns the status of a batch that was submitted before. The status has no state if the batch
+// is new, or may enter again. fresh are the batches of the same group that were accepted before it.
+func (t tip) earlierAnswer(ctx context.Context, c *inbox.Contents, fresh []*branch.Accepted, batch branch.Batch) (Submitted, error) {
+	for _, a := range fresh {
+		if a.Batch.ID == batch.ID {
+			return Submitted{Branch: t.branch.Name, Batch: batch.ID, State: SubmissionAccepted, Receipt: &a.Receipt}, nil
+		}
+	}
+	if c.Receipt(batch.ID) == nil {
+		return Submitted{}, nil
+	}
+	s, err := t.status(ctx, c, batch.ID, &batch)
+	if s.State == SubmissionTakenBack || s.State == SubmissionRefused {
+		return Submitted{}, err // it may enter again
+	}
+	return s, err
+}
+
+// rehearse begins a new rehearsal on a head, and runs the open batches in it, followed by more. Those whose
+// rows are as the rehearsal before has found them are not executed again.
+func (q *queue) rehearse(ctx context.Context, at tip, more []*branch.Accepted) error {
+	l, b, head, earlier := at.ledger, at.branch, at.head, q.rehearsal
+	q.rehearsal, q.rehearsed, q.last = nil, 0, object.Hash{}
+	var open []*branch.Accepted
+	for _, a := range slices.Concat(q.contents.Open, more) {
+		if a.Receipt.Branch == b.ID && (head.ID != q.sealed || !q.inSealed[a.Batch.ID]) {
+			open = append(open, a)
+		}
+	}
+	re := l.Rehearse(ctx, b.ID, head)
+	if err := re.LookUp(ctx, batchesOf(open)); err != nil {
+		return err
+	}
+	if earlier != nil && (len(open) == 0 || !haveSameRules(ctx, q.ledger, l)) {
+		earlier = nil
+	}
+
+	for _, a := range open {
+		runs, err := re.Admit(ctx, a.Batch)
+		if errors.Is(err, branch.ErrInvalid) {
+			continue // the next block settles it as refused
+		}
+		if err != nil {
+			return err
+		}
+		if len(runs) == 0 {
+			continue
+		}
+
+		repeated, err := re.Repeat(earlier, a.Batch, runs)
+		if err == nil && !repeated {
+			_, _, err = re.Run(a.Batch, a.Chunks, runs, max(a.Receipt.TimeMillis, SignedAt(l, a)))
+		}
+		if err != nil {
+			return err
+		}
+		q.rehearsed++
+		q.last = a.Receipt.ID
+	}
+	q.rehearsal, q.ledger = re, l
+	return nil
+}
+
+// haveSameRules says whether transactions are known to come out alike under two ledgers. The Directory of a
+// network has a new block for each of a branch, and seldom a new state.
+func haveSameRules(ctx context.Context, was, is *branch.Ledger) bool {
+	if was.Edition != is.Edition || was.Directory.Owner != is.Directory.Owner {
+		return false
+	}
+	if was.Directory.ID == is.Directory.ID {
+		return true
+	}
+
+	before, err := is.Block(ctx, was.Directory.ID)
+	if err != nil {
+		return false // to run all again is always right
+	}
+	now, err := is.Block(ctx, is.Directory.ID)
+	return err == nil && before.Header.State == now.Header.State && is.Directory.Upstream == nil
+}
+
+func batchesOf(all []*branch.Accepted) []branch.Batch {
+	out := make([]branch.Batch, len(all))
+	for i, a := range all {
+		out[i] = a.Batch
+	}
+	return out
+}
+
+// checkAuthor checks that the author of a batch may write on a branch; otherwise the error wraps
+// ErrNotPermitted. byOrder says that the batch needs an order of the owner, since its author may not write on
+// every branch.
+func checkAuthor(ctx context.Context, l *branch.Ledger, re *branch.Rehearsal, b ref.Branch, batch branch.Batch, now uint64) (byOrder bool, err error) {
+	if err := l.Directory.MayAct(batch.Author.Key, batch.Author.Name, func() uint64 { return now }); err != nil && l.Directory.Holder(batch.Author.Key, now) != nil {
+		return false, fmt.Errorf("batch %s: %w: %w", batch.ID.Short(), plumbing.ErrNotPermitted, err) // a server
+	}
+	if err := plumbing.MayTake(l.Directory, b); err != nil {
+		return false, err
+	}
+	direct, err := re.Direct(ctx, batch, now)
+	if err != nil || direct {
+		return false, err
+	}
+	if !l.Directory.MayPush(batch.Author.Key, string(b.Name), max(now, re.Head().TimeMillis+1)) {
+		return false, plumbing.Ungranted("write", fmt.Errorf("batch %s: %w: %s (%x) may not write on branch %s",
+			batch.ID.Short(), plumbing.ErrNotPermitted, batch.Author.Name, batch.Author.Key[:4], b.Name))
+	}
+	return true, nil
+}
+
+// accept runs a batch in the rehearsal and signs its receipt. It returns nil if a block has decided the
+// batch. After an error the rehearsal is nil if it has to begin anew.
+func accept(ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch, producer branch.Signer, a *branch.Accepted) (*branch.Accepted, error) {
+	re, now := q.rehearsal, r.Now()
+	if _, err := checkAuthor(ctx, q.ledger, re, b, a.Batch, now); err != nil {
+		return nil, err
+	}
+	undecided, err := re.Admit(ctx, a.Batch)
+	if err != nil || len(undecided) == 0 {
+		return nil, err
+	}
+	at, err := timeFor(q.ledger, a, now)
+	if err != nil {
+		return nil, err
+	}
+
+	guard, err := tip{q.ledger, b, re.Head()}.findCharter(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	var before *dirtyrows.Rows
+	if guard != nil {
+		before = re.Changes()
+	}
+
+	q.rehearsal = nil // unless the batch runs to its end
+	runs, excluded, err := re.Run(a.Batch, a.Chunks, undecided, at)
+	if err != nil {
+		return nil, err
+	}
+	if err := re.CheckSteps(); err != nil {
+		return nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
+	}
+	if guard != nil {
+		if err := guard.CheckBatch(a.Batch.Author, before, re.Changes(), now); err != nil {
+			return nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
+		}
+	}
+
+	head := re.Head()
+	var extensions []object.Extension
+	if re.IsTimed() {
+		if err := branch.After(head, now).CheckClock(); err != nil {
+			return nil, err
+		}
+		extensions = []object.Extension{{ID: object.ExtensionTimed}}
+	}
+	receipt, err := branch.SignPoolReceipt(&object.PoolReceipt{
+		Lineage: q.ledger.Directory.Lineage, Branch: re.Branch(), Base: object.Mark{Block: head.ID, Height: head.Height}, Position: q.rehearsed, Previous: q.last,
+		Batch: a.Batch.ID, Runs: runs, Excluded: excluded, TimeMillis: now, Extensions: extensions,
+	}, producer)
+	if err != nil {
+		return nil, fmt.Errorf("batch %s: %w: %w", a.Batch.ID.Short(), plumbing.ErrTooLarge, err)
+	}
+	out := *a
+	out.Receipt = receipt
+	q.rehearsal, q.rehearsed, q.last = re, q.rehearsed+1, receipt.ID
+	return &out, nil
+}

@@ -1,0 +1,103 @@
+package mempool
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/branch/dirtyrows"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Ground is the state on which operations are written: a block, and the changes of the batches that wait for
+// the next one.
+type Ground struct {
+	Mark    branch.Block // that the batch names: nobody takes it back
+	Head    branch.Block
+	Changes *dirtyrows.Rows // nil for none
+}
+
+// shown is the ground of the next operations, as far as it is known without the pool's lock.
+type shown struct {
+	branch object.Hash
+	Ground
+}
+
+// GroundOf returns the present state of a branch of this repository. It includes every batch that has a
+// receipt, so that a second write to a row builds on the first.
+func GroundOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Ground, error) {
+	p := Of(r)
+	if err := p.home.RefreshConfig(); err != nil { // somebody may have upgraded the repository
+		return Ground{}, err
+	}
+	l, err := p.home.Ledger(ctx)
+	if err != nil {
+		return Ground{}, err
+	}
+	at, g, err := endsOf(ctx, r, l, name)
+	if err != nil {
+		return g, err
+	}
+
+	q := p.queueOf(name)
+	if s := q.shown.Load(); s != nil && s.branch == at.branch.ID && s.Head.ID == g.Head.ID {
+		g.Changes = s.Changes
+		return g, nil
+	}
+
+	err = p.locked(ctx, q, func() error {
+		// A block may have settled batches meanwhile, which would be neither open nor in the head that was
+		// read.
+		if at, g, err = endsOf(ctx, r, l, name); err != nil {
+			return err
+		}
+		if len(q.contents.Open) > 0 && !q.stands(at) {
+			if err := q.rehearse(context.WithoutCancel(ctx), at, nil); err != nil {
+				return err
+			}
+		}
+		g.Changes = q.show(at)
+		return nil
+	})
+	return g, err
+}
+
+// tipOf returns a branch at its newest block. In a network that block is accepted, and need not be final.
+func tipOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (at tip, err error) {
+	at.ledger = l
+	if at.branch, err = r.Refs.Branch(ctx, name); err == nil {
+		at.head, err = r.Tip(ctx, l, at.branch)
+	}
+	return at, err
+}
+
+// endsOf returns the tip of a branch, and its ground without the batches that wait for a block.
+func endsOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (tip, Ground, error) {
+	at, err := tipOf(ctx, r, l, name)
+	if err != nil {
+		return at, Ground{}, err
+	}
+	mark, err := l.Block(ctx, at.branch.Head)
+	return at, Ground{Mark: mark, Head: at.head}, err
+}
+
+// stands says whether the rehearsal continues from a tip.
+func (q *queue) stands(at tip) bool {
+	return q.rehearsal != nil && q.ledger == at.ledger && q.rehearsal.Head().ID == at.head.ID && q.rehearsal.Branch() == at.branch.ID
+}
+
+// show publishes the changes that were accepted on a tip, for GroundOf. The caller holds the pool's lock.
+func (q *queue) show(at tip) *dirtyrows.Rows {
+	b, head := at.branch.ID, at.head
+	s := &shown{branch: b, Ground: Ground{Head: head}}
+	switch {
+	case q.rehearsal != nil && q.rehearsal.Branch() == b && q.rehearsal.Head().ID == head.ID:
+		s.Changes = q.rehearsal.Changes()
+	case len(q.contents.Open) > 0:
+		q.shown.Store(nil) // it has to be rehearsed first
+		return nil
+	}
+	q.shown.Store(s)
+	return s.Changes
+}

@@ -1,0 +1,55 @@
+package mempool
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"aergo/ops/plumbing"
+)
+
+// Callers who submit at the same time again and again are accepted together, at most five here, and none
+// waits long for a caller who does not come. A caller who submits alone does not wait.
+func TestGroupsAreTakenTogether(t *testing.T) {
+	for name, c := range map[string]struct {
+		crowd, first int             // of the last time, and of those who are there at once
+		later        []time.Duration // when others come
+		again        bool            // they were just answered
+		taken        int
+		after        time.Duration
+	}{
+		"alone":            {crowd: 1, first: 1, taken: 1},
+		"alone after many": {crowd: 8, first: 1, taken: 1, after: groupWait},
+		"all there":        {crowd: 3, first: 3, taken: 3},
+		"all come":         {crowd: 3, first: 1, later: []time.Duration{1000, 2000, 9000}, taken: 3, after: 2000},
+		"some come":        {crowd: 3, first: 1, later: []time.Duration{1000, 2 * groupWait}, taken: 2, after: groupWait},
+		"nobody":           {crowd: 3},
+		"nobody again":     {crowd: 3, again: true, after: groupWait},
+		"alone again":      {crowd: 1, again: true},
+		"all come again":   {crowd: 2, later: []time.Duration{1000, 2000}, again: true, taken: 2, after: 2000},
+		"too many":         {crowd: 9, first: 8, taken: 5},
+		"all that may":     {crowd: 9, first: 5, taken: 5},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p, q, began := newPool(&plumbing.Repository{Opts: plumbing.Options{Limits: plumbing.Limits{Together: 5}}}), &queue{group: c.crowd, busy: true}, time.Now()
+				for range c.first {
+					q.add(&request{})
+				}
+				for _, at := range c.later {
+					time.AfterFunc(at, func() {
+						p.mu.Lock()
+						defer p.mu.Unlock()
+						q.add(&request{})
+					})
+				}
+				if got, after := p.takeGroup(q, c.again), time.Since(began); len(got) != c.taken || after != c.after {
+					t.Errorf("%d were taken after %s, not %d after %s", len(got), after, c.taken, c.after)
+				}
+				if q.busy != (c.taken > 0) {
+					t.Errorf("busy: %v", q.busy)
+				}
+			})
+		})
+	}
+}

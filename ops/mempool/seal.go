@@ -1,0 +1,337 @@
+package mempool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/inbox"
+	"aergo/ops/edit"
+	"aergo/ops/governance"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+	"aergo/table/execution"
+)
+
+// SealedSubmissions describes a block of accepted batches.
+type SealedSubmissions struct {
+	Branch  ref.Name
+	Block   object.Hash // zero if no batch could enter a block
+	Height  uint64
+	Batches uint64 // number of batches in the block
+	Changed uint64 // batches in the block whose verdicts differ from those of their receipts
+	Refused uint64 // batches that no block can hold any more
+	// Postponed counts the last batches, which wait for another block because their calls take too many
+	// steps, or because one of them changes the governor.
+	Postponed uint64
+}
+
+// SealSubmissions makes one block of the accepted batches of a branch, in the order of their receipts. If the
+// branch has moved since, all of them are executed again on the new head. Batches that can enter no block any
+// more are settled as refused, and do not hold up the others.
+func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name) (SealedSubmissions, error) {
+	out := SealedSubmissions{Branch: name}
+	p := Of(r)
+	if open, err := p.OpenOn(ctx, name); err != nil || len(open) == 0 {
+		return out, err
+	}
+	q := p.queueOf(name)
+	var settled []inbox.Settled
+	err := r.Update(ctx, "seal", func(c *plumbing.Change) error {
+		open, err := p.OpenOn(ctx, name) // again, now that the repository is locked
+		if err != nil || len(open) == 0 {
+			return err
+		}
+		out, settled, err = Seal(ctx, r, c, name, open)
+		if err != nil {
+			return err
+		}
+		// The next submission may see the new head before the inbox records that the batches are settled.
+		return p.locked(ctx, q, func() error {
+			q.sealed, q.inSealed = out.Block, map[object.Hash]bool{}
+			for i := range settled {
+				q.inSealed[settled[i].Receipt.Batch] = true
+			}
+			return nil
+		})
+	})
+	if err != nil || len(settled) == 0 {
+		return out, err
+	}
+	err = p.settle(context.WithoutCancel(ctx), q, settled)
+	p.notifySettled()
+	return out, err
+}
+
+// Seal adds a block of accepted batches to a change of the repository. It returns the outcome of each batch,
+// which holds once the change is made. The block ends before the batch with which calls would take too many
+// steps; one that takes too many by itself is refused. So is a writer's batch that changes the governor.
+func Seal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []inbox.Settled, error) {
+	var refused []inbox.Settled
+	for count := len(open); ; { // the block takes open[:count]
+		out, settled, err := sealAllOf(ctx, r, c, name, open[:count])
+		var many *branch.StepsError
+		switch {
+		case errors.Is(err, governance.ErrGovernorInput) && count > 1:
+			count /= 2 // until the batch that changes the governor is alone, or waits for a later block
+		case errors.Is(err, governance.ErrGovernorInput):
+			refused = append(refused, inbox.Settled{Receipt: open[0].Receipt, Refusal: err.Error()})
+			open = open[1:]
+			count = len(open)
+		case errors.As(err, &many):
+			at := slices.IndexFunc(open, func(a *branch.Accepted) bool { return a.Batch.ID == many.Batch })
+			if many.Before > 0 && at > 0 {
+				count = at
+				continue
+			}
+			refused = append(refused, inbox.Settled{Receipt: open[at].Receipt, Refusal: branch.ErrSteps.Error()})
+			open = slices.Delete(slices.Clone(open), at, at+1)
+			count--
+		default:
+			out.Refused += uint64(len(refused))
+			out.Postponed = uint64(len(open) - count)
+			return out, append(refused, settled...), err
+		}
+	}
+}
+
+// sealAllOf is Seal that fails with a *branch.StepsError or governance.ErrGovernorInput if one block cannot hold
+// all the batches.
+func sealAllOf(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.Accepted) (SealedSubmissions, []inbox.Settled, error) {
+	out := SealedSubmissions{Branch: name}
+	if err := r.RefreshConfig(); err != nil {
+		return out, nil, err
+	}
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return out, nil, err
+	}
+	b, head, err := SealingHead(ctx, r, l, name)
+	if err != nil {
+		return out, nil, err
+	}
+	at, now := tip{l, b, head}, blockTime(l, open, r.Now())
+	spans, settled, err := at.admit(ctx, w, open, now)
+	out.Refused = uint64(len(settled))
+	if err != nil || len(spans) == 0 {
+		return out, settled, err
+	}
+	sealer, err := r.Sealer(ctx, l)
+	if err != nil {
+		return out, nil, err
+	}
+	orders, err := at.orderSpans(w, sealer, spans, now)
+	if err != nil {
+		return out, nil, err
+	}
+	x, refused, err := executeAccepted(ctx, l, w, branch.After(head, now), spans, open)
+	if err != nil {
+		return out, nil, err
+	}
+	out.Refused, settled = out.Refused+uint64(len(refused)), append(settled, refused...)
+	if x.Count() == 0 {
+		return out, settled, nil
+	}
+	block, err := l.Seal(ctx, w, branch.Draft{Branch: b.ID, Orders: orders, Run: x}, sealer)
+	if err != nil {
+		return out, nil, err
+	}
+	guard, err := at.findCharter(ctx, r)
+	if err == nil && guard != nil {
+		err = guard.CheckBlocks(ctx, edit.Through(l, w), head, block, now)
+	}
+	if err != nil {
+		return out, nil, err
+	}
+	moved := b
+	moved.Head = block.ID
+	err = edit.MoveBranch(ctx, c, l, w, b, moved)
+	if errors.Is(err, branch.ErrStale) {
+		// Pending transactions that no longer apply must not hold up batches with receipts.
+		c.SetBranch(b, moved)
+		err = nil
+	}
+	if err != nil {
+		return out, nil, err
+	}
+	out.Block, out.Height = block.ID, block.Height
+	for _, s := range outcomesIn(block, x, open) {
+		if len(s.Runs) > 0 {
+			out.Changed++
+		}
+		settled = append(settled, s)
+		out.Batches++
+	}
+	return out, settled, nil
+}
+
+// SealingHead returns a branch and its head. Both are zero if the branch was deleted; then its batches are
+// refused.
+func SealingHead(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name) (ref.Branch, branch.Block, error) {
+	b, err := r.Refs.Branch(ctx, name)
+	if err != nil {
+		return ref.Branch{}, branch.Block{}, plumbing.Ignore(err, ref.ErrNotFound)
+	}
+	head, err := l.Block(ctx, b.Head)
+	return b, head, err
+}
+
+// outcomesIn returns the outcomes of the batches in a new block, with those verdicts that differ from the
+// receipts.
+func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.Accepted) []inbox.Settled {
+	receipts := make(map[object.Hash]branch.PoolReceipt, len(open))
+	for _, a := range open {
+		receipts[a.Batch.ID] = a.Receipt
+	}
+	var out []inbox.Settled
+	for _, e := range joinEntries(x.Entries()) {
+		s := inbox.Settled{Receipt: receipts[e.Batch], Block: block.ID, Height: block.Height}
+		if !s.Receipt.Kept(e.Runs, e.Excluded) {
+			s.Runs, s.Excluded = e.Runs, e.Excluded
+		}
+		out = append(out, s)
+	}
+	return out
+}
+
+// executeAccepted executes the transactions of a new block. Batches that no block can hold are left out, and
+// returned as refused.
+func executeAccepted(ctx context.Context, l *branch.Ledger, w store.Writer, next branch.Next, spans []branch.Span, open []*branch.Accepted) (*branch.Executor, []inbox.Settled, error) {
+	x := l.NewExecutor(w, next)
+	err := x.Propose(ctx, spans)
+	if !errors.Is(err, execution.ErrUndeclared) {
+		return x, nil, err
+	}
+	rest, refused, err := withoutUndeclared(ctx, l, next, spans, open)
+	if err != nil {
+		return nil, nil, err
+	}
+	x = l.NewExecutor(w, next)
+	return x, refused, x.Propose(ctx, rest)
+}
+
+// withoutUndeclared finds batches with a transaction that reads or writes more than it declares. No block can
+// hold it, and it must not hold up other batches. withoutUndeclared returns the spans of the other batches.
+func withoutUndeclared(ctx context.Context, l *branch.Ledger, next branch.Next, spans []branch.Span, open []*branch.Accepted) (rest []branch.Span, refused []inbox.Settled, err error) {
+	fault := fmt.Errorf("no transaction does so by itself: %w", execution.ErrUndeclared)
+	for _, a := range open {
+		var own []branch.Span
+		for _, s := range spans {
+			if s.Batch.ID == a.Batch.ID {
+				own = append(own, s)
+			}
+		}
+		scratch, err := store.NewScratch(ctx, l.Objects)
+		if err != nil {
+			return nil, nil, err
+		}
+		if err := a.Put(scratch); err != nil {
+			return nil, nil, err
+		}
+		err = l.NewExecutor(scratch, next).Propose(ctx, own)
+		switch {
+		case errors.Is(err, execution.ErrUndeclared):
+			fault = nil
+			refused = append(refused, inbox.Settled{Receipt: a.Receipt, Refusal: err.Error()})
+		case err != nil:
+			return nil, nil, err
+		default:
+			rest = append(rest, own...)
+		}
+	}
+	return rest, refused, fault
+}
+
+// joinEntries joins the entries of each batch into one. A batch has several if parts of it came by different
+// orders.
+func joinEntries(entries []object.Entry) []object.Entry {
+	var out []object.Entry
+	for _, e := range entries {
+		if n := len(out); n > 0 && out[n-1].Batch == e.Batch {
+			out[n-1].Runs = append(slices.Clone(out[n-1].Runs), e.Runs...)
+			out[n-1].Excluded = append(slices.Clone(out[n-1].Excluded), e.Excluded...)
+			continue
+		}
+		out = append(out, e)
+	}
+	return out
+}
+
+// needsOrder is the Order of a span that needs one, until orderSpans sets the order's number.
+const needsOrder = 1
+
+// orderSpans signs as many orders as it takes for the spans that need one, and returns the ids of the orders.
+func (t tip) orderSpans(w store.Writer, signer branch.Signer, spans []branch.Span, now uint64) ([]object.Hash, error) {
+	var items []object.Selection
+	for i := range spans {
+		if s := &spans[i]; s.Order == needsOrder {
+			items = append(items, object.Selection{Batch: s.Batch.ID, First: s.First, Count: s.Count})
+			s.Order = 1 + uint64(len(items)-1)/object.MaxOrderItems
+		}
+	}
+	var orders []object.Hash
+	for part := range slices.Chunk(items, object.MaxOrderItems) {
+		id, err := branch.PutOrder(w, &object.Order{
+			Lineage: t.ledger.Directory.Lineage, Kind: object.OrderPick, Branch: t.branch.ID, Message: "Submissions", TimeMillis: now,
+			Mark: object.Mark{Block: t.head.ID, Height: t.head.Height}, Items: part,
+		}, signer)
+		if err != nil {
+			return nil, err
+		}
+		orders = append(orders, id)
+	}
+	return orders, nil
+}
+
+// admit stores the accepted batches that may enter the next block, and returns the spans of their undecided
+// transactions. It returns the outcomes of the other batches.
+func (t tip) admit(ctx context.Context, w store.Writer, open []*branch.Accepted, now uint64) (spans []branch.Span, settled []inbox.Settled, err error) {
+	l, b, head := t.ledger, t.branch, t.head
+	var re *branch.Rehearsal
+	if b.Name != "" {
+		re = l.Rehearse(ctx, b.ID, head)
+		if err := re.LookUp(ctx, batchesOf(open)); err != nil {
+			return nil, nil, err
+		}
+	}
+	for _, a := range open {
+		if re == nil || a.Receipt.Branch != b.ID {
+			settled = append(settled, inbox.Settled{Receipt: a.Receipt, Refusal: errBranchGone.Error()})
+			continue
+		}
+		order := uint64(0)
+		runs, err := re.Admit(ctx, a.Batch)
+		if err == nil && len(runs) > 0 {
+			var ordered bool
+			if ordered, err = checkAuthor(ctx, l, re, b, a.Batch, now); ordered {
+				order = needsOrder
+			}
+		}
+		if errors.Is(err, branch.ErrInvalid) || errors.Is(err, plumbing.ErrNotPermitted) || errors.Is(err, plumbing.ErrProtected) {
+			settled = append(settled, inbox.Settled{Receipt: a.Receipt, Refusal: err.Error()})
+			continue
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		if len(runs) == 0 { // another block has decided it
+			s, err := FindDecision(ctx, l, head, a.Batch, &a.Receipt)
+			if err != nil {
+				return nil, nil, err
+			}
+			settled = append(settled, s)
+			continue
+		}
+		if err := a.Put(w); err != nil {
+			return nil, nil, err
+		}
+		for _, run := range runs {
+			spans = append(spans, branch.Span{Batch: a.Batch, Order: order, First: run.First, Count: run.Count})
+		}
+	}
+	return spans, settled, nil
+}

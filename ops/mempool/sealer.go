@@ -1,0 +1,169 @@
+package mempool
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"aergo/branch"
+	"aergo/ops/plumbing"
+	"aergo/repo/ref"
+)
+
+// SealPolicy says when accepted submissions become a block.
+type SealPolicy struct {
+	// Interval is the longest time that a batch waits for others: 200 ms if it is 0.
+	Interval time.Duration
+	// Batches is the number of batches at which a block is made at once: 1,024 if it is 0.
+	Batches int
+	// Report is called with every block, and with every failure to make one. It may be nil.
+	Report func(SealedSubmissions, error)
+}
+
+const (
+	defaultSealInterval = 200 * time.Millisecond
+	defaultSealBatches  = 1 << 10
+	// maxSealPause bounds the pause after failures, which doubles each time.
+	maxSealPause = 10 * time.Second
+	// lastSealWait is the time limit for the last blocks. The next process seals what is left.
+	lastSealWait = 5 * time.Second
+)
+
+// KeepSealing makes blocks of accepted batches until ctx ends, and once more then. It begins with batches
+// that an earlier process has left. While it runs, callers who wait for a block do not make one themselves.
+func KeepSealing(ctx context.Context, r *plumbing.Repository, policy SealPolicy) error {
+	if policy.Interval <= 0 {
+		policy.Interval = defaultSealInterval
+	}
+	if policy.Batches <= 0 {
+		policy.Batches = defaultSealBatches
+	}
+	if policy.Report == nil {
+		policy.Report = func(SealedSubmissions, error) {}
+	}
+	p := Of(r)
+	defer p.AddSealer()()
+	pause := policy.Interval
+	for {
+		p.resetUnsealed()
+		if err := sealAll(ctx, r, policy.Report); err != nil {
+			pause = min(2*pause, maxSealPause)
+		} else {
+			pause = policy.Interval
+		}
+		if err := p.awaitBatches(ctx, policy.Batches, pause, pause > policy.Interval); err != nil {
+			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastSealWait)
+			defer cancel()
+			return sealAll(last, r, policy.Report)
+		}
+	}
+}
+
+// sealAll makes blocks of the accepted batches on every branch. It returns the first failure.
+func sealAll(ctx context.Context, r *plumbing.Repository, report func(SealedSubmissions, error)) error {
+	names, err := Branches(r)
+	if err != nil {
+		return err
+	}
+	var first error
+	for _, name := range names {
+		for more := true; more; {
+			sealed, err := SealSubmissions(ctx, r, name)
+			if stopped := errors.Is(err, context.Canceled) && ctx.Err() != nil; !stopped && (err != nil || sealed.Batches+sealed.Refused > 0) {
+				report(sealed, err)
+			}
+			if more = err == nil && sealed.Postponed > 0; first == nil {
+				first = err
+			}
+		}
+	}
+	return first
+}
+
+// Branches returns the names of the branches, deleted ones included, that have ever had submissions.
+func Branches(r *plumbing.Repository) ([]ref.Name, error) {
+	return r.BranchFolders(plumbing.InboxesFolder)
+}
+
+// AddSealer registers a loop, here or in the network, that makes blocks of accepted batches. Until remove is
+// called, callers who wait for a block do not make one themselves.
+func (p *Pool) AddSealer() (remove func()) {
+	p.countSealers(1)
+	return func() { p.countSealers(-1) }
+}
+
+func (p *Pool) countSealers(change int) {
+	p.mu.Lock()
+	p.sealers += change
+	p.mu.Unlock()
+	p.notifySettled() // callers who wait have to look whether a sealer is left
+}
+
+// HasSealer says whether a loop makes blocks of accepted batches.
+func (p *Pool) HasSealer() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.sealers > 0
+}
+
+// notifyAccepted wakes the loops that seal and relay new batches.
+func (p *Pool) notifyAccepted(name ref.Name, batches []*branch.Accepted) {
+	p.mu.Lock()
+	p.unsealed += len(batches)
+	if p.relaying {
+		for _, a := range batches {
+			p.unrelayed = append(p.unrelayed, submissionOf(name, a))
+		}
+	}
+	p.mu.Unlock()
+	for _, token := range [...]chan struct{}{p.accepted, p.unrelayedIn} {
+		select {
+		case token <- struct{}{}:
+		default: // the loop has not taken the last token yet
+		}
+	}
+}
+
+// notifySettled wakes the callers who wait for the outcome of a submission.
+func (p *Pool) notifySettled() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	close(p.settled)
+	p.settled = make(chan struct{})
+}
+
+// awaitBatches waits until a batch is accepted, and then until there are enough for a block, or for the
+// length of a pause. After a failure it just waits for the pause.
+func (p *Pool) awaitBatches(ctx context.Context, enough int, pause time.Duration, failed bool) error {
+	for !failed && p.countUnsealed() == 0 {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-p.accepted:
+		}
+	}
+	timer := time.NewTimer(pause)
+	defer timer.Stop()
+	for p.countUnsealed() < enough {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-timer.C:
+			return nil
+		case <-p.accepted:
+		}
+	}
+	return nil
+}
+
+func (p *Pool) countUnsealed() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.unsealed
+}
+
+func (p *Pool) resetUnsealed() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.unsealed = 0
+}

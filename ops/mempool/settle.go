@@ -1,0 +1,145 @@
+package mempool
+
+import (
+	"context"
+	"errors"
+
+	"aergo/branch"
+	"aergo/branch/inbox"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// SettleFinal settles the batches that were accepted here for branches whose final heads have moved, if a
+// final block has decided them, or no later block can hold them.
+func SettleFinal(ctx context.Context, r *plumbing.Repository, moved []ref.Name) error {
+	for _, name := range moved {
+		open, err := Of(r).OpenOn(ctx, name)
+		if err != nil {
+			return err
+		}
+		if len(open) == 0 {
+			continue
+		}
+		settled, err := outcomesOn(ctx, r, name, open)
+		if err != nil {
+			return err
+		}
+		if len(settled) == 0 {
+			continue
+		}
+		if err := Of(r).settle(ctx, Of(r).queueOf(name), settled); err != nil {
+			return err
+		}
+	}
+	if len(moved) > 0 {
+		Of(r).notifySettled()
+	}
+	return nil
+}
+
+// outcomesOn returns the final outcomes of batches on a branch. It leaves out those that may still enter a
+// block.
+func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open []*branch.Accepted) ([]inbox.Settled, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	b, err := r.Refs.Branch(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	head, err := l.Block(ctx, b.Head)
+	if err != nil {
+		return nil, err
+	}
+	left, err := Undecided(ctx, l, head, open)
+	if err != nil {
+		return nil, err
+	}
+	undecided := map[object.Hash]bool{}
+	for _, a := range left {
+		undecided[a.Batch.ID] = true
+	}
+	var out []inbox.Settled
+	search := &decisionSearch{ledger: l, head: head, maxBlocks: r.Opts.Limits.TurnBlocks}
+	for _, a := range open {
+		if undecided[a.Batch.ID] {
+			if reason := checkEntry(b, head, a); reason != nil {
+				out = append(out, inbox.Settled{Receipt: a.Receipt, Refusal: reason.Error()})
+			}
+			continue
+		}
+		s, err := search.find(ctx, a)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, s)
+	}
+	return out, nil
+}
+
+// checkEntry returns why no later block of a branch can hold a batch; nil if one can.
+func checkEntry(b ref.Branch, head branch.Block, a *branch.Accepted) error {
+	if a.Receipt.Branch != b.ID {
+		return errBranchGone
+	}
+	return branch.MayEnter(a.Batch, b.ID, head.Height+1)
+}
+
+var errBranchGone = errors.New("its branch is gone")
+
+// decisionSearch finds the blocks that have decided batches. It reads the blocks back from a head once for
+// all batches.
+type decisionSearch struct {
+	ledger    *branch.Ledger
+	head      branch.Block
+	maxBlocks int           // to read for one batch
+	at        *branch.Block // the block read last; nil before the first
+	found     map[object.Hash]inbox.Settled
+}
+
+// find returns the outcome of a batch that the head or a block before it has decided.
+func (d *decisionSearch) find(ctx context.Context, a *branch.Accepted) (inbox.Settled, error) {
+	for range d.maxBlocks {
+		if s, known := d.found[a.Batch.ID]; known {
+			s.Receipt = a.Receipt
+			if a.Receipt.Kept(s.Runs, s.Excluded) {
+				s.Runs, s.Excluded = nil, nil
+			}
+			return s, nil
+		}
+		if err := d.next(ctx); err != nil {
+			return inbox.Settled{}, err
+		}
+		if d.at.Parent.IsZero() {
+			break
+		}
+	}
+	return FindDecision(ctx, d.ledger, d.head, a.Batch, &a.Receipt) // slower, for batches decided in parts or long ago
+}
+
+// next reads one more block.
+func (d *decisionSearch) next(ctx context.Context) error {
+	at := d.head
+	if d.at != nil {
+		var err error
+		if at, err = d.ledger.Block(ctx, d.at.Parent); err != nil {
+			return err
+		}
+	} else {
+		d.found = map[object.Hash]inbox.Settled{}
+	}
+	d.at = &at
+	body, err := d.ledger.Body(ctx, at)
+	if err != nil {
+		return err
+	}
+	for _, e := range joinEntries(body.Entries) {
+		if _, later := d.found[e.Batch]; !later {
+			d.found[e.Batch] = inbox.Settled{Block: at.ID, Height: at.Height, Runs: e.Runs, Excluded: e.Excluded}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,293 @@
+package mempool
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"aergo/branch"
+	"aergo/format/oplines"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/state"
+	"aergo/repo/store"
+	"aergo/table"
+)
+
+// SubmitRequest asks for the submission of operations.
+type SubmitRequest struct {
+	Remote  string   // name, path or address of a remote; empty for this repository
+	Branch  ref.Name // branch of the remote; empty for the name of the branch that is checked out
+	Message string
+	As      string // identity that signs; empty for the usual one
+	// Author names the person who did the work, if that is not the signer. Only the signer vouches for it.
+	Author string    `json:",omitempty"`
+	Date   time.Time // time that the author states; zero for now
+	Wait   Until     // how long to wait after the receipt
+	// Transactions come before those of the lines.
+	Transactions [][]table.Spec `json:",omitempty"`
+	// Patience is how long the batch is submitted again while a network is busy; 0 for not at all.
+	Patience time.Duration `json:",omitempty"`
+	// Each makes the lines independent: one that cannot be applied is left out, and SubmittedLines.Lines says
+	// so. If no line is left there is no batch, and no error. There are at most MaxEachLines.
+	Each bool `json:",omitempty"`
+	// Hold returns the batch as SubmittedLines.Signed instead of submitting it.
+	Hold bool `json:",omitempty"`
+	// Signed is such a batch, to be submitted in the place of lines. However often that is done, a branch
+	// counts it once.
+	Signed *Submission `json:",omitempty"`
+}
+
+// SubmittedLines is the status of a submission that was made of lines with operations.
+type SubmittedLines struct {
+	Submitted
+	Transactions uint64
+	Unchanged    uint64 // lines left out, since they would change nothing
+	// Grown are the columns that get another type, since a value does not fit the one they have.
+	Grown []edit.Grown
+	// Exceptions are the values that do not fit their columns, and go into them as texts.
+	Exceptions []table.Exceptions `json:",omitempty"`
+	// Counters say of each counter that is edited whether differences are added or numbers written.
+	Counters table.Tallies `json:",omitempty"`
+	// Lines has an element for each line, blank ones too, if the request has Each.
+	Lines []Line `json:",omitempty"`
+	// Signed is the batch, if the request has Hold and a line is left.
+	Signed *Submission `json:",omitempty"`
+}
+
+// Wait waits for the submission, and updates its status.
+func (s *SubmittedLines) Wait(ctx context.Context, to Submitter, until Until) error {
+	after, err := to.Submission(ctx, s.Branch, s.Batch, until)
+	if err != nil {
+		return err
+	}
+	s.Update(after)
+	return nil
+}
+
+// Update takes a later status. It keeps the first receipt, which the submitter may have forgotten since.
+func (s *SubmittedLines) Update(after Submitted) {
+	if given := s.Receipt; given != nil {
+		after.Receipt = given
+		after.Changed = !after.Held() || !given.Kept(after.Runs, after.Excluded)
+	}
+	s.Submitted = after
+}
+
+// LineError says which line, from 1, cannot be applied.
+type LineError struct {
+	Line int
+	Err  error
+}
+
+func (e *LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Err) }
+func (e *LineError) Unwrap() error { return e.Err }
+
+// SignLines makes a signed batch of operations, one on each line. out has the counts, and no status yet. It
+// also comes with an error that wraps ErrNothing.
+func SignLines(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on Ground, in io.Reader, req SubmitRequest) (s Submission, out SubmittedLines, err error) {
+	if req.Signed != nil {
+		return *req.Signed, out, nil
+	}
+
+	signer, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
+	if err != nil {
+		return s, out, err
+	}
+	signer.Identity.Name = cmp.Or(req.Author, plumbing.AuthorName(l.Directory, signer.Identity))
+
+	var w *lineWriter
+	begin := func() (*lineWriter, error) { return newLineWriter(ctx, r, l, on, req) }
+	if req.Each {
+		w, out.Lines, err = writeEach(ctx, in, begin)
+	} else if w, err = begin(); err == nil {
+		err = w.writeAll(in)
+	}
+	if err == nil {
+		err = w.pending.CloseChunk(w.scratch, true)
+	}
+	if err != nil {
+		return s, out, err
+	}
+
+	out.Exceptions, out.Counters = w.speller.Exceptions(), w.counter.Take()
+	if out.Transactions, out.Unchanged, out.Grown = w.pending.Count(), w.unchanged, w.speller.Grown(); out.Transactions == 0 {
+		return s, out, fmt.Errorf("submit: %w: no line would change anything", plumbing.ErrNothing)
+	}
+
+	at := r.Now()
+	if !req.Date.IsZero() {
+		at = uint64(max(req.Date.UnixMilli(), 0))
+	}
+	s, err = w.sign(ctx, signer, req, on.Mark, at)
+	return s, out, err
+}
+
+// sign returns the closed chunks as a submission whose batch names a block and a time.
+func (w *lineWriter) sign(ctx context.Context, by branch.Signer, req SubmitRequest, mark branch.Block, atMillis uint64) (Submission, error) {
+	p := w.pending
+	_, record, seal, err := branch.SignBatch(&object.Batch{
+		Lineage: w.ledger.Directory.Lineage, Message: req.Message, TimeMillis: atMillis, Mark: object.Mark{Block: mark.ID, Height: mark.Height},
+		Count: p.Count(), Chunks: p.Closed, Extensions: p.Extensions(),
+	}, by)
+	if err != nil {
+		return Submission{}, err
+	}
+
+	s := Submission{Branch: req.Branch, Batch: record, Seal: seal[:]}
+	for _, chunk := range p.Closed {
+		data, err := w.scratch.Get(ctx, chunk.Hash)
+		if err != nil {
+			return Submission{}, err
+		}
+		s.Chunks = append(s.Chunks, data)
+	}
+	return s, nil
+}
+
+// lineWriter makes transactions of operations. Each is executed on top of the ones before it.
+type lineWriter struct {
+	ledger    *branch.Ledger
+	overlay   *branch.Overlay
+	pending   *branch.Pending
+	scratch   *store.Scratch
+	state     state.Tree // beneath the overlay
+	schemas   *query.Schemas
+	author    *table.Author
+	speller   *edit.Speller
+	counter   *edit.Counter
+	calls     edit.CallWriter
+	sizeBytes int
+	unchanged uint64
+}
+
+// newLineWriter returns a writer on a ground, which has written the transactions of a request.
+func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on Ground, req SubmitRequest) (*lineWriter, error) {
+	scratch, err := store.NewScratch(ctx, l.Objects)
+	if err != nil {
+		return nil, err
+	}
+	p := branch.NewPending(on.Mark)
+	l.SetTime(p, r.Now())
+
+	tree := l.State(on.Head)
+	overlay := branch.NewOverlay(ctx, l.Runtime, tree).Over(on.Changes).In(p.Next(on.Head))
+	w := &lineWriter{
+		ledger: l, overlay: overlay, pending: p, scratch: scratch, state: tree, author: table.NewAuthor(p.Open).Follow(l.Edition),
+		calls: edit.CallWriter{Ctx: ctx, Repo: r, Ledger: l, Overlay: overlay, Pending: p, As: req.As},
+	}
+	w.forget(ctx)
+
+	for _, specs := range req.Transactions {
+		if err := w.write(specs); err != nil {
+			return nil, err
+		}
+	}
+	return w, nil
+}
+
+// forget drops what the writer has cached about tables.
+func (w *lineWriter) forget(ctx context.Context) {
+	w.schemas = query.NewSchemas(ctx, w.overlay)
+	w.speller = edit.NewSpeller(ctx, w.ledger.Edition, w.state, w.overlay)
+	w.counter = edit.NewCounter(ctx, w.speller, w.state)
+}
+
+// writeAll writes lines up to the first that cannot be applied, which is a LineError.
+func (w *lineWriter) writeAll(in io.Reader) error {
+	return oplines.Read(in, w.schemas.KeyTypes, func(line int, specs []table.Spec) error {
+		if err := w.write(specs); err != nil {
+			return &LineError{line, err}
+		}
+		return nil
+	})
+}
+
+func (w *lineWriter) write(specs []table.Spec) error {
+	if c := specs[0].Call; c != nil {
+		before := w.pending.Open.SizeBytes()
+		if _, err := w.calls.Write(c); err != nil {
+			return err
+		}
+		return w.close(w.pending.Open.SizeBytes() - before)
+	}
+	before, specs, err := w.speller.Spell(specs)
+	if err != nil {
+		return err
+	}
+	for _, define := range before {
+		if _, err := w.add([]table.Spec{define}); err != nil {
+			return err
+		}
+	}
+	changed, err := w.counter.Write(specs, w.add)
+	if err == nil && !changed {
+		w.unchanged++
+	}
+	return err
+}
+
+// add adds the transaction of operations that are written as their tables do, unless it changes nothing.
+func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
+	p := w.pending
+	payload, err := w.author.AppendPayload(nil, w.overlay, specs)
+	if errors.Is(err, table.ErrRowTooLarge) {
+		return false, fmt.Errorf("%w in a submission; aergo apply, aergo commit and aergo push take longer values", edit.NameRow(specs, err))
+	}
+	if err != nil {
+		return false, edit.RefusalOf(err)
+	}
+	tx := object.Transaction{Payload: payload}
+	changed, excluded, err := w.overlay.Try(&tx, w.ledger.Runtime.Prepare(p.Open.Names()))
+	switch {
+	case err != nil:
+		return false, err
+	case excluded != nil && excluded.Reason == object.ReasonRule:
+		return false, edit.Refusal(excluded) // which names the rule
+	case excluded != nil:
+		return false, fmt.Errorf("%w: %s", edit.ErrRefused, excluded.Reason)
+	case !changed:
+		return false, nil
+	}
+	p.Open.Add(&tx)
+	return true, w.close(len(payload))
+}
+
+// close closes the chunk of what is written if it is long enough.
+func (w *lineWriter) close(sizeBytes int) error {
+	if w.sizeBytes += sizeBytes; w.sizeBytes > MaxSubmissionBytes {
+		return fmt.Errorf("%w: a submission is at most %d bytes; push a commit instead", plumbing.ErrTooLarge, MaxSubmissionBytes)
+	}
+	p := w.pending
+	closed := len(p.Closed)
+	if err := p.CloseChunk(w.scratch, false); err != nil {
+		return err
+	}
+	if len(p.Closed) > closed {
+		w.author = table.NewAuthor(p.Open).Follow(w.ledger.Edition)
+	}
+	return nil
+}
+
+// CheckReceipt checks that an answer is about a submission, and that its receipt has a valid signature.
+func CheckReceipt(l *branch.Ledger, s Submission, out Submitted) error {
+	if out.Batch != object.Sum(s.Batch) || out.Branch != s.Branch {
+		return fmt.Errorf("submit: %w: the answer is to another submission", branch.FaultReceipt)
+	}
+	if out.Receipt == nil {
+		return nil // decided before, and the receipt is forgotten
+	}
+	if out.Receipt.Batch != out.Batch || out.Receipt.Lineage != l.Directory.Lineage {
+		return fmt.Errorf("submit: %w: the receipt is of another batch", branch.FaultReceipt)
+	}
+	if err := out.Receipt.Verify(); err != nil {
+		return fmt.Errorf("submit: %w: %w", branch.FaultReceiptSeal, err)
+	}
+	return nil
+}

@@ -1,0 +1,252 @@
+package mempool
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/inbox"
+	"aergo/branch/runset"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// Undecided returns the batches of which no block up to a head has decided all transactions. It returns each
+// batch once, even if its author has submitted it to several nodes.
+func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*branch.Accepted) ([]*branch.Accepted, error) {
+	seen := make(map[object.Hash]bool, len(all))
+	var once []*branch.Accepted
+	var batches []branch.Batch
+	for _, a := range all {
+		if !seen[a.Batch.ID] {
+			seen[a.Batch.ID] = true
+			once, batches = append(once, a), append(batches, a.Batch)
+		}
+	}
+	runs, err := l.AccountAt(head).RunsOf(ctx, batches, l.Workers.Workers())
+	if err != nil {
+		return nil, err
+	}
+	out := once[:0]
+	for i, a := range once {
+		if runset.Count(runs[i]) < a.Batch.Count {
+			out = append(out, a)
+		}
+	}
+	return out, nil
+}
+
+// FindDecision returns the outcome of a batch that a head or a block before it has decided, with the newest
+// block that has decided a part of it. If a receipt is given, verdicts are only returned if they differ from
+// it.
+func FindDecision(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt) (inbox.Settled, error) {
+	runs, err := l.Account(head).Runs(ctx, batch.Mark.Height, batch.ID)
+	if err != nil {
+		return inbox.Settled{}, err
+	}
+	at := head
+	for !at.Parent.IsZero() {
+		parent, err := l.Block(ctx, at.Parent)
+		if err != nil {
+			return inbox.Settled{}, err
+		}
+		before, err := l.Account(parent).Runs(ctx, batch.Mark.Height, batch.ID)
+		if err != nil {
+			return inbox.Settled{}, err
+		}
+		if !slices.Equal(before, runs) {
+			break
+		}
+		at = parent
+	}
+	s := inbox.Settled{Block: at.ID, Height: at.Height, Runs: runs}
+	if s.Excluded, err = exclusionsFrom(ctx, l, at, batch.ID, runs); err != nil {
+		return inbox.Settled{}, err
+	}
+	if receipt == nil {
+		return s, nil
+	}
+	if s.Receipt = *receipt; receipt.Kept(s.Runs, s.Excluded) {
+		s.Runs, s.Excluded = nil, nil
+	}
+	return s, nil
+}
+
+// exclusionsFrom returns the reasons why transactions of a batch are excluded, ascending. It searches from a
+// block backwards.
+func exclusionsFrom(ctx context.Context, l *branch.Ledger, at branch.Block, batch object.Hash, runs []object.Run) ([]object.Exclusion, error) {
+	wanted := map[uint64]bool{}
+	for _, run := range runs {
+		for i := uint64(0); run.Verdict == object.VerdictExcluded && i < run.Count; i++ {
+			wanted[run.First+i] = true
+		}
+	}
+	var out []object.Exclusion
+	for len(wanted) > 0 {
+		body, err := l.Body(ctx, at)
+		if err != nil {
+			return nil, err
+		}
+		for i := range body.Entries {
+			if body.Entries[i].Batch != batch {
+				continue
+			}
+			for _, x := range body.Entries[i].Excluded {
+				if wanted[x.Index] {
+					delete(wanted, x.Index)
+					out = append(out, x)
+				}
+			}
+		}
+		if at.Parent.IsZero() {
+			break
+		}
+		if at, err = l.Block(ctx, at.Parent); err != nil {
+			return nil, err
+		}
+	}
+	slices.SortFunc(out, func(a, b object.Exclusion) int { return cmp.Compare(a.Index, b.Index) })
+	return out, nil
+}
+
+// status returns the status of a batch on a branch, by its blocks and its inbox. It has no state if neither
+// knows the batch. The batch itself is nil if it is not stored here.
+func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batch *branch.Batch) (Submitted, error) {
+	out := Submitted{Branch: t.branch.Name, Batch: id}
+	var settled *inbox.Settled
+	for _, a := range c.Open {
+		if a.Batch.ID == id {
+			out.State, out.Receipt = SubmissionAccepted, &a.Receipt
+		}
+	}
+	for i := len(c.Settled) - 1; i >= 0 && out.State == ""; i-- {
+		if s := &c.Settled[i]; s.Receipt.Batch == id {
+			settled, out.Receipt, out.Refusal, out.Changed = s, &s.Receipt, s.Refusal, true
+			out.State = SubmissionRefused
+			if !s.Block.IsZero() {
+				out.State = SubmissionTakenBack
+			}
+		}
+	}
+	if batch == nil {
+		return out, nil
+	}
+	undecided, err := t.ledger.Undecided(ctx, t.head, *batch)
+	if err != nil || len(undecided) > 0 {
+		return out, err
+	}
+	s, err := decisionOn(ctx, t.ledger, t.head, *batch, out.Receipt, settled)
+	if err != nil {
+		return out, err
+	}
+	out.State, out.Refusal, out.Changed = SubmissionSealed, "", out.Receipt != nil && s.Changed()
+	out.Block, out.Height, out.Runs, out.Excluded = s.Block, s.Height, s.Runs, s.Excluded
+	if out.Receipt != nil && !out.Changed {
+		out.Runs, out.Excluded = out.Receipt.Runs, out.Receipt.Excluded
+	}
+	return out, nil
+}
+
+// decisionOn returns the outcome of a decided batch: the recorded one if its block is an ancestor of the
+// head, and else that of FindDecision.
+func decisionOn(ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt, recorded *inbox.Settled) (inbox.Settled, error) {
+	if recorded != nil && !recorded.Block.IsZero() && recorded.Height <= head.Height {
+		at, err := l.AtHeight(ctx, head, recorded.Height)
+		if err != nil || at.ID == recorded.Block {
+			return *recorded, err
+		}
+	}
+	return FindDecision(ctx, l, head, batch, receipt)
+}
+
+// Await returns the status of a batch as soon as it has come far enough. If no loop makes blocks of accepted
+// batches, Await makes one.
+func Await(ctx context.Context, r *plumbing.Repository, name ref.Name, id object.Hash, until Until) (Submitted, error) {
+	for {
+		p := Of(r)
+		p.mu.Lock()
+		settled, hasSealer := p.settled, p.sealers > 0
+		p.mu.Unlock()
+		out, err := currentStatus(ctx, r, name, id)
+		if err != nil || out.Reached(until, r.Config().Network) {
+			return out, err
+		}
+		if !hasSealer {
+			if _, err := SealSubmissions(ctx, r, name); err != nil {
+				return out, err
+			}
+			continue
+		}
+		select {
+		case <-settled:
+		case <-ctx.Done():
+			return out, ctx.Err()
+		}
+	}
+}
+
+// currentStatus returns the status of a batch. The error wraps ErrNoSubmission if the batch is unknown.
+func currentStatus(ctx context.Context, r *plumbing.Repository, name ref.Name, id object.Hash) (Submitted, error) {
+	var out Submitted
+	if _, err := r.Refs.Branch(ctx, name); err != nil {
+		return out, err
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return out, err
+	}
+	p := Of(r)
+	q := p.queueOf(name)
+	err = p.locked(ctx, q, func() error {
+		// Read under the lock, since a branch moves before its inbox names the new block.
+		at, err := tipOf(ctx, r, l, name)
+		if err != nil {
+			return err
+		}
+		batch, err := findBatch(ctx, l, q.contents, id)
+		if err != nil {
+			return err
+		}
+		out, err = at.status(ctx, q.contents, id, batch)
+		if err == nil && out.State == SubmissionSealed && r.Config().Network {
+			err = out.checkFinal(ctx, l, at.branch, *batch)
+		}
+		return err
+	})
+	if err == nil && out.State == "" {
+		err = fmt.Errorf("batch %s on branch %s: %w", id.Short(), name, ErrNoSubmission)
+	}
+	return out, err
+}
+
+// checkFinal sets the state of a sealed batch to final if it is. In a network the head of a branch is final.
+func (s *Submitted) checkFinal(ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch.Batch) error {
+	final, err := l.Block(ctx, b.Head)
+	if err != nil {
+		return err
+	}
+	left, err := l.Undecided(ctx, final, batch)
+	if err == nil && len(left) == 0 {
+		s.State = SubmissionFinal
+	}
+	return err
+}
+
+// findBatch returns a batch that is open or stored; nil if it is neither.
+func findBatch(ctx context.Context, l *branch.Ledger, c *inbox.Contents, id object.Hash) (*branch.Batch, error) {
+	for _, a := range c.Open {
+		if a.Batch.ID == id {
+			return &a.Batch, nil
+		}
+	}
+	batch, err := l.Batch(ctx, id)
+	if errors.Is(err, store.ErrNotFound) {
+		return nil, nil
+	}
+	return &batch, err
+}

@@ -1,0 +1,304 @@
+package mempool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/internal/problem"
+	"aergo/ops/blobstore"
+	"aergo/ops/exchange"
+	"aergo/ops/pipeline"
+	"aergo/ops/plumbing"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+var (
+	// ErrNoSubmission says that a batch was never submitted here.
+	ErrNoSubmission = problem.New("repo.no-submission", "submission not found")
+	// ErrFull says that too many bytes of accepted batches wait for a block.
+	ErrFull = problem.New("repo.full", "the pool is full")
+	// ErrNotSubmittable says that a remote accepts no submissions.
+	ErrNotSubmittable = problem.New("repo.not-submittable", "takes no submissions")
+)
+
+// MaxSubmissionBytes bounds a batch with its chunks. Larger ones have to be committed and pushed.
+const MaxSubmissionBytes = 4 << 20
+
+// Submission is a signed batch for a branch.
+type Submission struct {
+	Branch ref.Name // empty for a change of the Directory
+	Batch  []byte   // encoded record
+	Seal   []byte   // signature of the author
+	Chunks [][]byte // encoded chunks, in the batch's order
+}
+
+// SizeBytes returns the size of the record and the chunks.
+func (s *Submission) SizeBytes() int {
+	size := len(s.Batch)
+	for _, c := range s.Chunks {
+		size += len(c)
+	}
+	return size
+}
+
+// submissionOf returns an accepted batch as it was submitted.
+func submissionOf(to ref.Name, a *branch.Accepted) Submission {
+	return Submission{Branch: to, Batch: a.Record, Seal: a.Seal[:], Chunks: a.Data}
+}
+
+// SubmissionState is the state of a submission.
+type SubmissionState string
+
+// The states.
+const (
+	SubmissionAccepted  SubmissionState = "accepted"   // the batch has a receipt, and is in no block yet
+	SubmissionSealed    SubmissionState = "sealed"     // a block holds the batch
+	SubmissionFinal     SubmissionState = "final"      // the network's delegates have made that block final
+	SubmissionRefused   SubmissionState = "refused"    // no later block can hold the batch; Refusal says why
+	SubmissionTakenBack SubmissionState = "taken-back" // the block with the batch was undone
+)
+
+// Until is how long to wait for a submission.
+type Until uint8
+
+// The ends of a wait. A block of an owner who runs the repository alone is final at once.
+const (
+	UntilNow   Until = iota // do not wait
+	UntilBlock              // wait for a block that holds the batch
+	UntilFinal              // wait until that block is final
+)
+
+// Submitted is the status of a submission.
+type Submitted struct {
+	Branch  ref.Name
+	Batch   object.Hash
+	State   SubmissionState
+	Receipt *branch.PoolReceipt // nil if there is none, or it is forgotten
+
+	// The block that holds the batch, and its verdicts, ascending.
+	Block    object.Hash
+	Height   uint64
+	Runs     []object.Run
+	Excluded []object.Exclusion
+
+	Changed bool   // the block's verdicts differ from those of the receipt, or no block holds the batch
+	Refusal string // why no block can hold the batch
+}
+
+// Verdicts returns the verdicts of the block, or else those that the receipt promises.
+func (s *Submitted) Verdicts() ([]object.Run, []object.Exclusion) {
+	if !s.Held() && s.Receipt != nil {
+		return s.Receipt.Runs, s.Receipt.Excluded
+	}
+	return s.Runs, s.Excluded
+}
+
+// Exclusions returns the excluded transactions, with reasons in words.
+func (s *Submitted) Exclusions() []exchange.Exclusion {
+	_, list := s.Verdicts()
+	out := make([]exchange.Exclusion, len(list))
+	for i := range list {
+		out[i] = exchange.ExclusionOf(s.Batch, list[i])
+	}
+	return out
+}
+
+// Held says whether a block holds the batch.
+func (s *Submitted) Held() bool { return s.State == SubmissionSealed || s.State == SubmissionFinal }
+
+// Settled says whether the batch no longer waits for a block: one holds it, or none can.
+func (s *Submitted) Settled() bool { return s.State != SubmissionAccepted }
+
+// Reached says whether a wait is over. delegated says whether delegates run the repository.
+func (s *Submitted) Reached(until Until, delegated bool) bool {
+	switch until {
+	case UntilBlock:
+		return s.Settled()
+	case UntilFinal:
+		return s.Settled() && (!delegated || s.State != SubmissionSealed)
+	}
+	return true
+}
+
+// Submitter accepts signed batches. Repositories implement it, and some remotes.
+type Submitter interface {
+	// Submit accepts a batch, and answers with a receipt before a block holds the batch. It is idempotent: a
+	// batch that was submitted before gets the receipt that it has.
+	Submit(ctx context.Context, s Submission) (Submitted, error)
+	// Submission returns the status of a batch, after waiting for it.
+	Submission(ctx context.Context, name ref.Name, batch object.Hash, until Until) (Submitted, error)
+}
+
+// Submit verifies a batch, and executes it on top of the branch's head and the batches accepted before it. It
+// stores the batch, and returns a signed receipt with the verdicts. The next block of SealSubmissions holds
+// the batch; readers do not see it earlier. Submissions at the same time share a write.
+//
+// The error wraps ErrNotPermitted if the author may not write on the branch, ErrFull if too many batches
+// wait, a BusyError if a network has no time for more, branch.ErrAhead if a call is signed too far ahead of
+// the clock, ErrTooLarge, branch.ErrInvalid or object.ErrMalformed.
+func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (Submitted, error) {
+	a, err := readSubmission(ctx, r, s)
+	if err == nil {
+		err = checkFiles(ctx, r, a)
+	}
+	if err == nil {
+		err = checkRoom(ctx, r, s, a)
+	}
+	if err != nil {
+		return Submitted{}, fmt.Errorf("submit: %w", err)
+	}
+	out, err := Of(r).submit(ctx, r, s.Branch, a)
+	if errors.Is(err, store.ErrNotFound) && r.Config().Network && Of(r).awaitMark(ctx, s.Branch, a.Batch.Mark) {
+		out, err = Of(r).submit(ctx, r, s.Branch, a)
+	}
+	if err != nil {
+		return Submitted{}, fmt.Errorf("submit: %w", err)
+	}
+	return out, nil
+}
+
+// readSubmission decodes a submission to a branch, and checks what ReadBatch does. The signature is checked
+// with those of others, in checkSeals, unless more than the batch depends on it.
+func readSubmission(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.Accepted, error) {
+	defer pipeline.Of(r).Begin(pipeline.Decode)()
+
+	if err := s.Branch.Check(); err != nil {
+		return nil, err
+	}
+	a, l, err := readUnverified(ctx, r, s)
+	if err == nil && a.Batch.NamesValues() {
+		err = checkSeal(l.Keys, a)
+	}
+	return a, err
+}
+
+// ReadBatch decodes a submission, which may be a change of the Directory. It checks size, lineage and
+// signature, but not whether the batch may enter a block.
+func ReadBatch(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.Accepted, error) {
+	a, l, err := readUnverified(ctx, r, s)
+	if err == nil {
+		err = checkSeal(l.Keys, a)
+	}
+	return a, err
+}
+
+// checkSeal checks the signature of a batch.
+func checkSeal(keys *key.Cache, a *branch.Accepted) error {
+	if err := keys.Verify(key.Public(a.Batch.Author.Key), key.DomainBatch, a.Batch.Lineage, a.Batch.ID, a.Seal); err != nil {
+		return fmt.Errorf("batch %s: %w: %w", a.Batch.ID.Short(), branch.FaultBatchSeal, err)
+	}
+	return nil
+}
+
+// checkSeals sets the error of each request whose batch has a bad signature. It checks those of a group at
+// once, which takes half as long as one by one.
+func checkSeals(ctx context.Context, keys *key.Cache, workers int, group []*request) error {
+	if len(group) > 1 {
+		v := key.NewVerifier(keys)
+		for _, req := range group {
+			v.Add(key.Public(req.Batch.Author.Key), key.DomainBatch, req.Batch.Lineage, req.Batch.ID, req.Seal)
+		}
+		if err := v.VerifyAll(ctx, workers); err == nil || !errors.Is(err, key.ErrBadSignature) {
+			return err
+		}
+	}
+	for _, req := range group {
+		req.err = checkSeal(keys, req.Accepted)
+	}
+	return nil
+}
+
+// readUnverified is ReadBatch, but for the signature.
+func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.Accepted, *branch.Ledger, error) {
+	if size := s.SizeBytes(); size > MaxSubmissionBytes {
+		return nil, nil, fmt.Errorf("%d bytes: %w: at most %d", size, plumbing.ErrTooLarge, MaxSubmissionBytes)
+	}
+	a, err := branch.ReadAccepted(s.Batch, s.Seal, s.Chunks)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := checkStored(a); err != nil {
+		return nil, nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
+	}
+	if a.Batch.Count == 0 {
+		return nil, nil, fmt.Errorf("batch %s: %w: %w: it is empty", a.Batch.ID.Short(), branch.ErrInvalid, plumbing.ErrNothing)
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	if home := l.Directory.Lineage; a.Batch.Lineage != home {
+		return nil, nil, fmt.Errorf("batch %s: %w: %w: lineage %s, this repository is of %s",
+			a.Batch.ID.Short(), branch.FaultBatchLineage, branch.ErrForeign, a.Batch.Lineage.Short(), home.Short())
+	}
+	return a, l, nil
+}
+
+// checkStored refuses a batch that names long values, which nothing would bring, or says so and names
+// nothing.
+func checkStored(a *branch.Accepted) error {
+	if !a.Batch.NamesValues() {
+		return nil
+	}
+	isFile := func(c *object.Chunk) bool { return len(object.FilesIn(c.Names)) > 0 }
+	for _, chunk := range a.Chunks {
+		if len(object.ValuesIn(chunk.Names)) > 0 || !slices.ContainsFunc(a.Chunks, isFile) {
+			return fmt.Errorf("%w: a submission takes no values that are stored by themselves; push a commit instead", plumbing.ErrTooLarge)
+		}
+	}
+	return nil
+}
+
+// checkFiles refuses a batch that names files whose contents are not here, and sends the contents to other
+// delegates.
+func checkFiles(ctx context.Context, r *plumbing.Repository, a *branch.Accepted) error {
+	files, err := FilesOf(a.Batch.Batch, a.Data)
+	if err != nil {
+		return err
+	}
+	absent, err := blobstore.Absent(r, files)
+	if err != nil {
+		return err
+	}
+	if len(absent) > 0 {
+		return fmt.Errorf("batch %s: file %s: %w: upload it first, or push a commit", a.Batch.ID.Short(), absent[0].Hash.Short(), blobstore.ErrNotHere)
+	}
+	return blobstore.Spread(ctx, r, files)
+}
+
+// FilesOf returns the files that a batch with these chunks names.
+func FilesOf(b *object.Batch, chunks [][]byte) (blobstore.Set, error) {
+	files := blobstore.Set{}
+	if !b.NamesValues() {
+		return files, nil
+	}
+	for _, data := range chunks {
+		named, err := object.NamedFiles(data)
+		if err != nil {
+			return nil, err
+		}
+		for _, ref := range named {
+			files[ref] = struct{}{}
+		}
+	}
+	return files, nil
+}
+
+// checkRoom refuses a batch for which the repository has no room, unless it has been taken before: a client
+// that repeats a submission must not be told that it was refused.
+func checkRoom(ctx context.Context, r *plumbing.Repository, s Submission, a *branch.Accepted) error {
+	full := r.Room(int64(s.SizeBytes()))
+	if full == nil {
+		return nil
+	}
+	if _, err := currentStatus(ctx, r, s.Branch, a.Batch.ID); err == nil {
+		return nil
+	}
+	return full
+}

@@ -1,0 +1,70 @@
+package mempool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// errNotWhole takes back a block that has not applied all of its batch.
+var errNotWhole = errors.New("not all of the batch applies")
+
+// SealWhole makes a block of one batch at once, behind the batches that are accepted, if all of its
+// transactions apply there. Otherwise the status is SubmissionRefused, and nothing of the batch is kept. The
+// batch gets no receipt and never waits in the inbox, so that no crash can leave it to a later state. It is
+// for a repository whose owner makes the blocks.
+func SealWhole(ctx context.Context, r *plumbing.Repository, s Submission) (Submitted, error) {
+	a, err := ReadBatch(ctx, r, s)
+	if err == nil {
+		err = checkFiles(ctx, r, a)
+	}
+	if err == nil {
+		err = checkRoom(ctx, r, s, a)
+	}
+	if err == nil { // its author has seen them
+		_, err = SealSubmissions(ctx, r, s.Branch)
+	}
+	if err != nil {
+		return Submitted{}, fmt.Errorf("submit: %w", err)
+	}
+
+	var out Submitted
+	err = r.Update(ctx, "seal", func(c *plumbing.Change) (err error) {
+		if out, err = sealAlone(ctx, r, c, s, a); err == nil && !out.Held() {
+			err = errNotWhole
+		}
+		return err
+	})
+	return out, plumbing.Ignore(err, errNotWhole)
+}
+
+// sealAlone adds a block of one batch to a change. The status is SubmissionRefused if the block leaves
+// something out.
+func sealAlone(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s Submission, a *branch.Accepted) (Submitted, error) {
+	out := Submitted{Branch: s.Branch, Batch: a.Batch.ID, State: SubmissionRefused}
+	b, err := r.Refs.Branch(ctx, s.Branch)
+	if err != nil {
+		return out, err
+	}
+
+	// A receipt that promises nothing has Seal tell all verdicts.
+	a.Receipt = branch.PoolReceipt{PoolReceipt: &object.PoolReceipt{Branch: b.ID, Batch: a.Batch.ID}}
+	_, settled, err := Seal(ctx, r, c, s.Branch, []*branch.Accepted{a})
+	if err != nil {
+		return out, err
+	}
+
+	switch became := settled[0]; {
+	case became.Refusal != "":
+		out.Refusal = became.Refusal
+	case len(became.Excluded) > 0:
+		out.Refusal = "a part of it would be left out: " + became.Excluded[0].Reason.String()
+	default:
+		out.State, out.Block, out.Height, out.Runs = SubmissionSealed, became.Block, became.Height, became.Runs
+	}
+	return out, nil
+}

@@ -1,0 +1,71 @@
+// Package pipeline counts the work in each stage of the pipeline that leads from a submission to a final block.
+//
+// It neither runs nor bounds that work, and knows no format of metrics.
+package pipeline
+
+import (
+	"sync/atomic"
+	"time"
+
+	"aergo/ops/plumbing"
+)
+
+// Stage is a step of the pipeline.
+type Stage int
+
+// The stages, in the order in which a submission passes them.
+const (
+	Decode   Stage = iota // a submission is read
+	Intake                // it waits for its receipt; this spans the next three stages
+	Verify                // the signatures of a group of submissions are checked
+	Rehearse              // submissions are executed for their receipts
+	Store                 // a group of them is made durable
+	Propose               // this node makes the blocks of its turn
+	Fetch                 // the objects of another node's blocks are fetched
+	Execute               // those blocks are validated
+	Commit                // the branches move to what is accepted and final
+	count
+)
+
+// String returns the name of the stage, one word in lower case.
+func (s Stage) String() string {
+	return [count]string{"decode", "intake", "verify", "rehearse", "store", "propose", "fetch", "execute", "commit"}[s]
+}
+
+// Meter counts the work of one open repository. It is safe for concurrent use.
+type Meter [count]struct{ active, done, nanos atomic.Int64 }
+
+// Of returns the meter of an open repository.
+func Of(r *plumbing.Repository) *Meter {
+	return plumbing.Shared(r, func(*plumbing.Repository) *Meter { return &Meter{} })
+}
+
+// Begin notes that a piece of work enters a stage. The caller calls end once, when it leaves, whether it has
+// failed or not.
+func (m *Meter) Begin(s Stage) (end func()) {
+	began := time.Now()
+	m[s].active.Add(1)
+
+	return func() {
+		m[s].nanos.Add(int64(time.Since(began)))
+		m[s].done.Add(1)
+		m[s].active.Add(-1)
+	}
+}
+
+// Reading is the work of a stage since the repository was opened.
+type Reading struct {
+	Stage  Stage
+	Active int64         // pieces of work that are in the stage now
+	Done   int64         // pieces that have left it
+	Took   time.Duration // of those, in all
+}
+
+// Read returns the readings of all stages, in their order.
+func (m *Meter) Read() []Reading {
+	all := make([]Reading, count)
+	for s := range count {
+		all[s] = Reading{Stage: s, Active: m[s].active.Load(), Done: m[s].done.Load(), Took: time.Duration(m[s].nanos.Load())}
+	}
+	return all
+}

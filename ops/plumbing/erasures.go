@@ -1,0 +1,134 @@
+package plumbing
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"strings"
+
+	"aergo/branch/erasure"
+	"aergo/internal/problem"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// ErrErasure says that the tag of an erasure cannot be deleted: the history does not verify without it.
+var ErrErasure = problem.New("repo.erasure", "an erasure is final")
+
+// Erasures returns the erasures of this repository, nil for none. An overlay has those of the repository
+// below.
+func (r *Repository) Erasures() *erasure.Set {
+	if r.Lower != nil {
+		return r.Lower.Erasures()
+	}
+	return r.erased.Load()
+}
+
+// SetErasures makes the store follow a set of erasures.
+func (r *Repository) SetErasures(s *erasure.Set) {
+	if r.Store == nil {
+		return
+	}
+	r.erased.Store(s)
+	r.Store.SetReplaced(s.Replaced())
+	if nodes := r.nodeCache.Load(); nodes != nil {
+		nodes.Clear()
+	}
+}
+
+// LoadErasures reads the tags of erasures again, and makes the store follow them.
+func (r *Repository) LoadErasures(ctx context.Context) error {
+	all, err := ReadErasures(ctx, r)
+	if err != nil {
+		return err
+	}
+	var none *erasure.Set
+	r.SetErasures(none.With(all...))
+	return nil
+}
+
+// erasureTags returns the records of the tags that are named as erasures, as far as their refs can be read.
+func (r *Repository) erasureTags(ctx context.Context) (records []object.Hash, err error) {
+	names, err := durable.Names(r.FS, path.Join(RefsFolder, "tags"))
+	if err != nil {
+		return nil, Ignore(err, os.ErrNotExist)
+	}
+	for _, name := range names {
+		if !strings.HasPrefix(name, erasure.Prefix) {
+			continue
+		}
+		if t, err := r.Refs.Tag(ctx, ref.Name(name)); err == nil && !t.Object.IsZero() {
+			records = append(records, t.Object)
+		}
+	}
+	return records, ctx.Err()
+}
+
+// ReadErasures returns the erasures of a repository in the order in which they count. It skips those that
+// cannot be read, which fsck reports.
+func ReadErasures(ctx context.Context, r *Repository) ([]erasure.Signed, error) {
+	records, err := r.erasureTags(ctx)
+	if err != nil || len(records) == 0 {
+		return nil, err
+	}
+
+	var all []erasure.Signed
+	for _, id := range records {
+		if e, err := ReadErasure(ctx, r.Store, id); err == nil && e.Record != nil {
+			all = append(all, e)
+		}
+	}
+	erasure.Sort(all)
+	return all, ctx.Err()
+}
+
+// ErasedMeanwhile says whether another process has erased something, and loads that erasure.
+func (r *Repository) ErasedMeanwhile(ctx context.Context) bool {
+	r.opening.Lock()
+	opened := r.Store != nil
+	r.opening.Unlock()
+	if !opened || r.Lower != nil {
+		return false
+	}
+
+	records, _ := r.erasureTags(ctx)
+	for _, id := range records {
+		if !r.Erasures().Holds(id) {
+			e, err := ReadErasure(ctx, r.Store, id)
+			return err == nil && e.Record != nil && r.LoadErasures(ctx) == nil
+		}
+	}
+	return false
+}
+
+// ReadErasure reads the record of a tag. The result's Record is nil if the tag is not an erasure.
+func ReadErasure(ctx context.Context, objects object.Getter, id object.Hash) (erasure.Signed, error) {
+	data, err := objects.Get(ctx, id)
+	if err != nil {
+		return erasure.Signed{}, err
+	}
+	t, err := object.DecodeTag(data)
+	if err != nil {
+		return erasure.Signed{}, err
+	}
+	e, err := erasure.Of(t)
+	return erasure.Signed{ID: id, Tag: t, Record: e}, err
+}
+
+// keepsErasures fails with ErrErasure if the change deletes the tag of an erasure.
+func (c *Change) keepsErasures() error {
+	for _, e := range c.tags {
+		if e.New.Name != "" || !strings.HasPrefix(string(e.Old.Name), erasure.Prefix) {
+			continue
+		}
+		if _, err := c.Repo.Chain(); err != nil { // which reads the erasures
+			return err
+		}
+		if c.Repo.Erasures().Holds(e.Old.Object) {
+			return fmt.Errorf("tag %s: %w", e.Old.Name, ErrErasure)
+		}
+	}
+	return nil
+}

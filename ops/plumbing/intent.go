@@ -1,0 +1,186 @@
+package plumbing
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"strings"
+
+	"aergo/branch/wal"
+	"aergo/repo/durable"
+	"aergo/repo/oplog"
+	"aergo/repo/ref"
+)
+
+// IntentFile holds the intent of the operation that is being made: a write-ahead log of one entry.
+//
+// An operation changes several files, and must change all of them or none. So it first
+// writes the entry that it will append to the operation log: eight hex digits, the CRC-32C of
+// the rest, a space, and the entry as JSON. The operation has happened once its entry is in the
+// log. An intent without an entry in the log belongs to an operation that was stopped; the next
+// operation rolls it back.
+const IntentFile = "intent"
+
+// maxIntentBytes bounds the size of an intent, which is a line of the log.
+const maxIntentBytes = oplog.LineMaxBytes
+
+// writeIntent writes the intent, durably.
+func (r *Repository) writeIntent(entry *oplog.Entry) error {
+	text, err := json.Marshal(entry)
+	if err != nil {
+		return err
+	}
+	f, err := r.FS.OpenFile(IntentFile, os.O_RDWR, 0o644)
+	isNew := errors.Is(err, os.ErrNotExist)
+	if isNew {
+		f, err = r.FS.OpenFile(IntentFile, os.O_RDWR|os.O_CREATE, 0o644)
+	}
+	if err != nil {
+		return err
+	}
+	err = f.Truncate(0)
+	if err == nil {
+		_, err = fmt.Fprintf(f, "%s %s", checksum(text), text)
+	}
+	if err = durable.Close(f, err); err == nil && isNew {
+		err = durable.Folder(r.FS, ".")
+	}
+	return err
+}
+
+func checksum(text []byte) string {
+	return fmt.Sprintf("%08x", crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli)))
+}
+
+// clearIntent empties the file. That need not be durable, since the log has the entry or the changes have
+// been rolled back.
+func (r *Repository) clearIntent() {
+	if f, err := r.FS.OpenFile(IntentFile, os.O_RDWR, 0); err == nil {
+		_ = f.Truncate(0)
+		_ = f.Close()
+	}
+}
+
+// interrupted returns the operation that has an intent and no entry in the log, nil if there
+// is none.
+func (r *Repository) interrupted(ctx context.Context) (*oplog.Entry, error) {
+	info, err := r.FS.Stat(IntentFile)
+	if err != nil || info.Size() == 0 {
+		return nil, Ignore(err, os.ErrNotExist)
+	}
+	data, err := ReadFile(r.FS, IntentFile, maxIntentBytes)
+	if err != nil {
+		return nil, err
+	}
+	sum, text, _ := strings.Cut(string(data), " ")
+	var entry oplog.Entry
+	if sum != checksum([]byte(text)) {
+		return nil, nil // it was not written whole, so nothing had been changed yet
+	}
+	if err := oplog.CheckVersion([]byte(text)); err != nil {
+		return nil, fmt.Errorf("%s: %w", IntentFile, err)
+	}
+	if json.Unmarshal([]byte(text), &entry) != nil {
+		return nil, nil
+	}
+	last, err := r.Log.Last(ctx)
+	if err = Ignore(err, oplog.ErrNotFound); err != nil || entry.N <= last.N {
+		return nil, err
+	}
+	return &entry, nil
+}
+
+// Recover rolls back an operation that was stopped, if there is one. The caller holds the lock.
+func (r *Repository) Recover(ctx context.Context) error {
+	entry, err := r.interrupted(ctx)
+	if err != nil || entry == nil {
+		return err
+	}
+	if err := r.rollBack(ctx, entry); err != nil {
+		return fmt.Errorf("take back %s, which was stopped: %w", entry.Verb, err)
+	}
+	r.abandoned.Store(0)
+	r.clearIntent()
+	return nil
+}
+
+// rollBack restores all refs and pools that an operation may have changed.
+func (r *Repository) rollBack(ctx context.Context, entry *oplog.Entry) error {
+	ctx = context.WithoutCancel(ctx)
+	var errs []error
+	for _, ch := range entry.Refs {
+		if err := r.SetRecorded(ctx, ch); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", ch.Name, err))
+		}
+	}
+	for _, ch := range entry.Pools {
+		if err := r.restorePool(ch); err != nil {
+			errs = append(errs, fmt.Errorf("pool of %s: %w", ch.Name, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// SetRecorded sets a ref, or the configuration, to its state before a change, whatever it is now. The caller
+// holds the lock.
+func (r *Repository) SetRecorded(ctx context.Context, ch oplog.Change) error {
+	refs := r.Refs
+	switch kind, _, _ := strings.Cut(ch.Name, "/"); kind {
+	case "branches":
+		return restore(ctx, ch, refs.SetBranch, refs.DeleteBranch, func(b ref.Branch) (ref.Branch, error) { return refs.Branch(ctx, b.Name) })
+	case "tags":
+		return restore(ctx, ch, refs.SetTag, refs.DeleteTag, func(t ref.Tag) (ref.Tag, error) { return refs.Tag(ctx, t.Name) })
+	case "remotes":
+		return restore(ctx, ch, refs.SetRemoteBranch, refs.DeleteRemoteBranch, func(b ref.RemoteBranch) (ref.RemoteBranch, error) {
+			return refs.RemoteBranch(ctx, b.Remote, b.Name)
+		})
+	case "HEAD":
+		return restore(ctx, ch, refs.SetHead, nil, func(ref.Head) (ref.Head, error) { return refs.Head(ctx) })
+	case ConfigFile:
+		var before Config
+		if err := json.Unmarshal(ch.Before, &before); err != nil {
+			return err
+		}
+		if now := r.Config(); now.Edition == before.Edition {
+			before.Version = max(before.Version, now.Version)
+		}
+		r.SetConfig(before)
+		return WriteConfig(r.FS, before)
+	}
+	return fmt.Errorf("%w: unknown kind of ref", oplog.ErrDamaged)
+}
+
+// restore sets a ref to its record before a change, if the change has been made.
+func restore[T comparable](ctx context.Context, ch oplog.Change,
+	set func(context.Context, T, T) error, remove func(context.Context, T) error, get func(T) (T, error)) error {
+	before, after, err := decodeChange[T](ch)
+	if err != nil {
+		return err
+	}
+	now, err := get(cmp.Or(before, after))
+	if err = Ignore(err, ref.ErrNotFound); err != nil || now == before {
+		return err
+	}
+	return move(ctx, RefEdit[T]{now, before}, set, remove)
+}
+
+func (r *Repository) restorePool(ch oplog.Change) error {
+	before, _, err := decodeChange[wal.Place](ch)
+	if err != nil {
+		return err
+	}
+	name, err := ref.ParseName(ch.Name)
+	if err != nil {
+		return err
+	}
+	now, err := r.PendingJournal(name).Load()
+	if err == nil && now.Place == before {
+		return nil
+	}
+	_, err = r.PendingJournal(name).Return(before)
+	return err
+}

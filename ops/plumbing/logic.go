@@ -1,0 +1,51 @@
+package plumbing
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+)
+
+// ErrLogicLost says that moving a branch would take its merge logic away.
+var ErrLogicLost = problem.New("plumbing.logic-lost", "would lose its merge logic")
+
+// keepMergeLogic refuses to move a branch to a block whose state lacks the branch's merge logic, such as one
+// from before the branch was made. Merges avoid such moves themselves, by making a block.
+func (c *Change) keepMergeLogic(ctx context.Context, verb string) error {
+	if c.Delegated || verb == undoVerb || verb == "commit" { // a commit keeps the logic, and an undo restores an earlier head
+		return nil
+	}
+	for _, e := range c.Branches {
+		if e.Old.Name == "" || e.Old.ID != e.New.ID || e.Old.Head == e.New.Head || e.Old.Head == e.Old.Root || c.Ledger == nil {
+			continue
+		}
+		l := *c.Ledger
+		if c.Writer != nil {
+			l.Chain, l.Nodes = branch.Chain{Objects: c.Repo.Reader(c.Writer)}, nil
+		}
+		from, err := l.Block(ctx, e.Old.Head)
+		if err != nil {
+			return err
+		}
+		to, err := l.Block(ctx, e.New.Head)
+		if err != nil {
+			return err
+		}
+		if to.Parent == from.ID {
+			continue
+		}
+
+		keeps, err := l.KeepsMergeLogic(ctx, e.Old.ID, from, to)
+		if err != nil && !IsLacking(err) {
+			return err
+		}
+		if err == nil && !keeps {
+			advice := fmt.Sprintf("aergo branch NAME %s makes a branch without merge logic at that block", to.ID.Short())
+			return hint.With(fmt.Errorf("branch %s %w at block %s", e.Old.Name, ErrLogicLost, to.ID.Short()), advice)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,130 @@
+package plumbing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/branch/approval"
+	"aergo/consensus/directory"
+	"aergo/internal/problem"
+	"aergo/repo/ref"
+)
+
+// ProposalsBranch has the proposals of a repository. Package proposal alone writes it.
+const ProposalsBranch ref.Name = "aergo.proposals"
+
+// ErrProtected says that a branch accepts only approved proposals.
+var ErrProtected = problem.New("repo.protected", "is protected")
+
+// Protected returns the error for a change that a protected branch does not accept.
+func Protected(rule *directory.Protection) error {
+	return fmt.Errorf("branch %s %w: it moves by proposals alone, with %s", rule.Branch, ErrProtected, approval.Demand(rule))
+}
+
+// MayTake fails if a branch accepts transactions only through proposals.
+func MayTake(d *directory.Directory, b ref.Branch) error {
+	if rule := d.ProtectionOf(b.ID); rule != nil {
+		return Protected(rule)
+	}
+	if b.Name == ProposalsBranch {
+		return proposalsBranchError()
+	}
+	return nil
+}
+
+func proposalsBranchError() error {
+	return fmt.Errorf("branch %s: %w: only aergo proposals changes it", ProposalsBranch, ErrNotPermitted)
+}
+
+// keepProtections refuses a change after which a protected branch would no longer verify. Every verb passes
+// here, no matter who seals its blocks. Changes that delegates have agreed on were checked by them.
+func (c *Change) keepProtections(ctx context.Context, verb string) error {
+	r, moves := c.Repo, false
+	if c.Delegated || r.Config().Edition < branch.LawEdition && !r.Config().Network {
+		return nil
+	}
+	for _, e := range c.Branches {
+		if cmp.Or(e.Old.Name, e.New.Name) == ProposalsBranch && !c.Proposing && verb != undoVerb {
+			return proposalsBranchError()
+		}
+		moves = moves || e.Old.Name != ""
+	}
+	governs := c.Config != nil && c.Config.DirectoryHead() != r.Config().DirectoryHead()
+	if !moves && !governs {
+		return nil
+	}
+
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	judge := l.Judge()
+	if c.Writer != nil {
+		judge.Objects = r.Reader(c.Writer)
+	}
+	for _, e := range c.Branches {
+		if err := checkMove(ctx, judge, l.Directory, e); err != nil {
+			return err
+		}
+	}
+	if !governs {
+		return nil
+	}
+
+	next, err := r.Directories.At(ctx, judge.Objects, c.Config.DirectoryHead())
+	if err != nil {
+		return err
+	}
+	return r.CheckNewRules(ctx, judge, l.Directory, next.Protections())
+}
+
+// checkMove lets a protected branch advance by one block, if that meets its rule in the newest Directory.
+func checkMove(ctx context.Context, judge approval.Judge, d *directory.Directory, e RefEdit[ref.Branch]) error {
+	rule := d.ProtectionOf(e.Old.ID)
+	if rule == nil || e.Old == e.New {
+		return nil
+	}
+	if e.New.ID != rule.ID {
+		return Protected(rule)
+	}
+
+	b, err := judge.Chain.Block(ctx, e.New.Head)
+	if err != nil {
+		return err
+	}
+	if b.Parent != e.Old.Head || b.Branch != rule.ID || b.Directory != d.ID {
+		return Protected(rule)
+	}
+	if err = judge.Block(ctx, b, d); errors.Is(err, branch.ErrInvalid) {
+		return Protected(rule)
+	}
+	return err
+}
+
+// CheckNewRules fails with directory.ErrBadChange if a branch has moved since somebody signed a rule for it
+// that d does not have yet: it could never move again.
+func (r *Repository) CheckNewRules(ctx context.Context, judge approval.Judge, d *directory.Directory, rules []*directory.Protection) error {
+	for _, rule := range rules {
+		if rule.Equal(d.ProtectionOf(rule.ID)) {
+			continue
+		}
+
+		b, err := r.Refs.Branch(ctx, ref.Name(rule.Branch))
+		if errors.Is(err, ref.ErrNotFound) || errors.Is(err, ref.ErrBadName) || b.Name == ProposalsBranch {
+			return fmt.Errorf("directory: %w: there is no branch %q to protect", directory.ErrBadChange, rule.Branch)
+		}
+		if err == nil {
+			err = judge.Head(ctx, d, rule, b.ID, b.Head)
+		}
+		if errors.Is(err, branch.ErrInvalid) {
+			return fmt.Errorf("directory: %w: branch %s has moved meanwhile; ask for its rule again", directory.ErrBadChange, rule.Branch)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

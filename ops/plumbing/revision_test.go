@@ -1,0 +1,90 @@
+package plumbing_test
+
+import (
+	"errors"
+	"testing"
+
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// threeBlocks returns a repository whose master has three blocks above its root. Branch old stands on the
+// first.
+func threeBlocks(t *testing.T) (r *plumbing.Repository, first, second, third object.Hash) {
+	t.Helper()
+	folder, opts := faultfs.New(), repotest.Options(t)
+	door := repotest.Init(t, folder, opts)
+	first = repotest.Put(t, door, "a", "n", 1)
+	_, err := door.CreateBranch(t.Context(), "old", "")
+	must.Do(t, err)
+	second, third = repotest.Put(t, door, "a", "n", 2), repotest.Put(t, door, "a", "n", 3)
+	must.Do(t, door.Close())
+
+	r, err = plumbing.Open(folder, plumbing.Options{Keys: opts.Keys, Identity: opts.Identity, Clock: opts.Clock})
+	must.Do(t, err)
+	t.Cleanup(func() { must.Do(t, r.Close()) })
+	return r, first, second, third
+}
+
+func TestRevisionsNameBlocks(t *testing.T) {
+	r, first, second, third := threeBlocks(t)
+	for rev, want := range map[string]object.Hash{
+		"": third, "HEAD": third, "master": third, "old": first,
+		"HEAD^": second, "master~2": first, "master~1^": first,
+		"master@2": second, "master@2~1": first, "master@2999-01-01": third, "master@{1}": second,
+		second.String(): second, second.String()[:4]: second,
+	} {
+		if b, err := r.Resolve(t.Context(), rev); err != nil || b.ID != want {
+			t.Errorf("%q is block %s, want %s: %v", rev, b.ID.Short(), want.Short(), err)
+		}
+	}
+
+	for _, rev := range []string{"other", "origin/master", "master~4", "master@4", "master@1970-01-01", second.String()[:3]} {
+		if _, err := r.Resolve(t.Context(), rev); !errors.Is(err, plumbing.ErrNoRevision) {
+			t.Errorf("%q: %v", rev, err)
+		}
+	}
+}
+
+func TestAChangeHappensAsAWholeAndIsUndoneAsOne(t *testing.T) {
+	r, _, second, third := threeBlocks(t)
+	ctx := t.Context()
+	master, err := r.CurrentBranch(ctx)
+	must.Do(t, err)
+	old, err := r.Refs.Branch(ctx, "old")
+	must.Do(t, err)
+
+	change := func(failure error) error {
+		return r.Update(ctx, "test", func(c *plumbing.Change) error {
+			moved := master
+			moved.Head = second
+			c.SetBranch(master, moved)
+			c.SetBranch(old, ref.Branch{})
+			return failure
+		})
+	}
+	want := func(when string, head object.Hash, hasOld bool) {
+		t.Helper()
+		got, err := r.CheckedOut(ctx)
+		must.Do(t, err)
+		if _, err := r.Resolve(ctx, "old"); got != head || (err == nil) != hasOld {
+			t.Fatalf("%s master is at %s, want %s; branch old: %v", when, got.Short(), head.Short(), err)
+		}
+	}
+
+	if err := change(plumbing.ErrNothing); !errors.Is(err, plumbing.ErrNothing) {
+		t.Fatal(err)
+	}
+	want("after a failure", third, true)
+
+	must.Do(t, change(nil))
+	want("after the change", second, false)
+
+	_, err = r.Undo(ctx, plumbing.UndoRequest{Count: 1})
+	must.Do(t, err)
+	want("after an undo", third, true)
+}

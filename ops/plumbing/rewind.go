@@ -1,0 +1,468 @@
+package plumbing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/ancestry"
+	"aergo/contract/link/handover"
+	"aergo/contract/link/message"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	"aergo/merge"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
+)
+
+// This file has the one rule that protects shared history: no change drops a published block from a branch.
+//
+// Merges recognize a transaction by the batch that holds it. Suppose a sale of 2 out of 20 is committed as
+// batch A and pushed. If the commit is taken back and the sale is committed again as batch B, the remote
+// cannot tell that A and B are the same sale, and the next push leaves 16. Messages between ledgers have the
+// same problem, and a dropped delivery is a payment that has left one ledger and is in no other.
+//
+// A block is published if
+//   - a remote-tracking branch or a recorded publication contains it, or another repository made it; or
+//   - it sends, delivers or settles a message, or hands over rows.
+//
+// A block that only local branches and tags contain may be dropped, as long as its transactions cannot be
+// signed a second time: the change discards them, or the new head holds the same batches.
+
+// ErrPublished means that a change would drop a block that others rely on.
+var ErrPublished = problem.New("repo.published", "it is published")
+
+// rewind is a move of a branch that may drop blocks.
+type rewind struct {
+	from ref.Branch
+	to   object.Hash // the new head; zero if the branch is deleted
+	undo bool        // the move takes back an operation
+	push bool        // that operation was a push to this repository
+}
+
+// rewinds returns the moves of the change that are not simply the addition of one block.
+func (c *Change) rewinds(ctx context.Context, chain branch.Chain) ([]rewind, error) {
+	if c.undone != nil {
+		return c.undone, nil
+	}
+	var all []rewind
+	for _, e := range c.Branches {
+		if e.Old.Head.IsZero() || e.Old.Head == e.New.Head {
+			continue
+		}
+		if !e.New.Head.IsZero() {
+			head, err := chain.Block(ctx, e.New.Head)
+			if err != nil {
+				return nil, err
+			}
+			if head.Parent == e.Old.Head {
+				continue
+			}
+		}
+		all = append(all, rewind{from: e.Old, to: e.New.Head})
+	}
+	return all, nil
+}
+
+// CheckPublished fails with ErrPublished if the change, as prepared so far, drops a published block. Every
+// change is checked when it is applied; callers use this to refuse before they do costly work.
+func (c *Change) CheckPublished(ctx context.Context) error {
+	_, err := c.checkPublished(ctx, "")
+	return err
+}
+
+// checkPublished fails with ErrPublished if the change drops a published block. It reports whether the change
+// drops any block at all.
+func (c *Change) checkPublished(ctx context.Context, verb string) (drops bool, err error) {
+	r := c.Repo
+	hasOldHead := func(e RefEdit[ref.Branch]) bool { return !e.Old.Head.IsZero() }
+	if c.Force || c.Delegated || r.Lower != nil || len(c.undone) == 0 && !slices.ContainsFunc(c.Branches, hasOldHead) {
+		return false, nil
+	}
+	g, err := c.newRewindGuard(ctx, verb)
+	if err != nil {
+		return false, err
+	}
+	rewinds, err := c.rewinds(ctx, g.chain)
+	if err != nil {
+		return false, err
+	}
+
+	for _, w := range rewinds {
+		dropped, err := g.findDropped(ctx, w)
+		if err == nil && len(dropped) > 0 {
+			drops = true
+			err = g.check(ctx, w, dropped)
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	return drops, nil
+}
+
+// rewindGuard checks the rewinds of one change.
+type rewindGuard struct {
+	change *Change
+	repo   *Repository
+	verb   string
+	chain  branch.Chain         // reads the objects of the change, too
+	seen   map[object.Hash]bool // heads that were dropped by an earlier rewind of the change
+	heads  []holder             // loaded at the first use
+}
+
+func (c *Change) newRewindGuard(ctx context.Context, verb string) (*rewindGuard, error) {
+	l, err := c.Repo.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	g := &rewindGuard{change: c, repo: c.Repo, verb: verb, chain: l.Chain, seen: map[object.Hash]bool{}}
+	if c.Writer != nil && !c.committed {
+		g.chain = branch.Chain{Objects: c.Repo.Reader(c.Writer)}
+	}
+	return g, nil
+}
+
+// findDropped returns the blocks that a rewind removes from the branch's own chain, newest first.
+func (g *rewindGuard) findDropped(ctx context.Context, w rewind) ([]branch.Block, error) {
+	if w.to.IsZero() {
+		return g.findLost(ctx, w.from)
+	}
+	if g.seen[w.from.Head] {
+		return nil, nil
+	}
+	dropped, err := g.chainSince(ctx, w.to, w.from.Head)
+	for _, b := range dropped {
+		g.seen[b.ID] = true
+	}
+	return dropped, err
+}
+
+// findLost returns the blocks of a deleted branch that no other branch or tag has. Deleting a branch signs
+// nothing anew, so it matters only if a linked ledger may have followed the branch.
+func (g *rewindGuard) findLost(ctx context.Context, deleted ref.Branch) ([]branch.Block, error) {
+	known, err := g.repo.publications()
+	if err != nil || !slices.ContainsFunc(known, func(p publication) bool { return p.branch == publicationKey(deleted) }) {
+		return nil, err
+	}
+	head, err := g.chain.Block(ctx, deleted.Head)
+	if err != nil {
+		return nil, nil // a damaged branch can always be deleted
+	}
+	if exchange, _ := g.describeExchange(ctx, state.EmptyRoot(), head.State); exchange == "" {
+		return nil, nil
+	}
+
+	holders, err := g.holders(ctx)
+	if err != nil {
+		return nil, err
+	}
+	lost, err := g.chainSince(ctx, deleted.Root, deleted.Head)
+	for _, h := range holders {
+		if err != nil || len(lost) == 0 {
+			break
+		}
+		if h.local {
+			var missing []branch.Block
+			missing, err = g.chainSince(ctx, h.head.ID, deleted.Head)
+			lost = lost[:min(len(lost), len(missing))]
+		}
+	}
+	return lost, err
+}
+
+// chainSince returns the first-parent chain of head, newest first, down to the first block that base
+// contains.
+func (g *rewindGuard) chainSince(ctx context.Context, base, head object.Hash) ([]branch.Block, error) {
+	missing, err := g.blocksSince(ctx, base, head)
+	if err != nil {
+		return nil, err
+	}
+	var blocks []branch.Block
+	for id := head; missing[id].ID == id && !id.IsZero(); id = missing[id].Parent {
+		b, err := g.chain.Block(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		blocks = append(blocks, b)
+	}
+	return blocks, nil
+}
+
+// blocksSince returns the blocks that head contains and base does not.
+func (g *rewindGuard) blocksSince(ctx context.Context, base, head object.Hash) (map[object.Hash]ancestry.Block, error) {
+	ours, err := g.chain.Node(ctx, base)
+	if err != nil {
+		return nil, err
+	}
+	theirs, err := g.chain.Node(ctx, head)
+	if err != nil {
+		return nil, err
+	}
+	_, missing, err := ancestry.Common(ctx, g.chain.Node, ancestry.Head{Block: ours}, ancestry.Head{Block: theirs})
+	return missing, err
+}
+
+// check applies the rule to the blocks that one rewind drops.
+func (g *rewindGuard) check(ctx context.Context, w rewind, dropped []branch.Block) error {
+	refuse := func(b branch.Block, reason, advice string) error {
+		err := fmt.Errorf("cannot drop block %s from %s: %w: %s", b.ID.Short(), w.from.Name, ErrPublished, reason)
+		return hint.With(err, advice)
+	}
+
+	// Undoing a fast-forward drops blocks that were made elsewhere, and leaves them where they came from.
+	own := dropped
+	if w.undo || w.to.IsZero() {
+		own = slices.DeleteFunc(slices.Clone(dropped), func(b branch.Block) bool { return b.Branch != w.from.ID || !g.isMadeHere(ctx, b) })
+	}
+
+	for _, b := range own {
+		exchange, err := g.findExchange(ctx, b)
+		if err != nil {
+			return err
+		}
+		if exchange != "" {
+			return refuse(b, "it "+exchange, exchangeAdvice(exchange))
+		}
+	}
+	if w.to.IsZero() {
+		return nil
+	}
+
+	block, reason, err := g.findPublished(ctx, w, dropped, own)
+	if err == nil && reason == "" && !w.undo && !g.change.Discards {
+		block, reason, err = g.findDuplicate(ctx, w, dropped)
+	}
+	if err != nil || reason == "" {
+		return err
+	}
+	return refuse(block, reason, g.revertAdvice(ctx, w, dropped, own))
+}
+
+// findPublished returns a dropped block that another repository may have, and the reason to believe so. The
+// reason is empty if there is no such block.
+func (g *rewindGuard) findPublished(ctx context.Context, w rewind, dropped, own []branch.Block) (branch.Block, string, error) {
+	if w.push {
+		return dropped[0], "another repository pushed it here", nil
+	}
+	holders, err := g.holders(ctx)
+	if err != nil {
+		return branch.Block{}, "", err
+	}
+	for _, h := range holders {
+		candidates := own
+		if h.branch == publicationKey(w.from) {
+			candidates = dropped
+		}
+		if h.local || len(candidates) == 0 {
+			continue
+		}
+		// A head that contains any block of the chain contains the oldest.
+		oldest := candidates[len(candidates)-1]
+		if has, err := merge.IsAncestor(ctx, g.chain, oldest, h.head); err != nil || has {
+			return oldest, h.description + " has it", err
+		}
+	}
+	for _, b := range own {
+		if !g.isMadeHere(ctx, b) {
+			return b, "it was made in another repository", nil
+		}
+	}
+	return branch.Block{}, "", nil
+}
+
+// findDuplicate returns a dropped block with a batch that the branch loses and another head keeps, and the
+// reason to refuse it. The reason is empty if there is no such block.
+func (g *rewindGuard) findDuplicate(ctx context.Context, w rewind, dropped []branch.Block) (branch.Block, string, error) {
+	head, err := g.chain.Block(ctx, w.to)
+	if err != nil {
+		return branch.Block{}, "", err
+	}
+	for _, b := range dropped {
+		body, err := g.chain.Body(ctx, b)
+		if err != nil {
+			return b, "", err
+		}
+		for i := range body.Entries {
+			batch, err := g.chain.Batch(ctx, body.Entries[i].Batch)
+			if err != nil {
+				return b, "", err
+			}
+			kept, err := g.hasBatch(ctx, head, batch)
+			if err != nil {
+				return b, "", err
+			}
+			if kept {
+				continue
+			}
+			if other, err := g.findBatch(ctx, w.from.Name, batch); err != nil || other != "" {
+				return b, other + " has its transactions, which would count twice in a merge", err
+			}
+		}
+	}
+	return branch.Block{}, "", nil
+}
+
+// IsCommitShared reports whether the batch in the head of a branch has also reached another branch, a tag or
+// another repository. The transactions of such a batch must not be signed again.
+func (c *Change) IsCommitShared(ctx context.Context, b ref.Branch, batch branch.Batch) (bool, error) {
+	g, err := c.newRewindGuard(ctx, "")
+	if err != nil {
+		return false, err
+	}
+	head, err := g.chain.Block(ctx, b.Head)
+	if err != nil || !g.isMadeHere(ctx, head) {
+		return true, err
+	}
+	other, err := g.findBatch(ctx, b.Name, batch)
+	return other != "", err
+}
+
+// findBatch describes a head that has a batch, and returns "" if there is none. It ignores one local branch.
+func (g *rewindGuard) findBatch(ctx context.Context, except ref.Name, batch branch.Batch) (string, error) {
+	holders, err := g.holders(ctx)
+	if err != nil {
+		return "", err
+	}
+	for _, h := range holders {
+		if h.name == except {
+			continue
+		}
+		if has, err := g.hasBatch(ctx, h.head, batch); err != nil || has {
+			return h.description, err
+		}
+	}
+	return "", nil
+}
+
+func (g *rewindGuard) hasBatch(ctx context.Context, head branch.Block, batch branch.Batch) (bool, error) {
+	runs, err := g.chain.Account(head).Runs(ctx, batch.Mark.Height, batch.ID)
+	if isAbsent(err) { // a partial clone has only the headers of old heads
+		return false, nil
+	}
+	return len(runs) > 0, err
+}
+
+// holder is a head that keeps blocks alive outside the branch that is rewound.
+type holder struct {
+	description string
+	head        branch.Block
+	local       bool     // a branch or tag of this repository
+	name        ref.Name // of a local branch
+	branch      string   // of a publication: see publicationKey
+}
+
+// holders returns the remote-tracking branches as they are before the change, the publications, and the local
+// branches and tags as they will be after the change.
+func (g *rewindGuard) holders(ctx context.Context) ([]holder, error) {
+	if g.heads != nil {
+		return g.heads, nil
+	}
+	r := g.repo
+	remotes, remotesErr := r.Refs.AllRemoteBranches(ctx)
+	published, publishedErr := r.publications()
+	branches, branchesErr := r.Refs.Branches(ctx)
+	tags, tagsErr := r.Refs.Tags(ctx)
+	err := cmp.Or(remotesErr, publishedErr, branchesErr, tagsErr)
+
+	add := func(id object.Hash, h holder) {
+		var readErr error
+		h.head, readErr = g.chain.Block(ctx, id)
+		switch {
+		case readErr == nil:
+			g.heads = append(g.heads, h)
+		case !isAbsent(readErr): // a publication may outlive its block
+			err = cmp.Or(err, readErr)
+		}
+	}
+	for _, b := range remotes {
+		add(b.Head, holder{description: fmt.Sprintf("%s/%s", b.Remote, b.Name)})
+	}
+	for _, p := range published {
+		description := "a clone or a linked ledger"
+		if p.pushing {
+			description = "a repository that it was pushed to"
+		}
+		add(p.head, holder{description: description, branch: p.branch})
+	}
+	for _, e := range g.change.Branches {
+		branches = slices.DeleteFunc(branches, func(b ref.Branch) bool { return b.Name == e.Old.Name })
+		if !e.New.Head.IsZero() {
+			branches = append(branches, e.New)
+		}
+	}
+	for _, b := range branches {
+		add(b.Head, holder{description: "branch " + string(b.Name), local: true, name: b.Name})
+	}
+	for _, t := range tags {
+		add(t.Block, holder{description: "tag " + string(t.Name), local: true})
+	}
+	return g.heads, err
+}
+
+func isAbsent(err error) bool { return IsLacking(err) || errors.Is(err, store.ErrNotFound) }
+
+// isMadeHere reports whether a block cites this repository's Directory, as it is before or after the change.
+// A clone has a Directory of its own.
+func (g *rewindGuard) isMadeHere(ctx context.Context, b branch.Block) bool {
+	cited, err := g.repo.Directories.At(ctx, g.chain.Objects, b.Directory)
+	if err != nil {
+		return false
+	}
+	next := g.change.Config
+	return cited.Genesis == g.repo.Config().Directory || next != nil && cited.Genesis == next.Directory
+}
+
+// The ways in which a block can affect another ledger.
+const (
+	handsOverRows   = "hands over rows between ledgers"
+	deliversMessage = "delivers a message from another ledger"
+	sendsMessage    = "sends or settles a message to another ledger"
+)
+
+// findExchange describes how a block affects another ledger, and returns "" if it does not.
+func (g *rewindGuard) findExchange(ctx context.Context, b branch.Block) (string, error) {
+	if b.Parent.IsZero() {
+		return "", nil
+	}
+	if !b.Absorbed.IsZero() {
+		// A pull only repeats the exchanges of the repository that it comes from.
+		if source, err := g.chain.Block(ctx, b.Absorbed); err != nil || !g.isMadeHere(ctx, source) {
+			return "", err
+		}
+	}
+	parent, err := g.chain.Block(ctx, b.Parent)
+	if err != nil {
+		return "", err
+	}
+	return g.describeExchange(ctx, parent.State, b.State)
+}
+
+// describeExchange compares the tables that record messages and handovers in two states.
+func (g *rewindGuard) describeExchange(ctx context.Context, before, after object.Hash) (string, error) {
+	errDiffers := errors.New("the tables differ")
+	for _, t := range [...]struct{ table, description string }{
+		{handover.Table, handsOverRows},
+		{message.Inbox, deliversMessage},
+		{message.Outbox, sendsMessage},
+		{message.Sent, sendsMessage},
+	} {
+		prefix := rowkey.TablePrefix(t.table)
+		rows := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
+		err := state.DiffWithin(ctx, state.New(g.chain.Objects, before), state.New(g.chain.Objects, after), rows,
+			func(_, _, _ []byte) error { return errDiffers })
+		if errors.Is(err, errDiffers) {
+			return t.description, nil
+		}
+		if err != nil && !isAbsent(err) {
+			return "", err
+		}
+	}
+	return "", nil
+}

@@ -1,0 +1,195 @@
+package plumbing
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"aergo/branch/wal"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	"aergo/repo/oplog"
+	"aergo/repo/ref"
+)
+
+// ErrCannotUndo means that the earlier state cannot be restored, or only by taking back the work of others.
+var ErrCannotUndo = problem.New("repo.cannot-undo", "cannot be undone")
+
+// undoVerb names an undo in the operation log.
+const undoVerb = "undo"
+
+// Operations iterates over the operation log, newest first.
+func (r *Repository) Operations(ctx context.Context) iter.Seq2[oplog.Entry, error] {
+	return r.Log.List(ctx)
+}
+
+// CommandOperations returns the log entries that Options.Command has written so far, newest first.
+func (r *Repository) CommandOperations(ctx context.Context) ([]oplog.Entry, error) {
+	first := r.firstOperation.Load()
+	if first == 0 {
+		return nil, nil
+	}
+	var entries []oplog.Entry
+	for e, err := range r.Log.List(ctx) {
+		if err != nil || e.N < first {
+			return entries, err
+		}
+		if e.Start() == first {
+			entries = append(entries, e)
+		}
+	}
+	return entries, nil
+}
+
+// Undo takes back the last commands: it restores refs, HEAD and pools. It returns one entry per command,
+// newest first. Undo is recorded as an operation of its own, so a second Undo redoes the commands. Objects
+// stay in the store until the next garbage collection.
+//
+// It refuses to take back a push, a published block or the work of a daemon.
+func (r *Repository) Undo(ctx context.Context, req UndoRequest) ([]oplog.Entry, error) {
+	var undone []oplog.Entry
+	err := r.Update(ctx, undoVerb, func(c *Change) (err error) {
+		if undone, err = r.selectUndone(ctx, req); err != nil {
+			return err
+		}
+		if c.undone, err = undoneRewinds(undone); err != nil {
+			return err
+		}
+		sum := oplog.Combine(undone)
+		for _, ch := range sum.Refs {
+			if err := r.undoRef(c, ch, len(undone) == 1); err != nil {
+				return fmt.Errorf("%s: %s: %w", operationsNamed(undone), ch.Name, err)
+			}
+		}
+		if err := c.keepsErasures(); err != nil {
+			return fmt.Errorf("%s: %w", operationsNamed(undone), err)
+		}
+		for _, ch := range sum.Pools {
+			if err := r.undoPool(c, ch); err != nil {
+				return fmt.Errorf("%s: pool of %s: %w", operationsNamed(undone), ch.Name, err)
+			}
+		}
+		if r.Config().Network {
+			return nil // mayApply refuses with the better explanation
+		}
+		return c.checkNoPush(ctx, undone)
+	})
+	if errors.Is(err, ErrDelegated) {
+		err = hint.With(err, "a change that delegates have agreed on cannot be undone: aergo revert reverses it in a new block")
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	var commands []oplog.Entry
+	for len(undone) > 0 {
+		n := 1
+		for n < len(undone) && undone[n].Start() == undone[0].Start() {
+			n++
+		}
+		commands = append(commands, oplog.Combine(undone[:n]))
+		undone = undone[n:]
+	}
+	return commands, nil
+}
+
+func operationsNamed(undone []oplog.Entry) string {
+	if first := undone[0]; len(undone) == 1 {
+		return fmt.Sprintf("operation %d (%s)", first.N, first.Verb)
+	}
+	return fmt.Sprintf("operations %d to %d", undone[len(undone)-1].N, undone[0].N)
+}
+
+// undoRef adds the restoring of a ref to the change. If the ref has moved since the operation,
+// compare-and-set fails when the change is applied. alone says that one operation is undone, and not several.
+func (r *Repository) undoRef(c *Change, ch oplog.Change, alone bool) error {
+	switch kind, _, _ := strings.Cut(ch.Name, "/"); kind {
+	case "branches":
+		return swap(ch, c.SetBranch)
+	case "tags":
+		return swap(ch, c.SetTag)
+	case "remotes":
+		return swap(ch, c.SetRemote)
+	case "HEAD":
+		return swap(ch, c.SetHead)
+	case ConfigFile:
+		return r.undoConfig(c, ch, alone)
+	}
+	return fmt.Errorf("%w: unknown kind of ref", ErrCannotUndo)
+}
+
+// undoConfig adds the restoring of the configuration to the change. An undo moves no long values, so their
+// location stays as it is.
+func (r *Repository) undoConfig(c *Change, ch oplog.Change, alone bool) error {
+	before, after, err := decodeChange[Config](ch)
+	if err != nil {
+		return err
+	}
+	now := r.Config()
+	if alone && (before.Values != after.Values || now.Values == InVolumes && !slices.Equal(before.Volumes, after.Volumes)) {
+		return hint.With(fmt.Errorf("%w: long values of tables have been moved since", ErrCannotUndo),
+			"aergo undo 2 takes back what was done before, and leaves the values where they are; aergo store --help shows how to move them")
+	}
+	if before.Values = now.Values; now.Values == InVolumes {
+		before.Volumes = now.Volumes
+	}
+	if before.Edition == after.Edition { // only the undo of an upgrade changes it
+		before.Edition = now.Edition
+	}
+	c.Config = &before
+	return nil
+}
+
+// swap sets a ref from its record after an operation to its record before it.
+func swap[T any](ch oplog.Change, set func(old, new T)) error {
+	before, after, err := decodeChange[T](ch)
+	if err == nil {
+		set(after, before)
+	}
+	return err
+}
+
+// decodeChange returns the records before and after a change, the zero record for none.
+func decodeChange[T any](ch oplog.Change) (before, after T, err error) {
+	for _, v := range []struct {
+		data json.RawMessage
+		into *T
+	}{{ch.Before, &before}, {ch.After, &after}} {
+		if len(v.data) == 0 {
+			continue
+		}
+		if err := json.Unmarshal(v.data, v.into); err != nil {
+			return before, after, fmt.Errorf("%w: %w", oplog.ErrDamaged, err)
+		}
+	}
+	return before, after, nil
+}
+
+func (r *Repository) undoPool(c *Change, ch oplog.Change) error {
+	before, _, err := decodeChange[wal.Place](ch)
+	if err != nil {
+		return err
+	}
+	name, err := ref.ParseName(ch.Name)
+	if err != nil {
+		return err
+	}
+	journal := r.PendingJournal(name)
+	files, err := journal.Files()
+	if err != nil {
+		return err
+	}
+	if before.File != 0 && !slices.Contains(files, before.File) {
+		return fmt.Errorf("%w: earlier pending transactions are kept only for the most recent changes", ErrCannotUndo)
+	}
+	now, err := journal.Load()
+	if err != nil {
+		return err
+	}
+	c.Pools = append(c.Pools, PoolEdit{Branch: name, From: now, place: &before})
+	return nil
+}

@@ -1,0 +1,174 @@
+package plumbing
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/branch/ancestry"
+	"aergo/internal/hint"
+	"aergo/repo/object"
+	"aergo/repo/oplog"
+	"aergo/repo/ref"
+)
+
+// UndoRequest selects the commands to take back.
+type UndoRequest struct {
+	Count uint64 // number of commands; 0 for all that came after To
+	To    uint64 // number of the last operation that stays
+}
+
+// selectUndone returns the log entries that an undo takes back, newest first. They always form the end of the
+// log and hold whole commands, so an undo returns to a state that the user has seen.
+func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog.Entry, error) {
+	var entries []oplog.Entry
+	commands := map[uint64]bool{} // by their first entries
+	start := ^uint64(0)           // the earliest of those
+	for e, err := range r.Log.List(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		if e.N < start && (req.Count > 0 && uint64(len(commands)) >= req.Count || req.Count == 0 && e.N <= req.To) {
+			break
+		}
+		entries = append(entries, e)
+		commands[e.Start()] = true
+		start = min(start, e.Start())
+	}
+
+	found := uint64(len(commands))
+	switch {
+	case found == 0 && req.Count == 0:
+		return nil, fmt.Errorf("undo: %w: no operation came after operation %d", ErrNothing, req.To)
+	case found == 0:
+		return nil, fmt.Errorf("undo: %w: no operation has been recorded", ErrNothing)
+	case found < req.Count:
+		return nil, fmt.Errorf("undo %d: %w: %d operations have been recorded", req.Count, ErrNothing, found)
+	}
+	if err := r.checkNoDaemon(entries); err != nil {
+		return nil, err
+	}
+
+	whole := fmt.Sprintf("aergo undo --to %d takes back all of it; aergo op log lists the commands", start-1)
+	switch {
+	case req.Count == 0 && start <= req.To:
+		return nil, hint.With(fmt.Errorf("operation %d %w alone: it is part of a larger command", req.To+1, ErrCannotUndo), whole)
+	case req.Count == 0:
+		return entries, nil
+	case found > req.Count:
+		return nil, hint.With(fmt.Errorf("operation %d %w alone: another command ran at the same time", entries[0].N, ErrCannotUndo), whole)
+	}
+	return keepStagedEdits(entries), nil
+}
+
+// stagingCommands stage the edits in working files as a first step, which the user has not asked for.
+var stagingCommands = []string{"commit", "restore", "stash"}
+
+// keepStagedEdits shortens an undo whose oldest command began by staging the edits in working files. The
+// edits stay pending; otherwise the files would lose them.
+func keepStagedEdits(entries []oplog.Entry) []oplog.Entry {
+	start := entries[len(entries)-1].N
+	n := len(entries)
+	for n > 0 && entries[n-1].Start() == start && entries[n-1].Verb == "add" {
+		n--
+	}
+	if n > 0 && entries[n-1].Start() == start && slices.Contains(stagingCommands, entries[n-1].Command) {
+		return entries[:n]
+	}
+	return entries
+}
+
+// checkNoDaemon refuses to undo the work of a daemon, which has acknowledged that work to others.
+func (r *Repository) checkNoDaemon(entries []oplog.Entry) error {
+	i := slices.IndexFunc(entries, func(e oplog.Entry) bool { return e.Daemon })
+	if i < 0 || r.Config().Network {
+		return nil // in a network, mayApply has the better explanation
+	}
+	err := fmt.Errorf("operation %d (%s) %w: a daemon did it", entries[i].N, entries[i].Verb, ErrCannotUndo)
+	return hint.With(err, "aergo revert BLOCK reverses a commit, and aergo restore discards pending changes; aergo log lists the blocks")
+}
+
+// undoneRewinds returns a rewind for each branch head that the entries have set. The net effect of the
+// entries is not enough: a commit may have been pushed and its branch deleted since.
+func undoneRewinds(entries []oplog.Entry) ([]rewind, error) {
+	rewinds := []rewind{}
+	oldest := map[object.Hash]object.Hash{} // the earliest head in the entries, by branch ID
+	for _, e := range entries {
+		for _, ch := range e.Refs {
+			if !strings.HasPrefix(ch.Name, "branches/") {
+				continue
+			}
+			before, after, err := decodeChange[ref.Branch](ch)
+			if err != nil {
+				return nil, err
+			}
+			if after.Head.IsZero() {
+				oldest[before.ID] = before.Head
+				continue
+			}
+			oldest[after.ID] = cmp.Or(before.Head, after.Head)
+			rewinds = append(rewinds, rewind{from: after, undo: true, push: e.Verb == pushVerb})
+		}
+	}
+	for i := range rewinds {
+		rewinds[i].to = oldest[rewinds[i].from.ID]
+	}
+	return rewinds, nil
+}
+
+// pushVerb names a push in the operation logs of both sides.
+const pushVerb = "push"
+
+// checkNoPush refuses to undo a push, which would change nothing in the other repository.
+func (c *Change) checkNoPush(ctx context.Context, entries []oplog.Entry) error {
+	i := slices.IndexFunc(entries, func(e oplog.Entry) bool { return e.Verb == pushVerb })
+	if i < 0 {
+		return nil
+	}
+	g, err := c.newRewindGuard(ctx, undoVerb)
+	if err != nil {
+		return err
+	}
+
+	var pushed []branch.Block
+	isIncoming := true
+	for _, ch := range entries[i].Refs {
+		if strings.HasPrefix(ch.Name, "remotes/") {
+			isIncoming = false
+			pushed = g.findPushed(ctx, ch)
+		}
+	}
+	onlyPush := !slices.ContainsFunc(entries, func(e oplog.Entry) bool { return e.Verb != pushVerb })
+	if isIncoming || !onlyPush {
+		// The rule for blocks gives the more exact advice, if it applies.
+		if _, err := c.checkPublished(ctx, undoVerb); err != nil {
+			return err
+		}
+	}
+	err = fmt.Errorf("cannot undo a push: %w: the other repository keeps it", ErrPublished)
+	return hint.With(err, g.revertCommand(ctx, "", pushed))
+}
+
+// findPushed returns the commits of this repository that a remote-tracking branch has gained, newest first.
+// They serve only for a hint, so errors shorten the list.
+func (g *rewindGuard) findPushed(ctx context.Context, ch oplog.Change) []branch.Block {
+	before, after, err := decodeChange[ref.RemoteBranch](ch)
+	if err != nil || before.Head.IsZero() || after.Head.IsZero() {
+		return nil
+	}
+	gained, _ := g.blocksSince(ctx, before.Head, after.Head)
+	newestFirst := func(a, b ancestry.Block) int { return cmp.Compare(b.TimeMillis, a.TimeMillis) }
+
+	var commits []branch.Block
+	for _, node := range slices.SortedFunc(maps.Values(gained), newestFirst) {
+		b, err := g.chain.Block(ctx, node.ID)
+		if err == nil && b.Absorbed.IsZero() && g.isMadeHere(ctx, b) {
+			commits = append(commits, b)
+		}
+	}
+	return commits
+}

@@ -1,0 +1,306 @@
+package proposal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/branch"
+	"aergo/branch/approval"
+	"aergo/consensus/directory"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+)
+
+// Accept checks a signed act, which travels as a submission to the branch of proposals, does what it asks for
+// and records it, as one operation. The rights of its signer count, not those of the caller. An act that
+// comes again changes nothing. Where delegates run the repository, the caller runs Accept in a node's turn.
+//
+// The error wraps plumbing.ErrNotPermitted, branch.ErrUpgrade, key.ErrBadSignature, or one of this package.
+func Accept(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.Submitted, error) {
+	act, err := actOf(s)
+	if err != nil {
+		return mempool.Submitted{}, err
+	}
+
+	out := mempool.Submitted{Branch: s.Branch, Batch: act.id(), State: mempool.SubmissionSealed}
+	err = r.Update(ctx, "proposal", func(c *plumbing.Change) error {
+		block, err := accept(ctx, c, act)
+		out.Block = block.ID
+		return err
+	})
+	return out, err
+}
+
+// acceptance is an act on its way into the tables.
+type acceptance struct {
+	*place
+	change       *plumbing.Change
+	event        Event
+	transactions [][]table.Spec
+}
+
+func accept(ctx context.Context, c *plumbing.Change, act Act) (branch.Block, error) {
+	l, _, err := c.Begin(ctx)
+	if err == nil {
+		err = checkEdition(l)
+	}
+	if err == nil {
+		err = act.verify(l.Keys, l.Directory.Lineage)
+	}
+	if err != nil {
+		return branch.Block{}, err
+	}
+	at, err := placeOf(ctx, c.Repo, "")
+	if err != nil {
+		return branch.Block{}, err
+	}
+
+	id := act.id()
+	if number, err := at.log.number(ctx, tableSeen, rowkey.Bytes(id[:])); err != nil || number > 0 {
+		return branch.Block{}, err
+	}
+	who, err := at.member(act.By)
+	if err != nil {
+		return branch.Block{}, err
+	}
+
+	a := &acceptance{place: at, change: c, event: Event{Act: act, Name: who.Name, Time: exchange.TimeOf(c.Repo.Now())}}
+	do := a.add
+	if act.Kind == Open {
+		do = a.open
+	}
+	target, err := do(ctx)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	return appendBlock(ctx, c, target, fmt.Sprintf("Proposal %d: %s, by %s", a.event.Number, act.Kind, who.Name), a.transactions)
+}
+
+func checkEdition(l *branch.Ledger) error {
+	if l.Edition < branch.LawEdition {
+		return fmt.Errorf("a repository of edition %d has no proposals: %w", l.Edition, branch.ErrUpgrade)
+	}
+	return nil
+}
+
+// member returns who has a key in the Directory of the place.
+func (at *place) member(k directory.Key) (*directory.Identity, error) {
+	who := at.directory.Member(k, at.repo.Now())
+	if who == nil {
+		return nil, plumbing.Ungranted("propose", fmt.Errorf("proposals: %w: key %x is not that of anybody who may read the repository", plumbing.ErrNotPermitted, k[:4]))
+	}
+	return who, nil
+}
+
+// needs fails if the signer lacks a permission on a branch.
+func (a *acceptance) needs(may directory.Permission, on ref.Name) error {
+	if has := a.directory.Permission(a.event.By, string(on), a.repo.Now()); has < may {
+		err := fmt.Errorf("branch %s: %w: %s has the permission %s, and needs %s", on, plumbing.ErrNotPermitted, a.event.Name, has, may)
+		return plumbing.Ungranted(may.String(), err)
+	}
+	return nil
+}
+
+func refusedf(number uint64, format string, args ...any) error {
+	return fmt.Errorf("proposal %d: %w: %s", number, ErrRefused, fmt.Sprintf(format, args...))
+}
+
+// open makes a new proposal, and returns its target.
+func (a *acceptance) open(ctx context.Context) (ref.Branch, error) {
+	e := &a.event
+	target, err := a.begin(ctx, e.From, e.Into)
+	if err != nil {
+		return target, err
+	}
+
+	last, err := a.log.number(ctx, tableLast, rowkey.Text(lastKey))
+	e.Number = last + 1
+	a.transactions = append(a.transactions, record(e, 0, e.From))
+	return target, err
+}
+
+// begin checks that a branch may be proposed for another one, which it returns, and sets the event's base.
+func (a *acceptance) begin(ctx context.Context, from, into ref.Name) (ref.Branch, error) {
+	target, err := a.need(ctx, into)
+	source, failed := a.need(ctx, from)
+	if err != nil || failed != nil {
+		return target, errors.Join(err, failed)
+	}
+	if err := a.needs(directory.Propose, into); err != nil {
+		return target, err
+	}
+	if target.ID != a.event.Target || source.Head != a.event.Head {
+		return target, fmt.Errorf("%w: branch %s has moved meanwhile, or %s is another one", ErrRefused, from, into)
+	}
+
+	plan, err := a.plan(ctx, target.Head, source.Head)
+	if err != nil {
+		return target, err
+	}
+	if plan.UpToDate {
+		return target, fmt.Errorf("propose: %w: %s has all of %s", plumbing.ErrNothing, into, from)
+	}
+	a.event.Base = baseOf(plan)
+	return target, a.free(ctx, from)
+}
+
+// free checks that no proposal comes from a branch but those that an act has ended.
+func (a *acceptance) free(ctx context.Context, from ref.Name) error {
+	number, err := a.log.number(ctx, tableWaiting, rowkey.Text(string(from)))
+	if err != nil || number == 0 {
+		return err
+	}
+	return refusedf(number, "it comes from branch %s already", from)
+}
+
+// add adds the act to a proposal, and returns the branch that a new branch of proposals would begin beside.
+func (a *acceptance) add(ctx context.Context) (ref.Branch, error) {
+	e := &a.event
+	p, err := a.read(ctx, e.Number)
+	if err != nil {
+		return ref.Branch{}, err
+	}
+
+	switch ends := e.Kind == Close || e.Kind == Merge; {
+	case e.Target != p.events[0].Target:
+		err = refusedf(e.Number, "the act was signed for another repository")
+	case len(p.events) >= MaxActs && !ends:
+		err = fmt.Errorf("proposal %d: %w: it has %d acts; close it, and propose anew", e.Number, plumbing.ErrTooLarge, MaxActs)
+	case e.Kind == Comment:
+	case e.Kind == Reopen:
+		err = a.reopen(ctx, p)
+	case p.State != IsOpen:
+		err = refusedf(e.Number, "it is %s", p.State)
+	case e.Head != p.Head:
+		err = refusedf(e.Number, "it is at %s, and not at %s: look at it again", p.Head.Short(), e.Head.Short())
+	case e.Kind == Close:
+		e.Base, err = p.Base, a.mayEnd(p)
+	case p.plan == nil:
+		err = refusedf(e.Number, "%s", p.Waits)
+	case e.Kind == Merge:
+		err = a.merge(ctx, p)
+	case e.Kind == Approve && p.tally.Weigh(e.By) == approval.Own:
+		err = refusedf(e.Number, "%s has proposed it or written some of it, and nobody approves their own", e.Name)
+	}
+
+	a.transactions = append(a.transactions, record(e, len(p.events), p.From))
+	return p.target, err
+}
+
+// mayEnd lets a proposal be closed or reopened by its author, and by anyone who could merge it.
+func (a *acceptance) mayEnd(p *standing) error {
+	if a.event.Name == p.Author {
+		return nil
+	}
+	return a.needs(directory.Write, p.Into)
+}
+
+func (a *acceptance) reopen(ctx context.Context, p *standing) error {
+	if p.State != IsClosed {
+		return refusedf(p.Number, "it is %s", p.State)
+	}
+	if err := a.mayEnd(p); err != nil {
+		return err
+	}
+	_, err := a.begin(ctx, p.From, p.Into)
+	return err
+}
+
+// merge adds the merge to the change, with the approvals that count. It leaves nothing to be decided: on a
+// protected branch that would take another proposal.
+func (a *acceptance) merge(ctx context.Context, p *standing) error {
+	if err := a.needs(directory.Write, p.Into); err != nil {
+		return err
+	}
+	if p.Waits != "" {
+		return refusedf(p.Number, "%s", p.Waits)
+	}
+
+	merged, err := edit.MergeBlock(ctx, a.change, p.target, p.plan.Source, edit.MergeRequest{
+		Message: mergeMessage(p, &a.event), Strict: true, Approvals: p.approvals[:min(len(p.approvals), approval.MaxCarried)],
+	}, false)
+	if err == nil && merged.UpToDate {
+		return refusedf(p.Number, "it brings nothing")
+	}
+	if err == nil {
+		err = a.judge(ctx, p, merged.Block)
+	}
+	if errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrKeyChanged) || errors.Is(err, merge.ErrSchemaConflict) {
+		return refusedf(p.Number, "it has conflicts with %s: %s merges %s into it, decides them and proposes again", p.Into, p.Author, p.Into)
+	}
+
+	if err != nil {
+		return err
+	}
+
+	a.event.Base, a.event.Block = p.Base, merged.Block
+	return a.tidy(ctx, p)
+}
+
+// tidy deletes the branch of a merged proposal if that was made for it, as ben+master is, and nobody works on
+// it.
+func (a *acceptance) tidy(ctx context.Context, p *standing) error {
+	r := a.repo
+	source, err := a.need(ctx, p.From)
+	if err != nil || !strings.HasPrefix(string(p.From), p.Author+"+") || a.directory.ProtectionOf(source.ID) != nil {
+		return err
+	}
+	if r.Lower != nil { // the node's own folder has what is pending
+		r = r.Lower.Repository
+	}
+
+	head, err := r.Refs.Head(ctx)
+	if err != nil || head.Branch == p.From {
+		return err
+	}
+	pool, err := r.LoadPending(ctx, source)
+	if err != nil || pool.Pending != nil {
+		return err
+	}
+	inbox, err := r.Inbox(p.From).Load()
+	if err == nil && len(inbox.Open) == 0 {
+		a.change.SetBranch(source, ref.Branch{})
+	}
+	return err
+}
+
+// judge says why the rule refuses the block of a merge that seemed to keep it. The law may take more than the
+// plan has shown, and the two sides may have keyed a table differently, which takes several blocks.
+func (a *acceptance) judge(ctx context.Context, p *standing, made object.Hash) error {
+	if a.directory.ProtectionOf(p.target.ID) == nil {
+		return nil
+	}
+
+	l := edit.Through(a.ledger, a.change.Writer)
+	block, err := l.Block(ctx, made)
+	if err != nil {
+		return err
+	}
+	if block.Parent != p.target.Head || block.Absorbed != p.Head {
+		return edit.ErrKeyChanged
+	}
+	if err = l.Judge().Block(ctx, block, a.directory); errors.Is(err, branch.ErrInvalid) {
+		return refusedf(p.Number, "%v", err)
+	}
+	return err
+}
+
+func mergeMessage(p *standing, e *Event) string {
+	message := fmt.Sprintf("Merge proposal %d: %s\n\nProposed by %s, merged by %s.", p.Number, p.Title, p.Author, e.Name)
+	if len(p.Approved) > 0 {
+		message += " Approved by " + approval.Subjects(p.Approved) + "."
+	}
+	if e.Text != "" {
+		message += "\n\n" + e.Text
+	}
+	return message
+}

@@ -1,0 +1,162 @@
+package proposal
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"aergo/branch/approval"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Kind is what an act does.
+type Kind string
+
+// The kinds of acts.
+const (
+	Open           Kind = "open"
+	Comment        Kind = "comment"
+	Approve        Kind = "approve"
+	RequestChanges Kind = "request-changes" // which takes the signer's approval back, too
+	Close          Kind = "close"
+	Reopen         Kind = "reopen"
+	Merge          Kind = "merge"
+)
+
+// Limits of acts.
+const (
+	MaxTitleBytes = 256
+	MaxTextBytes  = 16 << 10
+	maxCellBytes  = 2 << 10 // of each part
+	// MaxActs bounds those of one proposal, which are read together. It can still be closed or merged.
+	MaxActs = 2000
+)
+
+// domain is what acts are signed for.
+const domain key.Domain = "aergo/proposal/v1"
+
+// Cell is what a comment is about: a table, a row of it, or a field of that.
+type Cell struct {
+	Table string
+	Row   string // its key, as format.FormatKey writes it
+	Field string
+}
+
+// Act is something that a person has done with a proposal, and signed.
+type Act struct {
+	Kind       Kind
+	Number     uint64      // of the proposal; 0 in the act that opens it
+	Target     object.Hash // id of the branch that is to take the merge, which tells the repository, too
+	Into, From ref.Name    // the branches, in the act that opens it
+	Head       object.Hash // of From, as the signer has seen it
+	Title      string      // in the act that opens it
+	Text       string
+	Cell       Cell
+	By         key.Public
+	TimeMillis uint64        // by the signer's clock
+	Approval   key.Signature // of an act that approves: what the block of the merge carries
+	Seal       key.Signature // of all the rest
+}
+
+// actItems is the length of an act's array, with the version.
+const actItems = 15
+
+// encode returns the record that is signed.
+func (a *Act) encode() []byte {
+	b := object.AppendUint(object.AppendArray(nil, actItems), 1)
+	b = object.AppendUint(object.AppendText(b, string(a.Kind)), a.Number)
+	b = object.AppendHash(object.AppendHash(b, a.Target), a.Head)
+	for _, text := range [...]string{string(a.Into), string(a.From), a.Title, a.Text, a.Cell.Table, a.Cell.Row, a.Cell.Field} {
+		b = object.AppendText(b, text)
+	}
+	b = object.AppendUint(object.AppendBytes(b, a.By[:]), a.TimeMillis)
+
+	if a.Kind != Approve {
+		return object.AppendBytes(b, nil)
+	}
+	return object.AppendBytes(b, a.Approval[:])
+}
+
+// id returns the hash of the record.
+func (a *Act) id() object.Hash { return object.Sum(a.encode()) }
+
+// sign sets the signer and the signatures.
+func (a *Act) sign(lineage object.Hash, by key.Private) {
+	a.By = by.Public()
+	if a.Kind == Approve {
+		a.Approval = approval.Subject{Lineage: lineage, Branch: a.Target, Head: a.Head}.Sign(by).Signature
+	}
+	a.Seal = by.Sign(domain, lineage, a.id())
+}
+
+// verify checks the signatures. The error wraps key.ErrBadSignature.
+func (a *Act) verify(keys *key.Cache, lineage object.Hash) error {
+	if err := keys.Verify(a.By, domain, lineage, a.id(), a.Seal); err != nil || a.Kind != Approve {
+		return err
+	}
+	return approval.Subject{Lineage: lineage, Branch: a.Target, Head: a.Head}.Verify(keys, a.approval())
+}
+
+func (a *Act) approval() approval.Approval {
+	return approval.Approval{Key: a.By, Signature: a.Approval}
+}
+
+// submission returns the act as it travels: in the place of a batch for the branch of proposals.
+func (a *Act) submission() mempool.Submission {
+	return mempool.Submission{Branch: Branch, Batch: a.encode(), Seal: a.Seal[:]}
+}
+
+// actOf reads what submission has made. It verifies no signature. The error wraps object.ErrMalformed, or is
+// one of check.
+func actOf(s mempool.Submission) (Act, error) {
+	var a Act
+	r := object.NewReader(s.Batch)
+	r.ArrayOf(actItems)
+	r.Version(1)
+	a.Kind, a.Number, a.Target, a.Head = Kind(r.Text(MaxTitleBytes)), r.Uint(), r.Hash(), r.Hash()
+	a.Into, a.From = ref.Name(r.Text(ref.NameMaxBytes)), ref.Name(r.Text(ref.NameMaxBytes))
+	a.Title, a.Text = r.Text(MaxTitleBytes), r.Text(MaxTextBytes)
+	a.Cell = Cell{r.Text(maxCellBytes), r.Text(maxCellBytes), r.Text(maxCellBytes)}
+	a.By, a.TimeMillis = key.Public(r.Hash()), r.Uint()
+	copy(a.Approval[:], r.Bytes(len(a.Approval)))
+
+	if len(s.Seal) != len(a.Seal) || len(s.Chunks) > 0 || r.Err() == nil && a.id() != object.Sum(s.Batch) {
+		r.Fail("it is no signed act")
+	}
+	if err := r.End(); err != nil {
+		return Act{}, fmt.Errorf("act of a proposal: %w", err)
+	}
+	copy(a.Seal[:], s.Seal)
+	return a, a.check()
+}
+
+// check returns an error that wraps ErrBadAct or plumbing.ErrTooLarge if an act is wrong in itself.
+func (a *Act) check() error {
+	c, opens := a.Cell, a.Kind == Open
+	bad := func(why string) error { return fmt.Errorf("%w: %s", ErrBadAct, why) }
+	isInvalid := func(text string) bool { return !utf8.ValidString(text) }
+
+	switch {
+	case len(a.Title) > MaxTitleBytes || len(a.Text) > MaxTextBytes || max(len(c.Table), len(c.Row), len(c.Field)) > maxCellBytes:
+		return fmt.Errorf("%w: a title has at most %d bytes, a text %d and a key %d", plumbing.ErrTooLarge, MaxTitleBytes, MaxTextBytes, maxCellBytes)
+	case !slices.Contains([]Kind{Open, Comment, Approve, RequestChanges, Close, Reopen, Merge}, a.Kind):
+		return bad(fmt.Sprintf("there is no kind %q", a.Kind))
+	case slices.ContainsFunc([]string{a.Title, a.Text, c.Table, c.Row, c.Field}, isInvalid):
+		return bad("a text is not UTF-8")
+	case opens && (strings.TrimSpace(a.Title) == "" || strings.ContainsFunc(a.Title, unicode.IsControl)):
+		return bad("a title is one line of text")
+	case opens != (a.Number == 0), !opens && (a.Into != "" || a.From != "" || a.Title != ""):
+		return bad("the act that opens has a title and branches, and each later one a number")
+	case (a.Kind == Comment || a.Kind == RequestChanges) && strings.TrimSpace(a.Text) == "":
+		return bad("its text is empty")
+	case c != Cell{} && (a.Kind != Comment || c.Table == "" || c.Row == "" && c.Field != ""):
+		return bad("a comment alone names a cell, by its table, row and field")
+	}
+	return nil
+}

@@ -1,0 +1,163 @@
+package proposal
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"aergo/branch"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/store"
+	"aergo/table/execution"
+)
+
+// Details are a proposal with all that was said of it, and with what its merge would do now.
+type Details struct {
+	Proposal
+	Events []Event
+
+	// The rest is set while it is open.
+
+	Commits []Commit // that the merge would bring, in its order
+	// Conflicts counts the transactions that the merge would leave to be decided, and Cells has the first of
+	// their cells.
+	Conflicts uint64
+	Cells     []exchange.OpenCell
+}
+
+// Commit is a batch of which a merge brings something.
+type Commit struct {
+	Batch        object.Hash
+	Author       object.Identity // whose name is what the batch says, which can be any
+	Signer       string          // who has its key, by the Directory; empty for a stranger
+	Time         time.Time
+	Message      string
+	Transactions uint64 // that come
+}
+
+// Proposal returns one proposal of this repository, or of a remote as of the last fetch. It tries the merge
+// of an open one, which takes no lock and no key, and stores nothing.
+func (v Verbs) Proposal(ctx context.Context, remote string, number uint64) (Details, error) {
+	at, err := placeOf(ctx, v.in, remote)
+	if err != nil {
+		return Details{}, err
+	}
+	p, err := at.read(ctx, number)
+	if err != nil {
+		return Details{}, err
+	}
+
+	out := Details{Proposal: p.Proposal, Events: p.events}
+	for i := range out.Events {
+		e := &out.Events[i]
+		e.Signed = e.signed().verify(at.ledger.Keys, at.ledger.Directory.Lineage) == nil
+	}
+	if p.plan == nil || p.plan.UpToDate {
+		return out, nil
+	}
+
+	out.Commits = at.commitsOf(p.plan)
+	if err = at.try(ctx, p, &out); errors.Is(err, execution.ErrResolver) || errors.Is(err, edit.ErrKeyChanged) {
+		out.Waits, err = err.Error(), nil
+	}
+	return out, plumbing.Ignore(err, merge.ErrNothing)
+}
+
+func (at *place) commitsOf(plan *merge.Plan) (out []Commit) {
+	places := map[object.Hash]int{}
+	for i := range plan.Spans {
+		s := &plan.Spans[i]
+		if _, known := places[s.Batch.ID]; !known {
+			places[s.Batch.ID] = len(out)
+			out = append(out, Commit{
+				Batch: s.Batch.ID, Author: s.Batch.Author, Signer: at.directory.PersonOf(s.Batch.Author.Key),
+				Time: exchange.TimeOf(s.Batch.TimeMillis), Message: s.Batch.Message,
+			})
+		}
+		out[places[s.Batch.ID]].Transactions += s.Count
+	}
+	return out
+}
+
+// try finds the conflicts of the merge. A partial clone cannot, and leaves that to the repository that
+// merges.
+func (at *place) try(ctx context.Context, p *standing, out *Details) error {
+	if at.repo.Lacking() != nil {
+		return nil
+	}
+	l := at.ledger
+	scratch, err := store.NewScratch(ctx, l.Objects)
+	if err != nil {
+		return err
+	}
+
+	// Nobody sees the block, so any key will do for its seal.
+	req := merge.Request{Branch: p.target.ID, Now: at.repo.Now(), Signer: branch.Signer{Identity: at.directory.Owner, Private: key.FromSeed(p.Head)}}
+	if req.Logic, err = l.MergeLogic(ctx, p.plan.Target, p.target.ID); err != nil {
+		return err
+	}
+	if req.Logic != nil {
+		req.Mode = object.ModeResolve
+	}
+	made, err := merge.Merge(ctx, l, scratch, p.plan, req)
+	var refused *merge.SchemaConflictError
+	if errors.As(err, &refused) {
+		out.Conflicts = uint64(len(refused.Conflicts))
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	var report exchange.Merged
+	edit.AddResult(&report, made)
+	left, err := explain.Merging{Before: p.plan.Target, Source: p.plan.Source, After: made.Block}.Report(ctx, edit.Through(l, scratch), &report)
+	out.Conflicts, out.Cells = left.Fresh+left.Inherited+left.Before, report.Cells
+	return err
+}
+
+// Between returns the events that the branch of proposals has got from one of its heads to a later one, by
+// proposal and in their order. from is zero if the branch is new. It is for programs that watch branches
+// move.
+func Between(ctx context.Context, r *plumbing.Repository, from, to object.Hash) ([]Event, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	head, err := l.Block(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	if from.IsZero() {
+		root, err := l.AtHeight(ctx, head, 0)
+		if err != nil {
+			return nil, err
+		}
+		from = root.ID
+	}
+
+	var out, all []Event
+	tree := l.State(head)
+	err = query.Diff(ctx, r, from.String(), to.String(), tableActs, func(d query.Difference) (err error) {
+		if d.Kind != query.Added || len(d.Key) != 2 {
+			return nil
+		}
+		number, _ := d.Key[0].Int()
+		if len(all) == 0 || all[0].Number != uint64(number) {
+			all, err = log{&tree}.events(ctx, uint64(number))
+		}
+		if place, _ := d.Key[1].Int(); err == nil && place >= 0 && int(place) < len(all) {
+			out = append(out, all[place])
+		}
+		return err
+	})
+	return slices.Clip(out), err
+}

@@ -1,0 +1,262 @@
+package proposal
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"aergo/branch"
+	"aergo/branch/approval"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// The tables of the branch of proposals. All but the first find rows of the first, by their field number.
+const (
+	tableActs    = "acts"    // by the number of the proposal, and the place of the act in it
+	tableWaiting = "waiting" // by the branch that an open proposal comes from
+	tableSeen    = "seen"    // by the id of an act, so that nobody can hand it in again
+	tableLast    = "last"    // one row, of the newest proposal
+	fieldNumber  = "number"
+	lastKey      = "proposal"
+)
+
+// Event is an act as the repository has recorded it.
+type Event struct {
+	Act                // whose Number is set in the one that opens, too
+	Name   string      // of its signer then
+	Time   time.Time   // by the repository's clock
+	Base   object.Hash // that Head went on from, in the acts that open and end
+	Block  object.Hash // that the merge has led to
+	Signed bool        // the signatures hold; they do not where a text has been erased
+
+	// Of the last verdict of each person, which approves or requests changes:
+	Stale  bool            // it is about another head than the proposal's
+	Weight approval.Weight // empty if it is stale, or the proposal is not open
+}
+
+// signed returns the act as it was signed.
+func (e *Event) signed() *Act {
+	a := e.Act
+	if a.Kind == Open {
+		a.Number = 0
+	}
+	return &a
+}
+
+// columns returns the texts and the byte strings of an event, by the names of their fields.
+func (e *Event) columns() (texts map[string]*string, blobs map[string][]byte) {
+	return map[string]*string{
+			"kind": (*string)(&e.Kind), "name": &e.Name, "into": (*string)(&e.Into), "from": (*string)(&e.From), "title": &e.Title,
+			"text": &e.Text, "table": &e.Cell.Table, "row": &e.Cell.Row, "field": &e.Cell.Field,
+		}, map[string][]byte{
+			"target": e.Target[:], "head": e.Head[:], "by": e.By[:], "approval": e.Approval[:], "seal": e.Seal[:], "base": e.Base[:], "block": e.Block[:],
+		}
+}
+
+// fields returns the row of an event. What is empty or zero is left out.
+func (e *Event) fields() []value.Field {
+	out := []value.Field{
+		{Name: "signed_at", Enc: value.AppendUint(nil, e.TimeMillis)},
+		{Name: "recorded_at", Enc: value.AppendUint(nil, uint64(e.Time.UnixMilli()))},
+	}
+
+	texts, blobs := e.columns()
+	for name, text := range texts {
+		if *text != "" {
+			out = append(out, value.Field{Name: name, Enc: value.AppendText(nil, *text)})
+		}
+	}
+	for name, b := range blobs {
+		if slices.Max(b) != 0 {
+			out = append(out, value.Field{Name: name, Enc: value.AppendBytes(nil, b)})
+		}
+	}
+	return out
+}
+
+// eventOf reads a row. What does not belong there is passed over, and then the signature does not hold.
+func eventOf(number uint64, row []byte) Event {
+	e := Event{Act: Act{Number: number}}
+	texts, blobs := e.columns()
+
+	for name, enc := range table.Fields(row) {
+		text, _ := value.AsText(enc)
+		b, _ := value.AsBytes(enc)
+		n, _ := value.AsUint(enc)
+		switch name := string(name); {
+		case texts[name] != nil:
+			*texts[name] = string(text)
+		case name == "signed_at":
+			e.TimeMillis = n
+		case name == "recorded_at":
+			e.Time = exchange.TimeOf(n)
+		default:
+			copy(blobs[name], b)
+		}
+	}
+	return e
+}
+
+// log reads the tables at one block. The zero log is that of a repository without proposals.
+type log struct{ tree *state.Tree }
+
+// number returns the number that a row of a table has, and 0 if there is no such row.
+func (g log) number(ctx context.Context, name string, k rowkey.Component) (uint64, error) {
+	stateKey, err := rowkey.Row(name, k)
+	if err != nil || g.tree == nil {
+		return 0, err
+	}
+	row, _, err := g.tree.Get(ctx, stateKey)
+	return numberIn(row), err
+}
+
+func numberIn(row []byte) (n uint64) {
+	for name, enc := range table.Fields(row) {
+		if string(name) == fieldNumber {
+			n, _ = value.AsUint(enc)
+		}
+	}
+	return n
+}
+
+// rows calls fn for the rows whose keys begin with a prefix.
+func (g log) rows(ctx context.Context, prefix []byte, fn func(row []byte)) error {
+	if g.tree == nil {
+		return nil
+	}
+
+	c := g.tree.Cursor(ctx)
+	for ok := c.Seek(prefix); ok && bytes.HasPrefix(c.Key(), prefix); ok = c.Next() {
+		fn(c.Value())
+	}
+	return c.Err()
+}
+
+// waiting returns the numbers of the proposals that no act has ended, the newest first.
+func (g log) waiting(ctx context.Context) (numbers []uint64, err error) {
+	err = g.rows(ctx, rowkey.TablePrefix(tableWaiting), func(row []byte) { numbers = append(numbers, numberIn(row)) })
+	slices.Sort(numbers)
+	slices.Reverse(numbers)
+	return numbers, err
+}
+
+// events returns those of a proposal in their order, unverified. The first one opens it.
+func (g log) events(ctx context.Context, number uint64) (all []Event, err error) {
+	prefix, err := rowkey.Row(tableActs, rowkey.Uint(number))
+	if err != nil {
+		return nil, err
+	}
+
+	err = g.rows(ctx, prefix, func(row []byte) { all = append(all, eventOf(number, row)) })
+	if err == nil && (len(all) == 0 || all[0].Kind != Open) {
+		err = fmt.Errorf("%d: %w", number, ErrNotFound)
+	}
+	return all, err
+}
+
+// record returns the operations that append an event to those of a proposal that comes from a branch.
+func record(e *Event, place int, from ref.Name) []table.Spec {
+	set := func(name string, k rowkey.Component) table.Spec {
+		fields := []value.Field{{Name: fieldNumber, Enc: value.AppendUint(nil, e.Number)}}
+		return table.Spec{Code: table.Replace, Table: name, Key: []rowkey.Component{k}, Fields: fields}
+	}
+
+	id := e.signed().id()
+	specs := []table.Spec{
+		{Code: table.Insert, Table: tableActs, Key: []rowkey.Component{rowkey.Uint(e.Number), rowkey.Int(int64(place))}, Fields: e.fields()},
+		set(tableSeen, rowkey.Bytes(id[:])),
+	}
+	switch source := rowkey.Text(string(from)); e.Kind {
+	case Open:
+		specs = append(specs, set(tableWaiting, source), set(tableLast, rowkey.Text(lastKey)))
+	case Reopen:
+		specs = append(specs, set(tableWaiting, source))
+	case Close, Merge:
+		specs = append(specs, table.Spec{Code: table.Del, Table: tableWaiting, Key: []rowkey.Component{source}})
+	}
+	return specs
+}
+
+// appendBlock adds a block of transactions to the branch of proposals. If that is new, it begins with the
+// empty block that the chain of another branch begins with: delegates take no branch that has a root of its
+// own.
+func appendBlock(ctx context.Context, c *plumbing.Change, beside ref.Branch, message string, transactions [][]table.Spec) (branch.Block, error) {
+	r, l, now := c.Repo, c.Ledger, c.Repo.Now()
+	was, err := r.Refs.Branch(ctx, Branch)
+	next := was
+	if errors.Is(err, ref.ErrNotFound) {
+		next, err = newBranch(ctx, l, beside, now)
+	}
+	if err != nil {
+		return branch.Block{}, err
+	}
+	head, err := l.Block(ctx, next.Head)
+	if err != nil {
+		return branch.Block{}, err
+	}
+
+	p, err := pendingOf(ctx, l, head, transactions)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	sealer, err := r.Sealer(ctx, l)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	block, _, err := l.Commit(ctx, c.Writer, p, branch.Commitment{
+		Branch: next.ID, Head: head, Author: sealer, Sealer: sealer, Message: message, Authored: now, Now: now,
+	})
+	if err != nil {
+		return branch.Block{}, err
+	}
+
+	next.Head, c.Proposing = block.ID, true
+	c.SetBranch(was, next)
+	return block, nil
+}
+
+func newBranch(ctx context.Context, l *branch.Ledger, beside ref.Branch, nonce uint64) (ref.Branch, error) {
+	root, err := l.Block(ctx, beside.Root)
+	if err == nil {
+		root, err = l.AtHeight(ctx, root, 0)
+	}
+	if err != nil {
+		return ref.Branch{}, err
+	}
+
+	name := Branch
+	return ref.Branch{Name: name, ID: object.BranchID(l.Directory.Genesis, root.ID, string(name), nonce), Root: root.ID, Head: root.ID, Nonce: nonce}, nil
+}
+
+// pendingOf writes transactions, each on what those before it have left.
+func pendingOf(ctx context.Context, l *branch.Ledger, head branch.Block, transactions [][]table.Spec) (*branch.Pending, error) {
+	p, overlay := branch.NewPending(head), branch.NewOverlay(ctx, l.Runtime, l.State(head))
+	author := table.NewAuthor(p.Open)
+
+	for _, specs := range transactions {
+		payload, err := author.AppendPayload(nil, overlay, specs)
+		if err != nil {
+			return nil, err
+		}
+		tx := object.Transaction{Payload: payload}
+		_, excluded, err := overlay.Try(&tx, l.Runtime.Prepare(p.Open.Names()))
+		if err != nil {
+			return nil, err
+		}
+		if excluded != nil {
+			return nil, fmt.Errorf("branch %s: its tables refuse the act: %s", Branch, excluded.Reason)
+		}
+		p.Open.Add(&tx)
+	}
+	return p, nil
+}

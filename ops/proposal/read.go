@@ -1,0 +1,349 @@
+package proposal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"aergo/branch"
+	"aergo/branch/approval"
+	"aergo/consensus/directory"
+	"aergo/merge"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+)
+
+// State is how far a proposal has come.
+type State string
+
+// The states.
+const (
+	IsOpen   State = "open"
+	IsMerged State = "merged"
+	IsClosed State = "closed"
+)
+
+// Proposal is the state that follows from a proposal's acts and the heads of its branches.
+type Proposal struct {
+	Number          uint64
+	Title           string
+	Author          string
+	State           State
+	From, Into      ref.Name
+	Head, Base      object.Hash // the change leads from Base to Head: the present one, or the one that it has ended with
+	Block           object.Hash // that its merge has led to; zero if it was merged by other means
+	Opened, Changed time.Time
+	Comments        int
+
+	// The rest is set while it is open.
+
+	Needed    int      // approvals that Into asks for
+	Approved  []string // people whose approvals of Head count
+	Lacking   []string // identities and roles of the rule from which none has come
+	Objecting []string // people who count, and have requested changes of Head
+	Strangers bool     // see approval.Tally
+	Waits     string   // for what, in words; empty if only conflicts could keep it from being merged
+}
+
+// Query says which proposals to list.
+type Query struct {
+	Remote string // whose proposals, as of the last fetch; empty for this repository's
+	All    bool   // those that have ended, too
+	Before uint64 // only those with lower numbers; 0 for no limit
+	Limit  int    // 0 for none
+}
+
+// Proposals lists proposals, the newest first. Its cost follows those that are listed, and what the open ones
+// bring.
+func (v Verbs) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
+	at, err := placeOf(ctx, v.in, q.Remote)
+	if err != nil {
+		return nil, err
+	}
+	numbers, err := at.numbers(ctx, q.All)
+	if err != nil {
+		return nil, err
+	}
+
+	var out []Proposal
+	for _, n := range numbers {
+		if q.Before > 0 && n >= q.Before {
+			continue
+		}
+		p, err := at.read(ctx, n)
+		if err != nil {
+			return nil, err
+		}
+		if q.All || p.State == IsOpen {
+			out = append(out, p.Proposal)
+		}
+		if q.Limit > 0 && len(out) == q.Limit {
+			break
+		}
+	}
+	return out, nil
+}
+
+// place is the repository that has the proposals, as this one sees it: itself, or a remote.
+type place struct {
+	repo      *plumbing.Repository
+	remote    ref.Name // empty for itself
+	ledger    *branch.Ledger
+	directory *directory.Directory // the newest of the place that is known here
+	log       log
+}
+
+func placeOf(ctx context.Context, r *plumbing.Repository, remote string) (*place, error) {
+	if err := r.RefreshConfig(); err != nil {
+		return nil, err
+	}
+	at := &place{repo: r, remote: ref.Name(remote)}
+	b, has, err := at.branch(ctx, Branch)
+	if err != nil {
+		return nil, err
+	}
+	if at.ledger, err = r.Ledger(ctx); err != nil {
+		return nil, err
+	}
+
+	l := at.ledger
+	if at.directory = l.Directory; remote != "" && l.Directory.Source() != nil {
+		at.directory = l.Directory.Source()
+	}
+	if !has {
+		return at, nil
+	}
+
+	head, err := l.Block(ctx, b.Head)
+	if err != nil {
+		return nil, err
+	}
+	tree := l.State(head)
+	if at.log.tree = &tree; remote == "" {
+		return at, nil
+	}
+
+	cited, err := l.DirectoryAt(ctx, head.Directory)
+	if err == nil && (cited.Genesis != at.directory.Genesis || cited.Height > at.directory.Height) {
+		at.directory = cited
+	}
+	return at, err
+}
+
+// branch returns a branch of the place, and false if it has none of that name.
+func (at *place) branch(ctx context.Context, name ref.Name) (b ref.Branch, has bool, err error) {
+	if at.remote == "" {
+		b, err = at.repo.Refs.Branch(ctx, name)
+	} else {
+		var seen ref.RemoteBranch
+		seen, err = at.repo.Refs.RemoteBranch(ctx, at.remote, name)
+		b = ref.Branch{Name: name, ID: seen.ID, Root: seen.Root, Head: seen.Head}
+	}
+	return b, err == nil, plumbing.Ignore(err, ref.ErrNotFound)
+}
+
+// need is branch that fails with ref.ErrNotFound.
+func (at *place) need(ctx context.Context, name ref.Name) (ref.Branch, error) {
+	b, has, err := at.branch(ctx, name)
+	if err == nil && (!has || name == Branch) {
+		err = fmt.Errorf("branch %s: %w", name, ref.ErrNotFound)
+	}
+	return b, err
+}
+
+// numbers returns those of all proposals, or of the ones that no act has ended; the newest first.
+func (at *place) numbers(ctx context.Context, all bool) (numbers []uint64, err error) {
+	if !all {
+		return at.log.waiting(ctx)
+	}
+
+	last, err := at.log.number(ctx, tableLast, rowkey.Text(lastKey))
+	if _, missing := at.log.events(ctx, last); err == nil && last > 0 && missing != nil {
+		return nil, missing
+	}
+	for n := min(last, maxListed); n > 0; n-- {
+		numbers = append(numbers, last-min(last, maxListed)+n)
+	}
+	return numbers, err
+}
+
+// maxListed bounds what a number in a remote's table can make a clone allocate.
+const maxListed = 1 << 20
+
+// plan returns what the merge of one head into another is about.
+func (at *place) plan(ctx context.Context, target, source object.Hash) (*merge.Plan, error) {
+	into, err := at.ledger.Block(ctx, target)
+	if err != nil {
+		return nil, err
+	}
+	from, err := at.ledger.Block(ctx, source)
+	if err != nil {
+		return nil, err
+	}
+	return merge.NewPlan(ctx, at.ledger.Chain, at.ledger.Edition, into, from)
+}
+
+// standing is a proposal with what it was read from.
+type standing struct {
+	Proposal
+	events    []Event
+	ended     bool        // by an act
+	target    ref.Branch  // zero unless it is open, and both branches are there
+	plan      *merge.Plan // likewise
+	tally     *approval.Tally
+	approvals []approval.Approval // that count
+}
+
+// read returns a proposal as it stands.
+func (at *place) read(ctx context.Context, number uint64) (*standing, error) {
+	events, err := at.log.events(ctx, number)
+	if err != nil {
+		return nil, err
+	}
+
+	first := &events[0]
+	p := &standing{events: events, Proposal: Proposal{
+		Number: number, Title: first.Title, Author: first.Name, From: first.From, Into: first.Into, Opened: first.Time,
+	}}
+	for i := range events {
+		p.note(&events[i])
+	}
+	if p.ended = p.State != IsOpen; !p.ended {
+		err = at.follow(ctx, p)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("proposal %d: %w", number, err)
+	}
+
+	at.count(p)
+	return p, nil
+}
+
+// note takes in the next event.
+func (p *standing) note(e *Event) {
+	p.Changed = e.Time
+	switch e.Kind {
+	case Comment:
+		p.Comments++
+	case Open, Reopen:
+		p.State, p.Head, p.Base = IsOpen, e.Head, e.Base
+	case Close:
+		p.State, p.Head, p.Base = IsClosed, e.Head, e.Base
+	case Merge:
+		p.State, p.Head, p.Base, p.Block = IsMerged, e.Head, e.Base, e.Block
+	}
+}
+
+// follow brings a proposal that no act has ended up to its branches.
+func (at *place) follow(ctx context.Context, p *standing) error {
+	source, hasSource, err := at.branch(ctx, p.From)
+	target, _, failed := at.branch(ctx, p.Into)
+	if err = errors.Join(err, failed); err != nil {
+		return err
+	}
+	if target.ID != p.events[0].Target {
+		p.Waits = fmt.Sprintf("branch %s is gone", p.Into)
+		return nil
+	}
+
+	// Somebody may have merged the branch by hand, and deleted it.
+	isIn, err := at.repo.IsAncestor(ctx, p.Head, target.Head)
+	if err == nil && isIn && hasSource {
+		isIn, err = at.repo.IsAncestor(ctx, source.Head, target.Head)
+	}
+	if hasSource {
+		p.Head = source.Head
+	}
+	switch {
+	case err != nil:
+		return err
+	case isIn:
+		p.State = IsMerged
+		return nil
+	case !hasSource:
+		p.Waits = fmt.Sprintf("branch %s is gone", p.From)
+		return nil
+	}
+
+	if p.plan, err = at.plan(ctx, target.Head, source.Head); err != nil {
+		return err
+	}
+	p.target, p.Base = target, baseOf(p.plan)
+	if pushed := time.UnixMilli(int64(p.plan.Source.TimeMillis)); pushed.After(p.Changed) {
+		p.Changed = pushed.UTC()
+	}
+	return nil
+}
+
+// baseOf returns the block that a source is compared with: the newest that both sides have.
+func baseOf(plan *merge.Plan) object.Hash {
+	base := plan.Target
+	for i, b := range plan.Bases {
+		if i == 0 || b.TimeMillis > base.TimeMillis {
+			base = b
+		}
+	}
+	return base.ID
+}
+
+// count weighs the last verdict of each person, and says for what the proposal waits.
+func (at *place) count(p *standing) {
+	var verdicts []*Event
+	for i := range p.events {
+		if e := &p.events[i]; e.Kind == Approve || e.Kind == RequestChanges {
+			verdicts = append(slices.DeleteFunc(verdicts, func(earlier *Event) bool { return earlier.Name == e.Name }), e)
+			e.Stale = e.Head != p.Head
+		}
+	}
+	if p.plan == nil {
+		return
+	}
+
+	rule := directory.Protection{Branch: string(p.Into)}
+	if set := at.directory.ProtectionOf(p.target.ID); set != nil {
+		rule = *set
+	}
+	authors := []directory.Key{p.events[0].By}
+	for i := range p.plan.Spans {
+		authors = append(authors, p.plan.Spans[i].Batch.Author.Key)
+	}
+	p.tally = approval.NewTally(at.directory, rule, at.repo.Now(), authors)
+
+	for _, e := range verdicts {
+		if e.Stale || e.Target != p.target.ID || !at.holds(e) {
+			continue
+		}
+		switch e.Weight = p.tally.Weigh(e.By); {
+		case e.Weight != approval.Counts:
+		case e.Kind == Approve:
+			p.tally.Add(e.By)
+			p.approvals = append(p.approvals, e.approval())
+		default:
+			p.Objecting = append(p.Objecting, e.Name)
+		}
+	}
+
+	p.Needed, p.Approved, p.Lacking, p.Strangers = p.tally.Needed, p.tally.Approved, p.tally.Lacking, p.tally.Strangers
+	switch {
+	case p.plan.UpToDate:
+		p.Waits = "it brings nothing"
+	case len(p.Objecting) > 0:
+		p.Waits = "changes requested by " + approval.Subjects(p.Objecting)
+	case !p.tally.Met():
+		p.Waits = p.tally.String()
+	}
+}
+
+// holds says whether the signatures of an event hold. An approval does not depend on its text, which may be
+// erased.
+func (at *place) holds(e *Event) bool {
+	l := at.ledger
+	if e.Kind == Approve {
+		return approval.Subject{Lineage: l.Directory.Lineage, Branch: e.Target, Head: e.Head}.Verify(l.Keys, e.approval()) == nil
+	}
+	return e.signed().verify(l.Keys, l.Directory.Lineage) == nil
+}

@@ -1,0 +1,317 @@
+package proposal
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format"
+	"aergo/merge"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/ops/remote"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/words"
+	"aergo/table/value"
+)
+
+// Request says what to do with a proposal.
+type Request struct {
+	Remote string // that has the proposal; empty for this repository
+	As     string // identity that signs; empty for the usual one
+	Kind   Kind
+	Number uint64 // 0 to open one
+	Text   string
+	Cell   Cell // of a comment; its row is a key as people type it
+	// Head is the first digits of the head that the signer has seen. If it is empty, that is the present one,
+	// of a remote as of the last fetch.
+	Head string
+
+	// The rest is for opening a proposal.
+
+	From  ref.Name // empty for the branch that is checked out, which a clone pushes to one of the signer's own
+	Into  ref.Name // empty for master, or for a protected branch of the remote with the name of the one here
+	Title string   // empty for the message of the first commit
+}
+
+// Review signs an act, has the repository or its remote accept it, and returns the proposal afterwards. From
+// a remote it fetches then. To open a proposal of what is checked out there it pushes first; if the signer
+// has one of that branch open, the push is all. The errors are those of Accept.
+func (v Verbs) Review(ctx context.Context, req Request) (Proposal, error) {
+	r := v.in
+	signer, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
+	if err != nil {
+		return Proposal{}, err
+	}
+	act := Act{Kind: req.Kind, Number: req.Number, Title: req.Title, Text: req.Text, Cell: req.Cell, By: signer.Private.Public()}
+
+	if req.Kind == Open {
+		var isOpen bool
+		if isOpen, err = v.draftOpening(ctx, req, &act); err == nil && isOpen {
+			return v.after(ctx, req.Remote, tableWaiting, rowkey.Text(string(act.From)))
+		}
+	} else {
+		err = v.draft(ctx, req, &act)
+	}
+	if err == nil {
+		err = act.check()
+	}
+	if err != nil {
+		return Proposal{}, err
+	}
+
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return Proposal{}, err
+	}
+	act.TimeMillis = r.Now()
+	act.sign(l.Directory.Lineage, signer.Private)
+	if err := v.deliver(ctx, req.Remote, act.submission()); err != nil {
+		return Proposal{}, err
+	}
+	id := act.id()
+	return v.after(ctx, req.Remote, tableSeen, rowkey.Bytes(id[:]))
+}
+
+// after returns the proposal that a row names.
+func (v Verbs) after(ctx context.Context, remote, table string, k rowkey.Component) (Proposal, error) {
+	at, err := placeOf(ctx, v.in, remote)
+	if err != nil {
+		return Proposal{}, err
+	}
+	number, err := at.log.number(ctx, table, k)
+	if err != nil {
+		return Proposal{}, err
+	}
+	p, err := at.read(ctx, number)
+	if err != nil {
+		return Proposal{}, err
+	}
+	return p.Proposal, nil
+}
+
+// folderError is for those who cannot seal a block, where no daemon does it for them.
+func folderError() error {
+	return plumbing.Ungranted("write", fmt.Errorf("%w: in a folder that no daemon serves, proposals are for those who may write", plumbing.ErrNotPermitted))
+}
+
+// deliver submits an act, and fetches the result.
+func (v Verbs) deliver(ctx context.Context, to string, s mempool.Submission) error {
+	if to == "" {
+		_, err := Accept(ctx, v.in, s)
+		return err
+	}
+
+	inFolder := func(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.Submitted, error) {
+		out, err := Accept(ctx, r, s)
+		if errors.Is(err, key.ErrNoKey) {
+			err = folderError()
+		}
+		return out, err
+	}
+	if err := remote.Deliver(ctx, v.in, to, s, inFolder); err != nil {
+		return err
+	}
+	if _, err := remote.Fetch(ctx, v.in, to, ""); err != nil {
+		return fmt.Errorf("%s has done it, but the fetch afterwards has failed: %w", to, err)
+	}
+	return nil
+}
+
+// draft completes an act about a proposal that is there.
+func (v Verbs) draft(ctx context.Context, req Request, act *Act) error {
+	at, err := placeOf(ctx, v.in, req.Remote)
+	if err != nil {
+		return err
+	}
+	p, err := at.read(ctx, req.Number)
+	if err != nil {
+		return err
+	}
+
+	act.Target, act.Head = p.events[0].Target, p.Head
+	if req.Kind == Reopen && p.State == IsClosed {
+		source, err := at.need(ctx, p.From)
+		if err != nil {
+			return err
+		}
+		act.Head = source.Head
+	}
+	if req.Head != "" && (len(req.Head) < minHeadDigits || !strings.HasPrefix(act.Head.String(), req.Head)) {
+		return refusedf(p.Number, "it is at %s, and not at %s: look at it again", act.Head.Short(), words.Clean(req.Head))
+	}
+
+	if act.Cell.Table != "" {
+		act.Cell, err = v.find(ctx, p, act.Cell)
+	}
+	return err
+}
+
+// minHeadDigits keeps a head that is named from fitting another one by chance.
+const minHeadDigits = 7
+
+// find returns a cell with the key of its row as pages write it. It has to be there after the change, or
+// before it.
+func (v Verbs) find(ctx context.Context, p *standing, c Cell) (Cell, error) {
+	found, err := v.findAt(ctx, p.Head, c)
+	if err == nil {
+		return found, nil
+	}
+	if found, failed := v.findAt(ctx, p.Base, c); failed == nil {
+		return found, nil
+	}
+	return c, err
+}
+
+func (v Verbs) findAt(ctx context.Context, block object.Hash, c Cell) (Cell, error) {
+	if c.Row == "" {
+		tables, err := query.Tables(ctx, v.in, block.String())
+		if err == nil && !slices.ContainsFunc(tables, func(t query.Table) bool { return t.Name == c.Table }) {
+			err = fmt.Errorf("%q: %w", c.Table, query.ErrNoTable)
+		}
+		return c, err
+	}
+
+	row, err := query.Get(ctx, v.in, c.Table, c.Row, block.String())
+	if err != nil {
+		return c, err
+	}
+	if c.Field != "" && !slices.ContainsFunc(row.Fields, func(f value.Field) bool { return f.Name == c.Field }) {
+		return c, fmt.Errorf("%w: the row has no field %q; leave it out to comment on the row", ErrBadAct, c.Field)
+	}
+	c.Row = format.FormatKey(row.Key)
+	return c, nil
+}
+
+// draftOpening completes an act that opens a proposal, unless that is open already.
+func (v Verbs) draftOpening(ctx context.Context, req Request, act *Act) (isOpen bool, err error) {
+	if req.Remote != "" {
+		if _, err := remote.Fetch(ctx, v.in, req.Remote, ""); err != nil {
+			return false, err
+		}
+	}
+	at, err := placeOf(ctx, v.in, req.Remote)
+	if err == nil {
+		err = checkEdition(at.ledger)
+	}
+	if err != nil {
+		return false, err
+	}
+
+	source, err := at.source(ctx, req.From)
+	if err != nil {
+		return false, err
+	}
+	target, err := at.target(ctx, req.Into, source.Name)
+	if err != nil {
+		return false, err
+	}
+	plan, err := at.plan(ctx, target.Head, source.Head)
+	if err != nil {
+		return false, err
+	}
+	if plan.UpToDate {
+		return false, fmt.Errorf("propose: %w: %s has all that is committed on %s", plumbing.ErrNothing, target.Name, source.Name)
+	}
+
+	act.Into, act.Target, act.From, act.Head = target.Name, target.ID, source.Name, source.Head
+	act.Title = cmp.Or(act.Title, titleOf(plan))
+	if err := act.check(); err != nil || req.Remote == "" || req.From != "" {
+		return false, err
+	}
+	return at.push(ctx, source, target, act)
+}
+
+// source returns the branch of the place with a name, or else the one that is checked out here.
+func (at *place) source(ctx context.Context, name ref.Name) (ref.Branch, error) {
+	if name == "" {
+		return at.repo.CurrentBranch(ctx)
+	}
+	return at.need(ctx, name)
+}
+
+// target returns the branch that a proposal is for.
+func (at *place) target(ctx context.Context, name, from ref.Name) (ref.Branch, error) {
+	if name != "" {
+		return at.need(ctx, name)
+	}
+
+	if at.remote != "" && !strings.Contains(string(from), "+") {
+		if b, has, err := at.branch(ctx, from); err != nil || has && at.directory.ProtectionOf(b.ID) != nil {
+			return b, err
+		}
+	}
+	return at.need(ctx, plumbing.DefaultBranch)
+}
+
+// titleOf returns the first line of the first message that a merge brings, cut to the length of a title.
+func titleOf(plan *merge.Plan) string {
+	for i := range plan.Spans {
+		if title := strings.TrimSpace(words.Clean(words.FirstLine(plan.Spans[i].Batch.Message))); title != "" {
+			return strings.ToValidUTF8(title[:min(len(title), MaxTitleBytes)], "")
+		}
+	}
+	return "Changes"
+}
+
+// push brings a branch of this clone to one of the signer's own in the remote, which the act names
+// afterwards.
+func (at *place) push(ctx context.Context, source, target ref.Branch, act *Act) (isOpen bool, err error) {
+	who, err := at.member(act.By)
+	if err != nil {
+		return false, err
+	}
+	first := string(source.Name)
+	if !who.OwnBranch(first) {
+		first = who.Name + "+" + first
+	}
+
+	for n, fits := 1, false; !fits; n++ {
+		if act.From = ref.Name(first); n > 1 {
+			act.From += ref.Name("+" + strconv.Itoa(n))
+		}
+		if fits, isOpen, err = at.takes(ctx, act.From, source.Head, target); err != nil {
+			return false, err
+		}
+	}
+
+	pushed, err := remote.Push(ctx, at.repo, remote.PushRequest{Remote: string(at.remote), Branch: act.From})
+	if err == nil && pushed.Left != "" {
+		err = fmt.Errorf("the push waits as %s: %w", pushed.Left, folderError())
+	}
+	act.Head = pushed.Block
+	return isOpen, errors.Join(err, pushed.Behind)
+}
+
+// takes says whether a head may be pushed to a branch of the place: that has an open proposal for the target,
+// or none and nothing that would come along unasked.
+func (at *place) takes(ctx context.Context, name ref.Name, head object.Hash, target ref.Branch) (fits, isOpen bool, err error) {
+	number, err := at.log.number(ctx, tableWaiting, rowkey.Text(string(name)))
+	if err != nil {
+		return false, false, err
+	}
+	if number > 0 {
+		p, err := at.read(ctx, number)
+		isOpen = err == nil && p.State == IsOpen && p.Into == target.Name
+		return isOpen, isOpen, err
+	}
+
+	b, has, err := at.branch(ctx, name)
+	if err != nil || !has {
+		return err == nil, false, err
+	}
+	for _, known := range [...]object.Hash{target.Head, head} {
+		if plan, err := at.plan(ctx, known, b.Head); err != nil || len(plan.Spans) == 0 {
+			return err == nil, false, err
+		}
+	}
+	return false, false, nil
+}

@@ -1,0 +1,102 @@
+package proposal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-git/go-billy/v5/memfs"
+
+	"aergo/branch/approval"
+	"aergo/consensus/directory"
+	"aergo/ops/admin"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/repo/ref"
+)
+
+// RuleRequest asks for the protection of a branch.
+type RuleRequest struct {
+	Remote    string // that has the branch, which has been fetched; empty for this repository
+	As        string // identity that signs; empty for the usual one
+	Branch    string
+	Approvals uint64   // 0 lifts the protection
+	From      []string // names, and teams as @finance or role:finance
+}
+
+// Rules returns the protections of this repository, or of a remote as of the last fetch.
+func (v Verbs) Rules(ctx context.Context, remote string) (out []directory.Protection, err error) {
+	at, err := placeOf(ctx, v.in, remote)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, p := range at.directory.Protections() {
+		out = append(out, *p)
+	}
+	return out, nil
+}
+
+// SetRule protects a branch from its present head on, or lifts that, and returns the rules afterwards. The
+// errors are those of admin.ChangeDirectory.
+func (v Verbs) SetRule(ctx context.Context, req RuleRequest) ([]directory.Protection, error) {
+	change, err := RuleChange(ctx, v.in, req)
+	switch {
+	case err != nil:
+	case req.Remote == "":
+		_, err = admin.ChangeDirectory(ctx, v.in, change)
+	default:
+		err = v.changeRemote(ctx, req.Remote, change)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return v.Rules(ctx, req.Remote)
+}
+
+// changeRemote changes the Directory of a remote, and fetches it.
+func (v Verbs) changeRemote(ctx context.Context, name string, change admin.DirectoryChange) error {
+	config, err := v.in.FreshConfig()
+	if err != nil {
+		return err
+	}
+	theirs, err := remote.OpenDirectory(ctx, memfs.New(), v.in.Opts, config.Remotes[ref.Name(name)])
+	if err != nil {
+		return err
+	}
+
+	if err = theirs.AssumeEdition(config.Edition); err == nil {
+		_, err = theirs.ChangeDirectory(ctx, change)
+	}
+	if err = errors.Join(err, theirs.Close()); err == nil {
+		_, err = remote.Fetch(ctx, v.in, name, "")
+	}
+	return err
+}
+
+// RuleChange returns the change of the Directory that a request asks for.
+func RuleChange(ctx context.Context, r *plumbing.Repository, req RuleRequest) (admin.DirectoryChange, error) {
+	at, err := placeOf(ctx, r, req.Remote)
+	if err != nil {
+		return admin.DirectoryChange{}, err
+	}
+	b, err := at.need(ctx, ref.Name(req.Branch))
+	if err != nil {
+		return admin.DirectoryChange{}, err
+	}
+
+	rule := directory.Protection{Branch: req.Branch, ID: b.ID, Head: b.Head, Approvals: req.Approvals, From: slices.Clone(req.From)}
+	for i, subject := range rule.From {
+		if team, isTeam := strings.CutPrefix(subject, "@"); isTeam {
+			rule.From[i] = directory.RolePrefix + team
+		}
+	}
+
+	message := fmt.Sprintf("Protect %s: %s", b.Name, approval.Demand(&rule))
+	if rule.Approvals == 0 {
+		message = "Lift the protection of " + req.Branch
+	}
+	return admin.DirectoryChange{Changes: []directory.Change{{Protect: &rule}}, Message: message, As: req.As}, nil
+}

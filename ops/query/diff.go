@@ -1,0 +1,56 @@
+package query
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/ops/plumbing"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+)
+
+// Diff calls fn for every row that differs between two revisions, in the order of keys. An empty from stands
+// for the head of the checked out branch, an empty to for its pending state. The cost grows with the number
+// of differences, not with the size of the tables.
+func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName string, fn func(Difference) error) error {
+	var a, b Snapshot
+	err := r.Steady(ctx, func() (err error) { // a commit in between would be a difference
+		if a, err = StateAt(ctx, r, plumbing.RevisionOrHead(from)); err == nil {
+			b, err = StateAt(ctx, r, to)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if tableName != "" {
+		if err := r.MayRead(tableName); err != nil {
+			return err
+		}
+	}
+	schemas := NewSchemas(ctx, branch.NewOverlay(ctx, b.Ledger.Runtime, b.Tree)) // rows of both are shown by the later columns
+
+	// A damaged block stays in the history after its repair, and must not stop a log.
+	schemas.parse = table.ParseRepairedSchema
+	spans := r.Lacking().Rows()
+	if spans == nil {
+		spans = []state.Span{{}}
+	}
+	for _, span := range spans {
+		err := state.DiffWithin(ctx, a.Tree, b.Tree, span, func(k, old, new []byte) error {
+			if kind := rowkey.Kind(k[0]); kind != rowkey.KindRow && kind != rowkey.KindSchema {
+				return nil // not a row, but for example the merge logic of a branch
+			}
+			d, err := DifferenceOf(schemas, k, old, new)
+			if err != nil || tableName != "" && d.Table != tableName || r.MayRead(d.Table) != nil || d.Kind == "" {
+				return err
+			}
+			return fn(d)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

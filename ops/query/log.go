@@ -1,0 +1,177 @@
+package query
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"aergo/branch"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+)
+
+// LogRequest selects blocks of a chain. Its zero value selects all of the checked out branch.
+type LogRequest struct {
+	Rev     string    // the newest block
+	Without string    // a revision whose blocks are left out, with all that they come from
+	Limit   int       // 0 for all
+	Table   string    // only blocks that have changed it
+	Key     string    // only blocks that have changed this row of the table, which need not exist any more
+	Author  string    // only blocks with work of somebody whose name has this text, in any case
+	Since   time.Time // only blocks of this time or later
+	Until   time.Time // only blocks of this time or earlier
+}
+
+// errEnough ends a walk that has found all that was asked for.
+var errEnough = errors.New("enough")
+
+// SearchLog calls fn for the blocks that match a request, newest first.
+func SearchLog(ctx context.Context, r *plumbing.Repository, req LogRequest, fn func(Block) error) error {
+	changed, err := changedBy(ctx, r, req)
+	if err != nil {
+		return err
+	}
+	known, err := ancestorsOf(ctx, r, req.Without)
+	if err != nil {
+		return err
+	}
+	wanted := func(b branch.Block) (bool, error) {
+		if exchange.TimeOf(b.TimeMillis).Before(req.Since) {
+			return false, errEnough // no block is older than its parent
+		}
+		if is, err := known(b.ID); err != nil || is {
+			return false, cmp.Or(err, errEnough)
+		}
+		return changed(b)
+	}
+	n := 0
+	err = logOf(ctx, r, req.Rev, 0, wanted, func(b Block) error {
+		at := b.Authored()
+		if at.Before(req.Since) || !req.Until.IsZero() && at.After(req.Until) || !b.hasAuthor(req.Author) {
+			return nil
+		}
+		if err := fn(b); err != nil {
+			return err
+		}
+		if n++; n == req.Limit {
+			return errEnough
+		}
+		return nil
+	})
+	return plumbing.Ignore(err, errEnough)
+}
+
+// Authored returns when the work of a block was done, as far as its author says so; else when the block was
+// made.
+func (b Block) Authored() time.Time {
+	if len(b.Batches) == 1 && len(b.Orders) == 0 {
+		return b.Batches[0].Time
+	}
+	return b.Time
+}
+
+// hasAuthor says whether somebody whose name has a text has signed something in a block.
+func (b Block) hasAuthor(text string) bool {
+	has := func(name string) bool { return strings.Contains(strings.ToLower(name), strings.ToLower(text)) }
+	if text == "" || has(b.Producer.Name) && len(b.Batches) == 0 {
+		return true
+	}
+	return slices.ContainsFunc(b.Batches, func(x Batch) bool { return has(x.Author.Name) })
+}
+
+// ancestorsOf returns a function that says whether a block is among those that a revision leads back to.
+func ancestorsOf(ctx context.Context, r *plumbing.Repository, rev string) (func(object.Hash) (bool, error), error) {
+	if rev == "" {
+		return func(object.Hash) (bool, error) { return false, nil }, nil
+	}
+	head, err := r.Resolve(ctx, rev)
+	if err != nil {
+		return nil, err
+	}
+	return func(id object.Hash) (bool, error) { return r.IsAncestor(ctx, id, head.ID) }, nil
+}
+
+// changedBy returns a function that says whether a block has changed the table or row of a request.
+func changedBy(ctx context.Context, r *plumbing.Repository, req LogRequest) (func(branch.Block) (bool, error), error) {
+	if req.Table == "" {
+		return func(branch.Block) (bool, error) { return true, nil }, nil
+	}
+	if err := r.MayRead(req.Table); err != nil {
+		return nil, err
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	spans, err := spansOf(ctx, r, req)
+	if err != nil {
+		return nil, err
+	}
+	var row *state.Tracker
+	if req.Key != "" {
+		row = state.NewTracker(spans[0].From)
+	}
+	return func(after branch.Block) (bool, error) {
+		if after.Parent.IsZero() {
+			return false, nil
+		}
+		before, err := l.Block(ctx, after.Parent)
+		if plumbing.IsLacking(err) {
+			return true, nil // a shallow clone ends here, and cannot tell
+		}
+		if err != nil {
+			return false, err
+		}
+		if row != nil {
+			return changedRow(ctx, row, l.State(before), l.State(after))
+		}
+		for _, span := range spans {
+			err := state.DiffWithin(ctx, l.State(before), l.State(after), span, func(_, _, _ []byte) error { return errEnough })
+			if errors.Is(err, errEnough) {
+				return true, nil
+			}
+			if err != nil {
+				return false, err
+			}
+		}
+		return false, nil
+	}, nil
+}
+
+// changedRow says whether a row differs between two states.
+func changedRow(ctx context.Context, row *state.Tracker, before, after state.Tree) (bool, error) {
+	now, isThere, _, err := row.Get(ctx, after)
+	if err != nil {
+		return false, err
+	}
+	then, wasThere, same, err := row.Get(ctx, before)
+	return !same && (isThere != wasThere || !bytes.Equal(now, then)), err
+}
+
+// spansOf returns where in a state the table of a request is with its columns, or the one row.
+func spansOf(ctx context.Context, r *plumbing.Repository, req LogRequest) ([]state.Span, error) {
+	if req.Key == "" {
+		rows := rowkey.TablePrefix(req.Table)
+		columns, err := rowkey.Schema(req.Table)
+		if err != nil {
+			return nil, err
+		}
+		return []state.Span{{From: rows, To: rowkey.PrefixEnd(rows)}, {From: columns, To: append(slices.Clip(columns), 0)}}, nil
+	}
+	s, err := StateAt(ctx, r, plumbing.RevisionOrHead(req.Rev))
+	if err != nil {
+		return nil, err
+	}
+	k, _, err := ParseKeyAt(ctx, r, s, req.Table, req.Key)
+	if err != nil {
+		return nil, err
+	}
+	return []state.Span{{From: k, To: append(slices.Clip(k), 0)}}, nil
+}

@@ -1,0 +1,368 @@
+package query
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/format"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+var (
+	// ErrNoTable says that a table does not exist.
+	ErrNoTable = problem.New("repo.no-table", "table not found")
+	// ErrNoRow says that a row does not exist.
+	ErrNoRow = problem.New("repo.no-row", "row not found")
+)
+
+// Row is a row of a table.
+type Row struct {
+	Table  string
+	Key    []rowkey.Component
+	Tuple  []byte        // the encoded key
+	Data   []byte        // the encoded fields, as the table's columns show them (see table.Schema.Show)
+	Fields []value.Field // by name; values are encoded (see table/value)
+}
+
+// Snapshot is a state of the tables, with the ledger to interpret it.
+type Snapshot struct {
+	Ledger *branch.Ledger
+	Tree   state.Tree
+	Next   branch.Next // the block in which a call on it runs; of StateNow
+}
+
+// presentKey is the key of a context's own present state.
+type presentKey struct{}
+
+// WithPresent returns a context in which the empty revision is the state that fn returns: one that is being
+// made.
+func WithPresent(ctx context.Context, fn func() (Snapshot, error)) context.Context {
+	return context.WithValue(ctx, presentKey{}, fn)
+}
+
+// StateAt returns the state at a revision. The empty revision is the checked out branch or tag with its
+// pending transactions.
+func StateAt(ctx context.Context, r *plumbing.Repository, rev string) (Snapshot, error) {
+	return stateAt(ctx, r, rev, 0)
+}
+
+// StateNow is StateAt for a call that is made now: pending calls have run at its time, as they would in its
+// block.
+func StateNow(ctx context.Context, r *plumbing.Repository, rev string) (Snapshot, error) {
+	now := r.Now()
+	s, err := stateAt(ctx, r, rev, now)
+	s.Next.Now = max(s.Next.Now, now)
+	return s, err
+}
+
+// stateAt is StateAt that runs what is pending at a time, or at its own if that is 0.
+func stateAt(ctx context.Context, r *plumbing.Repository, rev string, millis uint64) (Snapshot, error) {
+	if present, ok := ctx.Value(presentKey{}).(func() (Snapshot, error)); ok && rev == "" {
+		return present()
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	if rev != "" {
+		b, err := r.Resolve(ctx, rev)
+		if err != nil {
+			return Snapshot{}, err
+		}
+		return ViewOf(ctx, r, l, b)
+	}
+	now, err := r.Present(ctx)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	if now.Head.Tag != "" {
+		return StateAt(ctx, r, "HEAD")
+	}
+	head, err := l.Block(ctx, now.Branch.Head)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	if now.Pending == nil {
+		return Snapshot{l, l.State(head), branch.After(head, 0)}, nil
+	}
+	pending := *now.Pending
+	if millis != 0 {
+		l.SetTime(&pending, millis)
+	}
+	tree, err := l.PendingState(ctx, &pending, head)
+	if errors.Is(err, branch.ErrStale) { // others have changed the same rows, so no state has the pending transactions
+		err = hint.With(err, "--at HEAD reads what is committed; aergo stash puts what is pending aside, aergo restore drops it")
+	}
+	return Snapshot{l, tree, pending.Next(head)}, err
+}
+
+// ViewOf returns the state of a block. It fails in a shallow clone that does not have this state.
+func ViewOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block) (Snapshot, error) {
+	if r.Boundary() != nil {
+		if has, err := l.Objects.Has(ctx, b.Header.State); err != nil || !has {
+			return Snapshot{}, cmp.Or(err, plumbing.BeyondError(b))
+		}
+	}
+	return Snapshot{l, l.State(b), branch.After(b, 0)}, nil
+}
+
+// Get returns one row. The key is in the text form of format.ParseKey.
+func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string) (Row, error) {
+	if err := r.MayRead(tableName); err != nil {
+		return Row{}, err
+	}
+	s, err := StateAt(ctx, r, at)
+	if err != nil {
+		return Row{}, err
+	}
+	k, comps, err := ParseKeyAt(ctx, r, s, tableName, key)
+	if err != nil {
+		return Row{}, err
+	}
+	data, ok, err := s.Tree.Get(ctx, k)
+	if err != nil {
+		return Row{}, err
+	}
+	if !ok {
+		if err := checkTable(ctx, s.Tree, tableName); errors.Is(err, ErrNoTable) {
+			return Row{}, err
+		}
+		return Row{}, fmt.Errorf("row %s of table %s: %w", format.FormatKey(comps), tableName, ErrNoRow)
+	}
+
+	sc, err := SchemaIn(ctx, s, tableName)
+	if err != nil {
+		return Row{}, err
+	}
+	data = sc.Show(data)
+	return Row{Table: tableName, Key: comps, Data: data, Fields: table.FieldList(data)}, nil
+}
+
+// ParseKeyAt returns the state key and the components of a key in text form: as the row has it if there is
+// one, however the text writes it, else as a new one is to have it.
+func ParseKeyAt(ctx context.Context, r *plumbing.Repository, s Snapshot, tableName, key string) ([]byte, []rowkey.Component, error) {
+	view := branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)
+	sc := NewSchemas(ctx, view)
+	types, err := sc.KeyTypes(tableName)
+	if err != nil {
+		return nil, nil, err
+	}
+	comps, err := format.ParseKey(key, types)
+	if err != nil {
+		return nil, nil, err
+	}
+	if _, err := rowkey.Row(tableName, comps...); err != nil {
+		return nil, nil, err
+	}
+	if comps, _, err = NewKeys(ctx, s.Tree, view, sc).Find(tableName, comps); err != nil {
+		return nil, nil, err
+	}
+	k, err := rowkey.Row(tableName, comps...)
+	return k, comps, err
+}
+
+// ParseKey is ParseKeyAt for the present state.
+func ParseKey(ctx context.Context, r *plumbing.Repository, tableName, key string) ([]rowkey.Component, error) {
+	s, err := StateAt(ctx, r, "")
+	if err != nil {
+		return nil, err
+	}
+	_, comps, err := ParseKeyAt(ctx, r, s, tableName, key)
+	return comps, err
+}
+
+// Schema returns a table's schema at a revision; nil if the table has none. The empty revision includes
+// pending transactions.
+func Schema(ctx context.Context, r *plumbing.Repository, tableName, at string) (*table.Schema, error) {
+	if err := r.MayRead(tableName); err != nil {
+		return nil, err
+	}
+	s, err := SchemasAt(ctx, r, at)
+	if err != nil {
+		return nil, err
+	}
+	return s.Of(tableName)
+}
+
+// Table is the name of a table with the number of its rows.
+type Table struct {
+	Name string
+	Rows uint64
+}
+
+// Tables returns the tables at a revision, by name. It costs as much as there are tables.
+func Tables(ctx context.Context, r *plumbing.Repository, at string) ([]Table, error) {
+	s, err := StateAt(ctx, r, at)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := filledTables(ctx, r, s.Tree)
+	if err != nil {
+		return nil, err
+	}
+	withSchema, err := tablesOf(ctx, s.Tree, rowkey.KindSchema)
+	if err != nil {
+		return nil, err
+	}
+	names := append(rows, withSchema...)
+	slices.Sort(names)
+
+	var out []Table
+	for _, n := range slices.Compact(names) {
+		if r.MayRead(n) != nil {
+			continue
+		}
+		count, err := countRows(ctx, s.Tree, n)
+		if err != nil {
+			return nil, err
+		}
+		if count == 0 {
+			if stated, err := isStated(ctx, s.Tree, n); err != nil {
+				return nil, err
+			} else if !stated {
+				continue
+			}
+		}
+		out = append(out, Table{Name: n, Rows: count})
+	}
+	return out, nil
+}
+
+// filledTables returns the tables that have rows. In a partial clone these are the tables that were cloned.
+func filledTables(ctx context.Context, r *plumbing.Repository, tree state.Tree) ([]string, error) {
+	if !r.IsFiltered() {
+		return tablesOf(ctx, tree, rowkey.KindRow)
+	}
+	var names []string
+	for _, n := range r.Lacking().Tables {
+		count, err := countRows(ctx, tree, n)
+		if err != nil {
+			return nil, err
+		}
+		if count > 0 {
+			names = append(names, n)
+		}
+	}
+	return names, nil
+}
+
+// tablesOf returns the tables that have keys of one kind. It reads one key for each table.
+func tablesOf(ctx context.Context, tree state.Tree, kind rowkey.Kind) ([]string, error) {
+	var names []string
+	c := tree.Cursor(ctx)
+	for ok := c.Seek([]byte{byte(kind)}); ok && c.Key()[0] == byte(kind); {
+		_, name, _, err := rowkey.Split(c.Key())
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+		if kind == rowkey.KindSchema {
+			ok = c.Next()
+			continue
+		}
+		ok = c.Seek(rowkey.PrefixEnd(rowkey.TablePrefix(name)))
+	}
+	return names, c.Err()
+}
+
+// isStated says whether a table has a schema with a column or a key. That of a table that was dropped has
+// neither.
+func isStated(ctx context.Context, tree state.Tree, name string) (bool, error) {
+	k, err := rowkey.Schema(name)
+	if err != nil {
+		return false, nil
+	}
+	row, ok, err := tree.Get(ctx, k)
+	if err != nil || !ok {
+		return false, err
+	}
+	schema, err := table.ParseRepairedSchema(row)
+	return err == nil && len(schema.Columns)+len(schema.Key) > 0, err
+}
+
+// checkTable fails with ErrNoTable if a table has neither a schema nor rows.
+func checkTable(ctx context.Context, tree state.Tree, name string) error {
+	if rowkey.CheckTable(name) == nil {
+		if stated, err := isStated(ctx, tree, name); err != nil || stated {
+			return err
+		}
+		if n, err := countRows(ctx, tree, name); err != nil || n > 0 {
+			return err
+		}
+	}
+	return fmt.Errorf("table %q: %w", name, ErrNoTable)
+}
+
+func countRows(ctx context.Context, tree state.Tree, name string) (uint64, error) {
+	prefix := rowkey.TablePrefix(name)
+	return tree.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
+}
+
+// Rows calls fn for every row of a table at a revision, in the order of keys. Only Table, Tuple and Data are
+// set, and they are valid until fn returns.
+func Rows(ctx context.Context, r *plumbing.Repository, tableName, at string, fn func(Row) error) error {
+	return RowsFrom(ctx, r, tableName, at, nil, fn)
+}
+
+// RowsFrom is Rows from a key on, encoded as in Row.Tuple, which need not exist. It does not read the rows
+// before.
+func RowsFrom(ctx context.Context, r *plumbing.Repository, tableName, at string, tuple []byte, fn func(Row) error) error {
+	s, err := StateAt(ctx, r, at)
+	if err != nil {
+		return err
+	}
+	if err := rowkey.CheckTable(tableName); err != nil {
+		return err
+	}
+	if err := r.MayRead(tableName); err != nil {
+		return err
+	}
+	if err := checkTable(ctx, s.Tree, tableName); err != nil {
+		return err
+	}
+	sc, err := SchemaIn(ctx, s, tableName)
+	if err != nil {
+		return err
+	}
+	prefix := rowkey.TablePrefix(tableName)
+	from := append(bytes.Clone(prefix), tuple...)
+	return s.Tree.Range(ctx, from, rowkey.PrefixEnd(prefix), func(k, v []byte) error {
+		return fn(Row{Table: tableName, Tuple: k[len(prefix):], Data: sc.Show(v)})
+	})
+}
+
+// Status is the state of the branch or tag that is checked out.
+type Status struct {
+	Branch  ref.Name // checked out branch; empty if a tag is checked out
+	Tag     ref.Name
+	Head    object.Hash
+	Height  uint64
+	Pending uint64              // number of transactions that are not committed
+	Others  map[ref.Name]uint64 // number of pending transactions on other branches
+	Lacking *plumbing.Partial   // what a partial clone does not have; nil if it is complete
+	// Unexecuted says what a clone has taken on trust from its remote; nil if everything has been executed
+	// here.
+	Unexecuted *plumbing.Unexecuted
+	// Open is the number of excluded transactions that wait for a decision. Old ones may be missing: the
+	// search is bounded.
+	Open uint64
+	// Volumes are the places that keep file contents; without any, they are in the repository's own folder.
+	Volumes []string
+	Away    []string // of the volumes on this machine, those that are not there
+	Values  bool     // whether volumes have long values of tables, too
+	// Outdated is nil unless the repository is of an earlier edition than the newest.
+	Outdated *plumbing.Outdated
+}

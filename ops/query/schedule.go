@@ -1,0 +1,177 @@
+package query
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/branch/contention"
+	"aergo/dtt"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+)
+
+// Schedule is a block's Deterministic Transaction Tree: the order of its transactions, and which of them can
+// run in parallel.
+type Schedule struct {
+	Block        object.Hash
+	Height       uint64
+	Transactions int
+	Meeting      int // transactions that conflict with others: see HotRow
+	Leaves       int
+	Depth        int
+	Cuts         int
+	Work         uint64         // cost units of all transactions
+	CriticalPath uint64         // cost units of the longest chain of transactions that wait for each other
+	Makespan     map[int]uint64 // cost units until the block is done, by number of workers
+	Hot          []HotRow       // of the whole block, most transactions first
+	Root         ScheduleNode
+}
+
+// Bound returns the greatest possible speed-up over one worker.
+func (s *Schedule) Bound() float64 { return float64(max(s.Work, 1)) / float64(max(s.CriticalPath, 1)) }
+
+// ScheduleNode is a node of the tree.
+type ScheduleNode struct {
+	Kind     string // "leaf", "series", "parallel" or "cut"
+	First    int    // position of its first transaction in the block
+	Count    int
+	Cost     uint64         // units
+	Span     uint64         // units that it takes with any number of workers
+	Critical bool           // on the critical path
+	Hot      []HotRow       // most transactions first
+	Claims   []*ScheduleRow // of a cut: the rows whose content at the start of its second half the block claims
+	Children []ScheduleNode
+}
+
+// ScheduleRow is a row about which transactions conflict. Without a table it stands for the whole state,
+// without a key for the columns of the table.
+type ScheduleRow struct {
+	Table string
+	Key   []rowkey.Component
+	// Fields are the names of the fields in conflict, ascending, and not more than the first ones; empty for
+	// the row as a whole.
+	Fields []string
+	// IsOfRule says that it has no table because it is what a rule keeps beside rows: a value that has to be
+	// unique, or the number of rows that refer to one.
+	IsOfRule bool `json:",omitempty"`
+}
+
+// HotRow is a row about which transactions conflict: one writes what another one reads or writes, so that
+// their order matters.
+type HotRow struct {
+	*ScheduleRow
+	Transactions int
+}
+
+// maxNodeHotRows bounds the hot rows of a node.
+const maxNodeHotRows = 3
+
+// ReadSchedule returns the schedule of the block that a revision names, with the costs in the block's
+// receipts.
+func ReadSchedule(ctx context.Context, r *plumbing.Repository, rev string) (Schedule, error) {
+	b, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
+	if err != nil {
+		return Schedule{}, err
+	}
+	tree, err := r.Loaded().Tree(ctx, b)
+	if err != nil {
+		return Schedule{}, err
+	}
+	receipts, err := r.Loaded().Receipts(ctx, b)
+	if err != nil {
+		return Schedule{}, err
+	}
+	costs := make([]uint32, 0, tree.Len())
+	for _, run := range receipts.Runs {
+		if uint64(len(costs))+run.Count > uint64(tree.Len()) {
+			return Schedule{}, fmt.Errorf("block %s: %w: more receipts than transactions", b.ID.Short(), object.ErrMalformed)
+		}
+		for range run.Count {
+			costs = append(costs, uint32(min(max(run.Receipt.Cost, 1), 1<<31)))
+		}
+	}
+	hot, err := r.Loaded().Hot(ctx, b, tree, maxNodeHotRows)
+	if err != nil {
+		return Schedule{}, err
+	}
+	p := nodeBuilder{costs: costs, hot: hot, rows: scheduleRows(hot.Rows)}
+	s := Schedule{
+		Block: b.ID, Height: b.Height, Transactions: tree.Len(), Meeting: hot.Meeting, Leaves: tree.Leaves(), Depth: tree.Depth(),
+		Cuts: tree.Cuts(), Work: tree.Work(costs), CriticalPath: tree.CriticalPath(costs), Makespan: map[int]uint64{},
+		Root: p.node(tree.Root()),
+	}
+	s.Hot = s.Root.Hot
+	s.Root.Hot = s.Hot[:min(len(s.Hot), maxNodeHotRows)]
+	s.Root.markCritical()
+	for _, workers := range []int{1, 2, 4, 8, 16} {
+		s.Makespan[workers] = tree.Makespan(costs, workers)
+	}
+	return s, nil
+}
+
+// scheduleRows decodes the keys of hot rows.
+func scheduleRows(rows []contention.HotRow) []ScheduleRow {
+	out := make([]ScheduleRow, len(rows))
+	for i, row := range rows {
+		out[i].Fields = row.Fields
+		out[i].IsOfRule = len(row.Key) > 0 && rowkey.Kind(row.Key[0]) == rowkey.KindSystem
+		// A key without a table stands for the whole state.
+		if _, name, tuple, err := rowkey.Split(row.Key); err == nil {
+			out[i].Table = name
+			out[i].Key, _ = rowkey.Decode(tuple)
+		}
+	}
+	return out
+}
+
+// nodeBuilder makes the nodes of a schedule, in depth-first order.
+type nodeBuilder struct {
+	costs []uint32
+	hot   *contention.Hotness
+	rows  []ScheduleRow
+	count int // number of nodes so far
+}
+
+func (p *nodeBuilder) node(n dtt.Node) ScheduleNode {
+	out := ScheduleNode{Kind: n.Kind().String(), First: n.First(), Count: n.Len()}
+	if p.count < len(p.hot.Counts) {
+		for _, c := range p.hot.Counts[p.count] {
+			out.Hot = append(out.Hot, HotRow{&p.rows[c.Row], c.Transactions})
+		}
+	}
+	for _, row := range p.hot.Claims[p.count] {
+		out.Claims = append(out.Claims, &p.rows[row])
+	}
+	p.count++
+	for _, c := range p.costs[min(n.First(), len(p.costs)):min(n.First()+n.Len(), len(p.costs))] {
+		out.Cost += uint64(c)
+	}
+	for child := range n.Children() {
+		c := p.node(child)
+		if n.Kind() == dtt.Series {
+			out.Span += c.Span
+		} else {
+			out.Span = max(out.Span, c.Span)
+		}
+		out.Children = append(out.Children, c)
+	}
+	if n.Kind() == dtt.Leaf {
+		out.Span = out.Cost
+	}
+	return out
+}
+
+// markCritical marks the longest path through a tree; the first one if there are several.
+func (n *ScheduleNode) markCritical() {
+	n.Critical = true
+	for i := range n.Children {
+		c := &n.Children[i]
+		if n.Kind == dtt.Series.String() {
+			c.markCritical()
+		} else if c.Span == n.Span {
+			c.markCritical()
+			return
+		}
+	}
+}

@@ -1,0 +1,99 @@
+package query
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/ops/plumbing"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Schemas reads the schemas of tables from one state, and caches them.
+type Schemas struct {
+	ctx   context.Context
+	view  *branch.Overlay
+	known map[string]*table.Schema
+	parse func(row []byte) (*table.Schema, error)
+}
+
+// NewSchemas returns the schemas in a view of a state. ctx bounds all reading.
+func NewSchemas(ctx context.Context, view *branch.Overlay) *Schemas {
+	return &Schemas{ctx: ctx, view: view, known: map[string]*table.Schema{}, parse: table.ParseSchema}
+}
+
+// SchemasAt returns the schemas at a revision. The empty revision includes pending transactions.
+func SchemasAt(ctx context.Context, r *plumbing.Repository, at string) (*Schemas, error) {
+	s, err := StateAt(ctx, r, at)
+	if err != nil {
+		return nil, err
+	}
+	return NewSchemas(ctx, branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)), nil
+}
+
+// SchemaIn returns a table's schema in a state; nil if the table has none.
+func SchemaIn(ctx context.Context, s Snapshot, name string) (*table.Schema, error) {
+	return NewSchemas(ctx, branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)).Of(name)
+}
+
+// Set makes later calls of Of return sc for a table.
+func (s *Schemas) Set(name string, sc *table.Schema) { s.known[name] = sc }
+
+// Of returns a table's schema; nil if the table has none.
+func (s *Schemas) Of(name string) (*table.Schema, error) {
+	if sc, ok := s.known[name]; ok {
+		return sc, nil
+	}
+	k, err := rowkey.Schema(name)
+	if err != nil {
+		return nil, err
+	}
+	row, ok, err := s.view.Row(k)
+	if err != nil {
+		return nil, err
+	}
+	var sc *table.Schema
+	if ok {
+		if sc, err = s.parse(row); err != nil {
+			return nil, err
+		}
+	}
+	s.known[name] = sc
+	return sc, nil
+}
+
+// NameOf returns the name by which people know a field of a table's rows. Where the schema is not here, as in
+// a clone of other tables, it is that of the rows.
+func (s *Schemas) NameOf(name, field string) string {
+	sc, err := s.Of(name)
+	if err != nil || field == "" {
+		return field
+	}
+	return sc.Names(field)[0]
+}
+
+// Forget makes the next call of Of read a table's schema again.
+func (s *Schemas) Forget(name string) { delete(s.known, name) }
+
+// KeyTypes implements oplines.KeyTypes.
+func (s *Schemas) KeyTypes(name string) ([]value.Type, error) {
+	sc, err := s.Of(name)
+	if err != nil || sc == nil {
+		return nil, err
+	}
+	var types []value.Type
+	for _, k := range sc.Key {
+		types = append(types, columnType(sc, k))
+	}
+	return types, nil
+}
+
+func columnType(sc *table.Schema, name string) value.Type {
+	for _, c := range sc.Columns {
+		if c.Name == name {
+			return c.Type
+		}
+	}
+	return value.TypeAny
+}

@@ -1,0 +1,109 @@
+package query
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+
+	"aergo/branch"
+	"aergo/branch/accesslist"
+	"aergo/repo/object"
+	"aergo/table/execution"
+)
+
+// EachDeclared calls fn, in block order, for every access declared by those transactions of a block that
+// changed something; for a call with an access list, for the accesses in that list. It executes nothing. The
+// access is valid until fn returns.
+func EachDeclared(
+	ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, fn func(batch branch.Batch, index uint64, a execution.Access) error,
+) error {
+	declarer, err := l.Touching(ctx, b)
+	if err != nil {
+		return err
+	}
+	published, err := l.Access(ctx, b)
+	if err != nil {
+		return err
+	}
+	lists, end := accesslist.ListsOf(published), 0
+
+	var last *object.Chunk
+	var dict any
+	for i := range body.Entries {
+		batch, err := l.Batch(ctx, body.Entries[i].Batch)
+		if err != nil {
+			return err
+		}
+		for _, run := range body.Entries[i].Runs {
+			place := end
+			if end += int(run.Count); !run.Verdict.Applied() || run.Verdict == object.VerdictNoop {
+				continue
+			}
+			err := l.Transactions(ctx, batch, run.First, run.Count, func(index uint64, tx *object.Transaction, chunk *object.Chunk) (err error) {
+				add := func(a execution.Access) {
+					if err == nil {
+						err = fn(batch, index, a)
+					}
+				}
+				if list := lists.At(place + int(index-run.First)); list != nil {
+					lists.Declare(list, add)
+					return err
+				}
+				if chunk != last {
+					last, dict = chunk, l.Runtime.Prepare(chunk.Names)
+				}
+				failed := declarer.Declare(tx, dict, nil, add)
+				return cmp.Or(err, failed)
+			})
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// touch says that a batch changes a field of a row; the empty name stands for the whole row.
+type touch struct {
+	batch branch.Batch
+	field string
+}
+
+// errUntold says that only running a block shows what its transactions change.
+var errUntold = errors.New("a transaction may change any row")
+
+// touchesOf returns, in block order, how the transactions of a block change a row. It goes by what they
+// declare and by their access lists, and runs the block if those do not tell.
+func touchesOf(ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, row []byte) (touches []touch, err error) {
+	err = EachDeclared(ctx, l, b, body, func(batch branch.Batch, _ uint64, a execution.Access) error {
+		switch {
+		case a.Part == execution.PartAll && bytes.HasPrefix(row, a.Key):
+			return errUntold
+		case a.Mode == execution.Read || !bytes.Equal(a.Key, row):
+		case a.Part == execution.PartField || a.Part == execution.PartRow && a.Mode == execution.Write:
+			touches = append(touches, touch{batch, a.Field})
+		}
+		return nil
+	})
+	if !errors.Is(err, errUntold) {
+		return touches, err
+	}
+
+	touches = nil
+	err = l.Trace(ctx, b, func(t branch.Traced) error {
+		for _, e := range t.Effects {
+			if !bytes.Equal(e.Key, row) {
+				continue
+			}
+			if e.Kind != execution.EffectFields {
+				touches = append(touches, touch{batch: t.Batch})
+			}
+			for _, f := range e.Fields {
+				touches = append(touches, touch{t.Batch, f.Name})
+			}
+		}
+		return nil
+	})
+	return touches, err
+}

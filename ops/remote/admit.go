@@ -1,0 +1,54 @@
+package remote
+
+import (
+	"context"
+
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/object"
+)
+
+// Admit receives the objects to which the heads lead, and checks every new block, oldest first. A shallow
+// clone receives new blocks only, and its boundary stays.
+func Admit(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, heads ...object.Hash) error {
+	return admitDepth(ctx, r, c, rc, 0, heads...)
+}
+
+// admitDepth is Admit that also deepens a shallow clone to a depth.
+func admitDepth(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, depth uint64, heads ...object.Hash) error {
+	if _, err := r.FreshConfig(); err != nil { // another process may have deepened it
+		return err
+	}
+	if len(r.Lacking().BoundarySet()) == 0 {
+		return admitAll(ctx, r, rc, heads)
+	}
+	before, err := walk.HistoryOf(ctx, r)
+	if err != nil {
+		return err
+	}
+	if depth == Unshallow {
+		own, err := walk.Heads(ctx, r)
+		if err != nil {
+			return err
+		}
+		heads = append(own, heads...)
+	}
+	boundary, err := admitWithin(ctx, r, rc, before, depth, heads)
+	if err != nil {
+		return err
+	}
+	return c.SetBoundary(boundary)
+}
+
+// admitAll is Admit with the whole history. States and accounts are not transferred, except to a filtered
+// clone: executing the blocks makes them.
+func admitAll(ctx context.Context, r *plumbing.Repository, rc *Receiver, heads []object.Hash) error {
+	rc.rebuild = rc.rows == nil
+	if err := rc.take(ctx, heads...); err != nil {
+		return err
+	}
+	if rc.rebuild {
+		return rebuildAll(ctx, r, rc)
+	}
+	return validateAll(ctx, r, rc, rc.blocks, nil)
+}

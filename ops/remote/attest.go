@@ -1,0 +1,217 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/consensus/lightclient"
+	"aergo/ops/admin"
+	"aergo/ops/exchange"
+	"aergo/ops/finality"
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+	"aergo/repo/ref"
+)
+
+// attestedFolder holds, in a file of the remote's name, the newest Finality that each remote has shown. Later
+// ones must descend from it.
+const attestedFolder = "finality"
+
+// evidenceFolder holds, in a file of the remote's name, the evidence that the delegates of a remote have
+// certified two histories.
+const evidenceFolder = "evidence"
+
+// AttestedFile returns the file with the newest Finality of a remote.
+func AttestedFile(remote ref.Name) string { return attestedFolder + "/" + string(remote) }
+
+// attested is the verified Finality of a remote.
+type attested struct {
+	remote   ref.Name
+	finality *lightclient.Finality // whole
+	final    lightclient.Final
+}
+
+// founders returns the keys that a clone trusts as founders of the network that runs a Directory's
+// repository: its first delegates or, if there was no network yet, its owner.
+func founders(ctx context.Context, l *branch.Ledger, d *directory.Directory) (lightclient.Trust, error) {
+	if d.Network() == nil {
+		return lightclient.TrustKeys(d.Lineage, d.Owner.Key), nil
+	}
+	protocol, err := admin.ProtocolOf(ctx, l, d)
+	if err != nil {
+		return lightclient.Trust{}, err
+	}
+	return lightclient.Trust{Lineage: d.Lineage, Delegates: protocol.Genesis().Delegates}, nil
+}
+
+// attest asks a remote what its network has certified, and checks that against what it has shown before. It
+// returns nil if no network runs the remote. Call it before asking for the remote's refs, so that the
+// certified heads are not newer than those.
+//
+// A remote that has shown nothing yet is held to the founders of the Directories that this one was
+// forked from. The network of somebody else's fork is trusted on first use.
+func attest(ctx context.Context, r *plumbing.Repository, other exchange.Remote, remote ref.Name) (*attested, error) {
+	var saved *lightclient.Finality
+	var err error
+	if remote != "" {
+		if saved, err = finality.Read(r.FS, AttestedFile(remote)); err != nil {
+			return nil, err
+		}
+	}
+	if saved != nil {
+		return attestAgain(ctx, r, other, remote, saved)
+	}
+	got, err := askAttestation(ctx, other, finality.AttestRequest{})
+	if got.Finality == nil || err != nil {
+		return nil, err
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	trust := got.Finality.Claim()
+	for d := l.Directory; d != nil; d = d.Upstream {
+		known, err := founders(ctx, l, d)
+		if err != nil {
+			return nil, err
+		}
+		if known.Delegates == trust.Delegates {
+			trust = known
+			break
+		}
+	}
+	trust.Lineage = l.Directory.Lineage
+	return verifyAttested(remote, got.Finality, trust)
+}
+
+// attestAgain is attest of a remote that has shown something before.
+func attestAgain(ctx context.Context, r *plumbing.Repository, other exchange.Remote, remote ref.Name, saved *lightclient.Finality) (*attested, error) {
+	trust, was := saved.Follow(), saved.Log()
+	got, err := askAttestation(ctx, other, finality.AttestRequest{Changes: trust.Height, Size: was.Size})
+	if err != nil {
+		return nil, err
+	}
+	if got.Finality == nil {
+		return nil, fmt.Errorf("remote %s: %w: %s was final, and the remote now shows nothing final", remote, lightclient.ErrRolledBack, was)
+	}
+	now := got.Finality.Log()
+	if now.Size < was.Size { // whatever it is, it is less than was final
+		return nil, fmt.Errorf("remote %s: %w", remote, lightclient.Compare(was, now, lightclient.Consistency{}))
+	}
+	out, err := verifyAttested(remote, got.Finality, trust)
+	if err != nil {
+		return nil, err
+	}
+	out.finality = got.Finality.After(saved)
+	err = lightclient.Compare(was, now, got.Then)
+	if errors.Is(err, lightclient.ErrSplit) {
+		err = errors.Join(err, keepEvidence(r, remote, &lightclient.Evidence{Old: saved.WithoutTree(), New: out.finality.WithoutTree(), Then: got.Then}))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("remote %s: %w", remote, err)
+	}
+	return out, nil
+}
+
+// keepEvidence stores evidence that the user can show to others.
+func keepEvidence(r *plumbing.Repository, remote ref.Name, e *lightclient.Evidence) error {
+	if err := r.FS.MkdirAll(evidenceFolder, 0o777); err != nil {
+		return err
+	}
+	return durable.Replace(r.FS, evidenceFolder+"/"+string(remote), e.Encode(), 0o644)
+}
+
+func askAttestation(ctx context.Context, other exchange.Remote, known finality.AttestRequest) (finality.Attestation, error) {
+	a, ok := other.(finality.Attester)
+	if !ok {
+		return finality.Attestation{}, nil
+	}
+	got, err := a.Attest(ctx, known)
+	if err != nil {
+		return finality.Attestation{}, fmt.Errorf("remote: %w", err)
+	}
+	if f := got.Finality; f != nil && f.Tree == nil {
+		return finality.Attestation{}, fmt.Errorf("remote: %w: it shows no tree of branches and tags", lightclient.ErrUnproven)
+	}
+	return got, nil
+}
+
+func verifyAttested(remote ref.Name, f *lightclient.Finality, trust lightclient.Trust) (*attested, error) {
+	final, err := f.Verify(trust)
+	if err != nil {
+		return nil, fmt.Errorf("remote: %w", err)
+	}
+	return &attested{remote: remote, finality: f, final: final}, nil
+}
+
+// covers checks that a remote's branch descends from the head that its delegates have agreed on. The blocks
+// are here by now.
+func (a *attested) covers(ctx context.Context, chain branch.Chain, b ref.Branch) error {
+	if a == nil {
+		return nil
+	}
+	agreed, known := a.final.Tree.Branch(b.Name)
+	if !known || agreed.ID != b.ID || agreed.Head == b.Head {
+		return nil
+	}
+	offered, err := chain.Block(ctx, b.Head)
+	if err != nil {
+		return err
+	}
+	isAfter := false
+	if final, err := chain.Block(ctx, agreed.Head); err == nil {
+		if isAfter, err = descends(ctx, chain, offered, final); err != nil {
+			return err
+		}
+	}
+	if !isAfter {
+		return fmt.Errorf("remote: branch %s: %w: the delegates have agreed on block %s, and the remote shows block %s, which does not descend from it",
+			b.Name, lightclient.ErrSplit, agreed.Head.Short(), b.Head.Short())
+	}
+	return nil
+}
+
+// descends says whether a block is on the chain that ends in a head.
+func descends(ctx context.Context, chain branch.Chain, head, from branch.Block) (bool, error) {
+	if from.Height > head.Height {
+		return false, nil
+	}
+	below, err := chain.AtHeight(ctx, head, from.Height)
+	return err == nil && below.ID == from.ID, err
+}
+
+// save stores the Finality, if the remote has a name. It runs before the received blocks become visible: so
+// the remote is held to at least what this repository has taken from it.
+func (a *attested) save(r *plumbing.Repository) error {
+	if a == nil || a.remote == "" {
+		return nil
+	}
+	known, err := finality.Read(r.FS, AttestedFile(a.remote))
+	if err != nil {
+		return err
+	}
+	if known != nil && known.Height() >= a.finality.Height() {
+		return nil // or another fetch was faster
+	}
+	if err := r.FS.MkdirAll(attestedFolder, 0o777); err != nil {
+		return err
+	}
+	return durable.Replace(r.FS, AttestedFile(a.remote), a.finality.Encode(), 0o644)
+}
+
+// forgetAttested removes the Finality of an earlier remote of the same name.
+func forgetAttested(r *plumbing.Repository, remote ref.Name) error {
+	return plumbing.Ignore(r.FS.Remove(AttestedFile(remote)), os.ErrNotExist)
+}
+
+// Attested returns the newest Finality that a remote has shown, nil if it has shown none.
+func Attested(_ context.Context, r *plumbing.Repository, remote ref.Name) (*lightclient.Finality, error) {
+	if err := remote.CheckPart(); err != nil {
+		return nil, err
+	}
+	return finality.Read(r.FS, AttestedFile(remote))
+}

@@ -1,0 +1,102 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// CheckTimes fails with branch.ErrAhead if one of the heads just received is ahead of the repository's clock.
+// Every block is later than all that it follows or absorbs, so checking heads is enough. Blocks that the
+// repository has accepted before pass, whatever their time.
+//
+// Blocks of a Directory count for the nodes of its network alone: no block of a branch has to be later than
+// they.
+func (rc *Receiver) CheckTimes(ctx context.Context, r *plumbing.Repository, heads ...object.Hash) error {
+	now := r.Now()
+	for _, id := range heads {
+		b, err := rc.Ledger.Block(ctx, id)
+		if errors.Is(err, store.ErrNotFound) || plumbing.IsLacking(err) {
+			continue // the block of a tag that is not taken
+		}
+		if err != nil {
+			return err
+		}
+
+		ahead := branch.CheckTime(b, now)
+		if ahead == nil || b.Branch.IsZero() && !r.Config().Network {
+			continue
+		}
+		if taken, err := wasTaken(ctx, r, rc.Ledger, b); err != nil || !taken {
+			return cmp.Or(err, ahead)
+		}
+	}
+	return nil
+}
+
+// wasTaken says whether a block was here before, and a ref names one that is no earlier. That it is stored is
+// not enough: a batch brings along the block that it was written on.
+func wasTaken(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block) (bool, error) {
+	if had, err := r.Store.Has(ctx, b.ID); err != nil || !had {
+		return false, err
+	}
+
+	heads, err := walk.Heads(ctx, r)
+	if err != nil {
+		return false, err
+	}
+	for _, id := range heads {
+		named, err := l.Block(ctx, id)
+		if err != nil {
+			return false, err
+		}
+		if named.Branch.IsZero() == b.Branch.IsZero() && named.TimeMillis >= b.TimeMillis {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// checkTimes is CheckTimes for a clone. It accepts a history of edition 0 or 1 whatever its times are, as the
+// releases that made it did: no call has seen those times, and none will before they are reached.
+func (cl *cloning) checkTimes(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, start ref.Branch, tags []ref.Tag) error {
+	now := r.Now()
+	for _, id := range slices.Concat(blocksOf(tags), []object.Hash{start.Head}, headsOf(cl.refs.Branches)) {
+		b, err := l.Block(ctx, id)
+		if err != nil {
+			return err
+		}
+		edition, err := branch.EditionOf(b)
+		if err == nil && edition >= branch.TimeEdition && !b.Branch.IsZero() {
+			err = branch.CheckTime(b, now)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func blocksOf(tags []ref.Tag) []object.Hash {
+	blocks := make([]object.Hash, len(tags))
+	for i, t := range tags {
+		blocks[i] = t.Block
+	}
+	return blocks
+}
+
+func headsOf(branches []ref.Branch) []object.Hash {
+	heads := make([]object.Hash, len(branches))
+	for i, b := range branches {
+		heads[i] = b.Head
+	}
+	return heads
+}

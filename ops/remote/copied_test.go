@@ -1,0 +1,133 @@
+package remote_test
+
+import (
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/backup"
+	"aergo/repo"
+)
+
+// copied makes a repository and a clone of it that has executed nothing.
+func copied(t *testing.T, w *repotest.World) (up, r *repo.Repo) {
+	t.Helper()
+	up = w.Init("up", "ada")
+	repotest.Put(t, up, "a", "n", 1)
+	repotest.CheckoutNew(t, up, "feature")
+	repotest.Put(t, up, "b", "n", 2)
+	repotest.Checkout(t, up, "master")
+	repotest.Put(t, up, "c", "n", 3)
+	r, c := w.CloneOf("down", "bob", repo.CloneRequest{From: "up", CopyFromBytes: 1})
+	if c.Unexecuted == nil || c.Unexecuted.Remote != "origin" || c.Transfer.Objects == 0 || c.Transfer.Bytes == 0 || c.Transfer.Blocks == 0 {
+		t.Fatalf("cloned %+v", c)
+	}
+	if heads := c.Unexecuted.Heads; len(heads) != 2 {
+		t.Errorf("two branches have the heads %v", heads)
+	}
+	return up, r
+}
+
+// unexecuted says whether a repository says that something has not been executed.
+func unexecuted(t *testing.T, r *repo.Repo) bool {
+	t.Helper()
+	st, err := r.Status(t.Context())
+	must.Do(t, err)
+	return st.Unexecuted != nil
+}
+
+func TestCopiedCloneIsExecutedByTheFirstVerify(t *testing.T) {
+	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
+		_, r := copied(t, w)
+		repotest.WantField(t, r, "c", "n", "3")
+		repotest.Put(t, r, "d", "n", 4) // own work on it
+		if !unexecuted(t, r) {
+			t.Fatal("everything is said to have been executed")
+		}
+		f, err := r.Fsck(t.Context())
+		must.Do(t, err)
+		if len(f.Problems) > 0 {
+			t.Fatalf("fsck: %v", f.Problems)
+		}
+		v, err := r.Verify(t.Context(), repo.VerifyRequest{})
+		must.Do(t, err)
+		if v.Blocks != 5 || unexecuted(t, r) {
+			t.Errorf("verified %+v, want the 5 blocks of both branches; unexecuted: %t", v, unexecuted(t, r))
+		}
+		repotest.Sound(t, r)
+	})
+}
+
+// Whatever gives something of a clone to others has it executed first.
+func TestCopiedCloneIsExecutedBeforeOthersGetIt(t *testing.T) {
+	for name, give := range map[string]func(t *testing.T, w *repotest.World, up, r *repo.Repo) error{
+		"clone": func(t *testing.T, w *repotest.World, _, _ *repo.Repo) error {
+			again, c := w.CloneOf("again", "carol", repo.CloneRequest{From: "down"})
+			repotest.Sound(t, again)
+			if c.Unexecuted != nil {
+				t.Error("the clone of the clone is not executed")
+			}
+			return nil
+		},
+		"push": func(t *testing.T, _ *repotest.World, up, r *repo.Repo) error {
+			repotest.Put(t, r, "d", "n", 4)
+			_, err := r.Push(t.Context(), repo.PushRequest{})
+			repotest.Sound(t, up)
+			return err
+		},
+		"bundle": func(t *testing.T, w *repotest.World, _, r *repo.Repo) error {
+			_, err := backup.Bundle(t.Context(), r.Inside(), w.Folder(), "all.bundle")
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := repotest.NewWorldOnDisk(t)
+			up, r := copied(t, w)
+			must.Do(t, give(t, w, up, r))
+			if unexecuted(t, r) {
+				t.Error("it has been given away, and not executed")
+			}
+		})
+	}
+}
+
+func TestCopiedClonePullsMergesAndCollects(t *testing.T) {
+	w := repotest.NewWorldOnDisk(t)
+	up, r := copied(t, w)
+	ctx := t.Context()
+	repotest.Put(t, up, "e", "n", 5)
+	repotest.Put(t, r, "d", "n", 4)
+	_, err := r.Pull(ctx, repo.PullRequest{})
+	must.Do(t, err)
+	_, err = r.Merge(ctx, repo.MergeRequest{Source: "origin/feature"})
+	must.Do(t, err)
+	for key, n := range map[string]string{"a": "1", "b": "2", "c": "3", "d": "4", "e": "5"} {
+		repotest.WantField(t, r, key, "n", n)
+	}
+	_, err = r.GC(ctx)
+	must.Do(t, err)
+	if !unexecuted(t, r) {
+		t.Error("a merge or a garbage collection has made it executed")
+	}
+	repotest.Sound(t, r)
+	if unexecuted(t, r) {
+		t.Error("it has been verified, and is not said to be executed")
+	}
+}
+
+// What a clone of a part has is executed or proved at once, and what is small is executed.
+func TestClonesThatAreNotCopied(t *testing.T) {
+	w := repotest.NewWorldOnDisk(t)
+	up := w.Init("up", "ada")
+	repotest.Put(t, up, "a", "n", 1)
+	repotest.Put(t, up, "b", "n", 2)
+	for name, req := range map[string]repo.CloneRequest{
+		"depth": {CopyFromBytes: 1, Depth: 1}, "at": {CopyFromBytes: 1, At: "master~1"}, "filter": {CopyFromBytes: 1, Tables: []string{"t"}},
+		"small": {CopyFromBytes: 1 << 30}, "verified": {},
+	} {
+		req.From = "up"
+		if _, c := w.CloneOf(name, "bob", req); c.Unexecuted != nil {
+			t.Errorf("%s: it is not executed", name)
+		}
+	}
+}

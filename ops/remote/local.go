@@ -1,0 +1,181 @@
+package remote
+
+import (
+	"context"
+	"errors"
+
+	"aergo/ops/admin"
+	"aergo/ops/blobstore"
+	"aergo/ops/exchange"
+	"aergo/ops/finality"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// Local returns a repository on this machine as a Remote. Closing it closes the repository.
+func Local(r *plumbing.Repository) exchange.Remote { return local{r} }
+
+// local is the Remote of a repository on this machine.
+type local struct{ repo *plumbing.Repository }
+
+var (
+	_ mempool.Submitter  = local{}
+	_ admin.Governor     = local{}
+	_ finality.Attester  = local{}
+	_ exchange.FileTaker = local{}
+)
+
+// Home implements Remote.
+func (l local) Home(ctx context.Context) (exchange.Home, error) { return Home(ctx, l.repo) }
+
+// Refs implements Remote.
+func (l local) Refs(ctx context.Context) (exchange.RemoteRefs, error) { return Offer(ctx, l.repo) }
+
+// Objects implements Remote.
+func (l local) Objects() exchange.Source { return offered(l) }
+
+// Merge implements Remote.
+func (l local) Merge(ctx context.Context, from exchange.Source, req exchange.RemoteMerge) (exchange.RemoteMerged, error) {
+	refused, err := admitPusher(ctx, l.repo, &req)
+	if err != nil {
+		return exchange.RemoteMerged{}, err
+	}
+
+	out, err := Receive(ctx, l.repo, from, req)
+	out.Refused = append(out.Refused, refused...)
+	return out, err
+}
+
+// TakeFiles implements FileTaker.
+func (l local) TakeFiles(ctx context.Context, from exchange.Source, _ ref.Name, files []object.FileRef) error {
+	missing, err := blobstore.Fetch(ctx, l.repo, from, blobstore.SetOf(files...))
+	if err == nil && len(missing) > 0 {
+		err = missingError(missing)
+	}
+	return err
+}
+
+// Close implements Remote.
+func (l local) Close() error { return l.repo.Close() }
+
+// Attest implements Attester.
+func (l local) Attest(ctx context.Context, known finality.AttestRequest) (finality.Attestation, error) {
+	return finality.Attest(ctx, l.repo, known)
+}
+
+// Govern implements Governor.
+func (l local) Govern(ctx context.Context, s mempool.Submission) (admin.DirectoryChanged, error) {
+	return admin.Govern(ctx, l.repo, s)
+}
+
+// Submit implements Submitter. If no process makes blocks of the batches that the repository accepts, Submit
+// makes one.
+func (l local) Submit(ctx context.Context, s mempool.Submission) (mempool.Submitted, error) {
+	out, err := mempool.Submit(ctx, l.repo, s)
+	if err != nil || out.Settled() || mempool.Of(l.repo).HasSealer() {
+		return out, err
+	}
+	after, err := mempool.Await(ctx, l.repo, s.Branch, out.Batch, mempool.UntilBlock)
+	if err != nil {
+		// The batch is accepted, and the next process to make a block takes it.
+		return out, err
+	}
+	return after, nil
+}
+
+// Submission implements Submitter.
+func (l local) Submission(ctx context.Context, name ref.Name, batch object.Hash, until mempool.Until) (mempool.Submitted, error) {
+	return mempool.Await(ctx, l.repo, name, batch, until)
+}
+
+// offered reads a repository's objects for another repository. It opens the store at the first request.
+type offered struct{ repo *plumbing.Repository }
+
+// Get implements Source.
+func (o offered) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	l, err := o.repo.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	data, err := l.Objects.Get(ctx, h)
+	if errors.Is(err, store.ErrNotFound) {
+		held, failed := blobstore.Open(o.repo)
+		if failed != nil {
+			return nil, failed
+		}
+		if piece, failed := held.Get(ctx, h); !errors.Is(failed, store.ErrNotFound) {
+			return piece, failed
+		}
+	}
+	return data, err
+}
+
+// Packed implements PackedSource.
+func (o offered) Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int) {
+	return store.OnlyZstd(o.Stored(ctx, h))
+}
+
+// Stored implements StoredSource.
+func (o offered) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
+	l, err := o.repo.Ledger(ctx)
+	if err != nil {
+		return nil, 0
+	}
+	if from, ok := l.Objects.(store.StoredReader); ok {
+		return from.Stored(ctx, h)
+	}
+	return nil, 0
+}
+
+// Seal implements Source.
+func (o offered) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+	l, err := o.repo.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	seal, err := l.Objects.Seal(ctx, h)
+	if errors.Is(err, store.ErrNotFound) {
+		if held, failed := blobstore.Open(o.repo); failed == nil {
+			if has, failed := held.Has(ctx, h); has && failed == nil {
+				return nil, nil // pieces of files have none
+			}
+		}
+	}
+	return seal, err
+}
+
+// Frames implements FrameSource.
+func (o offered) Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error {
+	packs, err := o.packs(ctx, fromBytes)
+	if packs == nil || err != nil {
+		return err
+	}
+	found := walk.HashSet{}
+	w := walk.Walker{From: packs, Known: found.Has, Found: found.Add}
+	if err := w.Blocks(ctx, heads...); err != nil {
+		return err
+	}
+	return packs.Frames(ctx, found.Contains, fn)
+}
+
+// packs returns the store if whole frames of it can be taken, and it has so many bytes; else nil.
+func (o offered) packs(ctx context.Context, fromBytes int64) (store.FrameReader, error) {
+	if err := walk.EnsureExecuted(ctx, o.repo); err != nil {
+		return nil, err
+	}
+	if _, err := o.repo.Ledger(ctx); err != nil {
+		return nil, err
+	}
+	packs := o.repo.Store
+	if o.repo.Lacking() != nil {
+		return nil, nil
+	}
+	if stored, err := packs.StoredBytes(); err != nil || stored < fromBytes {
+		return nil, err
+	}
+	return packs, nil
+}

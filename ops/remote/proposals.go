@@ -1,0 +1,57 @@
+package remote
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// checkHeads checks the received branches of a remote against what its delegates have certified, and against
+// the protections in the Directory that it has shown, if that is here, as it is in a clone.
+func (rc *Receiver) checkHeads(ctx context.Context, certified *attested, shown object.Hash, branches []ref.Branch) error {
+	for _, b := range branches {
+		if err := certified.covers(ctx, rc.Ledger.Chain, b); err != nil {
+			return err
+		}
+	}
+
+	if has, err := rc.to.Has(ctx, shown); err != nil || !has {
+		return err
+	}
+	d, err := rc.Ledger.DirectoryAt(ctx, shown)
+	if err != nil {
+		return err
+	}
+
+	for _, b := range branches {
+		if err := rc.Ledger.Judge().Shown(ctx, d, string(b.Name), b.ID, b.Head); err != nil {
+			return fmt.Errorf("remote: %w", err)
+		}
+	}
+	return nil
+}
+
+// Deliver submits something to a remote that only a package above this one understands. A daemon knows that
+// package. With a repository on this machine Deliver calls accept instead.
+func Deliver(ctx context.Context, r *plumbing.Repository, remote string, s mempool.Submission,
+	accept func(context.Context, *plumbing.Repository, mempool.Submission) (mempool.Submitted, error)) error {
+	to, done, err := dialSubmitter(ctx, r, remote)
+	if err != nil {
+		return err
+	}
+	defer done()
+
+	if folder, isLocal := to.(local); isLocal {
+		_, err = accept(ctx, folder.repo, s)
+	} else {
+		_, err = to.Submit(ctx, s)
+	}
+	if err != nil {
+		return fmt.Errorf("remote: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,211 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Receive takes what a block leads to from another repository, and merges it into a
+// branch, which is made if there is none. It is the other side of Push, and checks as
+// Fetch does. The block that a merge makes is sealed by this repository's owner, or by the caller: see
+// plumbing.Repository.Sealer.
+func Receive(ctx context.Context, r *plumbing.Repository, from exchange.Source, req exchange.RemoteMerge) (out exchange.RemoteMerged, err error) {
+	if r.Config().Network && r.Lower == nil {
+		return out, fmt.Errorf("%w: push to a daemon's address, not to its folder", plumbing.ErrDelegated)
+	}
+	if err := walk.EnsureExecuted(ctx, r); err != nil { // the answer is a merge with what is here
+		return out, err
+	}
+	own, err := r.Ledger(ctx)
+	if err != nil {
+		return out, err
+	}
+	var left []exchange.TagConflict
+	if r.Lower != nil { // a network erases together, as one of its delegates proposes
+		req.Tags, left = withoutErasures(r, req.Tags)
+	}
+	erased, err := newErasures(ctx, r, own, from, req.Tags)
+	if err != nil {
+		return out, err
+	}
+	defer func() { err = erased.settle(ctx, err) }()
+	if err := GatherOfEdition(ctx, r, from, req.Head); err != nil {
+		return out, err
+	}
+	if r.Lower == nil { // else TakePushed has taken them
+		if err := filesAhead(ctx, r, from, true, req.Head); err != nil {
+			return out, err
+		}
+	}
+	err = receiveFrom(ctx, r, from, "push", func(c *plumbing.Change, rc *Receiver) error {
+		if err := admitPushed(ctx, c, rc, req, erased); err != nil {
+			return err
+		}
+		return recordPushed(ctx, c, rc, req, &out)
+	})
+	out.Refused = append(out.Refused, left...)
+	if err == nil && out.Left == "" {
+		// The pusher takes the new head from the answer. The push has succeeded even if this fails.
+		_ = r.Publish(ctx, func() ([]ref.Branch, error) {
+			b, err := r.Refs.Branch(ctx, req.Branch)
+			return []ref.Branch{b}, err
+		})
+	}
+	return out, err
+}
+
+// admitPushed stores the blocks of a push and checks them. Afterwards the change reads them, too.
+func admitPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exchange.RemoteMerge, erased *erasures) error {
+	r := c.Repo
+	c.Ledger = rc.Ledger
+	if err := erased.take(ctx, rc); err != nil {
+		return err
+	}
+	if err := Admit(ctx, r, c, rc, req.Head); err != nil {
+		return err
+	}
+	if err := rc.CheckTimes(ctx, r, append(blocksOf(req.Tags), req.Head)...); err != nil {
+		return err
+	}
+	if err := rc.CheckFiles(r); r.Lower != nil && err != nil {
+		return err
+	}
+	if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
+		return err
+	}
+	rc.erasing = erased.final
+	c.Ledger, c.Writer = rc.executing(r)
+	return nil
+}
+
+// recordPushed adds the merge of a pushed head, and the tags of the push, to the change.
+func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exchange.RemoteMerge, out *exchange.RemoteMerged) error {
+	r := c.Repo
+	head, err := rc.Ledger.Block(ctx, req.Head)
+	if err != nil {
+		return err
+	}
+	if out.Branch, out.Created, err = receiving(ctx, r, rc.Ledger, req.Branch, head); err != nil {
+		return err
+	}
+	if err := mergeReceived(ctx, r, c, out, head, req); err != nil {
+		return err
+	}
+	if !plumbing.KnowsSlashes(rc.Ledger) { // they come with a later push
+		req.Tags = slices.DeleteFunc(slices.Clone(req.Tags), func(t ref.Tag) bool { return strings.Contains(string(t.Name), "/") })
+	}
+	if out.Tags, out.Refused, err = rc.setTags(ctx, c, req.Tags); err != nil {
+		return err
+	}
+	out.Transfer = rc.Transfer
+	return nil
+}
+
+// mergeReceived merges the received head into the branch of the push.
+func mergeReceived(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMerged, head branch.Block, req exchange.RemoteMerge) error {
+	if req.Message == "" {
+		req.Message = fmt.Sprintf("Merge %s into %s", head.ID.Short(), req.Branch)
+	}
+	target := out.Branch
+	var err error
+	out.Merged, err = edit.MergeBlock(ctx, c, target, head, edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsPushed: true}, true)
+	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
+		return leave(ctx, r, c, out, head, err)
+	}
+	if err != nil {
+		return err
+	}
+	out.Branch.Head = out.Merged.Block
+	if out.Created {
+		c.Branches = []plumbing.RefEdit[ref.Branch]{{New: out.Branch}}
+	}
+	return nil
+}
+
+// leave keeps a push for the owner to merge, if the pusher may push to the branch but may not seal: somebody
+// who pushes to a folder has only their own key.
+func leave(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMerged, head branch.Block, cause error) error {
+	refused := fmt.Errorf("%w: only the owner of the repository may merge there: %w", plumbing.ErrNotPermitted, cause)
+	by, err := r.Signer(ctx, r.Opts.Identity)
+	if err != nil {
+		return refused
+	}
+	name, now := out.Branch.Name, r.Now()
+	who := c.Ledger.Directory.Holder(by.Identity.Key, now)
+	if who == nil || !c.Ledger.Directory.MayPush(by.Identity.Key, string(name), now) {
+		return refused
+	}
+	from := ref.Name(who.Name)
+	if err := from.CheckPart(); err != nil {
+		return err
+	}
+	if _, err := track(ctx, c, from, ref.Branch{Name: name, Head: head.ID, ID: head.Branch}); err != nil {
+		return err
+	}
+	out.Left = string(from + "/" + name)
+	out.Merged = exchange.Merged{Target: name, Source: head.ID}
+	if out.Created {
+		out.Branch, out.Created = ref.Branch{}, false
+	}
+	return nil
+}
+
+// receiving returns the branch that a push goes to. A new one starts at the newest block
+// of the pushed chain that may stand in a chain of this repository: at the pushed block
+// itself, if this repository's owner made it.
+func receiving(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name, head branch.Block) (b ref.Branch, created bool, err error) {
+	b, err = r.Refs.Branch(ctx, name)
+	if !errors.Is(err, ref.ErrNotFound) {
+		return b, false, err
+	}
+	if _, err := r.Refs.Tag(ctx, name); err == nil {
+		return b, false, fmt.Errorf("tag %s: %w", name, ref.ErrExists)
+	}
+	if err := r.CheckNewName(ctx, name); err != nil {
+		return b, false, err
+	}
+	j, err := walk.NewValidator(ctx, r, l)
+	if err != nil {
+		return b, false, err
+	}
+	start := head
+	for {
+		own, err := j.MayStand(ctx, start, r.Now)
+		if err != nil {
+			return b, false, err
+		}
+		if own {
+			break
+		}
+		if start.Parent.IsZero() {
+			return b, false, fmt.Errorf("branch %s: %w: it shares no block with this repository", name, branch.ErrForeign)
+		}
+		if start, err = l.Block(ctx, start.Parent); err != nil {
+			return b, false, err
+		}
+	}
+	if before, err := r.Store.Has(ctx, start.ID); err != nil || before {
+		if err == nil {
+			err = walk.CheckWithin(ctx, r, start)
+		}
+		if err != nil {
+			return b, false, err
+		}
+	}
+	nonce := r.Now()
+	return ref.Branch{
+		Name: name, ID: object.BranchID(l.Directory.Genesis, start.ID, string(name), nonce), Root: start.ID, Head: start.ID, Nonce: nonce,
+	}, true, nil
+}

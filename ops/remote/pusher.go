@@ -1,0 +1,76 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/consensus/directory"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	"aergo/ops/admin"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/key"
+	"aergo/repo/ref"
+)
+
+// ErrWaits says that a push has reached a folder and not its branch: it waits there for somebody who may seal
+// a merge. Push reports that by Pushed.Left, and leaves it to its caller to fail.
+var ErrWaits = problem.New("remote.waits", "the push is not on the branch")
+
+// admitPusher checks a push into a shared folder against the Directory, as a daemon does, even if it needs no
+// merge and so no seal. It removes the tags that the caller may not write from the request.
+func admitPusher(ctx context.Context, r *plumbing.Repository, req *exchange.RemoteMerge) (refused []exchange.TagConflict, err error) {
+	if !r.Config().Shared {
+		return nil, nil
+	}
+
+	d, err := admin.DirectoryNow(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	by, err := r.Signer(ctx, r.Opts.Identity)
+	if err != nil {
+		return nil, err
+	}
+
+	k, now := by.Identity.Key, r.Now()
+	if err := admin.MayPush(ctx, r, k, string(req.Branch)); err != nil {
+		return nil, turnedAway(d, by.Identity.Name, k, err)
+	}
+
+	var tags []ref.Tag
+	for _, t := range req.Tags {
+		// Erasures are judged by their signers, and a tag that exists already is not the caller's doing.
+		_, absent := r.Refs.Tag(ctx, t.Name)
+		if absent == nil || isErasure(t) || d.MayPush(k, string(t.Name), now) {
+			tags = append(tags, t)
+		} else {
+			refused = append(refused, exchange.TagConflict{Name: t.Name, Theirs: t.Block})
+		}
+	}
+	req.Tags = tags
+	return refused, nil
+}
+
+// turnedAway says why a Directory refuses a push, and what its owner can type about it.
+func turnedAway(d *directory.Directory, name string, k directory.Key, cause error) error {
+	owner := d.Owner.Name
+	record, isKnown := d.Record(k)
+	switch {
+	case !isKnown:
+		return hint.With(
+			fmt.Errorf("%w: %s has not let you in", plumbing.ErrNotPermitted, owner),
+			fmt.Sprintf("ask %s to type: aergo share add %s %s", owner, name, key.Public(k)),
+		)
+	case record.State != directory.Current:
+		return hint.With(
+			fmt.Errorf("%w: your key is %s there", plumbing.ErrNotPermitted, record.State),
+			fmt.Sprintf("%s can give you another one: aergo directory rotate %s --key KEY --of origin", owner, record.Identity),
+		)
+	case errors.Is(cause, plumbing.ErrNoRepository): // somebody with the folder knows that it exists
+		cause = fmt.Errorf("%w: nothing is granted to %s now", plumbing.ErrNotPermitted, record.Identity)
+	}
+	return hint.With(cause, fmt.Sprintf("ask %s to type: aergo share add %s", owner, record.Identity))
+}

@@ -1,0 +1,214 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"aergo/internal/problem"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/ref"
+)
+
+var (
+	// ErrNoRemote says that no remote has this name, and that no repository is at this path.
+	ErrNoRemote = problem.New("repo.no-remote", "remote not found")
+	// ErrRemoteExists says that a remote has this name already.
+	ErrRemoteExists = problem.New("repo.remote-exists", "remote exists already")
+)
+
+// Info describes a remote of the configuration.
+type Info struct {
+	Name     ref.Name
+	URL      string
+	Branches []ref.RemoteBranch // as last seen
+}
+
+// DefaultName is the name that a clone gives to the repository from which it was made. Fetch,
+// Pull and Push use the remote of this name if the request names none.
+const DefaultName ref.Name = "origin"
+
+// List returns the remotes, in the order of their names.
+func List(ctx context.Context, r *plumbing.Repository) ([]Info, error) {
+	c, err := plumbing.ReadConfig(r.FS)
+	if err != nil {
+		return nil, err
+	}
+	var all []Info
+	for _, name := range slices.Sorted(maps.Keys(c.Remotes)) {
+		branches, err := r.Refs.RemoteBranches(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, Info{Name: name, URL: c.Remotes[name], Branches: branches})
+	}
+	return all, nil
+}
+
+// Add gives a repository elsewhere a name. It need not exist yet.
+func Add(ctx context.Context, r *plumbing.Repository, name ref.Name, url string) error {
+	if err := name.CheckPart(); err != nil {
+		return err
+	}
+	if url == "" || !utf8.ValidString(url) || strings.ContainsFunc(url, unicode.IsControl) {
+		return fmt.Errorf("remote %s: %w: not an address: %q", name, ref.ErrBadName, url)
+	}
+	return r.Update(ctx, "remote", func(c *plumbing.Change) error {
+		next, err := r.FreshConfig()
+		if err != nil {
+			return err
+		}
+		if _, taken := next.Remotes[name]; taken {
+			return fmt.Errorf("remote %s: %w", name, ErrRemoteExists)
+		}
+		if err := checkPrefix(ctx, r, name); err != nil {
+			return err
+		}
+		if err := forgetAttested(r, name); err != nil {
+			return err
+		}
+		next.Remotes[name] = url
+		c.Config = &next
+		return nil
+	})
+}
+
+// checkPrefix checks that no branch or tag reads like a branch of a remote.
+func checkPrefix(ctx context.Context, r *plumbing.Repository, remote ref.Name) error {
+	branches, err := r.Refs.Branches(ctx)
+	if err != nil {
+		return err
+	}
+	tags, err := r.Refs.Tags(ctx)
+	if err != nil {
+		return err
+	}
+	for _, b := range branches {
+		if strings.HasPrefix(string(b.Name), string(remote)+"/") {
+			return fmt.Errorf("remote %s: %w: there is a branch %s", remote, ref.ErrExists, b.Name)
+		}
+	}
+	for _, t := range tags {
+		if strings.HasPrefix(string(t.Name), string(remote)+"/") {
+			return fmt.Errorf("remote %s: %w: there is a tag %s", remote, ref.ErrExists, t.Name)
+		}
+	}
+	return nil
+}
+
+// Remove removes a remote and its branches, and returns them.
+func Remove(ctx context.Context, r *plumbing.Repository, name ref.Name) (Info, error) {
+	var out Info
+	err := r.Update(ctx, "remote", func(c *plumbing.Change) error {
+		next, err := r.FreshConfig()
+		if err != nil {
+			return err
+		}
+		url, known := next.Remotes[name]
+		if !known {
+			return fmt.Errorf("remote %q: %w", name, ErrNoRemote)
+		}
+		out = Info{Name: name, URL: url}
+		if out.Branches, err = r.Refs.RemoteBranches(ctx, name); err != nil {
+			return err
+		}
+		for _, b := range out.Branches {
+			c.SetRemote(b, ref.RemoteBranch{})
+		}
+		delete(next.Remotes, name)
+		c.Config = &next
+		return nil
+	})
+	return out, err
+}
+
+// dial opens a remote by its name, or a repository by its path. The name is empty if no
+// remote is at that path.
+func dial(ctx context.Context, r *plumbing.Repository, remote string) (exchange.Remote, ref.Name, error) {
+	remote = cmp.Or(remote, string(DefaultName))
+	name, url, err := lookUp(r, remote)
+	if err != nil {
+		return nil, "", err
+	}
+
+	opened, err := openRemote(ctx, r.Opts, url)
+	if string(name) != remote && errors.Is(err, ErrNoRemote) {
+		err = fmt.Errorf("%w: no remote has this name, and no repository is at this path", err)
+	}
+	return opened, name, err
+}
+
+// lookUp returns the name and the address of a remote that is given by either. Anything else is taken for an
+// address without a name.
+func lookUp(r *plumbing.Repository, remote string) (name ref.Name, url string, err error) {
+	c, err := plumbing.ReadConfig(r.FS)
+	if url, named := c.Remotes[ref.Name(remote)]; named {
+		return ref.Name(remote), url, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Remotes)) {
+		if c.Remotes[name] == remote {
+			return name, remote, err
+		}
+	}
+	return "", remote, err
+}
+
+// openRemote opens a repository by an address with a scheme, or by a path.
+func openRemote(ctx context.Context, opts plumbing.Options, url string) (exchange.Remote, error) {
+	if scheme, _, ok := strings.Cut(url, "://"); ok && scheme != "file" && opts.Dial != nil {
+		other, err := opts.Dial(ctx, url)
+		if err != nil {
+			return nil, fmt.Errorf("%q: %w", url, err)
+		}
+		return other, nil
+	}
+	if opts.OpenPath == nil {
+		return nil, fmt.Errorf("%q: %w", url, ErrNoRemote)
+	}
+	other, err := opts.OpenPath(ctx, url)
+	if errors.Is(err, plumbing.ErrNoRepository) {
+		return nil, fmt.Errorf("%q: %w: %w", url, ErrNoRemote, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%q: %w", url, err)
+	}
+	return local{other}, nil
+}
+
+// Home identifies this repository to another one.
+func Home(ctx context.Context, r *plumbing.Repository) (exchange.Home, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return exchange.Home{}, err
+	}
+	return exchange.Home{Directory: l.Directory.ID, Lineage: l.Directory.Lineage}, nil
+}
+
+// Offer returns the branches and tags of this repository for another one, which publishes the branches.
+func Offer(ctx context.Context, r *plumbing.Repository) (out exchange.RemoteRefs, err error) {
+	if err := walk.EnsureExecuted(ctx, r); err != nil {
+		return exchange.RemoteRefs{}, err
+	}
+	if out.Home, err = Home(ctx, r); err != nil {
+		return exchange.RemoteRefs{}, err
+	}
+	err = r.Publish(ctx, func() (_ []ref.Branch, err error) {
+		if out.Head, err = r.Refs.Head(ctx); err != nil {
+			return nil, err
+		}
+		if out.Branches, err = r.Refs.Branches(ctx); err != nil {
+			return nil, err
+		}
+		out.Tags, err = r.Refs.Tags(ctx)
+		return out.Branches, err
+	})
+	return out, err
+}

@@ -1,0 +1,122 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"aergo/branch"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// at finds the block at which a clone ends, among those that the remote's refs lead to, and
+// returns the branch that ends there here. It has the name of the remote's branch that the
+// revision begins with, otherwise that of the one that would be checked out.
+func (cl *cloning) at(ctx context.Context, rc *Receiver) (ref.Branch, error) {
+	base, back, err := plumbing.SplitAncestor(cl.req.At)
+	if err != nil {
+		return ref.Branch{}, err
+	}
+	b, start, err := cl.named(ctx, rc, base)
+	if err != nil {
+		return ref.Branch{}, err
+	}
+	if start, err = rc.chain().Back(ctx, start, back); errors.Is(err, store.ErrNotFound) {
+		err = fmt.Errorf("%q: %w: the history does not go back that far", cl.req.At, plumbing.ErrNoRevision)
+	}
+	if err != nil {
+		return ref.Branch{}, err
+	}
+	b.Root, b.Head = start.ID, start.ID
+	return b, nil
+}
+
+// chain reads the blocks that have been received, and asks the source for others.
+func (rc *Receiver) chain() branch.Chain { return rc.walker().Chain() }
+
+// named returns the branch that a clone ends on, and the block that the first part of a
+// revision names.
+func (cl *cloning) named(ctx context.Context, rc *Receiver, base string) (ref.Branch, branch.Block, error) {
+	name, height, counted := strings.Cut(base, "@")
+	b, head, err := cl.byName(name)
+	if err != nil && !counted && plumbing.IsHashPrefix(base) {
+		if head, err = cl.byPrefix(ctx, rc, base); err == nil {
+			b, err = cl.branch()
+		}
+	}
+	if err != nil {
+		return b, branch.Block{}, err
+	}
+	if err := rc.gather(ctx, exchange.Walk{Heads: []object.Hash{head}, Headers: true}); err != nil {
+		return b, branch.Block{}, err
+	}
+	at, err := rc.chain().Block(ctx, head)
+	if err != nil || !counted {
+		return b, at, err
+	}
+	n, err := strconv.ParseUint(height, 10, 64)
+	if err != nil {
+		return b, at, fmt.Errorf("%q: %w: @ must be followed by a height, as in master@12", base, plumbing.ErrNoRevision)
+	}
+	if n > at.Height {
+		return b, at, fmt.Errorf("%q: %w: its head is at height %d", base, plumbing.ErrNoRevision, at.Height)
+	}
+	at, err = rc.chain().AtHeight(ctx, at, n)
+	return b, at, err
+}
+
+// byName finds a branch or a tag of the remote.
+func (cl *cloning) byName(name string) (b ref.Branch, head object.Hash, err error) {
+	if name == "HEAD" {
+		b, err = cl.branch()
+		return b, b.Head, err
+	}
+	if b, err := branchNamed(cl.refs, ref.Name(name)); err == nil {
+		return b, b.Head, nil
+	}
+	for _, t := range cl.refs.Tags {
+		if string(t.Name) == name {
+			b, err = cl.branch()
+			return b, t.Block, err
+		}
+	}
+	return b, head, fmt.Errorf("remote: %q: %w", name, plumbing.ErrNoRevision)
+}
+
+// byPrefix finds the one block with a hash that begins with some digits, among all that the
+// remote's branches and tags descend from.
+func (cl *cloning) byPrefix(ctx context.Context, rc *Receiver, prefix string) (found object.Hash, err error) {
+	open := append(headsOf(cl.refs.Branches), blocksOf(cl.refs.Tags)...)
+	if err := rc.gather(ctx, exchange.Walk{Heads: open, Headers: true}); err != nil {
+		return found, err
+	}
+	seen := map[object.Hash]bool{{}: true}
+	for len(open) > 0 {
+		id := open[len(open)-1]
+		if open = open[:len(open)-1]; seen[id] {
+			continue
+		}
+		seen[id] = true
+		if strings.HasPrefix(id.String(), prefix) {
+			if !found.IsZero() {
+				return found, fmt.Errorf("remote: %q: %w: %s and %s begin with it", prefix, plumbing.ErrAmbiguous, found, id)
+			}
+			found = id
+		}
+		b, err := rc.chain().Block(ctx, id)
+		if err != nil {
+			return found, err
+		}
+		open = append(open, b.Parent, b.Absorbed)
+	}
+	if found.IsZero() {
+		return found, fmt.Errorf("remote: %q: %w: no block of its branches begins with it", prefix, plumbing.ErrNoRevision)
+	}
+	return found, nil
+}

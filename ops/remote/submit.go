@@ -1,0 +1,156 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/exchange"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/words"
+)
+
+// SubmitLines reads operations as JSON lines, as ApplyLines does, signs them as one batch, and submits it to
+// a branch of a remote or of this repository. They are based on the remote's branch as of the last fetch, or
+// on the local branch with everything that it has accepted. Nothing changes locally unless the branch is
+// local. The answer is the verified receipt. If no process is sealing what the branch accepts, the batch is
+// sealed at once.
+func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req mempool.SubmitRequest) (mempool.SubmittedLines, error) {
+	var out mempool.SubmittedLines
+	if len(req.Message) > object.MaxMessageBytes {
+		return out, fmt.Errorf("message of %d bytes: %w: at most %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+	}
+	if req.Branch == "" {
+		b, err := r.CurrentBranch(ctx)
+		if err != nil {
+			return out, err
+		}
+		req.Branch = b.Name
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return out, err
+	}
+	to, on, done, err := submitter(ctx, r, l, req.Remote, req.Branch)
+	if err != nil {
+		return out, err
+	}
+	defer done()
+	s, out, err := mempool.SignLines(ctx, r, l, on, in, req)
+	if req.Each && errors.Is(err, plumbing.ErrNothing) {
+		return out, nil
+	}
+	if err != nil {
+		return out, err
+	}
+	if req.Hold {
+		out.Signed = &s
+		return out, nil
+	}
+	if err := bringFiles(ctx, r, to, s); err != nil {
+		return out, err
+	}
+
+	waits := func(busy *mempool.BusyError) {
+		r.Opts.Note(fmt.Sprintf("waiting, since %v: %s", mempool.ErrBusy, words.Clean(busy.Reason)))
+	}
+	err = mempool.Retry(ctx, req.Patience, waits, func() (err error) {
+		out.Submitted, err = to.Submit(ctx, s)
+		return err
+	})
+	if err != nil {
+		return out, err
+	}
+	if err := mempool.CheckReceipt(l, s, out.Submitted); err != nil {
+		return out, err
+	}
+	if req.Wait != mempool.UntilNow && !out.Reached(req.Wait, true) {
+		err = out.Wait(ctx, to, req.Wait)
+	}
+	return out, err
+}
+
+// bringFiles sends another repository the files that a submission names. An earlier version accepts none, and
+// may have them already.
+func bringFiles(ctx context.Context, r *plumbing.Repository, to mempool.Submitter, s mempool.Submission) error {
+	taker, ok := to.(exchange.FileTaker)
+	if own, same := to.(local); !ok || same && own.repo == r {
+		return nil
+	}
+	b, err := object.DecodeBatch(s.Batch)
+	if err != nil {
+		return err
+	}
+	files, err := mempool.FilesOf(b, s.Chunks)
+	if err != nil || len(files) == 0 {
+		return err
+	}
+	err = taker.TakeFiles(ctx, offered{r}, s.Branch, slices.Collect(maps.Keys(files)))
+	return plumbing.Ignore(err, exchange.ErrTakesNoFiles)
+}
+
+// Submission returns the status of a batch that was submitted to a branch: of a remote, or of this repository
+// if remote is empty. It waits until the status is as far as until says.
+func Submission(ctx context.Context, r *plumbing.Repository, remote string, name ref.Name, batch object.Hash, until mempool.Until) (mempool.Submitted, error) {
+	if name == "" {
+		b, err := r.CurrentBranch(ctx)
+		if err != nil {
+			return mempool.Submitted{}, err
+		}
+		name = b.Name
+	}
+	to, done, err := dialSubmitter(ctx, r, remote)
+	if err != nil {
+		return mempool.Submitted{}, err
+	}
+	defer done()
+	return to.Submission(ctx, name, batch, until)
+}
+
+// submitter returns where a batch goes, and what it is written on.
+func submitter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, remote string, name ref.Name) (to mempool.Submitter, on mempool.Ground, done func(), err error) {
+	if remote == "" {
+		on, err = mempool.GroundOf(ctx, r, name)
+		return local{r}, on, func() {}, err
+	}
+	tracked, _, err := lookUp(r, remote)
+	if err == nil && tracked == "" {
+		err = fmt.Errorf("%q: %w: name a remote that has been fetched from", remote, ErrNoRemote)
+	}
+	if err != nil {
+		return nil, on, nil, err
+	}
+	seen, err := r.RemoteBranch(ctx, string(tracked), string(name))
+	if err != nil {
+		return nil, on, nil, fmt.Errorf("%w: fetch the branch first", err)
+	}
+	if on.Head, err = l.Block(ctx, seen.Head); err != nil {
+		return nil, on, nil, err
+	}
+	on.Mark = on.Head
+	to, done, err = dialSubmitter(ctx, r, remote)
+	return to, on, done, err
+}
+
+// dialSubmitter opens a remote that takes submissions; this repository if its name is empty.
+func dialSubmitter(ctx context.Context, r *plumbing.Repository, remote string) (mempool.Submitter, func(), error) {
+	if remote == "" {
+		return local{r}, func() {}, nil
+	}
+	other, _, err := dial(ctx, r, remote)
+	if err != nil {
+		return nil, nil, err
+	}
+	to, ok := other.(mempool.Submitter)
+	if !ok {
+		return nil, nil, errors.Join(fmt.Errorf("remote %q: %w", remote, mempool.ErrNotSubmittable), other.Close())
+	}
+	return to, func() { _ = other.Close() }, nil
+}

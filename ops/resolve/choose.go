@@ -1,0 +1,298 @@
+package resolve
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/format"
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/value"
+)
+
+// ErrSeveral says that a choice fits more than one value.
+var ErrSeveral = problem.New("resolve.several", "several values could be meant")
+
+// choice is the value that an open cell is to have.
+type choice struct {
+	cell *explain.Open
+	explain.Option
+}
+
+// keeping returns the choice of what a cell shows. Of a hidden row that is its deletion.
+func keeping(records *explain.Records, o *explain.Open) choice {
+	if o.IsHidden {
+		o = records.Cell(o.Row, cellmerge.Existence)
+	}
+	return choice{o, o.Shown}
+}
+
+func (c choice) deletes() bool { return c.cell.Field == cellmerge.Existence && c.Value == nil }
+
+// specsFor returns the operations that write choices, one for each transaction. Fields have their stored
+// names.
+func specsFor(choices []choice) ([]table.Spec, error) {
+	choices = slices.Clone(choices)
+	slices.SortStableFunc(choices, func(a, b choice) int { return a.cell.Compare(b.cell) })
+	choices = slices.CompactFunc(choices, func(a, b choice) bool { return a.cell == b.cell })
+	var out []table.Spec
+	for len(choices) > 0 {
+		n := slices.IndexFunc(choices, func(c choice) bool { return c.cell.Row != choices[0].cell.Row })
+		if n < 0 {
+			n = len(choices)
+		}
+		specs, err := rowSpecs(choices[:n])
+		if err != nil {
+			return nil, err
+		}
+		out, choices = append(out, specs...), choices[n:]
+	}
+	return out, nil
+}
+
+// rowSpecs is specsFor for one row. The row's existence is written first.
+func rowSpecs(choices []choice) ([]table.Spec, error) {
+	first := choices[0]
+	s, err := putOn([]byte(first.cell.Row))
+	if err != nil {
+		return nil, err
+	}
+
+	var out []table.Spec
+	whole, isThere := s, first.cell.Fields != nil && !first.cell.IsHidden
+	switch {
+	case first.deletes() || first.Value == nil && first.cell.Fields == nil:
+		if s.Code = table.Del; !isThere {
+			s.Flags = table.Force
+		}
+		return []table.Spec{s}, nil
+	case first.cell.IsHidden:
+		whole.Fields = table.FieldList(first.cell.Fields)
+		out = append(out, whole)
+	case first.cell.Field == cellmerge.Existence && !first.cell.Same(first.Option, first.cell.Shown):
+		if whole.Fields = table.FieldList(first.Value); s.Code == table.Put {
+			whole.Code = table.Replace
+		}
+		out = append(out, whole)
+	}
+	for _, c := range choices {
+		switch {
+		case c.cell.Field == cellmerge.Existence:
+		case c.Value == nil:
+			s.Unset = append(s.Unset, c.cell.Field)
+		default:
+			s.Fields = append(s.Fields, value.Field{Name: c.cell.Field, Enc: c.Value})
+		}
+	}
+	if len(out) == 0 || len(s.Fields)+len(s.Unset) > 0 {
+		out = append(out, s)
+	}
+	return out, nil
+}
+
+// putOn returns an operation that sets fields of the row with a state key, and has none yet.
+func putOn(key []byte) (table.Spec, error) {
+	_, name, tuple, err := rowkey.Split(key)
+	if err != nil {
+		return table.Spec{}, fmt.Errorf("open cell: %w", err)
+	}
+	if len(tuple) == 0 {
+		return table.Spec{Code: table.Define, Table: name}, nil
+	}
+
+	comps, err := rowkey.Decode(tuple)
+	if err != nil {
+		return table.Spec{}, fmt.Errorf("open cell of table %s: %w", name, err)
+	}
+	return table.Spec{Code: table.Put, Table: name, Key: comps}, nil
+}
+
+// write returns the transactions of some choices as pending ones. Unlike edits, they are written exactly as
+// recorded, even if they change nothing.
+func (d *deciding) write(ctx context.Context, choices []choice) (*branch.Pending, error) {
+	l, p, overlay := d.ledger, branch.NewPending(d.at), d.view(ctx)
+	choices, err := withoutDropped(query.NewSchemas(ctx, overlay), choices)
+	if err != nil {
+		return nil, err
+	}
+	specs, err := specsFor(choices)
+	if err != nil {
+		return nil, err
+	}
+	_, signer, err := d.signers(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	overlay.By(signer.Identity.Key, l.Directory)
+	var author *table.Author
+	for i := range specs {
+		if author == nil {
+			author = table.NewAuthor(p.Open).Follow(l.Edition)
+		}
+		var tx object.Transaction
+		if tx.Payload, err = author.AppendUntried(nil, overlay, specs[i:i+1]); err != nil {
+			return nil, edit.RefusalOf(err)
+		}
+		_, excluded, err := overlay.Try(&tx, l.Runtime.Prepare(p.Open.Names()))
+		if err != nil {
+			return nil, err
+		}
+		if excluded != nil {
+			return nil, fmt.Errorf("%s: %w", rowName(specs[i].Table, specs[i].Key), edit.Refusal(excluded))
+		}
+		if p.Open.Add(&tx); p.Open.SizeBytes() >= object.ChunkTargetBytes {
+			author = nil
+			if err := p.CloseChunk(d.change.Writer, true); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return p, nil
+}
+
+// withoutDropped returns choices in which a cell of a dropped column keeps what it shows: nothing.
+func withoutDropped(schemas *query.Schemas, choices []choice) ([]choice, error) {
+	choices = slices.Clone(choices)
+	for i := range choices {
+		c := &choices[i]
+		kind, name, _, err := rowkey.Split([]byte(c.cell.Row))
+		if err != nil || kind != rowkey.KindRow || c.cell.Field == cellmerge.Existence || !c.cell.Same(c.Option, c.cell.Shown) {
+			continue
+		}
+		schema, err := schemas.Of(name)
+		if err != nil {
+			return nil, err
+		}
+		if c.Value != nil && schema.Fits(c.cell.Field, c.Value) == object.ReasonNoColumn {
+			c.Value = nil
+		}
+	}
+	return choices, nil
+}
+
+func rowName(tableName string, key []rowkey.Component) string {
+	if len(key) == 0 {
+		return "the schema of " + tableName
+	}
+	return tableName + "/" + format.FormatKey(key)
+}
+
+// checkAgree fails if choices ask for two values in a cell, or for a value in a row and for its deletion.
+func (d *deciding) checkAgree(ctx context.Context, choices []choice) error {
+	first, deleted := map[*explain.Open]choice{}, map[string]choice{}
+	for _, c := range choices {
+		if c.deletes() {
+			deleted[c.cell.Row] = c
+		}
+	}
+	for _, c := range choices {
+		other, is := first[c.cell]
+		if !is {
+			first[c.cell] = c
+		}
+		if is && !c.cell.Same(c.Option, other.Option) && !(c.Waits && other.Waits) {
+			return d.several(ctx, c.cell)
+		}
+		if other, is = deleted[c.cell.Row]; is && other.cell != c.cell && other.Tx != c.Tx { // deleting a row is a choice, too
+			return d.several(ctx, other.cell, c.cell)
+		}
+	}
+	return nil
+}
+
+// maxNamed bounds the values that an error names, and maxNamedBytes each of them.
+const maxNamed, maxNamedBytes = 8, 60
+
+// several returns the error that names the other values of some cells of a row.
+func (d *deciding) several(ctx context.Context, cells ...*explain.Open) error {
+	list, err := explain.Describe(ctx, d.ledger, d.at, cells)
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, cell := range list {
+		for _, c := range cell.Others {
+			text := claimText(cell.Field, c)
+			if c.By != nil {
+				text += fmt.Sprintf(" by %s (%s)", c.By.Author.Name, c.By.Transaction)
+			}
+			names = append(names, text)
+		}
+	}
+	if len(names) > maxNamed {
+		names = append(names[:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
+	}
+	return fmt.Errorf("%s: %w: %s", rowName(list[0].Table, list[0].Key), ErrSeveral, strings.Join(names, ", "))
+}
+
+func claimText(field string, c exchange.Claim) string {
+	switch {
+	case c.Waits:
+		return "a transaction"
+	case field == cellmerge.Existence && c.Exists:
+		return "the row"
+	case field == cellmerge.Existence:
+		return "its deletion"
+	case !c.Exists:
+		return "no " + field
+	}
+	text := string(value.AppendPlain(nil, c.Value))
+	if len(text) > maxNamedBytes {
+		text = strings.ToValidUTF8(text[:maxNamedBytes], "") + "..."
+	}
+	return field + "=" + text
+}
+
+// outcome returns the cells in which something was decided since head, whose records are before. Each has
+// what it shows now, and the values and transactions that were given up. Transactions that were done are left
+// out.
+func (d *deciding) outcome(ctx context.Context, head branch.Block, before *explain.Records, isDone func(exchange.TxID) bool) ([]exchange.OpenCell, error) {
+	l, at := d.ledger, d.at
+	after, err := explain.RecordsAt(ctx, l, at)
+	if err != nil {
+		return nil, err
+	}
+	var cells []*explain.Open
+	for _, was := range before.Cells {
+		now := after.Cell(was.Row, was.Field)
+		stays := func(x explain.Option) bool {
+			return now != nil && slices.ContainsFunc(now.Others, func(y explain.Option) bool { return y.Tx == x.Tx })
+		}
+		others := slices.DeleteFunc(slices.Clone(was.Others), stays)
+		if len(others) == 0 {
+			continue
+		}
+		o, err := explain.CellAt(ctx, l, at, was.Row, was.Field)
+		if err != nil {
+			return nil, err
+		}
+		isShown := func(x explain.Option) bool {
+			if o.Field == cellmerge.Existence && !x.IsEarlier {
+				return (x.Value == nil) == (o.Shown.Value == nil)
+			}
+			return o.Same(x, o.Shown)
+		}
+		if was.Row != "" && slices.ContainsFunc(others, func(x explain.Option) bool { return !x.Waits || isDone(x.Tx) }) {
+			others = slices.Insert(others, 0, was.Shown)
+		}
+		o.Others = slices.DeleteFunc(others, func(x explain.Option) bool {
+			return x.Waits && isDone(x.Tx) || !x.Waits && (isShown(x) || x.Tx == (exchange.TxID{}) && x.Value == nil)
+		})
+		if o.Fields == nil {
+			o.Fields = was.Fields // for its name
+		}
+		cells = append(cells, o)
+	}
+	return explain.DescribeSince(ctx, l, head, at, cells)
+}

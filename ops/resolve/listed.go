@@ -1,0 +1,247 @@
+package resolve
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/internal/hint"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/value"
+)
+
+// From edition 2 on, a transaction can be excluded although the branch has seen it: a cell lists its value,
+// or did until somebody decided. No order may name such a transaction.
+
+// seen returns the transactions of a selection that cells list values of, and those that they used to.
+func (d *deciding) seen(ctx context.Context, records *explain.Records, items []object.Selection) (listed, decided []exchange.TxID, err error) {
+	candidates, err := explain.ExcludedAt(ctx, d.ledger, d.at)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, o := range records.Cells {
+		for _, x := range o.Others {
+			candidates[x.Tx] = true
+		}
+	}
+
+	named, closed := runset.ByBatch(items), map[exchange.TxID]bool{}
+	for batch, runs := range named {
+		named[batch] = runset.Union(runs)
+	}
+	for _, tx := range slices.SortedFunc(maps.Keys(candidates), exchange.TxID.Compare) {
+		switch {
+		case !runset.Has(named[tx.Batch], tx.Index):
+		case records.Standings[cellmerge.Tx(tx)].IsAbsent:
+		case len(records.Listing(tx)) > 0:
+			listed = append(listed, tx)
+		case records.Against(tx) == nil:
+			closed[tx] = true
+		}
+	}
+
+	decided, err = excludedByLaw(ctx, d.ledger, d.at, closed)
+	return listed, decided, err
+}
+
+// excludedByLaw returns those of some transactions that a block of edition 2 or later has excluded.
+func excludedByLaw(ctx context.Context, l *branch.Ledger, head branch.Block, txs map[exchange.TxID]bool) (out []exchange.TxID, err error) {
+	list, err := explain.OldestFirst(ctx, l, head, txs)
+	if err != nil {
+		return nil, err
+	}
+	for i := range list {
+		b, err := l.Block(ctx, list[i].Block)
+		if err != nil {
+			return nil, err
+		}
+		edition, err := branch.EditionOf(b)
+		if err != nil {
+			return nil, err
+		}
+		if edition >= branch.LawEdition {
+			out = append(out, list[i].Transaction)
+		}
+	}
+	return out, nil
+}
+
+// rewrite returns a transaction that writes the values of one whose cells have been decided since, with the
+// changes in set. All other cells have to be as its author saw them, or as it would leave them.
+func (d *deciding) rewrite(ctx context.Context, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
+	from, err := d.load(ctx, tx)
+	if err != nil {
+		return nil, err
+	}
+	ops, words, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, tx.Index)
+	if err != nil {
+		return nil, err
+	}
+
+	names := d.schemas(ctx)
+	advice := "aergo excluded show " + tx.String() + " shows its values; aergo put writes one"
+	for i := range ops {
+		if ops[i].Code.IsDelta() {
+			return nil, hint.With(fmt.Errorf("%s: %w: its addition was decided together with its row", tx, plumbing.ErrNothing), advice)
+		}
+		row, _, err := d.get(ctx, ops[i].Key)
+		if err != nil {
+			return nil, err
+		}
+		isKept := func(at explain.Place) bool {
+			return !slices.ContainsFunc(set, func(c RowChange) bool {
+				isNamed := func(f value.Field) bool { return f.Name == names.NameOf(c.Table, at.Field) }
+				return exchange.RowLabel(c.Table, c.Key) == exchange.RowLabel(words[i].Table, words[i].Key) && slices.ContainsFunc(c.Fields, isNamed)
+			})
+		}
+		if slices.ContainsFunc(explain.Disagreements(&ops[i], row, true), isKept) {
+			return nil, hint.With(fmt.Errorf("%s: %w: its cells have since been decided differently", tx, edit.ErrConflict), advice)
+		}
+	}
+	return d.authorRepair(ctx, from, nil, set)
+}
+
+// decideListed makes a block that decides the cells that list values of the named transactions: a drop keeps
+// what the cells show, a replay chooses the listed values. It returns the items that are left for an order. A
+// transaction that has been decided since is replayed only if it is named alone.
+func (o ordering) decideListed(ctx context.Context, records *explain.Records, items []object.Selection) ([]object.Selection, error) {
+	listed, decided, err := o.seen(ctx, records, items)
+	if err != nil {
+		return nil, err
+	}
+	var seen []object.Selection
+	for _, tx := range slices.Concat(listed, decided) {
+		seen = append(seen, only(tx))
+	}
+	rest := runset.Without(items, seen)
+
+	var p *branch.Pending
+	switch {
+	case len(listed) > 0:
+		p, err = o.chooseListed(ctx, records, listed)
+	case o.kind == object.OrderReplay && len(decided) == 1 && len(items) == 1 && items[0].Count == 1:
+		p, err = o.rewrite(ctx, decided[0], nil)
+	default:
+		return rest, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	o.count(max(len(listed), 1))
+	_, err = o.commit(ctx, p, o.message, nil)
+	return rest, err
+}
+
+// chooseListed returns the transactions that decide the cells that list values of some transactions.
+func (o ordering) chooseListed(ctx context.Context, records *explain.Records, listed []exchange.TxID) (*branch.Pending, error) {
+	var choices []choice
+	for _, tx := range listed {
+		for _, cell := range records.Listing(tx) {
+			if x, _ := cell.Of(tx); o.kind == object.OrderReplay {
+				choices = append(choices, choice{cell, x})
+			} else {
+				choices = append(choices, keeping(records, cell))
+			}
+		}
+	}
+
+	if err := o.checkAgree(ctx, choices); err != nil {
+		return nil, err
+	}
+	return o.write(ctx, choices)
+}
+
+// repairListed returns the transactions that choose the listed values of a transaction, except for the fields
+// in set. If it added to a field, the new addition replaces its own.
+func (d *deciding) repairListed(ctx context.Context, cells []*explain.Open, tx exchange.TxID, set []RowChange) (*branch.Pending, error) {
+	story, err := explain.Transaction(ctx, d.change.Repo, fmt.Sprintf("%s.%d", tx.Batch, tx.Index))
+	if err != nil {
+		return nil, err
+	}
+	described, err := explain.Describe(ctx, d.ledger, d.at, cells)
+	if err != nil {
+		return nil, err
+	}
+	var choices []choice
+	var typed [][]table.Spec
+	isSet := map[*explain.Open]bool{}
+	for _, change := range set {
+		row := exchange.RowLabel(change.Table, change.Key)
+		put := -1 // where the fields are set, all at once
+		for _, f := range change.Fields {
+			specs, err := setAnew(story.Operations, change, f)
+			if err != nil {
+				return nil, err
+			}
+			switch {
+			case specs[0].Code.IsDelta():
+				typed = append(typed, specs[:1], specs[1:])
+				continue
+			case put < 0:
+				put, typed = len(typed), append(typed, specs)
+			default:
+				typed[put][0].Fields = append(typed[put][0].Fields, f)
+			}
+			for i, cell := range described {
+				if exchange.RowLabel(cell.Table, cell.Key) == row && cell.Field == f.Name {
+					isSet[cells[i]] = true
+				}
+			}
+		}
+	}
+	for _, o := range cells {
+		if x, _ := o.Of(tx); !isSet[o] || o.IsHidden {
+			choices = append(choices, choice{o, x})
+		}
+	}
+	p, err := d.write(ctx, choices)
+	if err != nil {
+		return nil, err
+	}
+	return p, d.author(ctx, p, typed)
+}
+
+// setAnew returns the operations that repeat a transaction's change of a field with a new value.
+func setAnew(ops []exchange.Operation, in RowChange, f value.Field) ([]table.Spec, error) {
+	s := table.Spec{Code: table.Put, Table: in.Table, Key: in.Key, Fields: []value.Field{f}}
+	if len(in.Key) == 0 {
+		s.Code = table.Define
+	}
+	sets := false
+	for _, o := range slices.Backward(ops) {
+		if exchange.RowLabel(o.Table, o.Key) != exchange.RowLabel(in.Table, in.Key) {
+			continue
+		}
+		at := slices.IndexFunc(o.Fields, func(own value.Field) bool { return own.Name == f.Name })
+		if at < 0 || !o.Code.IsDelta() {
+			if sets = sets || !o.Code.IsDelta() && o.Code != table.Del; at >= 0 {
+				break
+			}
+			continue
+		}
+		back := table.Spec{Code: table.Remove, Table: in.Table, Key: in.Key, Fields: []value.Field{o.Fields[at]}}
+		var err error
+		switch s.Code = o.Code; o.Code {
+		case table.Remove:
+			back.Code = table.Append
+		case table.Incr:
+			back.Code = table.Incr
+			back.Fields[0].Enc, err = value.AppendNegated(nil, o.Fields[at].Enc)
+		}
+		return []table.Spec{back, s}, err
+	}
+	if !sets {
+		return nil, fmt.Errorf("field %s of table %s: %w", f.Name, in.Table, ErrNoSuchChange)
+	}
+	return []table.Spec{s}, nil
+}

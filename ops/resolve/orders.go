@@ -1,0 +1,209 @@
+package resolve
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// CherryPick brings transactions to the checked out branch: one, all of a batch, or all that a block has
+// applied (see explain.Select). Each keeps its author's signature. If one of them conflicts, or is excluded
+// here, nothing changes and the error is ErrConflict. The report then names the row or field in conflict and,
+// if it is easily found, the missing transaction that has written it.
+func (v Verbs) CherryPick(ctx context.Context, name, message string) (exchange.Merged, error) {
+	return v.order(ctx, "cherry-pick", cmp.Or(message, "Cherry-pick "+name), object.OrderPick, func(d *deciding) ([]object.Selection, error) {
+		return explain.Select(ctx, v.in, d.ledger, name)
+	})
+}
+
+// DropExcluded drops excluded transactions for good: those that a name stands for, or all if it is empty. A
+// cell that lists the value of one keeps the value that it shows.
+func (v Verbs) DropExcluded(ctx context.Context, name, message string) (exchange.Merged, error) {
+	return v.order(ctx, "excluded drop", cmp.Or(message, "Drop excluded transactions"), object.OrderDrop, func(d *deciding) ([]object.Selection, error) {
+		return d.excluded(ctx, name)
+	})
+}
+
+// order makes the blocks for an order about the transactions that choose returns.
+func (v Verbs) order(ctx context.Context, verb, message string, kind object.OrderKind, choose func(*deciding) ([]object.Selection, error)) (exchange.Merged, error) {
+	var out exchange.Merged
+	err := v.update(ctx, verb, message, func(d *deciding) error {
+		out = exchange.Merged{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height}
+		items, err := choose(d)
+		if err != nil {
+			return err
+		}
+		if err := (ordering{d, kind, &out}).run(ctx, items); err != nil {
+			return err
+		}
+		out.Block, out.Height = d.at.ID, d.at.Height
+		return nil
+	})
+	explain.CountOpen(ctx, v.in, &out, err)
+	return out, err
+}
+
+// ordering is a step of a decision that picks, replays or drops transactions, with the report that it adds
+// to.
+type ordering struct {
+	*deciding
+	kind object.OrderKind
+	out  *exchange.Merged
+}
+
+// count reports transactions that a new batch has decided in place of an order.
+func (o ordering) count(n int) {
+	if o.kind == object.OrderDrop {
+		o.out.Dropped += uint64(n)
+	} else {
+		o.out.Applied += uint64(n)
+	}
+}
+
+// run makes the blocks for the items. From edition 2 on a replay or a drop first decides listed values, and
+// reports what it gives up.
+func (o ordering) run(ctx context.Context, items []object.Selection) error {
+	if o.ledger.Edition < branch.LawEdition || o.kind == object.OrderPick {
+		return o.decide(ctx, items)
+	}
+
+	head := o.at
+	records, err := explain.RecordsAt(ctx, o.ledger, head)
+	if err != nil {
+		return err
+	}
+	rest, err := o.decideListed(ctx, records, items)
+	if err != nil {
+		return err
+	}
+	if err := o.decide(ctx, rest); err != nil {
+		return err
+	}
+	if o.out.UpToDate = o.at.ID == head.ID; o.out.UpToDate {
+		return nil
+	}
+
+	ordered := runset.ByBatch(rest)
+	cells, err := o.outcome(ctx, head, records, func(tx exchange.TxID) bool {
+		return o.kind == object.OrderReplay && runset.Has(ordered[tx.Batch], tx.Index)
+	})
+	o.out.GivenUp = slices.DeleteFunc(cells, func(c exchange.OpenCell) bool { return len(c.Others) == 0 })
+	return err
+}
+
+// decide makes the blocks for items that no cell lists a value of. If the error is edit.ErrConflict, it has
+// made none.
+func (o ordering) decide(ctx context.Context, items []object.Selection) error {
+	head := o.at
+	if o.kind != object.OrderPick {
+		parts, rest, err := o.partsOf(ctx, items)
+		if err != nil {
+			return err
+		}
+		if len(parts) > 0 {
+			if err := o.decideParts(ctx, parts); err != nil {
+				return err
+			}
+			items = rest
+		}
+	}
+	if len(items) > 0 {
+		if err := o.decideWhole(ctx, items); err != nil {
+			return err
+		}
+	}
+
+	if left := uint64(len(o.out.Excluded)); left > 0 && (o.kind == object.OrderPick || o.out.Applied == 0) {
+		o.at = head
+		return fmt.Errorf("%s: %w: %d of %d", o.kind, edit.ErrConflict, left, left+o.out.Applied)
+	}
+	o.out.UpToDate = o.at.ID == head.ID
+	return nil
+}
+
+// decideWhole makes a block of whole transactions, and adds their verdicts to the report. It makes none if
+// there is nothing to decide, or if no transaction applies.
+func (o ordering) decideWhole(ctx context.Context, items []object.Selection) error {
+	r, out := o.change.Repo, o.out
+	if len(items) > object.MaxOrderItems {
+		return fmt.Errorf("%s: %w: %d runs of transactions, at most %d fit one order", o.kind, plumbing.ErrTooLarge, len(items), object.MaxOrderItems)
+	}
+	signer, err := r.Sealer(ctx, o.ledger)
+	if err != nil {
+		return err
+	}
+
+	named := merge.Selected{Target: o.at, Kind: o.kind, Items: items}
+	res, err := merge.Select(ctx, o.ledger, o.change.Writer, named, merge.Request{Branch: o.branch.ID, Message: o.message, Signer: signer, Now: r.Now()})
+	switch {
+	case errors.Is(err, merge.ErrNothing):
+		out.Already = res.Already
+		return nil
+	case errors.Is(err, merge.ErrExcluded):
+		out.Already = res.Already
+		if out.Overruled, err = explain.ExclusionsOf(ctx, o.ledger, o.at, res.Overruled); err != nil {
+			return err
+		}
+		return fmt.Errorf("%s: %w: %s", o.kind, edit.ErrConflict, excludedHere(out.Overruled))
+	case err != nil:
+		return err
+	}
+
+	applied, dropped := out.Applied, out.Dropped
+	edit.AddResult(out, res)
+	if len(res.Excluded) > 0 && o.kind == object.OrderPick {
+		out.Needs, err = o.needs(ctx, items, res.Excluded)
+		return err
+	}
+	out.Applied, out.Dropped = out.Applied+applied, out.Dropped+dropped
+	if len(res.Excluded) == 0 || res.Applied > 0 {
+		o.at = res.Block
+	}
+	return nil
+}
+
+// excludedHere describes transactions that cannot be picked because they are excluded here.
+func excludedHere(list []exchange.Exclusion) string {
+	if len(list) == 1 {
+		return fmt.Sprintf("%s is excluded here already, as %s", list[0].Transaction, list[0].Reason)
+	}
+	return fmt.Sprintf("%d transactions are excluded here already", len(list))
+}
+
+// excluded returns the excluded transactions that a name stands for, or all that wait for a decision if it is
+// empty. They are in the order of the chain, since later ones may depend on earlier ones.
+func (d *deciding) excluded(ctx context.Context, name string) ([]object.Selection, error) {
+	if name != "" {
+		return explain.Select(ctx, d.change.Repo, d.ledger, name)
+	}
+	open, disputed, err := explain.LeftOutAt(ctx, d.ledger, d.at)
+	if err != nil {
+		return nil, err
+	}
+	list, err := explain.OldestFirst(ctx, d.ledger, d.at, open)
+	if err != nil {
+		return nil, err
+	}
+
+	var out []object.Selection
+	for _, x := range list {
+		if !x.Decided || disputed[x.Transaction] != nil {
+			out = runset.Extend(out, only(x.Transaction))
+		}
+	}
+	if len(out) == 0 {
+		return nil, fmt.Errorf("excluded: %w: no transactions are excluded here", plumbing.ErrNothing)
+	}
+	return out, nil
+}

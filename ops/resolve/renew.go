@@ -1,0 +1,268 @@
+package resolve
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/contract/lang"
+	"aergo/contract/vm"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/table"
+)
+
+// A call names its function by a digest, so it cannot run once the contract is mended. Its author can sign it
+// again. The new batch depends only on the original, the present function and the key: two clones that sign
+// the same call again make the same batch, and a merge counts that once.
+
+// Renewal is an excluded call that could not run as it was signed.
+type Renewal struct {
+	Original exchange.TxID
+	Author   object.Identity // of the original
+	Call     table.Call
+	// Why says why it stays excluded, and is empty if it is signed again.
+	Why string
+	// IsOthers says that it stays excluded because only somebody else may sign it.
+	IsOthers bool
+
+	Transaction exchange.TxID // that stands in for the original; zero if it stays
+	Did         edit.Called   // what that one answers, emits and changes
+}
+
+// excludedCall is an excluded transaction that calls a contract.
+type excludedCall struct {
+	*vm.Call
+	original
+	steps uint64 // that it may take
+}
+
+// excludedCalls returns the calls that are excluded at a block, by their batches and in their order. It
+// returns none in a repository whose edition cannot sign calls again.
+func excludedCalls(ctx context.Context, l *branch.Ledger, at branch.Block) (map[object.Hash][]excludedCall, error) {
+	if l.Edition < branch.LawEdition {
+		return nil, nil
+	}
+	excluded, err := explain.ExcludedAt(ctx, l, at)
+	if err != nil {
+		return nil, err
+	}
+
+	calls := map[object.Hash][]excludedCall{}
+	chunks := branch.ChunkReader{Chain: l.Chain}
+	var batch branch.Batch
+	for _, id := range slices.SortedFunc(maps.Keys(excluded), exchange.TxID.Compare) {
+		if batch.ID != id.Batch {
+			batch, err = l.Batch(ctx, id.Batch)
+		}
+		if err == nil {
+			err = chunks.Transactions(ctx, batch, id.Index, 1, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
+				if tx.Kind != object.TransactionCall {
+					return nil
+				}
+				// A call that names a key other than its author's was never the author's call.
+				if c, err := vm.ReadCall(tx, l.Runtime.Prepare(chunk.Names)); err == nil && c.Caller == batch.Author.Key {
+					calls[id.Batch] = append(calls[id.Batch], excludedCall{c, original{batch, id.Index}, tx.CostLimit})
+				}
+				return nil
+			})
+		}
+		if err != nil && !plumbing.IsLacking(err) { // a shallow clone need not have what was excluded long ago
+			return nil, err
+		}
+		err = nil
+	}
+	return calls, nil
+}
+
+// functionAt returns the function that a call names as it is at a block, and nil if there is none.
+func functionAt(ctx context.Context, l *branch.Ledger, at branch.Block, c *vm.Call) (*lang.Function, error) {
+	runtime, knowsCalls := l.Runtime.(*vm.Runtime)
+	if !knowsCalls {
+		return nil, nil
+	}
+	found, err := runtime.Find(branch.NewOverlay(ctx, runtime, l.State(at)), c.Contract)
+	if none := new(lang.Refusal); errors.As(err, &none) || err == nil && (found == nil || found.Interface == nil) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return found.Function(c.Function), nil
+}
+
+// isOutdated says whether a call needs another signature to run: its function has changed, or the usual
+// identity signed it with a key that is no longer valid.
+func (s *replaying) isOutdated(ctx context.Context, call excludedCall) (bool, error) {
+	l := s.ledger
+	f, err := functionAt(ctx, l, s.at, call.Call)
+	if err != nil || f == nil || f.Digest != call.Digest {
+		return f != nil, err
+	}
+	if l.Directory.KeyState(call.Caller) != directory.Revoked && l.Directory.Bearer(call.Caller).Until >= s.change.Repo.Now() {
+		return false, nil
+	}
+
+	_, signer, err := s.signers(ctx)
+	return err == nil && isEarlierKey(l.Directory, call.Caller, signer.Identity.Key), err
+}
+
+// isEarlierKey says whether other is a different key that has had the same name as own.
+func isEarlierKey(d *directory.Directory, other, own directory.Key) bool {
+	name := d.Bearer(own).Name
+	return other != own && name != "" && d.Bearer(other).Name == name
+}
+
+// renewing is a block of calls that are signed again.
+type renewing struct {
+	sealer, author branch.Signer
+	overlay        *branch.Overlay
+	originals      []excludedCall
+	batches        []branch.Batch
+}
+
+// renew signs a call again for the next block, or reports why it stays excluded.
+func (s *replaying) renew(ctx context.Context, call excludedCall) error {
+	if s.renewing == nil {
+		sealer, author, err := s.signers(ctx)
+		if err != nil {
+			return err
+		}
+		overlay := s.view(ctx).In(branch.After(s.at, s.change.Repo.Now()))
+		s.renewing = &renewing{sealer: sealer, author: author, overlay: overlay}
+	}
+
+	out := Renewal{
+		Original: call.id(), Author: call.batch.Author,
+		Call: table.Call{Contract: call.Contract, Function: call.Function, Args: call.Args, Steps: call.steps},
+	}
+	err := s.hindrance(ctx, call, &out)
+	if err == nil && out.Why == "" {
+		err = s.sign(ctx, call, &out)
+	}
+	if err != nil {
+		return err
+	}
+
+	s.out.Calls = append(s.out.Calls, out)
+	if out.Why != "" {
+		s.out.Excluded = append(s.out.Excluded, exchange.Exclusion{Transaction: out.Original, Reason: object.ReasonContract, Words: out.Why})
+		return nil
+	}
+	if s.out.Applied++; len(s.renewing.originals) == object.MaxOrderItems {
+		return s.sealRenewed(ctx)
+	}
+	return nil
+}
+
+// hindrance notes why a call is not signed again, whatever it would do.
+func (s *replaying) hindrance(ctx context.Context, call excludedCall, out *Renewal) error {
+	l, own := s.ledger, s.renewing.author.Identity.Key
+	name := call.Contract + "." + call.Function
+	switch isEarlier := isEarlierKey(l.Directory, call.Caller, own); {
+	case call.Caller != own && !isEarlier:
+		out.Why, out.IsOthers = name+": "+vm.Changed, true
+		return nil
+	case isEarlier && !s.isNamed:
+		out.Why = name + ": an earlier key of yours signed it: if the call is yours, replay it by name"
+		return nil
+	}
+
+	// Types tell that arguments no longer fit, unless parameters of one type have changed places.
+	mark, err := l.Block(ctx, call.batch.Mark.Block)
+	if err != nil {
+		return err
+	}
+	was, err := functionAt(ctx, l, mark, call.Call)
+	if err != nil && !plumbing.IsLacking(err) {
+		return err
+	}
+	is, err := functionAt(ctx, l, s.at, call.Call)
+	if err == nil && was != nil && was.Digest == call.Digest && haveMoved(parametersOf(was), parametersOf(is)) {
+		out.Why = fmt.Sprintf("%s: its arguments were for (%s), and it takes (%s) now", name, strings.Join(parametersOf(was), ", "), strings.Join(parametersOf(is), ", "))
+	}
+	return err
+}
+
+func parametersOf(f *lang.Function) (names []string) {
+	for _, p := range f.Parameters {
+		names = append(names, p.Name)
+	}
+	return names
+}
+
+// haveMoved says whether there are more or fewer parameters than there were, or one is at another place.
+func haveMoved(were, are []string) bool {
+	for i, name := range were {
+		if at := slices.Index(are, name); at >= 0 && at != i {
+			return true
+		}
+	}
+	return len(were) != len(are)
+}
+
+// sign runs a call with the present function and stores its batch, or notes why it is refused.
+func (s *replaying) sign(ctx context.Context, call excludedCall, out *Renewal) error {
+	c, block := s.change, s.renewing
+	p := branch.NewPending(s.at)
+	w := edit.CallWriter{
+		Ctx: ctx, Repo: c.Repo, Ledger: c.Ledger, Overlay: block.overlay, Pending: p,
+		SignedAt: min(call.TimeMillis, block.overlay.Next().Now),
+	}
+	var err error
+	if out.Did, err = w.Write(&out.Call); errors.Is(err, edit.ErrRefused) {
+		out.Why = strings.TrimPrefix(err.Error(), edit.ErrRefused.Error()+": ")
+		return nil
+	}
+	if err := cmp.Or(err, p.CloseChunk(c.Writer, true)); err != nil {
+		return err
+	}
+
+	originals := append(call.batch.Originals(), object.Original{MarkHeight: call.batch.Mark.Height, Batch: call.batch.ID, Index: call.index})
+	author := block.author
+	author.Identity.Name = call.batch.Author.Name // keyrings may call one key differently
+	batch, err := branch.PutBatch(c.Writer, &object.Batch{
+		Lineage: call.batch.Lineage, TimeMillis: call.batch.TimeMillis, Mark: call.batch.Mark, Scope: call.batch.Scope, Count: p.Count(), Chunks: p.Closed,
+		Message:    fmt.Sprintf("Sign %s anew\n\nIn place of %s.%d", call.id(), call.batch.ID, call.index),
+		Extensions: object.WithOriginals(p.Extensions(), originals[max(0, len(originals)-object.MaxOriginals):]),
+	}, author)
+	if err != nil {
+		return err
+	}
+
+	undecided, err := c.Ledger.Undecided(ctx, s.at, batch)
+	if err == nil && len(undecided) == 0 { // it has been picked from another branch
+		out.Why = fmt.Sprintf("%s.%s: %s.0 stands in for it here already", call.Contract, call.Function, batch.ID.Short())
+		return s.sealRenewed(ctx) // the overlay has run it
+	}
+	out.Transaction = exchange.TxID{Batch: batch.ID}
+	block.originals, block.batches = append(block.originals, call), append(block.batches, batch)
+	return err
+}
+
+// sealRenewed makes the block that drops the originals, and takes the calls that stand in for them.
+func (s *replaying) sealRenewed(ctx context.Context) error {
+	block := s.renewing
+	if s.renewing = nil; block == nil || len(block.batches) == 0 {
+		return nil
+	}
+
+	drop, pick := object.Order{Kind: object.OrderDrop, Message: s.message}, object.Order{Kind: object.OrderPick, Message: s.message}
+	var dropped, picked []branch.Span
+	for i, call := range block.originals {
+		drop.Items = append(drop.Items, only(call.id()))
+		dropped = append(dropped, call.dropped())
+		pick.Items = append(pick.Items, object.Selection{Batch: block.batches[i].ID, Count: 1})
+		picked = append(picked, branch.Span{Batch: block.batches[i], Order: 2, Count: 1})
+	}
+	return s.seal(ctx, block.overlay.Next(), []object.Order{drop, pick}, append(dropped, picked...), block.sealer)
+}

@@ -1,0 +1,253 @@
+package resolve
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// ErrNoSuchChange says that a repair sets a field that the transaction does not set.
+var ErrNoSuchChange = problem.New("repo.no-such-change", "the transaction does not change this field")
+
+// RepairRequest asks for an excluded transaction with other values.
+type RepairRequest struct {
+	Transaction string // excluded on the checked out branch
+	Set         []RowChange
+	Message     string // message of the new batch, without the reference to the original
+}
+
+// RowChange has new values for fields of one row. For an incr, append or remove it is the value that is added
+// or removed.
+type RowChange struct {
+	Table  string
+	Key    []rowkey.Component
+	Fields []value.Field
+}
+
+// Repaired describes the commit of a repair.
+type Repaired struct {
+	edit.Committed
+	Original exchange.TxID
+	Author   object.Identity // author of the original
+	// Partial says that the original is applied except for the repaired cells, and so was not dropped.
+	Partial bool
+}
+
+// Repair makes a new transaction with the operations of an excluded one, some fields changed, on top of the
+// checked out branch. The repository's usual identity signs it, not the author of the original. The same
+// block drops the original, and the message of the new batch names it.
+//
+// The operations are adapted to the present rows: an insert of an existing row sets its fields, a row that
+// was deleted here is restored as the other side has it, and a delete or remove on a missing row is left out.
+// If the original was applied except for some cells, the new transaction only writes those cells.
+func (v Verbs) Repair(ctx context.Context, req RepairRequest) (Repaired, error) {
+	var out Repaired
+	err := v.update(ctx, "excluded replay", req.Message, func(d *deciding) error {
+		story, signed, err := explain.FindTransaction(ctx, v.in, req.Transaction)
+		if err != nil {
+			return err
+		}
+		from := original{signed, story.Transaction.Index}
+		p, isPartial, err := d.repaired(ctx, from, req.Set)
+		if err != nil {
+			return err
+		}
+
+		drop := &from
+		if isPartial {
+			drop = nil
+		}
+		batch, err := d.commit(ctx, p, repairMessage(req.Message, from), drop)
+		if err != nil {
+			return err
+		}
+		out = Repaired{Committed: edit.CommittedAs(d.branch.Name, d.at, batch), Original: from.id(), Author: signed.Author, Partial: isPartial}
+		return nil
+	})
+	return out, err
+}
+
+// repaired returns the replacement of a transaction, and whether it replaces only some of its cells.
+func (d *deciding) repaired(ctx context.Context, from original, set []RowChange) (*branch.Pending, bool, error) {
+	l, tx, items := d.ledger, from.id(), []object.Selection{only(from.id())}
+	if l.Edition >= branch.LawEdition {
+		records, err := explain.RecordsAt(ctx, l, d.at)
+		if err != nil {
+			return nil, false, err
+		}
+		switch listed, decided, err := d.seen(ctx, records, items); {
+		case err != nil:
+			return nil, false, err
+		case len(decided) > 0:
+			p, err := d.rewrite(ctx, tx, set)
+			return p, true, err
+		case len(listed) > 0:
+			p, err := d.repairListed(ctx, records.Listing(tx), tx, set)
+			if err == nil && p.Count() == 0 {
+				err = sameError()
+			}
+			return p, true, err
+		}
+	}
+
+	runs, err := l.Account(d.at).Runs(ctx, from.batch.Mark.Height, tx.Batch)
+	if err != nil {
+		return nil, false, err
+	}
+	var cells []branch.Dispute
+	if verdict, ok := runset.VerdictOf(runs, tx.Index); !ok || verdict != object.VerdictExcluded {
+		parts, _, err := d.partsOf(ctx, items)
+		if err == nil && len(parts) == 0 {
+			err = fmt.Errorf("%s: %w: it is not excluded here", tx, plumbing.ErrNothing)
+		}
+		if err != nil {
+			return nil, false, err
+		}
+		cells = parts[0].cells
+	}
+	p, err := d.authorRepair(ctx, from, cells, set)
+	return p, len(cells) > 0, err
+}
+
+// repairMessage returns the message of the new batch, with a reference to the original.
+func repairMessage(message string, from original) string {
+	if message = strings.TrimRight(message, "\n"); message == "" {
+		message = fmt.Sprintf("Repair %s of %s", from.id(), from.batch.Author.Name)
+	}
+	return fmt.Sprintf("%s\n\nIn place of %s.%d of %s", message, from.batch.ID, from.index, from.batch.Author.Name)
+}
+
+// authorRepair returns the new transaction as a pending one.
+func (d *deciding) authorRepair(ctx context.Context, from original, cells []branch.Dispute, set []RowChange) (*branch.Pending, error) {
+	ops, words, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, from.index)
+	if err != nil {
+		return nil, err
+	}
+	if len(words) == 1 && words[0].Call != nil {
+		return nil, fmt.Errorf("transaction: %w: it calls a contract, and sets no fields itself", edit.ErrRefused)
+	}
+	if len(ops) == 0 {
+		return nil, fmt.Errorf("transaction: %w: its operations cannot be read", edit.ErrRefused)
+	}
+
+	if len(cells) > 0 {
+		words = explain.LimitTo(words, cells)
+	}
+	if ops, words, err = d.withDeleted(ctx, from, ops, words); err != nil {
+		return nil, err
+	}
+	explain.NameFields(d.schemas(ctx), words)
+	specs, err := specsOf(words, func(i int) (bool, error) {
+		_, ok, err := d.get(ctx, ops[i].Key)
+		return ok, err
+	}, set)
+	if err != nil {
+		return nil, err
+	}
+	if len(specs) == 0 {
+		return nil, fmt.Errorf("transaction: %w: everything that it deletes is deleted already", plumbing.ErrNothing)
+	}
+
+	p := branch.NewPending(d.at)
+	if err = d.author(ctx, p, [][]table.Spec{specs}); err == nil && p.Count() == 0 {
+		err = sameError()
+	}
+	return p, err
+}
+
+func sameError() error {
+	return fmt.Errorf("transaction: %w: the rows have these values already; drop the transaction instead", plumbing.ErrNothing)
+}
+
+// specsOf adapts operations to the present rows, with fields changed. exists says whether the row of an
+// operation exists before the transaction.
+func specsOf(ops []exchange.Operation, exists func(i int) (bool, error), set []RowChange) ([]table.Spec, error) {
+	ops, err := withChanges(ops, set)
+	if err != nil {
+		return nil, err
+	}
+	present := map[string]bool{}
+	var specs []table.Spec
+	for i := range ops {
+		o := &ops[i]
+		row := exchange.RowLabel(o.Table, o.Key)
+		is, known := present[row]
+		if !known {
+			if is, err = exists(i); err != nil {
+				return nil, err
+			}
+		}
+		s := table.Spec{Code: o.Code, Table: o.Table, Key: o.Key, Flags: o.Flags}
+		for _, f := range o.Fields {
+			if value.Absent(f.Enc) {
+				s.Unset = append(s.Unset, f.Name)
+				continue
+			}
+			s.Fields = append(s.Fields, f)
+		}
+		switch {
+		case o.Code == table.Insert && is:
+			s.Code = table.Put
+		case !is && (o.Code == table.Del || o.Code == table.Remove && o.Flags&table.Create == 0):
+			continue
+		}
+		present[row] = o.Code != table.Del
+		specs = append(specs, s)
+	}
+	return specs, nil
+}
+
+// withChanges returns operations with new values. A new value replaces that of the last operation on the row
+// that names the field; if none does, the last one that sets fields sets this one, too.
+func withChanges(ops []exchange.Operation, set []RowChange) ([]exchange.Operation, error) {
+	out := slices.Clone(ops)
+	for i := range out {
+		out[i].Fields = slices.Clone(out[i].Fields)
+	}
+	for _, change := range set {
+		for _, f := range change.Fields {
+			if !setField(out, exchange.RowLabel(change.Table, change.Key), f) {
+				return nil, fmt.Errorf("field %s of table %s: %w", f.Name, change.Table, ErrNoSuchChange)
+			}
+		}
+	}
+	return out, nil
+}
+
+// setField sets the value of one field in operations. It returns false if no operation sets fields of the
+// row.
+func setField(ops []exchange.Operation, row string, f value.Field) bool {
+	at := -1
+	for i := len(ops) - 1; i >= 0; i-- {
+		o := &ops[i]
+		if exchange.RowLabel(o.Table, o.Key) != row {
+			continue
+		}
+		for j := range o.Fields {
+			if o.Fields[j].Name == f.Name {
+				o.Fields[j].Enc = f.Enc
+				return true
+			}
+		}
+		if at < 0 && (o.Code == table.Put || o.Code == table.Insert || o.Code == table.Replace) {
+			at = i
+		}
+	}
+	if at >= 0 {
+		ops[at].Fields = append(ops[at].Fields, f)
+	}
+	return at >= 0
+}

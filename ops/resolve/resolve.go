@@ -1,0 +1,344 @@
+package resolve
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/internal/hint"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// Request names open cells of a row, and the values to choose. Exactly one of Side, Of and Set is given.
+type Request struct {
+	Table  string
+	Key    string // as people type it
+	Schema bool   // the row is the table's schema, and there is no key
+	Field  string // or column, or rule; empty for all that is open in the row
+
+	Side    object.Mode // ModeOurs for what is shown, ModeTheirs for the other value
+	Of      string      // the name of an author, or of a transaction
+	Set     []value.Field
+	Message string
+}
+
+// Decision describes a decision.
+type Decision struct {
+	Branch ref.Name
+	Block  object.Hash
+	Height uint64
+	// Cells are the cells that were decided, each with the value that it shows now and those that were given
+	// up.
+	Cells []exchange.OpenCell
+	Done  []exchange.Claim // transactions that waited
+	Open  uint64           // transactions that are left to decide
+}
+
+// resolving is a decision about the open cells of one row.
+type resolving struct {
+	Request
+	*deciding
+	records *explain.Records    // before the decision
+	cells   []*explain.Open     // that are open in the row
+	named   []exchange.OpenCell // the same, as people know them
+
+	choices  []choice
+	do, drop map[exchange.TxID]bool
+}
+
+// Decide decides open cells of a row on the checked out branch, and the transactions that wait because of
+// them: a chosen one is applied as a whole, the others are given up. The decision is committed at once;
+// pending transactions stay pending.
+func (v Verbs) Decide(ctx context.Context, req Request) (Decision, error) {
+	var out Decision
+	ways := []bool{req.Side == object.ModeOurs || req.Side == object.ModeTheirs, req.Of != "", len(req.Set) > 0}
+	if len(slices.DeleteFunc(ways, func(is bool) bool { return !is })) != 1 {
+		return out, fmt.Errorf("resolve: %w: give exactly one of these: a side, an author, or new values", ErrSeveral)
+	}
+
+	err := v.update(ctx, "resolve", req.Message, func(d *deciding) (err error) {
+		head := d.at
+		s := &resolving{Request: req, deciding: d, do: map[exchange.TxID]bool{}, drop: map[exchange.TxID]bool{}}
+		for _, step := range []func(context.Context) error{s.findRow, s.choose, s.carryOut} {
+			if err := step(ctx); err != nil {
+				return err
+			}
+		}
+
+		out = Decision{Branch: d.branch.Name, Block: d.at.ID, Height: d.at.Height, Done: s.done()}
+		out.Cells, err = d.outcome(ctx, head, s.records, func(tx exchange.TxID) bool { return s.do[tx] })
+		return err
+	})
+
+	left := exchange.Merged{Block: out.Block}
+	explain.CountOpen(ctx, v.in, &left, err)
+	out.Open = left.Open
+	return out, err
+}
+
+// findRow finds what is open in the row.
+func (s *resolving) findRow(ctx context.Context) (err error) {
+	l := s.ledger
+	if s.records, err = explain.RecordsAt(ctx, l, s.at); err != nil {
+		return err
+	}
+	row, err := rowkey.Schema(s.Table)
+	var key []rowkey.Component
+	if err == nil && !s.Schema {
+		row, key, err = query.ParseKeyAt(ctx, s.change.Repo, query.Snapshot{Ledger: l, Tree: l.State(s.at)}, s.Table, s.Key)
+	}
+	if err != nil {
+		return err
+	}
+	_, isThere, err := s.get(ctx, row)
+	if err != nil {
+		return err
+	}
+	s.cells = s.cellsOf(string(row))
+	if !isThere && !s.Schema { // a row that is not shown may have its key written in another way
+		for _, other := range normalize.Others(key) {
+			if k, err := rowkey.Row(s.Table, other...); err == nil && len(s.cells) == 0 {
+				s.cells = s.cellsOf(string(k))
+			}
+		}
+	}
+	if len(s.cells) == 0 {
+		return hint.With(fmt.Errorf("%s: %w: nothing is open there", rowName(s.Table, key), plumbing.ErrNothing), "aergo excluded lists what is open")
+	}
+	s.named, err = explain.Describe(ctx, l, s.at, s.cells)
+	return err
+}
+
+func (s *resolving) cellsOf(row string) []*explain.Open {
+	return slices.DeleteFunc(slices.Clone(s.records.Cells), func(o *explain.Open) bool { return o.Row != row })
+}
+
+func (s *resolving) row() string { return rowName(s.Table, s.named[0].Key) }
+
+// isMeant says whether the request is about cell i.
+func (s *resolving) isMeant(i int) bool {
+	field := s.named[i].Field
+	switch {
+	case len(s.Set) > 0:
+		return field == cellmerge.Existence || slices.ContainsFunc(s.Set, func(f value.Field) bool { return f.Name == field })
+	case s.Field == "":
+		return !s.cells[i].IsHidden || field == cellmerge.Existence || s.Of != ""
+	}
+	_, short, _ := strings.Cut(field, ".")
+	return field == s.Field || s.Schema && short == s.Field
+}
+
+// choose finds the values to write, and the transactions to do and to give up.
+func (s *resolving) choose(ctx context.Context) error {
+	if s.Field != "" && s.cells[0].IsHidden && len(s.Set) == 0 {
+		return hint.With(
+			fmt.Errorf("%s: %w: it is deleted here, and that is open", s.row(), edit.ErrRefused),
+			"decide about the row first: the same aergo resolve without the field",
+		)
+	}
+	var all []choice
+	meant := 0
+	for i, o := range s.cells {
+		if !s.isMeant(i) {
+			continue
+		}
+		meant++
+		chosen, err := s.chooseIn(ctx, i)
+		if err != nil {
+			return err
+		}
+		if len(chosen) == 0 && len(s.Set) == 0 {
+			continue
+		}
+		all = append(all, chosen...)
+		for _, x := range o.Others {
+			s.drop[x.Tx] = x.Waits
+		}
+	}
+	if err := s.checkAny(meant, len(all)); err != nil {
+		return err
+	}
+
+	for _, c := range all {
+		if c.Waits {
+			s.do[c.Tx], s.drop[c.Tx] = true, false
+		} else if slices.ContainsFunc(c.cell.Others, func(x explain.Option) bool { return !x.Waits }) {
+			s.choices = append(s.choices, c)
+		}
+	}
+	if s.Side == object.ModeOurs {
+		return nil
+	}
+	return s.checkAgree(ctx, all)
+}
+
+// checkAny fails if the request is about no open cell, or fits no value.
+func (s *resolving) checkAny(meant, chosen int) error {
+	var open, authors []string
+	for _, cell := range s.named {
+		open = append(open, cmp.Or(cell.Field, "whether the row is there"))
+		for _, c := range append([]exchange.Claim{{Version: cell.Ours}}, cell.Others...) {
+			if c.By != nil && !slices.Contains(authors, c.By.Author.Name) {
+				authors = append(authors, c.By.Author.Name)
+			}
+		}
+	}
+	switch {
+	case meant == 0:
+		return hint.With(
+			fmt.Errorf("%s: %w: the open cells there are: %s", s.row(), plumbing.ErrNothing, strings.Join(open, ", ")), "aergo excluded list -v shows the values",
+		)
+	case chosen == 0 && len(s.Set) == 0:
+		return hint.With(
+			fmt.Errorf("%s: %w: no value there is by %s; they are by %s", s.row(), plumbing.ErrNothing, s.Of, strings.Join(authors, ", ")),
+			"aergo excluded list -v shows the values",
+		)
+	}
+	return nil
+}
+
+// chooseIn returns what the request chooses in cell i: a value, or transactions of one author.
+func (s *resolving) chooseIn(ctx context.Context, i int) ([]choice, error) {
+	o, named := s.cells[i], s.named[i]
+	if len(s.Set) > 0 {
+		if o.IsHidden && o.Field == cellmerge.Existence {
+			return []choice{{o, explain.Option{Value: o.Fields}}}, nil
+		}
+		return nil, nil
+	}
+	var out []choice
+	if s.Side == object.ModeOurs || s.isBy(named.Ours.By) && (!o.IsHidden || o.Field == cellmerge.Existence) {
+		out = append(out, choice{o, o.Shown})
+	}
+	authors := map[string]bool{}
+	for j, x := range o.Others {
+		if by := named.Others[j].By; s.Side == object.ModeTheirs || s.isBy(by) {
+			if out = append(out, choice{o, x}); x.Waits && by != nil {
+				authors[by.Author.Name] = true
+			}
+		}
+	}
+	if len(authors) > 1 {
+		return nil, s.several(ctx, o)
+	}
+	if len(out) > 1 && s.isBy(named.Ours.By) && !o.IsHidden {
+		return nil, hint.With(
+			fmt.Errorf("%s: %w: %s wrote both the value that is shown and another one", s.row(), ErrSeveral, s.Of),
+			"aergo resolve takes --ours, --theirs, or --of with a transaction from aergo excluded",
+		)
+	}
+	return out, nil
+}
+
+// isBy says whether the request names a writer, or the writer's transaction.
+func (s *resolving) isBy(w *exchange.Writer) bool {
+	if w == nil || s.Of == "" {
+		return false
+	}
+	prefix, index, _ := strings.Cut(s.Of, ".")
+	tx := w.Transaction
+	return w.Author.Name == s.Of || len(prefix) >= 4 && strings.HasPrefix(tx.Batch.String(), prefix) && index == fmt.Sprint(tx.Index)
+}
+
+// carryOut makes the blocks of the decision.
+func (s *resolving) carryOut(ctx context.Context) error {
+	s.message = cmp.Or(s.message, strings.TrimSpace("Resolve "+s.row()+" "+s.Field))
+	drop, err := s.inOrder(ctx, s.drop)
+	if err != nil {
+		return err
+	}
+	do, err := s.inOrder(ctx, s.do)
+	if err != nil {
+		return err
+	}
+
+	p, err := s.write(ctx, s.choices)
+	if err == nil && len(s.Set) > 0 {
+		err = s.author(ctx, p, [][]table.Spec{{{Code: table.Put, Table: s.Table, Key: s.named[0].Key, Fields: s.Set}}})
+	}
+	if err == nil && p.Count() > 0 {
+		_, err = s.commit(ctx, p, s.message, nil)
+	}
+	if err != nil {
+		return err
+	}
+
+	if len(drop) > 0 {
+		if err := (ordering{s.deciding, object.OrderDrop, new(exchange.Merged)}).decide(ctx, drop); err != nil {
+			return err
+		}
+	}
+	for _, item := range do {
+		if err := s.doWaiting(ctx, item); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// inOrder returns some transactions one by one, in the order in which they were excluded.
+func (s *resolving) inOrder(ctx context.Context, txs map[exchange.TxID]bool) (out []object.Selection, err error) {
+	open := maps.Clone(txs)
+	maps.DeleteFunc(open, func(_ exchange.TxID, is bool) bool { return !is })
+
+	list, err := explain.OldestFirst(ctx, s.ledger, s.at, open)
+	for i := range list {
+		out = append(out, only(list[i].Transaction))
+	}
+	return out, err
+}
+
+// doWaiting applies a transaction that waits. If it has to run by its preconditions and they do not hold, the
+// same operations are signed again in its place.
+func (s *resolving) doWaiting(ctx context.Context, item object.Selection) error {
+	var tried exchange.Merged
+	err := ordering{s.deciding, object.OrderReplay, &tried}.decide(ctx, []object.Selection{item})
+	if !errors.Is(err, edit.ErrConflict) || len(tried.Excluded) == 0 {
+		return err
+	}
+	if x := tried.Excluded[0]; !x.Reason.Conflict() {
+		return hint.With(
+			fmt.Errorf("%s: %w: %s", x.Transaction, edit.ErrRefused, strings.TrimSuffix(x.Reason.String()+": "+x.Words, ": ")),
+			"remove the obstacle first, or replay it with other values: aergo excluded replay "+x.Transaction.String()+" --set FIELD=VALUE",
+		)
+	}
+
+	from, err := s.load(ctx, exchange.TxID{Batch: item.Batch, Index: item.First})
+	if err != nil {
+		return err
+	}
+	p, err := s.authorRepair(ctx, from, nil, nil)
+	if err != nil {
+		return err
+	}
+	_, err = s.commit(ctx, p, repairMessage(s.message, from), &from)
+	return err
+}
+
+// done returns the transactions that are done, in words.
+func (s *resolving) done() (out []exchange.Claim) {
+	seen := map[exchange.TxID]bool{}
+	for i, o := range s.cells {
+		for j, x := range o.Others {
+			if s.do[x.Tx] && !seen[x.Tx] {
+				out, seen[x.Tx] = append(out, s.named[i].Others[j]), true
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,167 @@
+package rewrite
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"aergo/branch"
+	"aergo/branch/journal"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// commit is a block that holds nothing but whole batches of the identity that sealed it.
+type commit struct {
+	batches []branch.Batch
+	message string
+	picked  bool // the batches were signed for another block
+}
+
+// readCommit reads a block as Commit or Amend makes it. Other blocks are ErrShared.
+func readCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (commit, error) {
+	body, err := l.Body(ctx, b)
+	if err != nil {
+		return commit{}, err
+	}
+	notCommit := fmt.Errorf("block %s: %w: it is not a commit", b.ID.Short(), ErrShared)
+	if !b.Absorbed.IsZero() || len(body.Entries) == 0 || len(body.Orders) > 1 || len(body.Orders) == 0 && len(body.Entries) > 1 {
+		return commit{}, notCommit
+	}
+
+	var out commit
+	var count uint64
+	for i := range body.Entries {
+		entry := &body.Entries[i]
+		batch, err := l.Batch(ctx, entry.Batch)
+		if err != nil {
+			return commit{}, err
+		}
+		if batch.Author.Key != b.Producer.Key {
+			return commit{}, fmt.Errorf("block %s: %w: %s has signed its transactions", b.ID.Short(), ErrShared, batch.Author.Name)
+		}
+		if len(body.Orders) > 0 && len(entry.Excluded) > 0 {
+			return commit{}, notCommit
+		}
+		out.batches = append(out.batches, batch)
+		count += batch.Count
+	}
+	if body.Transactions() != count {
+		return commit{}, notCommit
+	}
+
+	out.message = out.batches[0].Message
+	if len(body.Orders) > 0 {
+		order, err := l.Order(ctx, body.Orders[0])
+		if err != nil {
+			return commit{}, err
+		}
+		if order.Kind != object.OrderPick {
+			return commit{}, notCommit
+		}
+		out.picked = true
+		out.message = cmp.Or(order.Message, out.message)
+	}
+	return out, nil
+}
+
+// Amend replaces the newest block of the checked-out branch, a commit, by a block that also has the pending
+// transactions. The message, the author's name and the stated time stay unless the request has others. With
+// force it replaces a published block, too.
+//
+// Normally the old and the new transactions are signed as one new batch. If another branch, a tag or a remote
+// has the old batch, a merge would then count its transactions twice. In that case the new block keeps the
+// old batch as it is, so that every merge recognizes it.
+func (v Verbs) Amend(ctx context.Context, req edit.CommitRequest, force bool) (edit.Committed, error) {
+	var out edit.Committed
+	err := v.in.Update(ctx, "commit", func(c *plumbing.Change) error {
+		c.Force = force
+		on, err := edit.ReadCurrent(ctx, c)
+		if err != nil {
+			return err
+		}
+		old, err := readCommit(ctx, c.Ledger, on.Head)
+		if err != nil {
+			return err
+		}
+		if on.Head, err = c.Ledger.Block(ctx, on.Head.Parent); err != nil {
+			return err
+		}
+
+		req.Message = cmp.Or(req.Message, old.message)
+		if req.Author == "" && req.As == "" {
+			req.Author = old.batches[0].Author.Name
+		}
+		keep := old.picked
+		if !keep {
+			if keep, err = c.IsCommitShared(ctx, on.Branch, old.batches[0]); err != nil {
+				return err
+			}
+		}
+		if keep {
+			out, err = amendKeepingBatches(ctx, c, on, old, req)
+			return err
+		}
+
+		if on.Pending, err = joined(c.Writer, ofBatch(old.batches[0]), on.Pending); err != nil {
+			return err
+		}
+		on.Pending.Base = on.Head.ID
+		if req.Date.IsZero() {
+			req.Date = time.UnixMilli(int64(old.batches[0].TimeMillis))
+		}
+		out, err = edit.Seal(ctx, c, on, req)
+		return err
+	})
+	return out, err
+}
+
+// amendKeepingBatches seals a block on on.Head that picks the batches of the old commit, and a new batch with
+// the pending transactions if there are any. The order of the pick carries the new message.
+func amendKeepingBatches(ctx context.Context, c *plumbing.Change, on edit.Current, old commit, req edit.CommitRequest) (edit.Committed, error) {
+	if err := edit.CheckMessage(req.Message); err != nil {
+		return edit.Committed{}, err
+	}
+	sealer, author, err := edit.Signers(ctx, c.Repo, c.Ledger, req.As)
+	if err != nil {
+		return edit.Committed{}, err
+	}
+	author.Identity.Name = cmp.Or(req.Author, author.Identity.Name)
+
+	now := c.Repo.Now()
+	batches := old.batches
+	if on.Pending != nil {
+		signed := branch.Commitment{Head: on.Head, Author: author, Message: req.Message, Authored: req.TimeMillis(now)}
+		added, err := c.Ledger.SignPending(c.Writer, on.Pending, signed, object.Hash{})
+		if err != nil {
+			return edit.Committed{}, err
+		}
+		batches = append(batches, added)
+	}
+
+	pick := merge.Selected{Target: on.Head, Kind: object.OrderPick}
+	for _, batch := range batches {
+		pick.Items = append(pick.Items, object.Selection{Batch: batch.ID, Count: batch.Count})
+	}
+	res, err := merge.Select(ctx, c.Ledger, c.Writer, pick, merge.Request{Branch: on.Branch.ID, Message: req.Message, Signer: sealer, Now: now})
+	if err != nil {
+		return edit.Committed{}, err
+	}
+	if len(res.Excluded) > 0 {
+		return edit.Committed{}, &branch.ExcludedError{Exclusions: []object.Exclusion{res.Excluded[0].Exclusion}}
+	}
+
+	moved := on.Branch
+	moved.Head = res.Block.ID
+	c.SetBranch(on.Branch, moved)
+	out := edit.CommittedAs(moved.Name, res.Block, batches[len(batches)-1])
+	out.Transactions = res.Applied
+	if on.Pool.Pending != nil {
+		sealed := &journal.Sealed{Batch: out.Batch, Block: out.Block}
+		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: moved.Name, From: on.Pool, Sealed: sealed})
+	}
+	return out, nil
+}

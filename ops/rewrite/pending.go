@@ -1,0 +1,60 @@
+package rewrite
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// joined returns the pending transactions of first, followed by those of second. One of them may be nil. The
+// result counts as not executed.
+func joined(w store.Writer, first, second *branch.Pending) (*branch.Pending, error) {
+	if first == nil || second == nil {
+		out := plumbing.ClonePending(cmp.Or(first, second))
+		out.Done = branch.Done{}
+		return out, nil
+	}
+	out := plumbing.ClonePending(first)
+	if err := out.CloseChunk(w, true); err != nil {
+		return nil, err
+	}
+	out.Closed = append(out.Closed, second.Closed...)
+	out.Open, out.Values, out.Done = second.Open.Clone(), first.Values || second.Values, branch.Done{}
+	out.Calls, out.TimeMillis = cmp.Or(first.Calls, second.Calls), max(first.TimeMillis, second.TimeMillis)
+	return out, nil
+}
+
+// ofBatch returns the transactions of a batch as pending ones.
+func ofBatch(b branch.Batch) *branch.Pending {
+	return &branch.Pending{Closed: slices.Clone(b.Chunks), Open: object.NewChunkBuilder(), Values: b.NamesValues()}
+}
+
+// keep makes p, on top of head, the pending transactions of the checked out branch. The error wraps
+// branch.ErrStale if they do not apply there.
+func keep(ctx context.Context, c *plumbing.Change, on edit.Current, p *branch.Pending, head branch.Block) error {
+	name, from := on.Branch.Name, on.Pool
+	if p == nil || p.Count() == 0 {
+		if from.Pending != nil {
+			c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: name, From: from})
+		}
+		return nil
+	}
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	p.Base, p.Done = head.ID, branch.Done{}
+	l.SetTime(p, c.Repo.Now())
+	if err := l.Materialise(ctx, w, p, head); err != nil {
+		return fmt.Errorf("branch %s: %w", name, err)
+	}
+	c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: name, From: from, Pending: p})
+	return nil
+}

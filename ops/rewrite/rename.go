@@ -1,0 +1,66 @@
+package rewrite
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/ops/contracts"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/repo/ref"
+)
+
+// RenameBranch gives a branch another name; old is the checked out one if it is empty. A branch's id is
+// derived from its name, so this makes a new branch with the head and the pending transactions of the old
+// one. The rules of a branch's merge logic belong to its identity: such a branch keeps its name, with
+// ErrShared.
+func (v Verbs) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Branch, error) {
+	var out ref.Branch
+	r := v.in
+	err := r.Update(ctx, "branch", func(c *plumbing.Change) error {
+		h, err := r.Refs.Head(ctx)
+		if err != nil {
+			return err
+		}
+		if old == "" {
+			old = h.Branch
+		}
+		was, err := r.Refs.Branch(ctx, old)
+		if err != nil {
+			return err
+		}
+		if logic, err := contracts.MergeLogicOf(ctx, r, old); err != nil || logic != nil {
+			if err == nil {
+				err = fmt.Errorf("branch %s: %w: its merge logic %s was made for this name", old, ErrShared, logic.Name)
+			}
+			return err
+		}
+		inbox, err := r.Inbox(old).Load()
+		if err != nil {
+			return err
+		}
+		if n := len(inbox.Open); n > 0 {
+			return fmt.Errorf("branch %s: %w: submissions wait for a block of it (%d)", old, ErrShared, n)
+		}
+		if out, err = edit.DraftBranch(ctx, r, name, was.Head.String()); err != nil {
+			return err
+		}
+		out.Parent = was.Parent
+		contents, err := r.LoadPending(ctx, was)
+		if err != nil {
+			return err
+		}
+		if plumbing.PendingIn(contents) != nil {
+			if err := c.MovePending(old, contents, name); err != nil {
+				return err
+			}
+		}
+		c.SetBranch(ref.Branch{}, out)
+		c.SetBranch(was, ref.Branch{})
+		if h.Branch == old {
+			c.SetHead(h, ref.Head{Branch: name})
+		}
+		return nil
+	})
+	return out, err
+}

@@ -1,0 +1,155 @@
+package rewrite
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+var (
+	// ErrPublished means that a change would drop a block that others rely on.
+	ErrPublished = plumbing.ErrPublished
+	// ErrShared says that a block or transaction also holds work that is not meant to be taken back.
+	ErrShared = problem.New("repo.shared", "it holds other work as well")
+	// ErrNotBehind says that a block is not on a branch's own chain.
+	ErrNotBehind = problem.New("repo.not-behind", "the branch does not descend from that block")
+)
+
+// ResetRequest moves the checked out branch back.
+type ResetRequest struct {
+	To    string // revision on the branch's own chain
+	Hard  bool   // also drop the transactions that were committed since, and those that are pending
+	Force bool   // drop published blocks, too
+}
+
+// ResetDone describes the outcome of a Reset.
+type ResetDone struct {
+	Branch  ref.Name
+	Block   object.Hash
+	Height  uint64
+	Dropped uint64 // blocks
+	Pending uint64 // transactions
+}
+
+// Reset moves the checked out branch back to an earlier block of its chain. What was committed since becomes
+// pending again, unless the request is hard.
+func (v Verbs) Reset(ctx context.Context, req ResetRequest) (ResetDone, error) {
+	var out ResetDone
+	r := v.in
+	err := r.Update(ctx, "reset", func(c *plumbing.Change) error {
+		on, err := edit.ReadCurrent(ctx, c)
+		if err != nil {
+			return err
+		}
+		to, err := r.Resolve(ctx, req.To)
+		if err != nil {
+			return err
+		}
+		blocks, err := blocksSince(ctx, c.Ledger, to, on.Head)
+		if err != nil {
+			return fmt.Errorf("reset to %s: %w", req.To, err)
+		}
+		c.Force = req.Force
+		c.Discards = req.Hard
+		if to.ID != on.Head.ID {
+			moved := on.Branch
+			moved.Head = to.ID
+			c.SetBranch(on.Branch, moved)
+		}
+		if err := c.CheckPublished(ctx); err != nil {
+			return err
+		}
+
+		p := on.Pending
+		if req.Hard {
+			p = nil
+		} else if p, err = takenBack(ctx, c, blocks, p); err != nil {
+			return err
+		}
+		out = ResetDone{Branch: on.Branch.Name, Block: to.ID, Height: to.Height, Dropped: uint64(len(blocks))}
+		if p != nil {
+			out.Pending = p.Count()
+		}
+		if len(blocks) == 0 && !req.Hard {
+			return nil
+		}
+		return keep(ctx, c, on, p, to)
+	})
+	return out, err
+}
+
+// Rewind adds to a change the move of a branch back to an earlier block of its chain, whether or not it is
+// checked out. The dropped transactions are discarded. It refuses to move a branch with pending
+// transactions.
+func Rewind(ctx context.Context, c *plumbing.Change, name ref.Name, id object.Hash) error {
+	b, err := c.Repo.Refs.Branch(ctx, name)
+	if err != nil || b.Head == id {
+		return err
+	}
+	contents, err := c.Repo.LoadPending(ctx, b)
+	if err != nil {
+		return err
+	}
+	if plumbing.PendingIn(contents) != nil {
+		return fmt.Errorf("branch %s: %w: transactions are pending on it", name, ErrShared)
+	}
+
+	l := c.Repo.Loaded()
+	head, err := l.Block(ctx, b.Head)
+	if err != nil {
+		return err
+	}
+	to, err := l.Block(ctx, id)
+	if err != nil {
+		return err
+	}
+	if _, err := blocksSince(ctx, l, to, head); err != nil {
+		return fmt.Errorf("reset to %s: %w", id.Short(), err)
+	}
+
+	moved := b
+	moved.Head = id
+	c.SetBranch(b, moved)
+	c.Discards = true
+	return nil
+}
+
+// blocksSince returns the blocks of a branch's own chain after to, up to head, newest first.
+func blocksSince(ctx context.Context, l *branch.Ledger, to, head branch.Block) ([]branch.Block, error) {
+	var blocks []branch.Block
+	for b := head; b.ID != to.ID; {
+		if b.Height <= to.Height || b.Parent.IsZero() {
+			return nil, ErrNotBehind
+		}
+		blocks = append(blocks, b)
+		var err error
+		if b, err = l.Block(ctx, b.Parent); err != nil {
+			return nil, err
+		}
+	}
+	return blocks, nil
+}
+
+// takenBack returns as pending what blocks, given newest first, have committed, followed by what is pending
+// already.
+func takenBack(ctx context.Context, c *plumbing.Change, blocks []branch.Block, pending *branch.Pending) (*branch.Pending, error) {
+	for _, b := range blocks {
+		old, err := readCommit(ctx, c.Ledger, b)
+		if err != nil {
+			return nil, err
+		}
+		if old.picked {
+			return nil, fmt.Errorf("block %s: %w: its transactions were first committed in another block", b.ID.Short(), ErrShared)
+		}
+		if pending, err = joined(c.Writer, ofBatch(old.batches[0]), pending); err != nil {
+			return nil, err
+		}
+	}
+	return pending, nil
+}

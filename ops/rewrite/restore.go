@@ -1,0 +1,205 @@
+package rewrite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/contract/vm"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+)
+
+// RestoreRequest says which pending transactions to drop: all, those on a table, or those on one row of it.
+type RestoreRequest struct {
+	Table string // empty for all
+	Key   string // as typed; empty for the whole table
+}
+
+// Restored counts what Restore has done.
+type Restored struct {
+	Branch  ref.Name
+	Dropped uint64 // transactions
+	Pending uint64 // transactions that are left
+}
+
+// Restore drops pending transactions of the checked out branch, so that its rows become what they were at the
+// last commit. It fails with ErrShared if a transaction also changes other rows, and with branch.ErrStale if
+// the remaining transactions depend on a dropped one.
+func (v Verbs) Restore(ctx context.Context, req RestoreRequest) (Restored, error) {
+	var out Restored
+	r := v.in
+	meant, err := rowsMeant(ctx, r, req)
+	if err != nil {
+		return out, err
+	}
+	err = r.Update(ctx, "restore", func(c *plumbing.Change) error {
+		on, err := edit.ReadCurrent(ctx, c)
+		if err != nil {
+			return err
+		}
+		p := on.Pending
+		if p == nil {
+			return fmt.Errorf("restore: %w: no transactions are pending", plumbing.ErrNothing)
+		}
+		left := &branch.Pending{Base: on.Head.ID, Open: object.NewChunkBuilder()}
+		if req.Table != "" {
+			if left, err = without(ctx, c, p, on.Head, req, meant); err != nil {
+				return err
+			}
+		}
+		out = Restored{Branch: on.Branch.Name, Dropped: p.Count() - left.Count(), Pending: left.Count()}
+		if out.Dropped == 0 {
+			return fmt.Errorf("restore: %w: no pending transaction changes %s", plumbing.ErrNothing, req)
+		}
+		return keep(ctx, c, on, left, on.Head)
+	})
+	return out, err
+}
+
+func (req RestoreRequest) String() string {
+	if req.Key == "" {
+		return req.Table
+	}
+	return req.Table + "/" + req.Key
+}
+
+// rowsMeant returns a function that says whether an operation is on the rows of a request.
+func rowsMeant(ctx context.Context, r *plumbing.Repository, req RestoreRequest) (func(*table.Op) bool, error) {
+	if req.Key == "" {
+		return func(op *table.Op) bool { return op.Table == req.Table }, nil
+	}
+	s, err := query.StateAt(ctx, r, "")
+	if errors.Is(err, branch.ErrStale) {
+		s, err = query.StateAt(ctx, r, "HEAD")
+	}
+	if err != nil {
+		return nil, err
+	}
+	_, components, err := query.ParseKeyAt(ctx, r, s, req.Table, req.Key)
+	if err != nil {
+		return nil, err
+	}
+	k, err := rowkey.Row(req.Table, components...)
+	if err != nil {
+		return nil, err
+	}
+	return func(op *table.Op) bool { return op.Table == req.Table && string(op.Key) == string(k) }, nil
+}
+
+// without returns pending transactions without those that meant is true for.
+func without(ctx context.Context, c *plumbing.Change, p *branch.Pending, head branch.Block, req RestoreRequest, meant func(*table.Op) bool) (*branch.Pending, error) {
+	tree, err := c.Ledger.PendingState(ctx, p, head)
+	if errors.Is(err, branch.ErrStale) { // what goes may be what stands in the way
+		tree, err = c.Ledger.State(head), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	view := branch.NewOverlay(ctx, c.Ledger.Runtime, tree)
+	var last *object.Chunk
+	var decoder *table.Decoder
+	return chosen(ctx, c, p, func(_ uint64, tx *object.Transaction, in *object.Chunk) (bool, error) {
+		if in != last {
+			last, decoder = in, table.NewDecoder(table.NewDict(in.Names))
+		}
+		if tx.Kind == object.TransactionCall {
+			goes, err := leavesCall(c.Ledger, view, req, tx, in.Names)
+			return !goes, err
+		}
+		ops, err := decoder.Decode(tx.Payload)
+		if err != nil {
+			return false, err
+		}
+		hit := 0
+		for i := range ops {
+			if meant(&ops[i]) {
+				hit++
+			}
+		}
+		if hit > 0 && hit < len(ops) {
+			return false, fmt.Errorf("restore: %w: a pending transaction changes %s and other rows", ErrShared, ops[0].Table)
+		}
+		return hit == 0, nil
+	})
+}
+
+// chosen returns those of pending transactions for which stays is true. It gets the number of each, from 0,
+// and its chunk.
+func chosen(ctx context.Context, c *plumbing.Change, p *branch.Pending, stays func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error)) (*branch.Pending, error) {
+	out := &branch.Pending{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
+	n := uint64(0)
+	add := func(chunk *object.Chunk) error {
+		// Transactions name things by the dictionary of their chunk.
+		if err := out.CloseChunk(c.Writer, true); err != nil {
+			return err
+		}
+		out.Open.Reset()
+		for _, name := range chunk.Names {
+			out.Open.Name(name)
+		}
+		for i := range chunk.Transactions {
+			stay, err := stays(n, &chunk.Transactions[i], chunk)
+			if err != nil {
+				return err
+			}
+			if n++; stay {
+				out.Open.Add(&chunk.Transactions[i])
+			}
+		}
+		return nil
+	}
+	batch := branch.Batch{Batch: &object.Batch{Chunks: p.Closed, Extensions: p.Extensions()}}
+	for i := range p.Closed {
+		chunk, err := c.Ledger.Chunk(ctx, batch, i)
+		if err != nil {
+			return nil, err
+		}
+		if err := add(chunk); err != nil {
+			return nil, err
+		}
+	}
+	if p.Open.Count() == 0 {
+		return out, nil
+	}
+	open, err := object.DecodeChunk(p.Open.Encode())
+	if err != nil {
+		return nil, err
+	}
+	return out, add(open)
+}
+
+// leavesCall says whether a call goes: it does as a whole, if its function changes the table that is meant
+// and no other one.
+func leavesCall(l *branch.Ledger, view execution.Reader, req RestoreRequest, tx *object.Transaction, names []string) (bool, error) {
+	runtime, ok := l.Runtime.(*vm.Runtime)
+	if !ok {
+		return false, nil // which knows no calls
+	}
+	c, err := vm.ReadCall(tx, runtime.Prepare(names))
+	if err != nil {
+		return false, err
+	}
+	reach, err := runtime.Reach(view, c)
+	if err != nil || !reach.IsOpen && !slices.Contains(reach.Writes, req.Table) {
+		return false, err
+	}
+
+	tables := reach.Writes
+	if reach.IsOpen {
+		tables = append(tables, "the contracts that it is given")
+	}
+	if req.Key != "" || len(tables) > 1 || reach.IsOpen {
+		return false, fmt.Errorf("restore: %w: a pending call of %s.%s, which is dropped as a whole, changes rows of %s", ErrShared, c.Contract, c.Function, strings.Join(tables, ", "))
+	}
+	return true, nil
+}

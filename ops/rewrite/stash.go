@@ -1,0 +1,193 @@
+package rewrite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/branch"
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// ErrNoStash says that nothing is stashed, or nothing under a number.
+var ErrNoStash = problem.New("repo.no-stash", "nothing is stashed")
+
+// Stash is a set of transactions that were pending, and are kept aside.
+type Stash struct {
+	N            uint64 // counts from 1; the newest has the highest
+	Transactions uint64
+	Base         object.Hash // block on which they were pending
+	Left         uint64      // transactions that PopStash has left in the stash, since they do not apply
+	InTheWay     string      // the rows that keep them from it, each with the reason
+}
+
+// stashPrefix begins the names under which pools keep stashes. No branch has them.
+const stashPrefix = "stash."
+
+func stashName(n uint64) ref.Name { return ref.Name(stashPrefix + strconv.FormatUint(n, 10)) }
+
+// Stashes returns what is stashed, newest first.
+func (v Verbs) Stashes(ctx context.Context) ([]Stash, error) {
+	names, err := v.in.PendingBranches()
+	if err != nil {
+		return nil, err
+	}
+	var all []Stash
+	for _, name := range names {
+		number, found := strings.CutPrefix(string(name), stashPrefix)
+		n, err := strconv.ParseUint(number, 10, 32)
+		if !found || err != nil || stashName(n) != name {
+			continue
+		}
+		if _, err := v.in.Refs.Branch(ctx, name); !errors.Is(err, ref.ErrNotFound) {
+			continue
+		}
+		contents, err := v.in.PendingJournal(name).Load()
+		if err != nil {
+			return nil, fmt.Errorf("stash %d: %w", n, err)
+		}
+		if p := plumbing.PendingIn(contents); p != nil {
+			all = append(all, Stash{N: n, Transactions: p.Count(), Base: p.Base})
+		}
+	}
+	slices.SortFunc(all, func(a, b Stash) int { return int(b.N) - int(a.N) })
+	return all, nil
+}
+
+// StashPending moves the pending transactions of the checked out branch aside.
+func (v Verbs) StashPending(ctx context.Context) (Stash, error) {
+	var out Stash
+	err := v.in.Update(ctx, "stash", func(c *plumbing.Change) error {
+		on, err := edit.ReadCurrent(ctx, c)
+		if err != nil {
+			return err
+		}
+		p := on.Pending
+		if p == nil {
+			return fmt.Errorf("stash: %w: no transactions are pending", plumbing.ErrNothing)
+		}
+		if out, err = v.freeStash(ctx); err != nil {
+			return err
+		}
+		out.Transactions, out.Base = p.Count(), p.Base
+		return c.MovePending(on.Branch.Name, on.Pool, stashName(out.N))
+	})
+	return out, err
+}
+
+// freeStash returns a stash with the next number that neither a stash nor a branch has.
+func (v Verbs) freeStash(ctx context.Context) (Stash, error) {
+	all, err := v.Stashes(ctx)
+	if err != nil {
+		return Stash{}, err
+	}
+	next := Stash{N: 1}
+	if len(all) > 0 {
+		next.N = all[0].N + 1
+	}
+	for ; ; next.N++ {
+		if _, err := v.in.Refs.Branch(ctx, stashName(next.N)); errors.Is(err, ref.ErrNotFound) {
+			return next, nil
+		} else if err != nil {
+			return Stash{}, err
+		}
+	}
+}
+
+// PopStash makes a stash pending on the checked out branch, after what is pending there; 0 is the newest.
+// Transactions that do not apply there stay in the stash. If none applies, nothing changes and the error
+// wraps branch.ErrStale.
+func (v Verbs) PopStash(ctx context.Context, n uint64) (Stash, error) {
+	var way string
+	out, err := v.endStash(ctx, n, func(c *plumbing.Change, stashed *branch.Pending) (left *branch.Pending, err error) {
+		on, err := edit.ReadCurrent(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		before := on.Pending
+		p, err := joined(c.Writer, before, stashed)
+		if err != nil {
+			return nil, err
+		}
+		err = keep(ctx, c, on, p, on.Head)
+		var excluded *branch.ExcludedError
+		if !errors.As(err, &excluded) {
+			return nil, err
+		}
+		first := uint64(0)
+		if before != nil {
+			first = before.Count()
+		}
+		stay := map[uint64]bool{}
+		for _, x := range excluded.Exclusions {
+			if x.Index < first { // which is not from the stash
+				return nil, err
+			}
+			stay[x.Index-first] = true
+		}
+		if uint64(len(stay)) == stashed.Count() {
+			return nil, err
+		}
+		way = excluded.Rows()
+		apply, err := chosen(ctx, c, stashed, func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return !stay[n], nil })
+		if err != nil {
+			return nil, err
+		}
+		left, err = chosen(ctx, c, stashed, func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return stay[n], nil })
+		if err != nil {
+			return nil, err
+		}
+		if p, err = joined(c.Writer, before, apply); err != nil {
+			return nil, err
+		}
+		return left, keep(ctx, c, on, p, on.Head)
+	})
+	out.InTheWay = way
+	return out, err
+}
+
+// DropStash forgets a stash; 0 is the newest.
+func (v Verbs) DropStash(ctx context.Context, n uint64) (Stash, error) {
+	return v.endStash(ctx, n, func(*plumbing.Change, *branch.Pending) (*branch.Pending, error) { return nil, nil })
+}
+
+// endStash calls fn with a stash, and removes the stash except for the transactions that fn returns.
+func (v Verbs) endStash(ctx context.Context, n uint64, fn func(*plumbing.Change, *branch.Pending) (left *branch.Pending, err error)) (Stash, error) {
+	var out Stash
+	err := v.in.Update(ctx, "stash", func(c *plumbing.Change) error {
+		all, err := v.Stashes(ctx)
+		if err != nil {
+			return err
+		}
+		at := slices.IndexFunc(all, func(s Stash) bool { return n == 0 || s.N == n })
+		if at < 0 && n == 0 {
+			return fmt.Errorf("stash: %w", ErrNoStash)
+		}
+		if at < 0 {
+			return fmt.Errorf("stash %d: %w", n, ErrNoStash)
+		}
+		out = all[at]
+		contents, err := v.in.PendingJournal(stashName(out.N)).Load()
+		if err != nil {
+			return err
+		}
+		left, err := fn(c, contents.Pending)
+		if err != nil {
+			return err
+		}
+		if left != nil {
+			out.Left = left.Count()
+			out.Transactions -= out.Left
+		}
+		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: stashName(out.N), From: contents, Pending: left})
+		return nil
+	})
+	return out, err
+}

@@ -1,0 +1,92 @@
+package sharedfolder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/go-git/go-billy/v5/memfs"
+
+	"aergo/consensus/directory"
+	"aergo/internal/hint"
+	"aergo/ops/admin"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/repo/key"
+	"aergo/repo/ref"
+)
+
+// People are those who may use a shared place. The caller closes them.
+type People struct {
+	Address string // of the place; empty if it is the repository itself
+	admin.DirectoryInfo
+
+	change func(context.Context, admin.DirectoryChange) (admin.DirectoryChanged, error)
+	close  func() error
+}
+
+// Open reads the Directory of a remote or, if none is named, that of the repository itself if it is shared,
+// and else that of its default remote.
+func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, error) {
+	c := r.Config()
+	if name == "" && c.Shared {
+		info, err := admin.Directory(ctx, r)
+		change := func(ctx context.Context, req admin.DirectoryChange) (admin.DirectoryChanged, error) {
+			return admin.ChangeDirectory(ctx, r, req)
+		}
+		return &People{DirectoryInfo: info, change: change, close: func() error { return nil }}, err
+	}
+
+	if name == "" {
+		name = remote.DefaultName
+	}
+	address, isKnown := c.Remotes[name]
+	if !isKnown {
+		return nil, hint.With(fmt.Errorf("remote %q: %w", name, remote.ErrNoRemote), "aergo share FOLDER makes the place through which others share this repository")
+	}
+
+	there, err := remote.OpenDirectory(ctx, memfs.New(), r.Opts, address)
+	if err != nil {
+		return nil, err
+	}
+	info, err := there.Directory(ctx)
+	if err != nil {
+		return nil, errors.Join(err, there.Close())
+	}
+	return &People{Address: address, DirectoryInfo: info, change: there.ChangeDirectory, close: there.Close}, nil
+}
+
+// Close releases the place.
+func (p *People) Close() error { return p.close() }
+
+// Add lets somebody in with a permission on every branch. The key may be zero for a known person, whose roles
+// and validity stay. The errors are those of admin.ChangeDirectory.
+func (p *People) Add(ctx context.Context, name string, k key.Public, may directory.Permission) (admin.DirectoryChanged, error) {
+	who := directory.Identity{Name: name, Kind: directory.Client}
+	if at := slices.IndexFunc(p.Identities, func(i directory.Identity) bool { return i.Name == name }); at >= 0 {
+		who = p.Identities[at]
+	}
+	if !k.IsZero() {
+		who.Key = k
+	}
+
+	grant := directory.Grant{Subject: name, Pattern: "*", May: may}
+	return p.changed(ctx, "Let "+name+" in", directory.Change{Add: &who}, directory.Change{Grant: &grant})
+}
+
+// Remove revokes somebody's key. The errors are those of admin.ChangeDirectory.
+func (p *People) Remove(ctx context.Context, name string) (admin.DirectoryChanged, error) {
+	return p.changed(ctx, "Revoke the key of "+name, directory.Change{Revoke: name})
+}
+
+func (p *People) changed(ctx context.Context, message string, changes ...directory.Change) (admin.DirectoryChanged, error) {
+	out, err := p.change(ctx, admin.DirectoryChange{Changes: changes, Message: message})
+	if errors.Is(err, key.ErrNoKey) {
+		err = fmt.Errorf("%w: only %s, who owns the shared folder, lets people in and out", plumbing.ErrNotPermitted, p.Owner.Name)
+	}
+	if errors.Is(err, plumbing.ErrNotPermitted) {
+		err = hint.With(err, "ask "+p.Owner.Name+" to type the same")
+	}
+	return out, err
+}

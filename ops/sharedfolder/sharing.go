@@ -1,0 +1,174 @@
+// Package sharedfolder makes the place through which several people share a repository without a daemon, and
+// changes who may use it.
+//
+// The place takes over the repository's Directory, and the repository becomes a clone of it like everybody
+// else's: so there is one list of people, and what any of them seals there is at home in all clones. The
+// package refuses to put a key there, and knows nothing of the rights of files, which are those of package
+// durable.
+package sharedfolder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/repo/lock"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// ErrUnfit says that a repository cannot be shared in the way that was asked for.
+var ErrUnfit = problem.New("sharing.unfit", "the repository cannot be shared this way")
+
+// Place is where a repository is to be shared.
+type Place struct {
+	Address string           // as others name it: an absolute path, or the address of an object store
+	Remote  ref.Name         // what the repository is to call it
+	Files   billy.Filesystem // an empty folder, or what an interrupted Move has made of one
+	Lock    lock.Lock        // of that folder; nil if its files have their own, or nobody else uses it
+}
+
+// CheckMove returns why Move would refuse a repository, as far as that does not depend on the place.
+func CheckMove(ctx context.Context, r *plumbing.Repository, name ref.Name) error {
+	if err := name.CheckPart(); err != nil {
+		return err
+	}
+	if err := check(ctx, r); err != nil {
+		return err
+	}
+
+	switch c := r.Config(); {
+	case c.Shared:
+		return hint.With(fmt.Errorf("%w: it is a shared folder itself", ErrUnfit), "aergo share add NAME KEY lets somebody in")
+	case len(c.Volumes) > 0: // which know a repository by its Directory
+		return hint.With(fmt.Errorf("%w: its files are kept in volumes", ErrUnfit), "share it where it is, by aergo share . here, or share a clone of it")
+	case c.Remotes[name] != "":
+		err := fmt.Errorf("remote %s: %w: it is %s", name, remote.ErrRemoteExists, c.Remotes[name])
+		return hint.With(err, "aergo share shows who may use that; for another place give --remote NAME")
+	}
+	return nil
+}
+
+// check returns why a repository cannot be shared at all by this caller.
+func check(ctx context.Context, r *plumbing.Repository) error {
+	l, err := r.Ledger(ctx)
+	switch {
+	case err != nil:
+		return err
+	case l.Directory.Network() != nil:
+		return hint.With(fmt.Errorf("%w: a network runs it", ErrUnfit), "others clone it from a daemon; aergo directory add NAME --key KEY --grant write lets them in")
+	case r.Lacking() != nil:
+		return hint.With(fmt.Errorf("%w: it is a partial clone", ErrUnfit), "share a whole clone; aergo fetch --unshallow makes one of a shallow one")
+	case l.Edition < directory.WritersSeal:
+		return fmt.Errorf("only the owner can merge in a repository of edition %d: %w", l.Edition, branch.ErrUpgrade)
+	}
+
+	if _, err := r.Delegate(ctx, l); err != nil {
+		owner := l.Directory.Owner.Name
+		return hint.With(fmt.Errorf("%w: only %s, who owns the repository, can share it", plumbing.ErrNotPermitted, owner), "ask "+owner+" to, or share a clone of your own")
+	}
+	return nil
+}
+
+// Move copies a repository to a place, with its Directory and all that is committed, and makes it a clone of
+// that one. If it is interrupted the repository is as before, and the same call goes on. It needs the owner's
+// key.
+func Move(ctx context.Context, r *plumbing.Repository, to Place) error {
+	if err := CheckMove(ctx, r, to.Remote); err != nil {
+		return err
+	}
+
+	opts := r.Opts
+	opts.Lock, opts.MempoolLock, opts.DerivedPath = to.Lock, nil, ""
+	place, err := plumbing.Open(to.Files, opts)
+	if errors.Is(err, plumbing.ErrNoRepository) {
+		place, _, err = remote.Duplicate(ctx, to.Files, opts, r)
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { _ = place.Close() }()
+
+	return r.Update(ctx, "share", func(c *plumbing.Change) error { return becomeClone(ctx, c, place, to) })
+}
+
+// becomeClone adds to a change a fork of the Directory, which the place has from now on, and the place as a
+// remote.
+func becomeClone(ctx context.Context, c *plumbing.Change, place *plumbing.Repository, to Place) error {
+	r := c.Repo
+	next, err := r.FreshConfig()
+	if err != nil {
+		return err
+	}
+	if there := place.Config(); !there.Shared || there.DirectoryHead() != next.DirectoryHead() {
+		return hint.With(fmt.Errorf("%s: %w", to.Address, plumbing.ErrExists), "name a new folder; to work with that one: aergo clone "+to.Address)
+	}
+
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	owner, err := r.Delegate(ctx, l)
+	if err != nil {
+		return err
+	}
+	nonce, err := r.Nonce()
+	if err != nil {
+		return err
+	}
+	genesis, err := branch.PutGenesis(w, owner, nonce, r.Now(), l.Directory)
+	if err != nil {
+		return err
+	}
+
+	branches, err := place.Refs.Branches(ctx)
+	if err != nil {
+		return err
+	}
+	for _, b := range branches {
+		if has, err := w.Has(ctx, b.Head); err != nil {
+			return err
+		} else if has { // else somebody has pushed since a call that was interrupted, and the next fetch brings it
+			c.SetRemote(ref.RemoteBranch{}, ref.RemoteBranch{Remote: to.Remote, Name: b.Name, Head: b.Head, ID: b.ID, Root: b.Root})
+		}
+	}
+
+	next.Directory, next.Head, next.Remotes[to.Remote] = genesis.ID, object.Hash{}, to.Address
+	c.Config = &next
+	return leaveProposals(ctx, c)
+}
+
+// leaveProposals adds the deletion of the proposals to a change; they go on in the place. A clone with
+// proposals of its own would show those, and merge them under no rule.
+func leaveProposals(ctx context.Context, c *plumbing.Change) error {
+	b, err := c.Repo.Refs.Branch(ctx, plumbing.ProposalsBranch)
+	if err == nil {
+		c.Proposing = true
+		c.SetBranch(b, ref.Branch{})
+	}
+	return plumbing.Ignore(err, ref.ErrNotFound)
+}
+
+// InPlace makes a repository itself the shared one. It needs the owner's key, and does nothing if it is
+// shared already.
+func InPlace(ctx context.Context, r *plumbing.Repository) error {
+	return r.Update(ctx, "share", func(c *plumbing.Change) error {
+		if err := check(ctx, r); err != nil {
+			return err
+		}
+
+		next, err := r.FreshConfig()
+		if err == nil && !next.Shared {
+			next.Shared, c.Config = true, &next
+		}
+		return err
+	})
+}

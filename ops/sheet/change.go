@@ -1,0 +1,356 @@
+package sheet
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"slices"
+
+	"aergo/branch"
+	"aergo/format"
+	"aergo/ops/draft"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// Kind is what happens to a row.
+type Kind string
+
+// The kinds of changes.
+const (
+	Added   Kind = "added"
+	Changed Kind = "changed"
+	Deleted Kind = "deleted"
+)
+
+// Problem is why a row of a draft cannot be committed.
+type Problem string
+
+// The problems of rows.
+const (
+	Gone      Problem = "somebody has deleted this row in the meantime"
+	Overtaken Problem = "somebody has changed this row in the meantime"
+	NoKey     Problem = "this row needs a key"
+	KeyTaken  Problem = "another row has this key"
+	// NoTable holds no commit up: the row stays in the draft.
+	NoTable Problem = "somebody has renamed or deleted this table, so the row is not committed"
+)
+
+// Change is what a draft would do to a row of the head.
+type Change struct {
+	Table   string       `json:"table"`
+	Row     string       `json:"row"`  // Row.ID
+	Name    string       `json:"name"` // the key, or the first cell where the table shows none
+	Kind    Kind         `json:"kind"`
+	Cells   []CellChange `json:"cells,omitempty"`
+	Problem Problem      `json:"problem,omitempty"`
+
+	tuple  []byte // empty in a new row without a key
+	stored []byte // the row at the head, or as its author saw it if it is gone
+}
+
+// CellChange is what a draft would do to a cell.
+type CellChange struct {
+	Column string `json:"column"`
+	Was    string `json:"was"` // at the head
+	Now    string `json:"now"`
+	// Clash says that the author saw another value than Was.
+	Clash bool `json:"clash,omitempty"`
+
+	column *Column
+	value  []byte
+}
+
+// IsBlocked says whether the author has to look at the row before a commit.
+func (c *Change) IsBlocked() bool {
+	return c.Problem != "" || slices.ContainsFunc(c.Cells, func(x CellChange) bool { return x.Clash })
+}
+
+// Draft is what somebody has pending.
+type Draft struct {
+	Name    string    `json:"name"`
+	Mine    bool      `json:"mine,omitempty"`
+	Changes []*Change `json:"changes"`
+
+	Who object.Identity `json:"-"` // zero for the command line
+}
+
+// CommandLine is the name of the draft that Seat.Local adds.
+const CommandLine = "the command line"
+
+// Drafts returns the drafts on the branch that would change something, by name.
+func (d *Desk) Drafts(ctx context.Context) ([]Draft, error) {
+	names, err := d.visible()
+	if err != nil {
+		return nil, err
+	}
+
+	all := []Draft{}
+	for _, name := range names {
+		f, err := d.load(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		out := Draft{Name: f.Who.Name, Mine: f.Who.Key == d.Who.Key, Who: f.Who}
+		if out.Changes, err = d.changes(ctx, f); err != nil {
+			return nil, err
+		}
+		all = append(all, out)
+	}
+	slices.SortFunc(all, func(a, b Draft) int { return cmp.Compare(a.Name, b.Name) })
+
+	local, err := d.localChanges(ctx, maxLocalRows)
+	all = append(all, Draft{Name: CommandLine, Changes: local})
+	return slices.DeleteFunc(all, func(f Draft) bool { return len(f.Changes) == 0 }), err
+}
+
+// changes sets a draft against the head. What the head has already is left out.
+func (d *Desk) changes(ctx context.Context, f *draft.Draft) ([]*Change, error) {
+	var out []*Change
+	for _, r := range f.Rows {
+		c := &Change{Table: r.Table, Row: r.ID}
+		switch g, err := d.grid(ctx, r.Table); {
+		case errors.Is(err, query.ErrNoTable):
+			c = stranded(r)
+		case err != nil:
+			return nil, err
+		case r.IsNew():
+			c = g.added(r)
+		default:
+			if err := g.edited(ctx, c, r); err != nil {
+				return nil, err
+			}
+		}
+		if c.Kind != "" {
+			out = append(out, c)
+		}
+	}
+	return out, d.checkKeys(ctx, out)
+}
+
+// stranded describes a row of a table that the head does not have, so that its author can still read what
+// they have typed.
+func stranded(r *draft.Row) *Change {
+	c := &Change{Table: r.Table, Row: r.ID, Kind: Changed, Problem: NoTable}
+	tuple, _ := hex.DecodeString(r.ID)
+	switch {
+	case r.IsNew():
+		c.Kind, tuple = Added, r.Key
+	case !r.Deleted.IsZero():
+		c.Kind = Deleted
+	}
+
+	c.Name = keyText(tuple)
+	for _, cell := range r.Cells {
+		c.Cells = append(c.Cells, CellChange{Column: cell.Field, Now: new(Column).text(cell.Value)})
+	}
+	return c
+}
+
+// added describes a new row.
+func (g *grid) added(r *draft.Row) *Change {
+	c := &Change{Table: r.Table, Row: r.ID, Kind: Added}
+	key, lacksKey := make([]rowkey.Component, g.parts), false
+	for _, column := range g.columns {
+		cell, typed := r.Cell(column.field)
+		if typed {
+			c.Cells = append(c.Cells, CellChange{Column: column.Name, Now: column.text(cell.Value), column: column, value: cell.Value})
+		}
+		if column.Key {
+			part, ok := format.KeyOf(column.stated.Type, cell.Value)
+			key[column.part], lacksKey = part, lacksKey || !typed || !ok
+		}
+	}
+
+	switch {
+	case len(c.Cells) == 0: // an empty row is not committed
+	case g.keyless:
+		c.Name = c.Cells[0].Now
+	case lacksKey:
+		c.Problem = NoKey
+	default:
+		c.tuple, c.Name = rowkey.Append(nil, key...), format.FormatKey(key)
+	}
+	return c
+}
+
+// checkKeys finds the new rows whose keys others have, however they are written.
+func (d *Desk) checkKeys(ctx context.Context, changes []*Change) error {
+	tree := d.ledger.State(d.head)
+	view := branch.NewOverlay(ctx, d.ledger.Runtime, tree)
+	keys := query.NewKeys(ctx, tree, view, query.NewSchemas(ctx, view))
+
+	type row struct{ table, key string }
+	deleted, added := map[row]bool{}, map[row]bool{}
+	for _, c := range changes {
+		if c.Kind == Deleted {
+			deleted[row{c.Table, string(c.tuple)}] = true
+		}
+	}
+
+	for _, c := range changes {
+		if c.Kind != Added || c.tuple == nil {
+			continue
+		}
+		key, err := rowkey.Decode(c.tuple)
+		if err == nil {
+			_, err = rowkey.Row(c.Table, key...)
+		}
+		if err != nil {
+			c.Problem = NoKey // what it has is too long for one
+			continue
+		}
+
+		key, exists, err := keys.Find(c.Table, key)
+		if err != nil {
+			return err
+		}
+		spelled := row{c.Table, normalize.Common(key)}
+		if added[spelled] || exists && !deleted[row{c.Table, string(rowkey.Append(nil, key...))}] {
+			c.Problem = KeyTaken
+		}
+		added[spelled] = true
+	}
+	return nil
+}
+
+// edited describes what happens to a row that its author saw in the table. It leaves Kind empty if that is
+// nothing.
+func (g *grid) edited(ctx context.Context, c *Change, r *draft.Row) (err error) {
+	if c.tuple, err = tupleOf(r.ID); err != nil {
+		return err
+	}
+	if c.stored, err = g.stored(ctx, g.desk.head.ID, c.tuple); err != nil {
+		return err
+	}
+
+	switch {
+	case r.Deleted.IsZero():
+		err = g.editedCells(ctx, c, r)
+	case c.stored != nil:
+		var seen []byte
+		c.Kind = Deleted
+		if seen, err = g.stored(ctx, r.Deleted, c.tuple); !bytes.Equal(seen, c.stored) {
+			c.Problem = Overtaken
+		}
+	}
+	c.Name = g.label(c.tuple, c.stored)
+	return err
+}
+
+func (g *grid) editedCells(ctx context.Context, c *Change, r *draft.Row) (err error) {
+	atHead := c.stored
+	for _, column := range g.columns {
+		cell, typed := r.Cell(column.field)
+		if !typed {
+			continue
+		}
+		then := atHead
+		if cell.At != g.desk.head.ID {
+			if then, err = g.stored(ctx, cell.At, c.tuple); err != nil {
+				return err
+			}
+		}
+		if atHead == nil {
+			c.stored, c.Problem = then, Gone
+		}
+
+		seen, _ := table.Lookup(then, column.field)
+		was, _ := table.Lookup(c.stored, column.field)
+		now := cell.Value
+		if by, counts := table.Difference(column.stated, seen, was, now); counts {
+			if now, err = value.Add(was, by); err != nil {
+				return err
+			}
+			seen = was
+		}
+
+		if !same(was, now) {
+			c.Kind = Changed
+			c.Cells = append(c.Cells, CellChange{column.Name, column.text(was), column.text(now), !same(seen, was), column, now})
+		}
+	}
+	return nil
+}
+
+// label is what people know a row by.
+func (g *grid) label(tuple, row []byte) string {
+	if !g.keyless || len(g.columns) == 0 {
+		return keyText(tuple)
+	}
+	first, _ := table.Lookup(row, g.columns[0].field)
+	return g.columns[0].text(first)
+}
+
+func (g *grid) rowName(tuple, row []byte) string { return "row " + format.Short(g.label(tuple, row)) }
+
+// maxLocalRows bounds what is shown of what is pending on the command line.
+const maxLocalRows = 1000
+
+// localState returns the state with what is pending on the command line; ok is false if that is nothing to
+// the desk.
+func (d *Desk) localState(ctx context.Context) (_ state.Tree, ok bool, err error) {
+	if !d.Local {
+		return state.Tree{}, false, nil
+	}
+	now, err := d.r.Present(ctx)
+	if err != nil || now.Pending == nil || now.Branch.ID != d.id || now.Branch.Head != d.head.ID {
+		return state.Tree{}, false, err
+	}
+
+	s, err := query.StateAt(ctx, d.r, "")
+	return s.Tree, err == nil, plumbing.Ignore(err, branch.ErrStale)
+}
+
+// localChanges returns the first rows that are changed on the command line, in tables that the head has.
+func (d *Desk) localChanges(ctx context.Context, most int) (out []*Change, err error) {
+	pending, ok, err := d.localState(ctx)
+	if !ok {
+		return nil, err
+	}
+
+	rows := state.Span{From: []byte{byte(rowkey.KindRow)}, To: []byte{byte(rowkey.KindRow) + 1}}
+	err = state.DiffWithin(ctx, d.ledger.State(d.head), pending, rows, func(key, before, after []byte) error {
+		if most--; most < 0 {
+			return errEnough
+		}
+		_, name, tuple, err := rowkey.Split(key)
+		if err != nil || IsReserved(name) {
+			return err
+		}
+
+		g, err := d.grid(ctx, name)
+		if err == nil {
+			out = append(out, g.difference(slices.Clone(tuple), before, after))
+		}
+		return plumbing.Ignore(err, query.ErrNoTable)
+	})
+	return out, plumbing.Ignore(err, errEnough)
+}
+
+func (g *grid) difference(tuple, before, after []byte) *Change {
+	c := &Change{Table: g.Name, Row: hex.EncodeToString(tuple), Name: g.label(tuple, before), Kind: Changed, tuple: tuple}
+	switch {
+	case after == nil:
+		c.Kind = Deleted
+		return c
+	case before == nil:
+		c.Kind, c.Name = Added, g.label(tuple, after)
+	}
+
+	for _, column := range g.columns {
+		was, _ := table.Lookup(before, column.field)
+		if now, _ := table.Lookup(after, column.field); !same(was, now) {
+			c.Cells = append(c.Cells, CellChange{Column: column.Name, Was: column.text(was), Now: column.text(now), column: column})
+		}
+	}
+	return c
+}

@@ -1,0 +1,256 @@
+package sheet
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/keyless"
+	"aergo/ops/draft"
+	"aergo/ops/edit"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Committed describes the commit of a draft.
+type Committed struct {
+	Block object.Hash `json:"block"`
+	Rows  int         `json:"rows"`
+	// Excluded counts the transactions that lost against a change which came in the same moment, by another
+	// way than a sheet. They wait among what is excluded.
+	Excluded int `json:"excluded,omitempty"`
+	// Columns are those that somebody has removed since cells were typed into them, as TABLE.COLUMN. Those
+	// cells are left out.
+	Columns []string `json:"removed_columns,omitempty"`
+	// Proposal is the number of the one that was opened, whose branch has the block. See Desk.Proposes.
+	Proposal uint64 `json:"proposal,omitempty"`
+}
+
+// Commit signs the user's draft, submits it to a branch, and waits for its block. The repository's own
+// identity signs, with the user as the author. The error wraps edit.ErrConflict while a row is blocked.
+func (d *Desk) Commit(ctx context.Context, to Door, message string) (Committed, error) {
+	if len(message) > object.MaxMessageBytes {
+		return Committed{}, fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+	}
+	// One after the other, each sees what the last has done. A clash then stays in the draft, out of the
+	// history.
+	done, err := d.cache.turn(ctx, d.id)
+	if err != nil {
+		return Committed{}, err
+	}
+	defer done()
+
+	var out Committed
+	var status mempool.Submitted
+	err = d.change(ctx, func(f *draft.Draft) (err error) {
+		status, out.Rows, err = d.submit(ctx, to, f, message)
+		out.Columns = d.removedColumns(f)
+		return err
+	})
+	if err == nil {
+		status, err = to.Submission(ctx, status.Branch, status.Batch, mempool.UntilFinal)
+	}
+	if err != nil {
+		return out, err
+	}
+	if status.Refusal != "" {
+		return out, refused("the draft is kept", "no block takes the commit: %s", status.Refusal)
+	}
+	if status.State == mempool.SubmissionTakenBack {
+		return out, refused("the draft is kept", "the branch was moved back before the commit was done")
+	}
+
+	out.Block, out.Excluded = status.Block, len(status.Excluded)
+	err = d.change(ctx, func(*draft.Draft) error { return nil }) // which settles it
+	if err == nil && status.Branch != d.Branch {
+		out.Proposal, err = d.propose(ctx, to, status.Branch, message)
+	}
+	return out, err
+}
+
+// removedColumns returns the columns that a draft has cells of, and their tables no longer have. Those have
+// been read before.
+func (d *Desk) removedColumns(f *draft.Draft) []string {
+	removed := map[string]bool{}
+	for _, r := range f.Rows {
+		g := d.grids[r.Table]
+		for _, cell := range r.Cells {
+			if g != nil && !slices.ContainsFunc(g.columns, func(c *Column) bool { return c.field == cell.Field }) {
+				removed[r.Table+"."+cell.Field] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(removed))
+}
+
+// submit signs a draft, notes its batch in it, and hands that to a branch.
+func (d *Desk) submit(ctx context.Context, to Door, f *draft.Draft, message string) (status mempool.Submitted, rows int, err error) {
+	s, rows, err := d.sign(ctx, f, message)
+	if err != nil {
+		return status, 0, err
+	}
+
+	f.Sent = object.Sum(s.Batch)
+	if d.Proposes() {
+		if err := checkTitle(message); err != nil {
+			return status, 0, err
+		}
+		if s.Branch, err = d.branchFor(ctx, to, f.Sent); err != nil {
+			return status, 0, err
+		}
+		f.SentTo = s.Branch
+	}
+	if err := d.folder.Write(d.mine(), f); err != nil {
+		return status, 0, err
+	}
+
+	status, err = to.Submit(ctx, s)
+	return status, rows, err
+}
+
+// sign makes a batch of a draft, on the very head that its cells are compared with.
+func (d *Desk) sign(ctx context.Context, f *draft.Draft, message string) (_ mempool.Submission, rows int, err error) {
+	if err := d.refresh(ctx); err != nil {
+		return mempool.Submission{}, 0, err
+	}
+	changes, err := d.ready(ctx, f)
+	if err != nil {
+		return mempool.Submission{}, 0, err
+	}
+	lines, err := d.lines(ctx, changes)
+	if err != nil {
+		return mempool.Submission{}, 0, err
+	}
+
+	on := mempool.Ground{Mark: d.head, Head: d.head}
+	req := mempool.SubmitRequest{Branch: d.Branch, Message: message, Author: d.Who.Name}
+	s, _, err := mempool.SignLines(ctx, d.r, d.ledger, on, bytes.NewReader(lines), req)
+	if at := new(mempool.LineError); errors.As(err, &at) {
+		c := changes[at.Line-1]
+		err = fmt.Errorf("row %s of %s: %w", format.Short(c.Name), c.Table, at.Err)
+	}
+	return s, len(changes), err
+}
+
+// ready returns the changes of a draft in the order of their transactions, unless one is blocked. It marks
+// the rows that stay.
+func (d *Desk) ready(ctx context.Context, f *draft.Draft) ([]*Change, error) {
+	changes, err := d.changes(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range f.Rows {
+		r.Unsent = d.grids[r.Table] == nil
+	}
+
+	changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Problem == NoTable || c.Kind == Added && len(c.Cells) == 0 })
+	if at := slices.IndexFunc(f.Rows, func(r *draft.Row) bool { return r.Unsent }); at >= 0 && len(changes) == 0 {
+		return nil, refused("aergo drafts shows what was typed", "somebody has renamed or deleted table %s", f.Rows[at].Table)
+	}
+	if len(changes) == 0 {
+		return nil, refusal{plumbing.ErrNothing, d.Who.Name + " has nothing pending in a sheet", "aergo drafts lists who has"}
+	}
+
+	added := map[[2]string]*Change{}
+	for i, c := range changes {
+		if c.IsBlocked() {
+			why := "somebody has changed the same cell in the meantime"
+			if c.Problem != "" {
+				why = string(c.Problem)
+			}
+			return nil, refusal{edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", format.Short(c.Name), c.Table, why), "decide it in the sheet: aergo web"}
+		}
+
+		// A row has to go before another one takes its key.
+		key := [2]string{c.Table, string(c.tuple)}
+		if c.Kind == Added {
+			added[key] = c
+		} else if other := added[key]; other != nil {
+			changes[slices.Index(changes, other)], changes[i] = c, other
+		}
+	}
+	return changes, d.checkLocal(ctx, changes)
+}
+
+// checkLocal refuses changes of what is pending on the command line, which could not be committed afterwards.
+func (d *Desk) checkLocal(ctx context.Context, changes []*Change) error {
+	pending, ok, err := d.localState(ctx)
+	if !ok {
+		return err
+	}
+
+	for _, c := range changes {
+		row, _, err := pending.Get(ctx, rowkey.RowFromEncoded(c.Table, c.tuple))
+		if err != nil {
+			return err
+		}
+		meets := !bytes.Equal(row, c.stored)
+		if c.Kind == Changed && row != nil {
+			meets = slices.ContainsFunc(c.Cells, func(x CellChange) bool {
+				was, _ := table.Lookup(c.stored, x.column.field)
+				now, _ := table.Lookup(row, x.column.field)
+				return !same(was, now) && !x.column.Counter
+			})
+		}
+		if meets {
+			message := fmt.Sprintf("row %s of %s is also changed on the command line, and pending there", format.Short(c.Name), c.Table)
+			return refusal{edit.ErrConflict, message, "aergo commit or aergo restore settles that first"}
+		}
+	}
+	return nil
+}
+
+// lines writes changes as aergo apply reads them, one on each line.
+func (d *Desk) lines(ctx context.Context, changes []*Change) ([]byte, error) {
+	var out []byte
+	nextKey := map[string]func() string{} // of tables that show none
+	for _, c := range changes {
+		key, err := rowkey.Decode(c.tuple)
+		if g := d.grids[c.Table]; g.keyless && c.Kind == Added {
+			if nextKey[c.Table] == nil {
+				nextKey[c.Table] = keyless.Behind(g.lastKey(ctx))
+			}
+			key, err = []rowkey.Component{rowkey.Text(nextKey[c.Table]())}, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		var fields []value.Field
+		for _, x := range c.Cells {
+			if !x.column.Key {
+				fields = append(fields, value.Field{Name: x.Column, Enc: x.value})
+			}
+		}
+
+		op := map[Kind]string{Added: "insert", Changed: "put", Deleted: "del"}[c.Kind]
+		out = fmt.Appendf(out, `{"op":%q,"table":%s,"key":`, op, value.AppendJSON(nil, value.AppendText(nil, c.Table)))
+		out = format.AppendKeyJSON(out, key)
+		if c.Kind != Deleted {
+			out = value.AppendJSONObject(append(out, `,"fields":`...), fields)
+		}
+		out = append(out, "}\n"...)
+	}
+	return out, nil
+}
+
+// lastKey returns the key of the last row of a table that shows none; nothing if it is empty.
+func (g *grid) lastKey(ctx context.Context) string {
+	c := g.Rows(ctx)
+	if !c.SeekBack(nil, nil) {
+		return ""
+	}
+	key, err := rowkey.Decode(c.Tuple())
+	if err != nil {
+		return ""
+	}
+	return key[0].String()
+}

@@ -1,0 +1,98 @@
+package sheet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/branch"
+	"aergo/ops/draft"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/state"
+)
+
+// Limits of what is typed and shown.
+const (
+	MaxCells     = 20_000   // in a draft; a deleted row counts as one
+	MaxCellBytes = 32 << 10 // of a text that is edited
+	MaxRows      = 1000     // of a window
+)
+
+// Seat says who looks at which branch.
+type Seat struct {
+	Branch ref.Name
+	// Who is the user, who has a draft and sees those of others. The zero identity sees only what is
+	// committed.
+	Who object.Identity
+	// Local shows what is pending on the command line as one more draft.
+	Local bool
+}
+
+// Desk is a branch as it is at one moment, for one person. It is for one request and one goroutine.
+type Desk struct {
+	Seat
+	r      *plumbing.Repository
+	folder draft.Folder
+	cache  *Cache
+	id     object.Hash // of the branch
+	ledger *branch.Ledger
+	head   branch.Block
+	reader *query.Reader
+	grids  map[string]*grid
+	states map[object.Hash]state.Tree // of the blocks in which authors saw rows
+}
+
+// Open returns a desk at the head of a branch.
+func Open(ctx context.Context, r *plumbing.Repository, cache *Cache, seat Seat) (*Desk, error) {
+	d := &Desk{Seat: seat, r: r, folder: draft.Of(r), cache: cache, reader: query.NewReader(r), states: map[object.Hash]state.Tree{}}
+	return d, d.refresh(ctx)
+}
+
+// refresh moves the desk to the present head of its branch.
+func (d *Desk) refresh(ctx context.Context) error {
+	b, err := d.r.Refs.Branch(ctx, d.Branch)
+	if err != nil {
+		return err
+	}
+	if d.ledger, err = d.r.Ledger(ctx); err != nil {
+		return err
+	}
+
+	d.id, d.grids = b.ID, map[string]*grid{}
+	d.head, err = d.ledger.Block(ctx, b.Head)
+	return err
+}
+
+// IsReserved says whether aergo keeps a table for itself, so that no sheet changes it.
+func IsReserved(table string) bool {
+	for _, prefix := range [...]string{"aergo.", "aergo-", "aergo_"} {
+		if strings.HasPrefix(table, prefix) {
+			return true
+		}
+	}
+	return false
+}
+
+// refusal is an error worded for the user of a sheet. It wraps one that internal/problem knows.
+type refusal struct {
+	kind          error
+	message, hint string
+}
+
+func (e refusal) Error() string { return e.message }
+func (e refusal) Unwrap() error { return e.kind }
+
+// Hint says what to try.
+func (e refusal) Hint() string { return e.hint }
+
+func refused(hint, format string, args ...any) error {
+	return refusal{edit.ErrRefused, fmt.Sprintf(format, args...), hint}
+}
+
+// errEnough ends a walk that has found what it was after.
+var errEnough = errors.New("enough")

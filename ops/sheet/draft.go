@@ -1,0 +1,102 @@
+package sheet
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+
+	"aergo/ops/draft"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// mine names the user's draft.
+func (d *Desk) mine() draft.Name { return draft.NameOf(d.id, d.Who) }
+
+// visible names the drafts that the user may see.
+func (d *Desk) visible() ([]draft.Name, error) {
+	if d.Who == (object.Identity{}) {
+		return nil, nil
+	}
+	return d.folder.Names(d.id)
+}
+
+// load returns a draft without what the branch has accepted of it. A commit that stopped half way would else
+// count twice.
+func (d *Desk) load(ctx context.Context, name draft.Name) (*draft.Draft, error) {
+	f, err := d.folder.Read(name)
+	if err != nil || f.Sent.IsZero() {
+		return f, err
+	}
+
+	status, err := mempool.Await(ctx, d.r, cmp.Or(f.SentTo, d.Branch), f.Sent, mempool.UntilNow)
+	if err == nil && status.Refusal == "" && status.State != mempool.SubmissionTakenBack {
+		f.Rows = slices.DeleteFunc(f.Rows, func(r *draft.Row) bool { return !r.Unsent })
+	}
+	f.Sent, f.SentTo = object.Hash{}, ""
+	return f, plumbing.Ignore(plumbing.Ignore(err, ref.ErrNotFound), mempool.ErrNoSubmission)
+}
+
+// change lets fn change the user's draft, and makes the result durable. If fn fails, nothing changes.
+func (d *Desk) change(ctx context.Context, fn func(f *draft.Draft) error) error {
+	name := d.mine()
+	done, err := d.cache.turn(ctx, object.Sum([]byte(name)))
+	if err != nil {
+		return err
+	}
+	defer done()
+	unlock, err := d.folder.Lock(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	f, err := d.load(ctx, name)
+	if err != nil {
+		return err
+	}
+	f.Who = d.Who
+	if err := fn(f); err != nil {
+		return err
+	}
+	return d.folder.Write(name, f)
+}
+
+// Drop discards the user's draft.
+func (d *Desk) Drop(ctx context.Context) error {
+	return d.change(ctx, func(f *draft.Draft) error {
+		f.Rows = nil
+		return nil
+	})
+}
+
+// Stamp changes whenever the branch or a draft does. It costs less than a window.
+func (d *Desk) Stamp(ctx context.Context) (string, error) {
+	names, err := d.visible()
+	if err != nil {
+		return "", err
+	}
+
+	sum := sha256.New()
+	sum.Write(d.head.ID[:])
+	for _, name := range names {
+		data, err := d.folder.Bytes(name)
+		if err != nil {
+			return "", err
+		}
+		sum.Write(data)
+	}
+
+	if d.Local {
+		var now plumbing.Present
+		if now, err = d.r.Present(ctx); err == nil && now.Pending != nil {
+			fmt.Fprint(sum, now.Pending.Count())
+		}
+	}
+	return hex.EncodeToString(sum.Sum(nil)[:12]), err
+}

@@ -1,0 +1,247 @@
+package sheet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/ops/draft"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/table"
+)
+
+// Verb is what an edit does.
+type Verb string
+
+// The verbs of edits.
+const (
+	Set     Verb = "set"     // types into a cell; of a new row without a column, makes it empty
+	Revert  Verb = "revert"  // takes back what the draft has in a cell, or in a row if there is no column
+	Delete  Verb = "delete"  // deletes a row
+	Restore Verb = "restore" // takes the deletion of a row back, and leaves its cells as they are typed
+)
+
+// Edit is one change of a draft.
+type Edit struct {
+	Do     Verb   `json:"do"`
+	Row    string `json:"row"` // Row.ID; for a new row, new- and any word
+	Column string `json:"column,omitempty"`
+	Text   string `json:"text,omitempty"`
+	// At is the block in which the author saw the row; zero is the head.
+	At object.Hash `json:"at,omitzero"`
+}
+
+// maxIDBytes bounds what a new row is called.
+const maxIDBytes = 64
+
+// Edit applies edits to the user's draft, all or none, and makes them durable. It returns the edits that undo
+// them.
+func (d *Desk) Edit(ctx context.Context, tableName string, edits []Edit) (undo []Edit, err error) {
+	if IsReserved(tableName) {
+		return nil, refused("aergo help lists the commands that change it", "table %s is kept by the program itself", tableName)
+	}
+	tooMany := refusal{plumbing.ErrTooLarge, fmt.Sprintf("a draft has at most %d cells", MaxCells), "commit in between, or use aergo import"}
+	if len(edits) > 2*MaxCells {
+		return nil, tooMany
+	}
+	g, err := d.grid(ctx, tableName)
+	if err != nil {
+		return nil, err
+	}
+
+	err = d.change(ctx, func(f *draft.Draft) error {
+		e := newEditor(g, f)
+		for _, edit := range edits {
+			if err := e.apply(ctx, edit); err != nil {
+				return err
+			}
+		}
+
+		f.Rows = slices.DeleteFunc(f.Rows, e.isVoid)
+		if undo = e.undo; f.Size() > MaxCells {
+			return tooMany
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.Reverse(undo)
+	return undo, nil
+}
+
+// editor applies edits to the rows that a draft has of one table.
+type editor struct {
+	*grid
+	draft *draft.Draft
+	rows  map[string]*draft.Row
+	undo  []Edit // the last first
+}
+
+func newEditor(g *grid, f *draft.Draft) *editor {
+	e := &editor{grid: g, draft: f, rows: make(map[string]*draft.Row, len(f.Rows)), undo: []Edit{}}
+	for _, r := range f.Rows {
+		if r.Table == g.Name {
+			e.rows[r.ID] = r
+		}
+	}
+	return e
+}
+
+// isVoid says whether a row of the draft has been taken back, or says nothing any more.
+func (e *editor) isVoid(r *draft.Row) bool {
+	return r.Table == e.Name && (e.rows[r.ID] != r || !r.IsNew() && len(r.Cells) == 0 && r.Deleted.IsZero())
+}
+
+func (e *editor) apply(ctx context.Context, edit Edit) error {
+	r, err := e.row(edit.Row)
+	if err != nil {
+		return err
+	}
+	edit.At = cmp.Or(edit.At, e.desk.head.ID)
+
+	switch {
+	case edit.Do == Set && edit.Column == "" && r.IsNew():
+		return nil
+	case edit.Do == Revert && edit.Column == "", edit.Do == Delete && r.IsNew():
+		e.forget(r)
+		return nil
+	case edit.Do == Delete:
+		e.setDeleted(r, edit.At)
+		return nil
+	case edit.Do == Restore:
+		e.setDeleted(r, object.Hash{})
+		return nil
+	case edit.Do != Set && edit.Do != Revert:
+		return refused("an edit does set, revert, delete or restore", "no edit does %.40q", edit.Do)
+	}
+
+	c, err := e.column(edit.Column)
+	if err != nil {
+		return err
+	}
+	if edit.Do == Revert {
+		e.setCell(r, c, nil)
+		return nil
+	}
+	return e.typeInto(ctx, r, c, edit)
+}
+
+// row returns a row of the draft, which it adds if need be.
+func (e *editor) row(id string) (*draft.Row, error) {
+	if r, known := e.rows[id]; known {
+		return r, nil
+	}
+
+	r := &draft.Row{Table: e.Name, ID: id}
+	if r.IsNew() && len(id) <= maxIDBytes {
+		e.undo = append(e.undo, Edit{Do: Revert, Row: id})
+	} else if _, err := tupleOf(id); err != nil {
+		return nil, err
+	}
+	e.rows[id], e.draft.Rows = r, append(e.draft.Rows, r)
+	return r, nil
+}
+
+// forget takes a row out of the draft.
+func (e *editor) forget(r *draft.Row) {
+	e.setDeleted(r, object.Hash{})
+	for _, c := range e.columns {
+		e.setCell(r, c, nil)
+	}
+	if r.IsNew() {
+		e.undo = append(e.undo, Edit{Do: Set, Row: r.ID})
+	}
+	delete(e.rows, r.ID)
+}
+
+func (e *editor) setDeleted(r *draft.Row, at object.Hash) {
+	switch {
+	case r.Deleted == at:
+	case r.Deleted.IsZero():
+		e.undo = append(e.undo, Edit{Do: Restore, Row: r.ID})
+	default:
+		e.undo = append(e.undo, Edit{Do: Delete, Row: r.ID, At: r.Deleted})
+	}
+	r.Deleted = at
+}
+
+// setCell gives the draft a cell, or takes it away if that is nil.
+func (e *editor) setCell(r *draft.Row, c *Column, cell *draft.Cell) {
+	if old, had := r.Cell(c.field); had {
+		e.undo = append(e.undo, Edit{Do: Set, Row: r.ID, Column: c.Name, Text: c.text(old.Value), At: old.At})
+	} else if cell != nil {
+		e.undo = append(e.undo, Edit{Do: Revert, Row: r.ID, Column: c.Name})
+	}
+
+	r.Unset(c.field)
+	if cell != nil {
+		r.Cells = append(r.Cells, *cell)
+	}
+	if c.Key && r.IsNew() {
+		r.Key = e.added(r).tuple // by which an erasure finds the row
+	}
+}
+
+// typeInto parses what is typed into a cell. Typing the value that was seen there leaves nothing pending.
+func (e *editor) typeInto(ctx context.Context, r *draft.Row, c *Column, edit Edit) error {
+	seen, name, err := e.seen(ctx, r, c, edit.At)
+	if err != nil {
+		return err
+	}
+	if edit.Text == c.text(seen) {
+		e.setCell(r, c, nil)
+		return nil
+	}
+
+	enc, err := c.parse(edit.Text, seen)
+	switch {
+	case err != nil:
+	case same(enc, seen):
+		e.setCell(r, c, nil)
+	case c.Key && !r.IsNew():
+		err = refused("add a row with the new key, and delete this one", "%s is the key, which stays as it is", c.Name)
+	case !isTypable(seen):
+		err = refused("aergo put changes it", "%s holds more than a sheet shows", c.Name)
+	default:
+		e.setCell(r, c, &draft.Cell{Field: c.field, Value: enc, At: edit.At})
+	}
+
+	if why := (refusal{}); errors.As(err, &why) {
+		why.message = name + ": " + why.message
+		return why
+	}
+	return err
+}
+
+// seen returns what a cell held in a block, and what people call its row.
+func (e *editor) seen(ctx context.Context, r *draft.Row, c *Column, at object.Hash) (enc []byte, name string, err error) {
+	if r.IsNew() {
+		return nil, "a new row", nil
+	}
+	tuple, err := tupleOf(r.ID)
+	if err != nil {
+		return nil, "", err
+	}
+	row, err := e.stored(ctx, at, tuple)
+	if err != nil {
+		return nil, "", err
+	}
+
+	name = e.rowName(tuple, row)
+	if row == nil {
+		return nil, name, refused("add it as a new row", "table %s has no %s", e.Name, name)
+	}
+	if !c.Key {
+		enc, _ = table.Lookup(row, c.field)
+		return enc, name, nil
+	}
+	values, err := e.values(tuple, row)
+	if err != nil {
+		return nil, "", err
+	}
+	return values[slices.Index(e.columns, c)], name, nil
+}

@@ -1,0 +1,227 @@
+package sheet
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/form"
+	"aergo/format/keyless"
+	"aergo/ops/importer"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// sampleRows are read to find the fields of a table that does not state them all.
+const sampleRows = 1000
+
+// grid is a table at the head of the desk's branch, with its columns as a sheet has them.
+type grid struct {
+	*query.TableReader
+	desk    *Desk
+	columns []*Column
+	parts   int // of the key, which are among them
+	keyless bool
+}
+
+func (d *Desk) grid(ctx context.Context, name string) (*grid, error) {
+	if g, known := d.grids[name]; known {
+		return g, nil
+	}
+	t, err := d.reader.Table(ctx, name, d.head.ID.String())
+	if err != nil {
+		return nil, err
+	}
+
+	g := &grid{TableReader: t, desk: d}
+	found, err := g.findColumns(ctx)
+	if err != nil {
+		return nil, err
+	}
+	layout, err := d.layoutOf(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+
+	g.arrange(found, layout)
+	d.grids[name] = g
+	return g, nil
+}
+
+// findColumns returns the parts of the key, the stated columns, and the other fields of the first rows.
+func (g *grid) findColumns(ctx context.Context) ([]format.Column, error) {
+	schema := g.Schema.Copy()
+	stated := format.SchemaColumns(schema)
+	if len(schema.Key) > 0 && !schema.IsOpen() {
+		return stated, nil
+	}
+
+	var scan format.ColumnScan
+	c := g.Rows(ctx)
+	for ok, n := c.Seek(nil, nil), 0; ok && n < sampleRows; ok, n = c.Next(), n+1 {
+		if err := scan.Observe(c.Tuple(), c.Data()); err != nil {
+			return nil, err
+		}
+	}
+
+	for _, seen := range scan.Columns(schema.Key) {
+		isStated := slices.ContainsFunc(stated, func(c format.Column) bool { return c.Name == seen.Name && c.Key == seen.Key })
+		if !isStated {
+			stated = append(stated, seen)
+		}
+	}
+	return stated, c.Err()
+}
+
+// layoutOf returns how the working file of a table is written; the zero layout if there is none.
+func (d *Desk) layoutOf(ctx context.Context, name string) (form.Layout, error) {
+	ties, err := d.reader.Table(ctx, importer.TiesTable, d.head.ID.String())
+	if errors.Is(err, query.ErrNoTable) || plumbing.IsLacking(err) {
+		return form.Layout{}, nil
+	}
+	if err != nil {
+		return form.Layout{}, err
+	}
+
+	c := ties.Rows(ctx)
+	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
+		tied, _ := table.Lookup(c.Stored(), importer.TieField)
+		_, hasLayout := table.Lookup(c.Stored(), form.LayoutField)
+		_, isWorkbook := table.Lookup(c.Stored(), form.WorkbookField)
+		if text, _ := value.AsText(tied); string(text) == name && hasLayout && !isWorkbook {
+			f, err := form.In(c.Stored(), func(enc []byte) ([]byte, error) { return d.reader.ReadValue(ctx, enc) })
+			return f.Layout, err
+		}
+	}
+	return form.Layout{}, c.Err()
+}
+
+// arrange makes the columns, in the order and the notation that they have in the file. Without one the key
+// comes first.
+func (g *grid) arrange(found []format.Column, layout form.Layout) {
+	comma := layout.Decimal == ","
+	notations, places := map[string]written{}, map[string]int{} // by field
+	for name, w := range layout.Notations {
+		notations[cmp.Or(layout.Fields[name], name)], comma = w, comma || w.Decimal == ","
+	}
+	for i, name := range layout.Columns {
+		places[cmp.Or(layout.Fields[name], name)] = i - len(layout.Columns) // before those that the file does not have
+	}
+
+	schema := g.Schema.Copy()
+	g.keyless = keyless.Is(schema.Key)
+	var fields []*Column
+	for _, f := range found {
+		stated, ok := schema.Column(f.Name)
+		if !ok {
+			stated = table.Column{Name: f.Name}
+		}
+		c := &Column{Name: f.Name, Type: f.Type.String(), Key: f.Key, Counter: stated.Counter, stated: stated, field: stated.Field()}
+		if c.written = notations[c.field]; comma && c.written == (written{}) && f.Type.IsNumber() {
+			c.written.Decimal = ","
+		}
+
+		switch {
+		case !f.Key:
+			fields = append(fields, c)
+		case !g.keyless:
+			c.part = len(g.columns)
+			g.columns = append(g.columns, c)
+		}
+	}
+
+	for _, c := range g.columns { // a table that names no key may have a field called key
+		if slices.ContainsFunc(fields, func(f *Column) bool { return f.Name == c.Name }) {
+			c.Name, c.field = "("+c.Name+")", "("+c.Name+")"
+		}
+	}
+	g.parts = len(g.columns)
+	g.columns = append(g.columns, fields...)
+	slices.SortStableFunc(g.columns, func(a, b *Column) int { return cmp.Compare(places[a.field], places[b.field]) })
+}
+
+func (g *grid) column(name string) (*Column, error) {
+	if at := slices.IndexFunc(g.columns, func(c *Column) bool { return c.Name == name }); at >= 0 {
+		return g.columns[at], nil
+	}
+	return nil, refused("aergo schema "+g.Name+" lists the columns", "table %s has no column %.100q", g.Name, name)
+}
+
+// tree returns the state at the head, and what the keys of the table's rows begin with.
+func (g *grid) tree() (state.Tree, []byte) {
+	tree, span := g.State()
+	return tree, slices.Clip(span.From)
+}
+
+// stored returns the fields of a row as a block has them; nil if the row, or the block, is not there.
+func (g *grid) stored(ctx context.Context, at object.Hash, tuple []byte) ([]byte, error) {
+	tree, prefix := g.tree()
+	if then, known := g.desk.states[at]; known {
+		tree = then
+	} else if at != g.desk.head.ID {
+		then, err := g.desk.reader.State(ctx, at.String())
+		if errors.Is(err, plumbing.ErrNoRevision) || plumbing.IsLacking(err) {
+			return nil, nil // what the author saw is not known, so all of it clashes
+		}
+		if err != nil {
+			return nil, err
+		}
+		tree, g.desk.states[at] = then.Tree, then.Tree
+	}
+
+	row, _, err := tree.Get(ctx, append(prefix, tuple...))
+	return row, err
+}
+
+// values returns what each column has in a row.
+func (g *grid) values(tuple, row []byte) ([][]byte, error) { return g.some(nil, nil, tuple, row) }
+
+// some appends values, with nothing for the columns that are not wanted; nil wants all.
+func (g *grid) some(dst [][]byte, wanted []bool, tuple, row []byte) ([][]byte, error) {
+	for i, c := range g.columns {
+		var enc []byte
+		switch {
+		case wanted != nil && !wanted[i]:
+		case !c.Key:
+			enc, _ = table.Lookup(row, c.field)
+		default:
+			key, err := rowkey.Decode(tuple)
+			if err == nil && c.part < len(key) {
+				enc, err = format.ValueOf(nil, key[c.part])
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+		dst = append(dst, enc)
+	}
+	return dst, nil
+}
+
+func tupleOf(id string) ([]byte, error) {
+	tuple, err := hex.DecodeString(id)
+	if err == nil {
+		_, err = rowkey.Decode(tuple)
+	}
+	if err != nil || len(tuple) == 0 || hex.EncodeToString(tuple) != id {
+		return nil, refused("name a row by the id that the sheet gives it, and a new one by new- and a word", "%.100q names no row", id)
+	}
+	return tuple, nil
+}
+
+// keyText returns a key as people type it.
+func keyText(tuple []byte) string {
+	key, err := rowkey.Decode(tuple)
+	if err != nil || len(key) == 0 {
+		return ""
+	}
+	return format.FormatKey(key)
+}

@@ -1,0 +1,173 @@
+package sheet
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"slices"
+
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/ops/resolve"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/value"
+)
+
+// Option is one way to decide what a merge has left open.
+type Option struct {
+	Text string `json:"text"`
+	By   string `json:"by,omitempty"`
+	Of   string `json:"of"` // names it in a Decision
+}
+
+// ours is the Of of what the branch shows.
+const ours = "ours"
+
+// openRows returns the open cells of the table by the IDs of their rows.
+func (g *grid) openRows(ctx context.Context) (map[string][]*explain.Open, error) {
+	d := g.desk
+	name := "open " + d.head.ID.String()
+	records, known := d.cache.get(name).(*explain.Records)
+	if !known {
+		var err error
+		if records, err = explain.RecordsAt(ctx, d.ledger, d.head); plumbing.IsLacking(err) {
+			return map[string][]*explain.Open{}, nil
+		} else if err != nil {
+			return nil, err
+		}
+		if len(records.Cells) == 0 { // values are not kept, since they may be erased
+			d.cache.put(entry{name: name, value: records})
+		}
+	}
+
+	rows := map[string][]*explain.Open{}
+	for _, o := range records.Cells {
+		if kind, name, tuple, err := rowkey.Split([]byte(o.Row)); err == nil && kind == rowkey.KindRow && name == g.Name {
+			id := hex.EncodeToString(tuple)
+			rows[id] = append(rows[id], o)
+		}
+	}
+	return rows, nil
+}
+
+// markOpen adds to a row what is to be decided in it.
+func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.Open) error {
+	if len(cells) == 0 {
+		return nil
+	}
+	described, err := explain.Describe(ctx, g.desk.ledger, g.desk.head, cells)
+	if err != nil {
+		return err
+	}
+
+	for i, o := range cells {
+		at := slices.IndexFunc(g.columns, func(c *Column) bool { return !c.Key && c.field == o.Field })
+		switch {
+		case o.Field == cellmerge.Existence || o.IsHidden && row.Open == nil:
+			row.Open = options(described[i], nil)
+		case at >= 0 && !o.IsHidden:
+			row.mark(at).Open = options(described[i], g.columns[at])
+		}
+	}
+	return nil
+}
+
+// options returns the values of an open cell, the shown one first. Without a column it is open whether the
+// row is there.
+func options(cell exchange.OpenCell, c *Column) []Option {
+	var out []Option
+	for i, claim := range append([]exchange.Claim{{Version: cell.Ours}}, cell.Others...) {
+		o := Option{Of: ours}
+		if claim.By != nil {
+			o.By = claim.By.Author.Name
+		}
+		if i > 0 {
+			if claim.By == nil {
+				continue // which aergo resolve can name, as theirs
+			}
+			o.Of = fmt.Sprintf("%s.%d", claim.By.Transaction.Batch, claim.By.Transaction.Index)
+		}
+
+		switch {
+		case claim.Waits:
+			o.Text = waiting(claim, cell, c)
+		case c != nil:
+			o.Text = c.text(claim.Value)
+		case claim.Exists:
+			o.Text = "Keep the row"
+		default:
+			o.Text = "Delete the row"
+		}
+		out = append(out, o)
+	}
+	return out
+}
+
+// waiting says what a transaction that waits would do to a cell, and that it does more.
+func waiting(claim exchange.Claim, cell exchange.OpenCell, c *Column) string {
+	for _, op := range claim.Operations {
+		at := slices.IndexFunc(op.Fields, func(f value.Field) bool { return f.Name == cell.Field })
+		isHere := op.Table == cell.Table && string(rowkey.Append(nil, op.Key...)) == string(rowkey.Append(nil, cell.Key...))
+		if c != nil && isHere && at >= 0 && !op.Code.IsDelta() && op.Code != table.Del {
+			return c.text(op.Fields[at].Enc) + ", with the rest of its change"
+		}
+	}
+	return "Do the change that waits"
+}
+
+// Decision decides what a merge has left open in a cell, or in a row if there is no column.
+type Decision struct {
+	Row    string `json:"row"`
+	Column string `json:"column,omitempty"`
+	Of     string `json:"of,omitempty"`   // an Option's
+	Text   string `json:"text,omitempty"` // typed, if there is no Of
+}
+
+// Request translates a decision for the door, which applies it to the branch that is checked out.
+func (d *Desk) Request(ctx context.Context, tableName string, x Decision) (resolve.Request, error) {
+	req := resolve.Request{Table: tableName, Field: x.Column, Of: x.Of}
+	if IsReserved(tableName) {
+		return req, refused("aergo resolve decides it", "table %s is kept by the program itself", tableName)
+	}
+	if b, err := d.r.CurrentBranch(ctx); err != nil || b.ID != d.id {
+		return req, refused("aergo checkout "+string(d.Branch), "conflicts are decided on the branch that is checked out")
+	}
+	g, err := d.grid(ctx, tableName)
+	if err != nil {
+		return req, err
+	}
+	tuple, err := tupleOf(x.Row)
+	if err != nil {
+		return req, err
+	}
+
+	req.Key = keyText(tuple)
+	req.Message = fmt.Sprintf("Resolve %s/%s, as %s has chosen", tableName, req.Key, d.Who.Name)
+	switch x.Of {
+	case ours:
+		req.Side, req.Of = object.ModeOurs, ""
+	case "":
+		req.Field = ""
+		req.Set, err = g.typed(ctx, tuple, x)
+	}
+	return req, err
+}
+
+func (g *grid) typed(ctx context.Context, tuple []byte, x Decision) ([]value.Field, error) {
+	c, err := g.column(x.Column)
+	if err != nil {
+		return nil, err
+	}
+	row, err := g.stored(ctx, g.desk.head.ID, tuple)
+	if err != nil {
+		return nil, err
+	}
+
+	before, _ := table.Lookup(row, c.field)
+	enc, err := c.parse(x.Text, before)
+	return []value.Field{{Name: c.Name, Enc: enc}}, err
+}

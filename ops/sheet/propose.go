@@ -1,0 +1,48 @@
+package sheet
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"aergo/consensus/directory"
+	"aergo/ops/mempool"
+	"aergo/ops/proposal"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Door is what a commit needs of the repository's door.
+type Door interface {
+	mempool.Submitter
+	CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error)
+	Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error)
+}
+
+// Proposes says whether a commit becomes a proposal: the branch is protected, or the user may only propose.
+func (d *Desk) Proposes() bool {
+	dir := d.ledger.Directory
+	return dir.ProtectionOf(d.id) != nil || dir.Permission(d.Who.Key, string(d.Branch), d.r.Now()) == directory.Propose
+}
+
+// checkTitle refuses a message that no proposal can have for its title, before a branch is made for it.
+func checkTitle(message string) error {
+	if strings.TrimSpace(message) == "" || len(message) > proposal.MaxTitleBytes || strings.ContainsAny(message, "\t\r\n") {
+		return refused("write one short line", "the message of a proposal is its title, of 1 to %d bytes", proposal.MaxTitleBytes)
+	}
+	return nil
+}
+
+// branchFor makes a branch of the signer's own at the head, for a batch that is to be proposed.
+func (d *Desk) branchFor(ctx context.Context, to Door, batch object.Hash) (ref.Name, error) {
+	b, err := to.CreateBranch(ctx, ref.Name(d.r.Opts.Identity+"+sheet-"+batch.Short()), d.head.ID.String())
+	return b.Name, err
+}
+
+func (d *Desk) propose(ctx context.Context, to Door, from ref.Name, title string) (number uint64, err error) {
+	p, err := to.Review(ctx, proposal.Request{Kind: proposal.Open, From: from, Into: d.Branch, Title: title})
+	if err != nil {
+		return 0, fmt.Errorf("the draft is committed on branch %s, which could not be proposed: %w", from, err)
+	}
+	return p.Number, nil
+}

@@ -1,0 +1,322 @@
+package sheet
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/ops/draft"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// Request asks for some rows of a sheet.
+type Request struct {
+	Table string
+	View
+	// Only, in place of the view, is "pending" for the rows of drafts, or "conflicts" for those with
+	// something to decide.
+	Only        string
+	From, Count int
+}
+
+// Window is a range of a sheet's rows: the table at the head, with the user's draft on top.
+type Window struct {
+	Block     object.Hash `json:"block"`
+	Columns   []*Column   `json:"columns"`
+	Total     int         `json:"total"` // rows of the view; those that only the draft has come last
+	Rows      []*Row      `json:"rows"`
+	Pending   []Tally     `json:"pending"`   // in all tables
+	Conflicts int         `json:"conflicts"` // rows of this table with something to decide
+}
+
+// Tally counts the rows that somebody has pending.
+type Tally struct {
+	Name string `json:"name"`
+	Mine bool   `json:"mine,omitempty"`
+	Rows int    `json:"rows"`
+}
+
+// Row is a row of a sheet.
+type Row struct {
+	ID      string        `json:"id"`            // the encoded key in hex, or what a draft calls a new row
+	Key     string        `json:"key,omitempty"` // as commands take it
+	Cells   []string      `json:"cells"`
+	Marks   map[int]*Mark `json:"marks,omitempty"`   // by column
+	Kind    Kind          `json:"kind,omitempty"`    // what the draft does to it
+	Problem Problem       `json:"problem,omitempty"` // of the draft
+	Deleter string        `json:"deleter,omitempty"` // somebody else who is about to delete it
+	Hidden  bool          `json:"hidden,omitempty"`  // a merge has deleted it, and that is open
+	Open    []Option      `json:"open,omitempty"`    // whether it is there
+}
+
+// Mark is what there is to know of a cell beside its text.
+type Mark struct {
+	Was    *string  `json:"was,omitempty"`    // what is committed, if the draft has another value
+	Clash  bool     `json:"clash,omitempty"`  // see CellChange
+	Cut    bool     `json:"cut,omitempty"`    // the text is not all of the value
+	Others []Other  `json:"others,omitempty"` // what others have pending
+	Open   []Option `json:"open,omitempty"`   // what a merge has left to choose from
+}
+
+// Other is what somebody else has typed into a cell.
+type Other struct {
+	Name string `json:"name"`
+	Text string `json:"text"`
+}
+
+func (r *Row) mark(column int) *Mark {
+	if r.Marks == nil {
+		r.Marks = map[int]*Mark{}
+	}
+	if r.Marks[column] == nil {
+		r.Marks[column] = &Mark{}
+	}
+	return r.Marks[column]
+}
+
+// A window has whole texts up to windowBytes, and then cutBytes of each.
+const windowBytes, cutBytes = 4 << 20, 400
+
+// painter makes the rows of one window.
+type painter struct {
+	*grid
+	mine   map[string]*Change // by ID
+	others map[string][]authored
+	open   map[string][]*explain.Open
+	tail   []string // IDs of the rows behind those of the head
+	spent  int      // bytes of text
+}
+
+type authored struct {
+	name string
+	*Change
+}
+
+// Window returns rows of a sheet by position. Without a view, its cost is proportional to the rows in the
+// window and in drafts.
+func (d *Desk) Window(ctx context.Context, req Request) (Window, error) {
+	if req.From < 0 || req.Count < 0 || req.Count > MaxRows {
+		return Window{}, refusal{plumbing.ErrTooLarge, fmt.Sprintf("a window has at most %d rows", MaxRows), "ask for fewer"}
+	}
+	g, err := d.grid(ctx, req.Table)
+	if err != nil {
+		return Window{}, err
+	}
+	w := Window{Block: d.head.ID, Columns: g.columns, Rows: []*Row{}}
+	p, err := g.painter(ctx, &w)
+	if err != nil {
+		return w, err
+	}
+
+	ids, inHead, err := p.choose(ctx, req)
+	if err != nil {
+		return w, err
+	}
+	w.Total = inHead + len(p.tail)
+	for i := max(req.From, inHead); i < w.Total && len(ids) < req.Count; i++ {
+		ids = append(ids, p.tail[i-inHead])
+	}
+
+	for _, id := range ids {
+		row, err := p.row(ctx, id)
+		if err != nil {
+			return w, err
+		}
+		w.Rows = append(w.Rows, row)
+	}
+	return w, nil
+}
+
+// painter reads what drafts and merges say of the table, and counts it into a window.
+func (g *grid) painter(ctx context.Context, w *Window) (*painter, error) {
+	drafts, err := g.desk.Drafts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p := &painter{grid: g, mine: map[string]*Change{}, others: map[string][]authored{}}
+	if p.open, err = g.openRows(ctx); err != nil {
+		return nil, err
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(p.open)) {
+		if p.open[id][0].IsHidden {
+			p.tail = append(p.tail, id)
+		}
+	}
+
+	w.Pending = []Tally{}
+	for _, f := range drafts {
+		w.Pending = append(w.Pending, Tally{f.Name, f.Mine, len(f.Changes)})
+		for _, c := range f.Changes {
+			switch {
+			case c.Table != g.Name:
+			case f.Mine:
+				p.mine[c.Row] = c
+			case c.Kind != Added && c.Problem != Gone:
+				p.others[c.Row] = append(p.others[c.Row], authored{f.Name, c})
+			}
+		}
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(p.mine)) {
+		if c := p.mine[id]; c.Kind == Added || c.Problem == Gone && p.open[id] == nil {
+			p.tail = append(p.tail, id)
+		}
+	}
+	w.Conflicts = len(p.conflicts())
+	return p, nil
+}
+
+// conflicts returns the IDs of the rows with something to decide.
+func (p *painter) conflicts() []string {
+	ids := slices.Collect(maps.Keys(p.open))
+	for id, c := range p.mine {
+		if c.IsBlocked() && p.open[id] == nil {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// choose returns the IDs of those rows of a window that the head has, and how many the view has there. It
+// settles the tail.
+func (p *painter) choose(ctx context.Context, req Request) (ids []string, inHead int, err error) {
+	switch req.Only {
+	case "":
+	case "conflicts":
+		p.tail = slices.Sorted(slices.Values(p.conflicts()))
+		return nil, 0, nil
+	case "pending":
+		p.tail = slices.AppendSeq(slices.Collect(maps.Keys(p.mine)), maps.Keys(p.others))
+		p.tail = slices.Compact(slices.Sorted(slices.Values(p.tail)))
+		return nil, 0, nil
+	default:
+		return nil, 0, refused("only is pending or conflicts", "no rows are %.40q", req.Only)
+	}
+	if req.Sort == "" && !req.chooses() {
+		return p.byKey(ctx, req)
+	}
+
+	o, err := p.order(ctx, req.View)
+	if err != nil {
+		return nil, 0, err
+	}
+	for i := req.From; i < len(o.rows) && len(ids) < req.Count; i++ {
+		ids = append(ids, hex.EncodeToString(o.tuple(o.rows[i])))
+	}
+	return ids, len(o.rows), p.addTyped(req.View)
+}
+
+// byKey is choose for all rows in the order of their keys. It reads none before the window.
+func (p *painter) byKey(ctx context.Context, req Request) (ids []string, inHead int, err error) {
+	count, err := p.Count(ctx, nil, nil)
+	if err != nil || uint64(req.From) >= count {
+		return nil, int(count), err
+	}
+	tree, prefix := p.tree()
+	first, err := tree.KeyAfter(ctx, prefix, uint64(req.From))
+	if err != nil {
+		return nil, 0, err
+	}
+
+	c := p.Rows(ctx)
+	for ok := c.Seek(first[len(prefix):], nil); ok && len(ids) < req.Count; ok = c.Next() {
+		ids = append(ids, hex.EncodeToString(c.Tuple()))
+	}
+	return ids, int(count), c.Err()
+}
+
+// addTyped adds the rows to the tail that a view has only by what is typed into them.
+func (p *painter) addTyped(v View) error {
+	ch, err := p.chooser(v)
+	if err != nil {
+		return err
+	}
+
+	var found []string
+	for id, c := range p.mine {
+		if c.Kind != Changed || c.Problem != "" {
+			continue
+		}
+		values, err := p.values(c.tuple, c.stored)
+		if err != nil {
+			return err
+		}
+		if !ch.has(values) && ch.has(p.overlay(values, c)) {
+			found = append(found, id)
+		}
+	}
+	slices.Sort(found)
+	p.tail = append(found, p.tail...)
+	return nil
+}
+
+// overlay puts the values of a change in place of those of its row.
+func (p *painter) overlay(values [][]byte, c *Change) [][]byte {
+	for _, x := range c.Cells {
+		values[slices.Index(p.columns, x.column)] = x.value
+	}
+	return values
+}
+
+func (p *painter) row(ctx context.Context, id string) (*Row, error) {
+	row := &Row{ID: id}
+	values, err := p.committed(ctx, row)
+	if err != nil {
+		return nil, err
+	}
+
+	if c := p.mine[id]; c != nil {
+		row.Kind, row.Problem, values = c.Kind, c.Problem, p.overlay(values, c)
+		for _, x := range c.Cells {
+			m := row.mark(slices.Index(p.columns, x.column))
+			m.Was, m.Clash = &x.Was, x.Clash
+		}
+	}
+	for _, c := range p.others[id] {
+		if c.Kind == Deleted {
+			row.Deleter = c.name
+		}
+		for _, x := range c.Cells {
+			m := row.mark(slices.Index(p.columns, x.column))
+			m.Others = append(m.Others, Other{c.name, x.Now})
+		}
+	}
+
+	for i, c := range p.columns {
+		text := c.text(values[i])
+		if p.spent += len(text); !isTypable(values[i]) || p.spent > windowBytes && len(text) > cutBytes {
+			text, row.mark(i).Cut = strings.ToValidUTF8(text[:min(len(text), cutBytes)], "")+"…", true
+		}
+		row.Cells = append(row.Cells, text)
+	}
+	return row, p.markOpen(ctx, row, p.open[id])
+}
+
+// committed returns the values of a row without the draft, and gives the row its key.
+func (p *painter) committed(ctx context.Context, row *Row) ([][]byte, error) {
+	if strings.HasPrefix(row.ID, draft.NewPrefix) {
+		return make([][]byte, len(p.columns)), nil
+	}
+	tuple, err := tupleOf(row.ID)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := p.stored(ctx, p.desk.head.ID, tuple)
+	if err != nil {
+		return nil, err
+	}
+
+	if open := p.open[row.ID]; stored == nil && open != nil {
+		stored, row.Hidden = open[0].Fields, true
+	} else if c := p.mine[row.ID]; stored == nil && c != nil {
+		stored = c.stored
+	}
+	row.Key = keyText(tuple)
+	return p.values(tuple, stored)
+}

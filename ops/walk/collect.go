@@ -1,0 +1,201 @@
+package walk
+
+import (
+	"context"
+	"maps"
+	"os"
+	"path"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// GCReport compares a repository before and after a garbage collection.
+type GCReport struct {
+	BytesBefore, BytesAfter     uint64 // of packs, indexes, pools and file contents
+	ObjectsBefore, ObjectsAfter uint64
+	Pools                       uint64 // files removed
+}
+
+// Collect removes all objects that no ref, no pool, no operation that can still be undone and none of the
+// blocks in keep lead to, and the contents of files that none of these name. The caller holds the lock.
+func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (GCReport, error) {
+	var out GCReport
+	if _, err := r.Ledger(ctx); err != nil {
+		return out, err
+	}
+	all, err := reachable(ctx, r, keep...)
+	if err != nil {
+		return out, err
+	}
+	if out.ObjectsBefore, out.BytesBefore, err = measure(ctx, r); err != nil {
+		return out, err
+	}
+	// A value is durable in a volume before it leaves the packs.
+	moved, inVolumes, err := blobstore.TakeValues(ctx, r, all.values)
+	if err != nil {
+		return out, err
+	}
+	lives := all.live.Contains
+	if err := r.Store.Compact(ctx, func(h object.Hash) bool { return lives(h) && !moved[h] }); err != nil {
+		return out, err
+	}
+	if err := blobstore.Collect(ctx, r, all.files, func(h object.Hash) bool { return inVolumes && lives(h) }); err != nil {
+		return out, err
+	}
+	if out.Pools, err = removePools(r, all.roots); err != nil {
+		return out, err
+	}
+	if _, err := r.Refs.Clean(ctx); err != nil {
+		return out, err
+	}
+	out.ObjectsAfter, out.BytesAfter, err = measure(ctx, r)
+	out.ObjectsAfter += uint64(len(moved)) // which are still there
+	return out, err
+}
+
+// needed is what a repository has to keep.
+type needed struct {
+	roots  *Roots
+	live   HashSet
+	values []object.Hash // those of long values, each after the objects that it names
+	files  blobstore.Set
+}
+
+// reachable returns what to keep, and fails if an object of it is missing.
+func reachable(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (all needed, err error) {
+	all = needed{live: HashSet{}, files: blobstore.Set{}}
+	if all.roots, err = RootsOf(ctx, r); err != nil {
+		return all, err
+	}
+	all.roots.Blocks = append(all.roots.Blocks, keep...)
+	if err := acceptedFiles(r, all.files); err != nil {
+		return all, err
+	}
+	w := all.live.Stored(r)
+	w.File, w.Value = all.files.Add, func(h object.Hash) { all.values = append(all.values, h) }
+	if err := all.roots.Walk(ctx, w); err != nil {
+		return all, err
+	}
+	return all, walkRetained(ctx, r, w)
+}
+
+// LiveValues returns the objects of the long values that a repository has to keep, each after those that it
+// names.
+func LiveValues(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) {
+	all, err := reachable(ctx, r)
+	return all.values, err
+}
+
+// acceptedFiles adds the files named by submissions that are in no block yet.
+func acceptedFiles(r *plumbing.Repository, files blobstore.Set) error {
+	names, err := r.BranchFolders(plumbing.InboxesFolder)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		c, err := r.Inbox(name).Load()
+		if err != nil {
+			return err
+		}
+		for _, a := range c.Open {
+			for _, chunk := range a.Chunks {
+				maps.Copy(files, blobstore.SetOf(object.FilesIn(chunk.Names)...))
+			}
+		}
+	}
+	return nil
+}
+
+// RootsOf returns what refs, pools and the operations that can still be undone name.
+func RootsOf(ctx context.Context, r *plumbing.Repository) (*Roots, error) {
+	roots := &Roots{}
+	if _, err := roots.AddRefs(ctx, r, endsWalk); err != nil {
+		return nil, err
+	}
+	if err := roots.addOperations(ctx, r); err != nil {
+		return nil, err
+	}
+	names, err := r.PendingBranches()
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		c, err := r.PendingJournal(name).Load()
+		if err != nil {
+			return nil, err
+		}
+		roots.Pools = append(roots.Pools, Pool{name, c})
+	}
+	return roots, nil
+}
+
+// removePools removes the files of pools to which no undo can return.
+func removePools(r *plumbing.Repository, roots *Roots) (removed uint64, err error) {
+	names, err := r.PendingBranches()
+	if err != nil {
+		return 0, err
+	}
+	for _, name := range names {
+		j := r.PendingJournal(name)
+		files, err := j.Files()
+		if err != nil {
+			return removed, err
+		}
+		for i, n := range files {
+			if i == len(files)-1 || roots.places[name][n] {
+				continue
+			}
+			if err := j.Remove(n); err != nil {
+				return removed, err
+			}
+			removed++
+		}
+	}
+	return removed, nil
+}
+
+// measure counts the objects, and the bytes of packs and pools.
+func measure(ctx context.Context, r *plumbing.Repository) (objects, bytes uint64, err error) {
+	err = r.Store.Each(ctx, func(store.Info) error {
+		objects++
+		return nil
+	})
+	if err != nil {
+		return 0, 0, err
+	}
+	for _, folder := range [...]string{plumbing.PacksFolder, plumbing.ContentsFolder, plumbing.PoolsFolder} {
+		n, err := sizeBytes(r.FS, folder)
+		if err != nil {
+			return 0, 0, err
+		}
+		bytes += n
+	}
+	return objects, bytes, nil
+}
+
+// sizeBytes adds up the files below a folder.
+func sizeBytes(fs billy.Filesystem, folder string) (uint64, error) {
+	infos, err := durable.List(fs, folder)
+	if err != nil {
+		return 0, plumbing.Ignore(err, os.ErrNotExist)
+	}
+	var sum uint64
+	for _, info := range infos {
+		if !info.IsDir() {
+			sum += uint64(max(info.Size(), 0))
+			continue
+		}
+		n, err := sizeBytes(fs, path.Join(folder, info.Name()))
+		if err != nil {
+			return 0, err
+		}
+		sum += n
+	}
+	return sum, nil
+}

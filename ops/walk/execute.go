@@ -1,0 +1,119 @@
+package walk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// executing lets one caller at a time execute what a clone has not executed yet; the others wait for the
+// result.
+type executing struct{ turn chan struct{} }
+
+// EnsureExecuted executes the blocks that a clone has taken on trust, unless that has been done. Code that
+// gives anything of this repository to others calls it first. The error wraps plumbing.ErrUnexecuted if a
+// block is not valid.
+func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
+	if r.Lower != nil {
+		return EnsureExecuted(ctx, r.Lower.Repository)
+	}
+	if u, err := r.Unexecuted(); err != nil || u == nil {
+		return err
+	}
+	e := plumbing.Shared(r, func(*plumbing.Repository) *executing { return &executing{make(chan struct{}, 1)} })
+	select {
+	case e.turn <- struct{}{}:
+		defer func() { <-e.turn }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	u, err := r.Unexecuted()
+	if err != nil || u == nil {
+		return err
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	heads, err := Heads(ctx, r)
+	if err != nil {
+		return err
+	}
+	ids, err := Ancestors(ctx, l.Chain, heads)
+	if err != nil {
+		return err
+	}
+	if err := NewFullValidator(l).CheckAll(ctx, ids, Reporting(r, len(ids))); err != nil {
+		return Blame(ctx, u, err)
+	}
+	return Executed(ctx, r, ids)
+}
+
+// Reporting returns a function for CheckAll that reports the progress through so many blocks.
+func Reporting(r *plumbing.Repository, blocks int) func(Classified) error {
+	step := r.Counting("verifying", blocks)
+	return func(Classified) error {
+		step()
+		return nil
+	}
+}
+
+// Blame marks an error as coming from blocks that a clone took without executing them, if it does.
+func Blame(ctx context.Context, u *plumbing.Unexecuted, err error) error {
+	if u == nil || err == nil || ctx.Err() != nil || !errors.Is(err, branch.ErrInvalid) {
+		return err
+	}
+	return fmt.Errorf("remote %s: %w: %w", u.Remote, plumbing.ErrUnexecuted, err)
+}
+
+// Executed notes that blocks have been executed. The clone's note of unexecuted blocks is removed once these
+// are all that refs, and the operations that can be undone, lead to.
+func Executed(ctx context.Context, r *plumbing.Repository, ids []object.Hash) error {
+	u, err := r.Unexecuted()
+	if err != nil || u == nil {
+		return err
+	}
+	roots, err := RootsOf(ctx, r)
+	if err != nil {
+		return err
+	}
+	done := make(HashSet, len(ids))
+	for _, id := range ids {
+		done[id] = struct{}{}
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	left, err := Ancestors(ctx, l.Chain, roots.Blocks)
+	if err != nil {
+		return err
+	}
+	left = slices.DeleteFunc(left, done.Contains)
+	if len(left) > 0 && NewFullValidator(l).CheckAll(ctx, left, func(Classified) error { return nil }) != nil {
+		return ctx.Err() // no ref leads there; if one is restored, the block is executed then
+	}
+	if u.Unchecked {
+		if err := checkStored(ctx, r); err != nil {
+			return fmt.Errorf("remote %s: %w", u.Remote, err)
+		}
+	}
+	_ = r.SetUnexecuted(nil) // a user who may not write here executes them again next time
+	return nil
+}
+
+// checkStored hashes all stored objects, and finds out whether any is missing: executing blocks makes states,
+// and does not read those that are stored.
+func checkStored(ctx context.Context, r *plumbing.Repository) error {
+	if _, err := r.Store.Fsck(ctx, func(damage *store.CorruptError) error { return damage }); err != nil {
+		return err
+	}
+	_, err := reachable(ctx, r)
+	return err
+}

@@ -1,0 +1,203 @@
+package walk
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/ancestry"
+	"aergo/branch/conflicts"
+	"aergo/branch/conflictsv1"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// From edition 2 on a merge or a replay may read more than the states of its two sides: those of their bases,
+// the transactions of the source's own chain, and all that leads to either side since the horizon that its
+// header names. These are its grounds. Headers tell them, so they can be fetched before anything is executed.
+//
+// They are what it may read, and mostly more than it does. A shallow clone makes every merge for which it has
+// what is read. So grounds beyond the boundary are found as far as they are there, and none of them is
+// missed: executing the block tells whether they suffice.
+
+// grounds finds the grounds of blocks, each once.
+type grounds struct {
+	chain branch.Chain
+	// states is called for a block whose state and account may be read, body for one whose transactions may.
+	states, body func(branch.Block) error
+
+	hasStates, hasBody map[object.Hash]bool
+	since              map[object.Hash]uint64 // the earliest horizon up to which a block's ancestors are found
+}
+
+// newGrounds returns grounds that pass over what a range has anyway.
+func newGrounds(chain branch.Chain, s *Range) *grounds {
+	g := &grounds{chain: chain, hasStates: map[object.Hash]bool{}, hasBody: map[object.Hash]bool{}, since: map[object.Hash]uint64{}}
+	for _, b := range s.Boundary {
+		g.hasStates[b.ID] = true
+	}
+	for _, b := range s.Whole {
+		g.hasStates[b.ID], g.hasBody[b.ID] = true, true
+	}
+	return g
+}
+
+// of finds the grounds of a block that merges a source; one that merges nothing has its parent for a source.
+func (g *grounds) of(ctx context.Context, b branch.Block, source object.Hash) error {
+	edition, err := branch.EditionOf(b)
+	if err != nil || edition < branch.LawEdition || b.Parent.IsZero() {
+		return err
+	}
+	if source != b.Parent {
+		if err := g.diverged(ctx, b.Parent, source); err != nil {
+			return err
+		}
+	}
+	horizon, err := branch.Horizon(b)
+	if err != nil || horizon == 0 {
+		return err
+	}
+	for open := []object.Hash{b.Parent, source}; len(open) > 0; {
+		id := open[len(open)-1]
+		open = open[:len(open)-1]
+		if since, is := g.since[id]; id.IsZero() || is && since <= horizon {
+			continue
+		}
+		g.since[id] = horizon
+		at, err := g.find(ctx, id, g.hasStates, g.states)
+		if err == nil && at.TimeMillis >= horizon {
+			open = append(open, at.Parent, at.Absorbed)
+			_, err = g.find(ctx, id, g.hasBody, g.body)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// diverged finds the bases of two heads, and the source with its own chain.
+func (g *grounds) diverged(ctx context.Context, target, source object.Hash) error {
+	var heads [2]ancestry.Head
+	for i, id := range [...]object.Hash{target, source} {
+		var err error
+		if heads[i].Block, err = g.chain.Node(ctx, id); err != nil {
+			return err
+		}
+	}
+	bases, alone, err := ancestry.Common(ctx, g.chain.Node, heads[0], heads[1])
+	if err != nil {
+		return err
+	}
+	for _, base := range append(bases, heads[1].Block) {
+		if _, err := g.find(ctx, base.ID, g.hasStates, g.states); err != nil {
+			return err
+		}
+	}
+	for at, is := alone[source]; is; at, is = alone[at.Parent] {
+		if _, err := g.find(ctx, at.ID, g.hasBody, g.body); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// find reads a block, and finds a part of it unless that is done.
+func (g *grounds) find(ctx context.Context, id object.Hash, done map[object.Hash]bool, part func(branch.Block) error) (branch.Block, error) {
+	b, err := g.chain.Block(ctx, id)
+	if err != nil || done[id] {
+		return b, err
+	}
+	done[id] = true
+	return b, part(b)
+}
+
+// grounds returns what finds the objects of the grounds of a range's blocks.
+func (w *Walker) grounds(ctx context.Context, s *Range) *grounds {
+	g := newGrounds(w.Chain(), s)
+	g.states = func(b branch.Block) error { return InBlock(b, w.statesIfThere(ctx, g.chain, b)) }
+	g.body = func(b branch.Block) error { return InBlock(b, w.bodyIfThere(ctx, g.chain, b)) }
+	return g
+}
+
+// isThere says whether the source of the walk has an object. If so, it has all that the object refers to.
+func (w *Walker) isThere(ctx context.Context, h object.Hash) (bool, error) {
+	if known, err := w.Known(ctx, h); err != nil || known {
+		return known, err
+	}
+	_, err := w.From.Get(ctx, h)
+	if errors.Is(err, store.ErrNotFound) || errors.Is(err, plumbing.ErrRemotePartial) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// statesIfThere finds the state and the account of a block among the grounds, and what the state's records
+// name.
+func (w *Walker) statesIfThere(ctx context.Context, chain branch.Chain, b branch.Block) error {
+	is, err := w.isThere(ctx, b.Header.Account)
+	if is {
+		err = w.tree(ctx, b.Header.Account)
+	}
+	if err != nil {
+		return err
+	}
+	if is, err = w.isThere(ctx, b.Header.State); !is {
+		return err
+	}
+	if err := w.State(ctx, b.Header.State); err != nil {
+		return err
+	}
+	batches, err := recorded(ctx, chain, b)
+	for _, id := range batches {
+		if is, err = w.isThere(ctx, id); is {
+			err = w.markedBatch(ctx, chain, id)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// bodyIfThere finds the body of a block among the grounds with its orders and batches.
+func (w *Walker) bodyIfThere(ctx context.Context, chain branch.Chain, b branch.Block) error {
+	if is, err := w.isThere(ctx, b.Entries); !is {
+		return err
+	}
+	body, err := chain.Body(ctx, b)
+	if err != nil {
+		return err
+	}
+	for i := range body.Entries {
+		if err := w.markedBlock(ctx, chain, body.Entries[i].Batch); err != nil {
+			return err
+		}
+	}
+	return w.body(ctx, chain, b)
+}
+
+// recorded returns the batches that the records of a block's state name.
+func recorded(ctx context.Context, chain branch.Chain, b branch.Block) ([]object.Hash, error) {
+	earlier, err := conflictsv1.List(ctx, chain.State(b))
+	if err != nil {
+		return nil, err
+	}
+	batches, err := conflicts.Batches(ctx, chain.State(b))
+	for _, d := range earlier {
+		for _, left := range d.Left {
+			batches = append(batches, left.Batch)
+		}
+	}
+	return slices.Compact(batches), err
+}
+
+// markedBatch finds a batch, and the headers of the blocks that its author had seen.
+func (w *Walker) markedBatch(ctx context.Context, chain branch.Chain, id object.Hash) error {
+	if err := w.batch(ctx, chain, id); err != nil {
+		return err
+	}
+	return w.markedBlock(ctx, chain, id)
+}

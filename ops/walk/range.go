@@ -1,0 +1,316 @@
+package walk
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/merge/edition1"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// Range is a shallow part of a history: whole blocks, and the boundary, which are the blocks that they were
+// made on. To execute a block again takes the states and accounts of its parent and of the head that it
+// merges, and not their transactions. So a shallow clone has the states and accounts of the boundary, and
+// the headers of all blocks before it.
+type Range struct {
+	Whole    []plumbing.DatedBlock // by time, so that each comes after the blocks that it was made on
+	Boundary []branch.Block
+}
+
+// AsWalk describes the objects of the range to a Gatherer, so that it can fetch them ahead. A filtered clone
+// takes fewer parts of a block.
+func (s *Range) AsWalk(ctx context.Context, chain branch.Chain, filtered bool) (exchange.Walk, error) {
+	w := exchange.Walk{Headers: true}
+	for _, b := range s.Boundary {
+		w.States, w.Parts = append(w.States, b.Header.State), append(w.Parts, b.Header.Account)
+	}
+	g := newGrounds(chain, s)
+	g.states = func(b branch.Block) error {
+		w.States, w.Parts = append(w.States, b.Header.State), append(w.Parts, b.Header.Account)
+		return nil
+	}
+	g.body = func(b branch.Block) error {
+		w.Bodies = append(w.Bodies, b.Entries)
+		return nil
+	}
+	for _, at := range s.Whole {
+		b, err := chain.Block(ctx, at.ID)
+		if err == nil && !filtered {
+			err = InBlock(b, g.of(ctx, b, cmp.Or(b.Absorbed, b.Parent)))
+		}
+		if err != nil {
+			return w, err
+		}
+		w.States, w.Parts, w.Bodies = append(w.States, b.Header.State), append(w.Parts, b.Header.Account), append(w.Bodies, b.Entries)
+		if !filtered {
+			w.Parts = append(w.Parts, b.Records()...)
+		}
+	}
+	return w, nil
+}
+
+// Extent says which part of a block belongs to a range, and whether Survey goes on to its ancestors.
+type Extent uint8
+
+const (
+	ExtentWhole    Extent = iota // the whole block belongs to the range
+	ExtentSkip                   // the block is here already; its ancestors may not be
+	ExtentStop                   // the block and all of its ancestors are here already
+	ExtentBoundary               // the block belongs to the boundary
+)
+
+// Survey finds the range that ends in some heads, over parents and absorbed heads. It calls at
+// once for each block, with the number of blocks between it and the nearest head.
+func (w *Walker) Survey(ctx context.Context, heads []object.Hash, at func(id object.Hash, distance uint64) (Extent, error)) (*Range, error) {
+	type step struct {
+		id       object.Hash
+		distance uint64
+	}
+	chain := w.Chain()
+	out := &Range{}
+	seen := map[object.Hash]bool{{}: true}
+	var queue []step
+	add := func(distance uint64, ids ...object.Hash) {
+		for _, id := range ids {
+			if !seen[id] {
+				seen[id] = true
+				queue = append(queue, step{id, distance})
+			}
+		}
+	}
+	add(0, heads...)
+	for len(queue) > 0 {
+		s := queue[0]
+		queue = queue[1:]
+		to, err := at(s.id, s.distance)
+		if err != nil {
+			return nil, err
+		}
+		if to == ExtentStop {
+			continue
+		}
+		b, err := chain.Block(ctx, s.id)
+		if err != nil {
+			if err = w.failed(err); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		switch {
+		case b.Branch.IsZero(): // a block of a Directory: a shallow clone has all of those
+			continue
+		case to == ExtentBoundary:
+			out.Boundary = append(out.Boundary, b)
+			continue
+		case to == ExtentWhole:
+			out.Whole = append(out.Whole, plumbing.DatedBlock{ID: b.ID, TimeMillis: b.TimeMillis})
+		}
+		add(s.distance+1, b.Parent, b.Absorbed)
+	}
+	slices.SortStableFunc(out.Whole, func(a, b plumbing.DatedBlock) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) })
+	return out, nil
+}
+
+// upTo returns a function for Survey that takes all blocks whole, back to a boundary.
+func upTo(boundary map[object.Hash]bool) func(object.Hash, uint64) (Extent, error) {
+	return func(id object.Hash, _ uint64) (Extent, error) {
+		if boundary[id] {
+			return ExtentBoundary, nil
+		}
+		return ExtentWhole, nil
+	}
+}
+
+// blocksWithin is Blocks for a shallow clone.
+func (w *Walker) blocksWithin(ctx context.Context, heads ...object.Hash) error {
+	if err := w.Headers(ctx, heads...); err != nil {
+		return err
+	}
+	s, err := w.Survey(ctx, heads, upTo(w.Boundary))
+	if err != nil {
+		return err
+	}
+	return w.Range(ctx, s)
+}
+
+// Headers finds the headers of blocks and of all their ancestors.
+func (w *Walker) Headers(ctx context.Context, heads ...object.Hash) error {
+	bare := *w
+	bare.HeadersOnly = true
+	return bare.allBlocks(ctx, heads...)
+}
+
+// Range finds the objects of a range, except the headers of its blocks.
+func (w *Walker) Range(ctx context.Context, s *Range) error {
+	scanning := *w
+	scanning.scan = true
+	w = &scanning
+	g := w.grounds(ctx, s)
+	for _, b := range s.Boundary {
+		if err := w.failed(InBlock(b, w.withRecorded(ctx, b))); err != nil {
+			return err
+		}
+	}
+	for _, at := range s.Whole {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		b, err := w.Chain().Block(ctx, at.ID)
+		if err == nil {
+			err = InBlock(b, w.whole(ctx, g, b))
+		}
+		if err := w.failed(err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// InBlock names the block in an error; nil stays nil.
+func InBlock(b branch.Block, err error) error {
+	if err != nil {
+		return fmt.Errorf("block %s: %w", b.ID.Short(), err)
+	}
+	return nil
+}
+
+// whole finds all objects of a block, and those that executing it again takes beside its parent and the
+// head that it absorbed: the headers of the blocks that the signers of its batches and orders had seen, the
+// states and accounts of the heads that its orders merge, the states that a resolver read, its grounds, and
+// the contents of the blocks whose exclusions it repeats.
+func (w *Walker) whole(ctx context.Context, g *grounds, b branch.Block) error {
+	chain, source := w.Chain(), cmp.Or(b.Absorbed, b.Parent)
+	body, err := chain.Body(ctx, b)
+	if err != nil {
+		return err
+	}
+	for _, id := range body.Orders {
+		o, err := chain.Order(ctx, id)
+		if err != nil {
+			return err
+		}
+		if err := w.Headers(ctx, o.Mark.Block); err != nil {
+			return err
+		}
+		for _, item := range o.Items {
+			if err := w.markedBlock(ctx, chain, item.Batch); err != nil {
+				return err
+			}
+		}
+		if o.Kind != object.OrderMerge || o.Source == b.Absorbed {
+			continue
+		}
+		source = o.Source
+		if err := w.beyondBoundary(ctx, chain, o.Source, w.States); err != nil {
+			return err
+		}
+	}
+	readByResolver, err := branch.Grounds(b)
+	if err != nil {
+		return err
+	}
+	common, err := comparedWith(ctx, chain, b)
+	if err != nil {
+		return err
+	}
+	for _, id := range slices.Concat(readByResolver, common) {
+		if err := w.beyondBoundary(ctx, chain, id, w.States); err != nil {
+			return err
+		}
+	}
+	for i := range body.Entries {
+		if err := w.entry(ctx, chain, &body.Entries[i]); err != nil {
+			return err
+		}
+	}
+	if w.Rows == nil { // a filtered clone executes nothing
+		if err := g.of(ctx, b, source); err != nil {
+			return err
+		}
+	}
+	if err := w.withRecorded(ctx, b); err != nil {
+		return err
+	}
+	return w.contents(ctx, chain, b)
+}
+
+// comparedWith returns the blocks whose states a merge of edition 1 reads, none for any other block.
+func comparedWith(ctx context.Context, chain branch.Chain, b branch.Block) ([]object.Hash, error) {
+	edition, err := branch.EditionOf(b)
+	if err != nil || edition != 1 || b.Absorbed.IsZero() || b.Parent.IsZero() {
+		return nil, err
+	}
+	target, err := chain.Block(ctx, b.Parent)
+	if err != nil {
+		return nil, err
+	}
+	source, err := chain.Block(ctx, b.Absorbed)
+	if err != nil {
+		return nil, err
+	}
+	return edition1.ComparedWith(ctx, chain, target, source)
+}
+
+// withRecorded finds the state and the account of a block, and the transactions that its records of what is
+// open name: the next merge reads them again, however old they are.
+func (w *Walker) withRecorded(ctx context.Context, b branch.Block) error {
+	if err := w.States(ctx, b); err != nil || w.Rows != nil {
+		return err
+	}
+	chain := w.Chain()
+	batches, err := recorded(ctx, chain, b)
+	if err != nil {
+		return err
+	}
+	for _, id := range batches {
+		if err := w.markedBatch(ctx, chain, id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// entry finds the objects to which an entry of a block refers, except its batch.
+func (w *Walker) entry(ctx context.Context, chain branch.Chain, e *object.Entry) error {
+	if err := w.markedBlock(ctx, chain, e.Batch); err != nil {
+		return err
+	}
+	for i := range e.Excluded {
+		decided := e.Excluded[i].Block
+		if decided.IsZero() {
+			continue
+		}
+		err := w.beyondBoundary(ctx, chain, decided, func(ctx context.Context, b branch.Block) error { return w.contents(ctx, chain, b) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// markedBlock finds the headers of the newest block that the author of a batch had seen, and of its
+// ancestors.
+func (w *Walker) markedBlock(ctx context.Context, chain branch.Chain, batch object.Hash) error {
+	b, err := chain.Batch(ctx, batch)
+	if err != nil {
+		return err
+	}
+	return w.Headers(ctx, b.Mark.Block)
+}
+
+// beyondBoundary finds one part of a block that may lie beyond the boundary.
+func (w *Walker) beyondBoundary(ctx context.Context, chain branch.Chain, id object.Hash, part func(context.Context, branch.Block) error) error {
+	if err := w.Headers(ctx, id); err != nil {
+		return err
+	}
+	b, err := chain.Block(ctx, id)
+	if err != nil {
+		return err
+	}
+	return part(ctx, b)
+}

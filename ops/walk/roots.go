@@ -1,0 +1,252 @@
+package walk
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+
+	"aergo/branch"
+	"aergo/branch/journal"
+	"aergo/branch/wal"
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/oplog"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// Roots are the blocks, tags and pools from which all objects that a repository needs can be reached.
+type Roots struct {
+	Blocks []object.Hash
+	tags   []object.Hash // the hashes of their records
+	Pools  []Pool
+	places map[ref.Name]map[uint64]bool // the files of each pool to which an undo may return
+}
+
+// Pool is the pool of a branch, now or at an earlier time.
+type Pool struct {
+	Branch   ref.Name
+	Contents journal.Contents
+}
+
+// endsWalk is the fault function of callers that tolerate no error.
+func endsWalk(err error) error { return err }
+
+// Heads returns the blocks to which refs point, and the newest block of the Directory. With an error it
+// returns those that it had found until then.
+func Heads(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) {
+	var roots Roots
+	_, err := roots.AddRefs(ctx, r, endsWalk)
+	return roots.Blocks, err
+}
+
+// AddRefs adds the blocks and tags to which refs point, and returns the number of refs. It passes each
+// error, nil included, to fault, and goes on if fault returns nil.
+func (roots *Roots) AddRefs(ctx context.Context, r *plumbing.Repository, fault func(error) error) (refs uint64, err error) {
+	roots.Blocks = append(roots.Blocks, r.Config().DirectoryHead())
+	branches, err := r.Refs.Branches(ctx)
+	if err := fault(err); err != nil {
+		return 0, err
+	}
+	for _, b := range branches {
+		// The root of the branch is an ancestor of its head. It is not added, since a shallow clone may have
+		// its header only.
+		roots.Blocks = append(roots.Blocks, b.Head)
+	}
+	tags, err := r.Refs.Tags(ctx)
+	if err := fault(err); err != nil {
+		return 0, err
+	}
+	for _, t := range tags {
+		roots.Blocks = append(roots.Blocks, t.Block)
+		if !t.Object.IsZero() {
+			roots.tags = append(roots.tags, t.Object)
+		}
+	}
+	seen, err := r.Refs.AllRemoteBranches(ctx)
+	if err := fault(err); err != nil {
+		return 0, err
+	}
+	for _, b := range seen {
+		roots.Blocks = append(roots.Blocks, b.Head)
+	}
+
+	// A fetch writes the boundary of a shallow clone before the refs that depend on it: so the boundary is
+	// read after the refs.
+	return uint64(len(branches) + len(tags) + len(seen)), fault(r.RefreshConfig())
+}
+
+// addOperations adds the blocks, tags and pools to which an undo of the newest operations would return, as
+// far as they are still here.
+func (roots *Roots) addOperations(ctx context.Context, r *plumbing.Repository) error {
+	roots.places = map[ref.Name]map[uint64]bool{}
+	left := plumbing.Undoable
+	for entry, err := range r.Log.List(ctx) {
+		if err != nil {
+			return err
+		}
+		for _, ch := range entry.Refs {
+			for _, state := range [...]json.RawMessage{ch.Before, ch.After} {
+				if err := roots.addUndoRef(ctx, r, ch.Name, state); err != nil {
+					return fmt.Errorf("operation %d: %s: %w", entry.N, ch.Name, err)
+				}
+			}
+		}
+		for _, ch := range entry.Pools {
+			for _, state := range [...]json.RawMessage{ch.Before, ch.After} {
+				if err := roots.addUndoPool(r, ch.Name, state); err != nil {
+					return fmt.Errorf("operation %d: pool of %s: %w", entry.N, ch.Name, err)
+				}
+			}
+		}
+		if left--; left == 0 {
+			return nil
+		}
+	}
+	return nil
+}
+
+// addUndoRef adds the block or tag that the record of a ref names.
+func (roots *Roots) addUndoRef(ctx context.Context, r *plumbing.Repository, name string, state json.RawMessage) error {
+	v, err := plumbing.NamedByRef(name, state)
+	if err != nil {
+		return err
+	}
+	for _, h := range v.All() {
+		has, err := r.Store.Has(ctx, h)
+		switch {
+		case err != nil:
+			return err
+		case !has: // an earlier garbage collection removed it, when its operation could no longer be undone
+		case h == v.Object:
+			roots.tags = append(roots.tags, h)
+		default:
+			roots.Blocks = append(roots.Blocks, h)
+		}
+	}
+	return nil
+}
+
+// addUndoPool adds a pool as it was at an earlier time.
+func (roots *Roots) addUndoPool(r *plumbing.Repository, name string, state json.RawMessage) error {
+	if len(state) == 0 {
+		return nil
+	}
+	branchName, err := ref.ParseName(name)
+	if err != nil {
+		return err
+	}
+	var p wal.Place
+	if err := json.Unmarshal(state, &p); err != nil {
+		return fmt.Errorf("%w: %w", oplog.ErrDamaged, err)
+	}
+	c, err := r.PendingJournal(branchName).At(p)
+	if err != nil { // the file was removed by an earlier garbage collection, or replaced by newer ones
+		return plumbing.Ignore(err, os.ErrNotExist)
+	}
+	if roots.places[branchName] == nil {
+		roots.places[branchName] = map[uint64]bool{}
+	}
+	roots.places[branchName][p.File] = true
+	roots.Pools = append(roots.Pools, Pool{branchName, c})
+	return nil
+}
+
+// Walk finds all objects that the roots lead to.
+func (roots *Roots) Walk(ctx context.Context, w *Walker) error {
+	if err := w.Blocks(ctx, roots.Blocks...); err != nil {
+		return err
+	}
+	for _, t := range roots.tags {
+		if err := w.failed(w.Leaf(ctx, object.KindTag, t)); err != nil {
+			return err
+		}
+	}
+	for _, p := range roots.Pools {
+		if err := w.pool(ctx, p.Contents.Pending); err != nil {
+			return fmt.Errorf("pool of %s: %w", p.Branch, err)
+		}
+	}
+	return nil
+}
+
+// pool finds the objects to which a pool leads.
+func (w *Walker) pool(ctx context.Context, p *branch.Pending) error {
+	if p == nil {
+		return nil
+	}
+	if err := w.Blocks(ctx, p.Base); err != nil {
+		return err
+	}
+	for _, chunk := range p.Closed {
+		if err := w.failed(w.chunk(ctx, chunk.Hash, p.Values)); err != nil {
+			return err
+		}
+	}
+	if err := w.failed(w.values(ctx, object.ValuesIn(p.Open.Names()))); err != nil {
+		return err
+	}
+	if err := w.failed(w.files(object.FilesIn(p.Open.Names()))); err != nil {
+		return err
+	}
+	if p.Done.Count == 0 {
+		return nil
+	}
+	return w.failed(w.tree(ctx, p.Done.State))
+}
+
+// HashSet is the set of objects that a Walker has found. Has is its Known, and Add its Found.
+type HashSet map[object.Hash]struct{}
+
+// Has says whether the set contains an object.
+func (s HashSet) Has(_ context.Context, h object.Hash) (bool, error) {
+	return s.Contains(h), nil
+}
+
+// Add adds an object to the set.
+func (s HashSet) Add(_ context.Context, _ object.Kind, h object.Hash) error {
+	s[h] = struct{}{}
+	return nil
+}
+
+// Contains is Has without a context.
+func (s HashSet) Contains(h object.Hash) bool {
+	_, ok := s[h]
+	return ok
+}
+
+// Stored returns a Walker over the objects of a repository, as far as a partial clone has them. It adds each
+// to the set, and fails with a MissingError for one that the store lacks. The store has to be open.
+func (s HashSet) Stored(r *plumbing.Repository) *Walker {
+	return &Walker{From: r.Store, Known: s.Has, Found: s.addStored(r.Store), Rows: r.Lacking().Rows(), Boundary: r.Boundary()}
+}
+
+// addStored returns a function that adds an object to the set, and fails with a MissingError if the store
+// lacks the object.
+func (s HashSet) addStored(objects store.Store) func(context.Context, object.Kind, object.Hash) error {
+	return func(ctx context.Context, kind object.Kind, h object.Hash) error {
+		s[h] = struct{}{}
+		info, err := objects.Stat(ctx, h)
+		if errors.Is(err, store.ErrNotFound) && !errors.Is(err, blobstore.ErrVolume) {
+			return &MissingError{kind, h}
+		}
+		if err == nil && info.Kind != kind {
+			err = fmt.Errorf("object %s: %w: it is stored as a %s, and is a %s", h.Short(), store.ErrCorrupt, info.Kind, kind)
+		}
+		return err
+	}
+}
+
+// MissingError names an object that another one refers to and that the store lacks.
+type MissingError struct {
+	kind object.Kind
+	Hash object.Hash
+}
+
+func (e *MissingError) Error() string { return fmt.Sprintf("%s %s is missing", e.kind, e.Hash) }
+
+// Is makes errors.Is(err, store.ErrCorrupt) true.
+func (e *MissingError) Is(target error) bool { return target == store.ErrCorrupt }

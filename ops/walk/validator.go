@@ -1,0 +1,374 @@
+package walk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/ops/plumbing"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/state"
+)
+
+// Validator checks blocks that came from elsewhere.
+//
+// A block is our own if it, and every block before it along parents, may stand in this
+// repository's chains (directory.Directory.Native). Such a block is executed again, and
+// then counts as if it had been made here. Any other block is foreign: its transactions can only come
+// in by a merge, which runs them anew. So the Validator checks what a merge relies on:
+// hashes, links, and the signatures of batches.
+type Validator struct {
+	Ledger *branch.Ledger
+	// HeadersOnly says of which blocks only the header is here, nil for none. They are not executed.
+	HeadersOnly func(object.Hash) bool
+	// ByProof is set in a filtered clone, which executes no blocks but those of Directories.
+	ByProof bool
+
+	own    map[object.Hash]bool  // by block, as far as IsOwn has found out
+	heads  []plumbing.DatedBlock // how far the chains of our branches have been walked back
+	passed map[object.Hash]bool  // the blocks on those walks
+}
+
+// executes says whether a block of our own is executed again.
+func (v *Validator) executes(id object.Hash) bool {
+	return !v.ByProof && (v.HeadersOnly == nil || !v.HeadersOnly(id))
+}
+
+// NewValidator returns a Validator that reads through the ledger. It takes the blocks on the chains of this
+// repository's branches for our own without looking further back.
+func NewValidator(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) (*Validator, error) {
+	v := newValidator(l)
+	if l.Nodes == nil {
+		v.Ledger = withNodeCache(l)
+	}
+	var err error
+	if r.Lower != nil {
+		v.heads, err = r.Lower.Heads(ctx, l)
+		return v, err
+	}
+	branches, err := r.Refs.Branches(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range branches {
+		head, err := l.Block(ctx, b.Head)
+		if err != nil {
+			return nil, err
+		}
+		v.heads = append(v.heads, plumbing.DatedBlock{ID: head.ID, TimeMillis: head.TimeMillis})
+	}
+	return v, nil
+}
+
+// NewFullValidator returns a Validator that checks everything: it takes no block for valid because a
+// branch of this repository leads to it.
+func NewFullValidator(l *branch.Ledger) *Validator { return newValidator(withNodeCache(l)) }
+
+func newValidator(l *branch.Ledger) *Validator {
+	return &Validator{Ledger: l, own: map[object.Hash]bool{}, passed: map[object.Hash]bool{}}
+}
+
+// validatorCacheBytes bounds the cache of the nodes that the states and accounts of successive blocks share.
+const validatorCacheBytes = 192 << 20
+
+// validatedTransactions bounds the transactions of the blocks that are executed at once. Larger blocks
+// keep all workers busy by themselves.
+const validatedTransactions = 1 << 16
+
+// withNodeCache returns a ledger that keeps nodes from one block to the next.
+func withNodeCache(l *branch.Ledger) *branch.Ledger {
+	with := *l
+	with.Nodes = state.NewCache(l.Objects, validatorCacheBytes)
+	return &with
+}
+
+// onOwnChain says whether a block is on the chain of one of our branches. It walks the chains back
+// to the time of the block.
+func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error) {
+	if v.passed[b.ID] || slices.ContainsFunc(v.heads, func(t plumbing.DatedBlock) bool { return t.ID == b.ID }) {
+		return true, nil
+	}
+	left := v.heads[:0]
+	for _, at := range v.heads {
+		ended := false
+		for at.TimeMillis >= b.TimeMillis && !ended {
+			// Where two chains meet, one walk goes on.
+			if ended = v.passed[at.ID]; ended {
+				break
+			}
+			v.passed[at.ID] = true
+			block, err := v.Ledger.Block(ctx, at.ID)
+			if err != nil {
+				return false, err
+			}
+			if ended = block.Parent.IsZero(); ended {
+				break
+			}
+			next, err := v.Ledger.Block(ctx, block.Parent)
+			if err != nil {
+				return false, err
+			}
+			at = plumbing.DatedBlock{ID: next.ID, TimeMillis: next.TimeMillis}
+		}
+		if !ended {
+			left = append(left, at)
+		}
+	}
+	v.heads = left
+	return v.passed[b.ID], nil
+}
+
+// IsOwn says whether a block is our own: see Validator.
+func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
+	var path []object.Hash
+	var verdict bool
+	for {
+		if known, ok := v.own[b.ID]; ok {
+			verdict = known
+			break
+		}
+		path = append(path, b.ID)
+		cited, err := v.Ledger.DirectoryAt(ctx, b.Directory)
+		if err != nil {
+			return false, err
+		}
+		if verdict = v.Ledger.Directory.Native(cited, b.Header); !verdict || b.Parent.IsZero() {
+			break
+		}
+		done, err := v.onOwnChain(ctx, b)
+		if err != nil {
+			return false, err
+		}
+		if done {
+			break
+		}
+		if b, err = v.Ledger.Block(ctx, b.Parent); err != nil {
+			return false, err
+		}
+	}
+	for _, id := range path {
+		v.own[id] = verdict
+	}
+	return verdict, nil
+}
+
+// MayStand says whether a branch may be moved to a block, or begin there: the block is our own, and no block
+// that would be new on our chains was sealed by a writer who may no longer seal. Such a block could have been
+// made after the right was taken away, so its transactions come in by a merge.
+func (v *Validator) MayStand(ctx context.Context, b branch.Block, now func() uint64) (bool, error) {
+	if own, err := v.IsOwn(ctx, b); err != nil || !own {
+		return false, err
+	}
+
+	for {
+		if held, err := v.onOwnChain(ctx, b); err != nil || held {
+			return held, err
+		}
+
+		cited, err := v.Ledger.DirectoryAt(ctx, b.Directory)
+		if err != nil || v.Ledger.Directory.Outlived(cited, b.Header, now) {
+			return false, err
+		}
+		if b.Parent.IsZero() {
+			return true, nil
+		}
+		if b, err = v.Ledger.Block(ctx, b.Parent); err != nil {
+			return false, err
+		}
+	}
+}
+
+// Classified is a block of which a Validator knows whether it is our own.
+type Classified struct {
+	branch.Block
+	Body   *object.Body
+	Own    bool
+	Origin *directory.Directory // under which a foreign block was made; nil for our own
+}
+
+// CheckAll checks blocks, which are given in an order in which ancestors come first, and calls fn for each
+// in that order. Executing a block takes the states that the headers before it name, and not that those
+// blocks have been checked; so CheckAll executes as many small blocks at once as there are workers. It
+// returns the error of the first invalid block.
+func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(Classified) error) error {
+	type task struct {
+		Classified
+		err  error
+		done chan struct{}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var running []*task
+	transactions := uint64(0) // of the running blocks
+	defer func() {
+		cancel()
+		for _, t := range running {
+			<-t.done
+		}
+	}()
+	first := func() error {
+		t := running[0]
+		running = running[1:]
+		if <-t.done; t.err != nil {
+			return t.err
+		}
+		transactions -= t.Body.Transactions()
+		return fn(t.Classified)
+	}
+	for _, id := range ids {
+		t := &task{done: make(chan struct{})}
+		var err error
+		if t.Classified, err = v.Classify(ctx, id); err != nil {
+			for len(running) > 0 { // the error of an earlier block comes first
+				if earlier := first(); earlier != nil {
+					return earlier
+				}
+			}
+			return err
+		}
+		n := t.Body.Transactions()
+		for len(running) > 0 && (len(running) >= v.Ledger.Workers.Workers() || transactions+n > validatedTransactions) {
+			if err := first(); err != nil {
+				return err
+			}
+		}
+		transactions += n
+		running = append(running, t)
+		go func() {
+			defer close(t.done)
+			t.err = v.Check(ctx, t.Classified)
+		}()
+	}
+	for len(running) > 0 {
+		if err := first(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Classify reads a block and finds out whether it is our own. It fails if a foreign block was not sealed as
+// its Directory allows.
+func (v *Validator) Classify(ctx context.Context, id object.Hash) (out Classified, err error) {
+	if out.Block, err = v.Ledger.Block(ctx, id); err != nil {
+		return out, err
+	}
+	if out.Body = (&object.Body{}); out.Branch.IsZero() || v.HeadersOnly == nil || !v.HeadersOnly(id) {
+		out.Body, err = v.Ledger.Body(ctx, out.Block)
+	}
+	if err != nil || out.Branch.IsZero() {
+		return out, err
+	}
+	if out.Own, err = v.IsOwn(ctx, out.Block); err != nil || out.Own {
+		return out, err
+	}
+	if out.Origin, err = v.producer(ctx, out.Block); err != nil {
+		return out, fmt.Errorf("block %s at height %d: %w", id.Short(), out.Height, err)
+	}
+	return out, nil
+}
+
+// Check checks a block that has been classified. It may run for several blocks at once.
+func (v *Validator) Check(ctx context.Context, b Classified) error {
+	switch {
+	case b.Branch.IsZero() && b.Parent.IsZero(): // the first block of a Directory, which names its owner
+		return v.genesis(ctx, b.ID)
+	case b.Own && v.executes(b.ID), b.Branch.IsZero():
+		err := v.Ledger.Validate(ctx, b.Block)
+		if err == nil || !v.Ledger.Erased.Vouches(v.Ledger.Directory, b.ID) || ctx.Err() != nil {
+			return err
+		}
+	}
+	if err := v.foreign(ctx, b); err != nil {
+		return fmt.Errorf("block %s at height %d: %w", b.ID.Short(), b.Height, err)
+	}
+	return nil
+}
+
+// genesis checks the first block of a Directory.
+func (v *Validator) genesis(ctx context.Context, id object.Hash) error {
+	_, err := directory.Load(ctx, v.Ledger.Objects, id)
+	if errors.Is(err, directory.ErrInvalid) || errors.Is(err, key.ErrBadSignature) {
+		err = fmt.Errorf("genesis %s: %w: %w", id.Short(), branch.FaultGenesis, err)
+	}
+	return err
+}
+
+// foreign checks what a merge relies on.
+func (v *Validator) foreign(ctx context.Context, b Classified) error {
+	if err := branch.CheckExtensions(b.Block); err != nil {
+		return err
+	}
+	if err := branch.CheckAccess(b.Block); err != nil {
+		return err
+	}
+	if !b.Parent.IsZero() {
+		parent, err := v.Ledger.Block(ctx, b.Parent)
+		if err != nil {
+			return err
+		}
+		if err := branch.CheckFollows(b.Block, parent); err != nil {
+			return err
+		}
+	}
+	if !b.Absorbed.IsZero() {
+		absorbed, err := v.Ledger.Block(ctx, b.Absorbed)
+		if err != nil {
+			return err
+		}
+		if b.TimeMillis <= absorbed.TimeMillis {
+			return fmt.Errorf("%w: it is not later than what it absorbs", branch.FaultAbsorbedTime)
+		}
+		if err := branch.CheckEdition(b.Block, absorbed); err != nil {
+			return err
+		}
+	}
+	if err := v.batches(ctx, b.Body); err != nil || v.HeadersOnly != nil && v.HeadersOnly(b.ID) {
+		return err
+	}
+
+	cited, err := v.Ledger.DirectoryAt(ctx, b.Directory)
+	if err != nil {
+		return err
+	}
+	return v.Ledger.Judge().Block(ctx, b.Block, cited)
+}
+
+// producer returns the Directory of a foreign block, and checks that it lets the producer seal
+// the block.
+func (v *Validator) producer(ctx context.Context, b branch.Block) (*directory.Directory, error) {
+	d, err := v.Ledger.DirectoryAt(ctx, b.Directory)
+	if err != nil {
+		return nil, err
+	}
+	if d.Lineage != v.Ledger.Directory.Lineage || b.Lineage != d.Lineage {
+		return nil, fmt.Errorf("%w: %w: its Directory is of lineage %s", branch.FaultLineage, branch.ErrForeign, d.Lineage.Short())
+	}
+	if !d.Sealed(b.Header) {
+		return nil, fmt.Errorf("%w: producer %x is no delegate of its Directory", branch.FaultProducer, b.Producer.Key[:4])
+	}
+	return d, nil
+}
+
+// batches checks the batches of a foreign block.
+func (v *Validator) batches(ctx context.Context, body *object.Body) error {
+	ids := make([]object.Hash, len(body.Entries))
+	for i := range body.Entries {
+		ids[i] = body.Entries[i].Batch
+	}
+	batches, err := v.Ledger.CheckBatches(ctx, ids)
+	if err != nil {
+		return err
+	}
+	for i := range body.Entries {
+		for _, run := range body.Entries[i].Runs {
+			if run.First+run.Count > batches[i].Count {
+				return fmt.Errorf("%w: batch %s has no transaction %d", branch.FaultNoTransaction, ids[i].Short(), run.First+run.Count-1)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,221 @@
+package walk
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/ops/blobstore"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table/largevalue"
+)
+
+// Long values are found by the dictionaries of the chunks that name them. A partial clone may have rows
+// without the batches that made them: there the rows tell.
+
+// chunk finds a chunk of transactions; named says that its dictionary may name long values.
+func (w *Walker) chunk(ctx context.Context, h object.Hash, named bool) error {
+	if known, err := w.Known(ctx, h); err != nil || known {
+		return err
+	}
+	if named {
+		data, err := w.From.Get(ctx, h)
+		if err != nil {
+			return err
+		}
+		refs, err := object.NamedValues(data)
+		if err != nil {
+			return fmt.Errorf("object %s: %w", h.Short(), err)
+		}
+		if err := w.values(ctx, refs); err != nil {
+			return err
+		}
+		if err := w.filesIn(data); err != nil {
+			return err
+		}
+	}
+	return w.Found(ctx, object.KindChunk, h)
+}
+
+// filesIn reports the files that an encoded chunk names.
+func (w *Walker) filesIn(chunk []byte) error {
+	refs, err := object.NamedFiles(chunk)
+	if err != nil {
+		return err
+	}
+	return w.files(refs)
+}
+
+// files reports files to the walker's File.
+func (w *Walker) files(refs []object.FileRef) error {
+	for _, ref := range refs {
+		if w.File == nil {
+			break
+		}
+		if err := w.File(ref); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// values finds the objects of long values, or of parts of them.
+func (w *Walker) values(ctx context.Context, refs []object.BlobRef) error {
+	for _, ref := range refs {
+		if known, err := w.Known(ctx, ref.Hash); err != nil {
+			return err
+		} else if known {
+			continue
+		}
+		if ref.Level > 0 {
+			data, err := w.From.Get(ctx, ref.Hash)
+			if err != nil {
+				return fmt.Errorf("long value: piece %s: %w", ref.Hash.Short(), err)
+			}
+			parts, err := object.PartsOf(ref, data)
+			if err != nil {
+				return err
+			}
+			if err := w.values(ctx, parts); err != nil {
+				return err
+			}
+		}
+		if err := w.Found(ctx, object.KindBlob, ref.Hash); err != nil {
+			return fmt.Errorf("long value: %w", err)
+		}
+		if w.Value != nil {
+			w.Value(ref.Hash)
+		}
+	}
+	return nil
+}
+
+// rowLeaf finds a leaf of a state, and the long values of its rows, open cells and hidden rows.
+func (w *Walker) rowLeaf(ctx context.Context, h object.Hash) error {
+	if known, err := w.Known(ctx, h); err != nil || known {
+		return err
+	}
+	var refs []object.BlobRef
+	var files []object.FileRef
+	err := state.New(w.From, h).Range(ctx, nil, nil, func(k, row []byte) error {
+		if of, holds := conflicts.Holds(k, row); holds {
+			if k = of; k == nil && w.Rows == nil { // a filtered clone cannot tell the table of a hidden row
+				k = []byte{byte(key.KindRow)}
+			}
+		}
+		if w.Rows == nil || within(w.Rows, k) {
+			refs, files = largevalue.AppendLongValues(refs, k, row), largevalue.AppendFiles(files, k, row)
+		}
+		return nil
+	})
+	if err == nil {
+		err = w.values(ctx, refs)
+	}
+	if err == nil {
+		err = w.files(files)
+	}
+	if err != nil {
+		return nodeFault(err)
+	}
+	return w.Found(ctx, object.KindStateNode, h)
+}
+
+// within says whether a key is in one of the spans.
+func within(spans []state.Span, k []byte) bool {
+	for _, s := range spans {
+		if string(k) >= string(s.From) && (s.To == nil || string(k) < string(s.To)) {
+			return true
+		}
+	}
+	return false
+}
+
+// Files returns the files that anything in the repository names, as far back as an undo may go.
+func Files(ctx context.Context, r *plumbing.Repository) (blobstore.Set, error) {
+	if _, err := r.Ledger(ctx); err != nil {
+		return nil, err
+	}
+	all, err := reachable(ctx, r)
+	return all.files, err
+}
+
+// NewFiles returns the files named by the blocks that are not known, from some heads back. The source has all
+// of those blocks.
+func NewFiles(ctx context.Context, from exchange.Source, known func(context.Context, object.Hash) (bool, error), heads []object.Hash) (blobstore.Set, error) {
+	files, seen := blobstore.Set{}, HashSet{object.Hash{}: {}}
+	w := Walker{From: from, File: files.Add, Found: seen.Add, Known: func(ctx context.Context, h object.Hash) (bool, error) {
+		if seen.Contains(h) {
+			return true, nil
+		}
+		return known(ctx, h)
+	}}
+	chain := w.Chain()
+	for open := heads; len(open) > 0; {
+		id := open[len(open)-1]
+		open = open[:len(open)-1]
+		if is, err := w.Known(ctx, id); err != nil || is {
+			if err != nil {
+				return nil, err
+			}
+			continue
+		}
+		seen[id] = struct{}{}
+		b, err := chain.Block(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		if b.Branch.IsZero() { // a block of a Directory
+			continue
+		}
+		open = append(slices.Clip(open), b.Parent, b.Absorbed)
+		body, err := chain.Body(ctx, b)
+		if err != nil {
+			return nil, err
+		}
+		for i := range body.Entries {
+			if err := w.namedFiles(ctx, chain, body.Entries[i].Batch); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return files, nil
+}
+
+// BatchFiles returns the files that batches name.
+func BatchFiles(ctx context.Context, from exchange.Source, batches []object.Hash) (blobstore.Set, error) {
+	files, seen := blobstore.Set{}, HashSet{}
+	w := Walker{From: from, Known: seen.Has, File: files.Add, Found: seen.Add}
+	for _, id := range batches {
+		if err := w.namedFiles(ctx, w.Chain(), id); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+}
+
+// namedFiles finds the files that a batch names.
+func (w *Walker) namedFiles(ctx context.Context, chain branch.Chain, id object.Hash) error {
+	if known, err := w.Known(ctx, id); err != nil || known {
+		return err
+	}
+	b, err := chain.Batch(ctx, id)
+	if err != nil || !b.NamesValues() {
+		return err
+	}
+	for _, chunk := range b.Chunks {
+		data, err := w.From.Get(ctx, chunk.Hash)
+		if err != nil {
+			return err
+		}
+		if err := w.filesIn(data); err != nil {
+			return err
+		}
+	}
+	return w.Found(ctx, object.KindBatch, id)
+}

@@ -1,0 +1,200 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/repo/durable"
+)
+
+// This file does the file operations of a store of packs: it reads parts of files, syncs them and the
+// folder itself, and replaces files atomically. It does not interpret them.
+
+// Folder is the folder of packs. It has a lock, as not every billy filesystem can be used from
+// several goroutines. Reads share the lock; what changes names or lengths excludes them.
+type Folder struct {
+	FS billy.Filesystem
+	mu sync.RWMutex
+}
+
+// List returns names and sizes; a folder that does not exist is empty.
+func (d *Folder) List() (map[string]int64, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	infos, err := durable.List(d.FS, ".")
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list packs: %w", err)
+	}
+	sizes := make(map[string]int64, len(infos))
+	for _, info := range infos {
+		if !info.IsDir() {
+			sizes[info.Name()] = info.Size()
+		}
+	}
+	return sizes, nil
+}
+
+// Exists says whether there is a file of this name.
+func (d *Folder) Exists(name string) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	_, err := d.FS.Stat(name)
+	return err == nil
+}
+
+// Open opens a file for reading.
+func (d *Folder) Open(name string) (billy.File, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.FS.Open(name)
+}
+
+// OpenWrite opens a file for appending at offset; at offset 0 it makes the file, or empties it.
+func (d *Folder) OpenWrite(name string, offset int64) (billy.File, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	flag := os.O_RDWR
+	if offset == 0 {
+		flag |= os.O_CREATE | os.O_TRUNC
+	}
+	f, err := d.FS.OpenFile(name, flag, 0o666)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := f.Seek(offset, io.SeekStart); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// Size returns the length of an open file.
+func (d *Folder) Size(f billy.File) (int64, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return f.Seek(0, io.SeekEnd)
+}
+
+// ReadAt fills b; a file that ends before is io.ErrUnexpectedEOF.
+func (d *Folder) ReadAt(f billy.File, b []byte, offset int64) error {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	n, err := f.ReadAt(b, offset)
+	switch {
+	case n == len(b):
+		return nil
+	case err == nil || errors.Is(err, io.EOF):
+		return io.ErrUnexpectedEOF
+	}
+	return err
+}
+
+// ReadSome is ReadAt that reads less where the file ends before.
+func (d *Folder) ReadSome(f billy.File, b []byte, offset int64) (int, error) {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	n, err := f.ReadAt(b, offset)
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return n, err
+}
+
+// Write appends all of b to a file from OpenWrite.
+func (d *Folder) Write(f billy.File, b []byte) error {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	n, err := f.Write(b)
+	if err == nil && n != len(b) {
+		err = io.ErrShortWrite
+	}
+	return err
+}
+
+// Truncate cuts the named file and makes that durable.
+func (d *Folder) Truncate(name string, size int64) error {
+	f, err := d.OpenWrite(name, size)
+	if err != nil {
+		return err
+	}
+	d.mu.Lock()
+	err = f.Truncate(size)
+	d.mu.Unlock()
+	return durable.Close(f, err)
+}
+
+// SyncNames makes the names in the folder durable. Readers do not wait for the disk meanwhile.
+func (d *Folder) SyncNames() error { return durable.Folder(locking{d.FS, d}, ".") }
+
+// locking is the filesystem of a Folder, which takes the lock to open a file.
+type locking struct {
+	billy.Filesystem
+	of *Folder
+}
+
+func (l locking) Open(name string) (billy.File, error) { return l.of.Open(name) }
+
+// Remove removes a file, if there is one. That is durable after SyncNames.
+func (d *Folder) Remove(name string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err := d.FS.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// Rename renames a file. That is durable after SyncNames.
+func (d *Folder) Rename(from, to string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.FS.Rename(from, to)
+}
+
+// Link gives a file of another folder the same name here, without copying it. See durable.Link.
+func (d *Folder) Link(from *Folder, name string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return durable.Link(from.FS, d.FS, name)
+}
+
+// Replace writes a whole file under a temporary name, syncs it, and renames it.
+func (d *Folder) Replace(name string, data []byte) error {
+	tmp := name + ".tmp"
+	f, err := d.OpenWrite(tmp, 0)
+	if err != nil {
+		return err
+	}
+	if err = durable.Close(f, d.Write(f, data)); err == nil {
+		err = d.Rename(tmp, name)
+	}
+	if err != nil {
+		return errors.Join(err, d.Remove(tmp))
+	}
+	return nil
+}
+
+// ReadAll reads a file of at most maxBytes whole.
+func (d *Folder) ReadAll(name string, maxBytes int64) ([]byte, error) {
+	f, err := d.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	size, err := d.Size(f)
+	if err == nil && size > maxBytes {
+		err = fmt.Errorf("%s: %d bytes, above the limit of %d", name, size, maxBytes)
+	}
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	b := make([]byte, size)
+	err = d.ReadAt(f, b, 0)
+	return b, errors.Join(err, f.Close())
+}

@@ -1,0 +1,113 @@
+package packfile
+
+import (
+	"bytes"
+	"encoding/binary"
+	"sync"
+	"sync/atomic"
+
+	"aergo/repo/object"
+)
+
+// Scanned finds the objects of a pack that is still appended to. The first few lookups go through the
+// directories of the frames, so that a command costs little; after those a map is built. The zero value is
+// that of a pack without frames.
+type Scanned struct {
+	frames []Directory // of frames, until there is a map
+	finds  atomic.Int32
+	making sync.Mutex
+	all    atomic.Pointer[Growing]
+}
+
+// scannedFinds is how many objects are looked for in the directories before a map is made.
+const scannedFinds = 64
+
+// Add adds the frame with this number, whose directory it keeps. Nobody may read meanwhile.
+func (s *Scanned) Add(number int, d Directory) {
+	if all := s.all.Load(); all != nil {
+		all.add(number, d)
+		return
+	}
+	s.frames = append(s.frames, d)
+}
+
+func (g Growing) add(number int, d Directory) {
+	for i := range d.Len() {
+		e := d.Entry(i)
+		if _, ok := g[e.Hash]; !ok {
+			g[e.Hash] = Entry{Frame: uint32(number), Pos: uint16(i), Kind: e.Kind, Size: e.Size, SealBytes: e.SealBytes}
+		}
+	}
+}
+
+// Whole returns all objects. Nobody may read while a caller adds to it.
+func (s *Scanned) Whole() Growing {
+	if all := s.all.Load(); all != nil {
+		return *all
+	}
+	s.making.Lock()
+	defer s.making.Unlock()
+	if all := s.all.Load(); all != nil {
+		return *all
+	}
+	count := 0
+	for _, d := range s.frames {
+		count += d.Len()
+	}
+	all := make(Growing, count)
+	for number, d := range s.frames {
+		all.add(number, d)
+	}
+	s.all.Store(&all)
+	return all
+}
+
+// Find implements Index.
+func (s *Scanned) Find(h object.Hash) (Entry, bool) {
+	if s.all.Load() != nil || s.finds.Add(1) > scannedFinds {
+		return s.Whole().Find(h)
+	}
+	for number, d := range s.frames {
+		if i := d.find(h); i >= 0 {
+			e := d.Entry(i)
+			return Entry{Frame: uint32(number), Pos: uint16(i), Kind: e.Kind, Size: e.Size, SealBytes: e.SealBytes}, true
+		}
+	}
+	return Entry{}, false
+}
+
+// Scan implements Index.
+func (s *Scanned) Scan(low, high object.Hash, fn func(object.Hash, Entry) bool) {
+	s.Whole().Scan(low, high, fn)
+}
+
+// Count implements Index.
+func (s *Scanned) Count() int { return s.Whole().Count() }
+
+// Directory is the directory of a frame, as stored.
+type Directory []byte
+
+// Len returns the number of objects.
+func (d Directory) Len() int { return len(d) / DirEntryBytes }
+
+// Entry returns the description of object i.
+func (d Directory) Entry(i int) DirEntry {
+	b := d[i*DirEntryBytes:]
+	return DirEntry{
+		Hash:      object.Hash(b[:object.HashSize]),
+		Kind:      object.Kind(b[32]),
+		Size:      uint32(b[33])<<16 | uint32(b[34])<<8 | uint32(b[35]),
+		SealBytes: binary.BigEndian.Uint16(b[36:]),
+	}
+}
+
+// find returns the position of an object, -1 if it is not there.
+func (d Directory) find(h object.Hash) int {
+	prefix := binary.LittleEndian.Uint64(h[:])
+	for at := 0; at < len(d); at += DirEntryBytes {
+		if binary.LittleEndian.Uint64(d[at:]) == prefix && bytes.Equal(d[at:at+object.HashSize], h[:]) {
+			return at / DirEntryBytes
+		}
+	}
+	return -1
+}

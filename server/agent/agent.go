@@ -1,0 +1,169 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/internal/problem"
+	"aergo/ops/contracts"
+	"aergo/repo"
+)
+
+// A job looks for work twice a second. After an error it waits twice as long each time, up to lastRetry.
+const (
+	lookEvery = 500 * time.Millisecond
+	lastRetry = 5 * time.Minute
+)
+
+// Outcome says how a step has ended.
+type Outcome string
+
+// The outcomes.
+const (
+	Started Outcome = "started" // the agent as a whole; Source is its address, if it has one
+	Done    Outcome = "done"    // the source has answered, or the receiver has taken it
+	Failed  Outcome = "failed"  // the task has failed, and is not tried again
+	Waiting Outcome = "waiting" // the task has failed, and is tried again
+	Written Outcome = "written" // the call is final
+	Refused Outcome = "refused" // the contract has refused the call
+)
+
+// Report describes one step of a job.
+type Report struct {
+	Job     string  `json:"job,omitempty"`
+	Outcome Outcome `json:"outcome"`
+	ID      string  `json:"id,omitempty"`
+	Place   string  `json:"place,omitempty"`
+	Source  string  `json:"source,omitempty"`
+	Call    string  `json:"call,omitempty"`
+	Block   string  `json:"block,omitempty"`
+	Error   string  `json:"error,omitempty"`
+	Hint    string  `json:"hint,omitempty"`
+}
+
+// Agent runs the jobs of its settings.
+type Agent struct {
+	Settings *Settings
+	// Open opens the repository. Each job has a door of its own, and closes it.
+	Open func(ctx context.Context) (repo.Door, error)
+	// State is the folder of Settings.State. No other agent may use it meanwhile.
+	State billy.Filesystem
+	// Report is called for each step, one at a time.
+	Report func(Report)
+	// Now is the clock of timers and of waiting; nil is the system's.
+	Now func() time.Time
+
+	reporting sync.Mutex
+}
+
+func (a *Agent) now() time.Time {
+	if a.Now == nil {
+		return time.Now()
+	}
+	return a.Now()
+}
+
+func (a *Agent) report(r Report) {
+	a.reporting.Lock()
+	defer a.reporting.Unlock()
+
+	r.Error = a.Settings.hide(r.Error)
+	a.Report(r)
+}
+
+// waits reports that a job has to try again. The report has a hint only if waiting will not help.
+func (a *Agent) waits(ctx context.Context, job string, err error) {
+	r := Report{Job: job, Outcome: Waiting, Error: err.Error()}
+	if errors.Is(err, contracts.ErrPlace) || errors.Is(err, repo.ErrNotPermitted) {
+		r.Hint = problem.Of(ctx, err).Hint
+	}
+	a.report(r)
+}
+
+// jobs returns the jobs that follow events or a timer, each with its memory.
+func (a *Agent) jobs() (all []*job, err error) {
+	for _, settings := range a.Settings.jobs {
+		if settings.SignIn {
+			continue
+		}
+
+		j := &job{jobSettings: settings, agent: a}
+		if err := j.recall(); err != nil {
+			return nil, err
+		}
+		all = append(all, j)
+	}
+	return all, nil
+}
+
+// Once runs what is due, one job after the other, and signs nobody in. A job that cannot go on is reported as
+// waiting, and is no error.
+func (a *Agent) Once(ctx context.Context) error {
+	jobs, err := a.jobs()
+	for _, j := range jobs {
+		err := j.round(ctx)
+		if j.close(); ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil {
+			a.waits(ctx, j.name, err)
+		}
+	}
+	return err
+}
+
+// Run runs all jobs concurrently until ctx ends, and then returns nil. Actions in progress finish first.
+func (a *Agent) Run(ctx context.Context) error {
+	jobs, err := a.jobs()
+	if err != nil {
+		return err
+	}
+	var listener net.Listener
+	if a.Settings.Listen != "" {
+		if listener, err = new(net.ListenConfig).Listen(ctx, "tcp", a.Settings.Listen); err != nil {
+			return fmt.Errorf("listen: %w", err)
+		}
+	}
+
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var all sync.WaitGroup
+	a.report(Report{Outcome: Started, Source: a.Settings.address(listener)})
+	if listener != nil {
+		all.Go(func() { cancel(a.serve(ctx, listener)) })
+	}
+	for _, j := range jobs {
+		all.Go(func() { j.keepOn(ctx) })
+	}
+
+	all.Wait()
+	if failed := new(net.OpError); errors.As(context.Cause(ctx), &failed) {
+		return failed
+	}
+	return nil
+}
+
+func (j *job) keepOn(ctx context.Context) {
+	defer j.close()
+
+	for pause := lookEvery; ; {
+		if err := j.round(ctx); err == nil {
+			pause = lookEvery
+		} else if ctx.Err() == nil {
+			j.agent.waits(ctx, j.name, err)
+			pause = min(2*pause, lastRetry, j.GiveUp)
+		}
+
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+	}
+}

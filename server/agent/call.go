@@ -1,0 +1,131 @@
+package agent
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"aergo/contract/lang"
+	"aergo/table/value"
+)
+
+// maxCallBytes bounds the line of a call, so that a batch of them is never too large.
+const maxCallBytes = 256 << 10
+
+// call is what a job tells the ledger: CONTRACT.FUNCTION(ARGUMENT, ...).
+type call struct {
+	contract, function string
+	args               []func(values) (any, error)
+}
+
+func (c *call) String() string { return c.contract + "." + c.function }
+
+// parseCall reads a setting, and returns nil for an empty one.
+func (j *jobSettings) parseCall(setting, typed string) (*call, error) {
+	if typed == "" {
+		return nil, nil
+	}
+	bad := fmt.Errorf(`%s is written like "CONTRACT.FUNCTION({name}, 'text', 12, NULL)"`, setting)
+	name, rest, _ := strings.Cut(strings.TrimSpace(typed), "(")
+	rest, isClosed := strings.CutSuffix(rest, ")")
+
+	c := new(call)
+	if c.contract, c.function = cutLast(name); !isClosed || c.contract == "" || c.function == "" {
+		return nil, bad
+	}
+
+	argument := regexp.MustCompile(`^\s*(?:'((?:[^']|'')*)'|(\{[^{}]+\})|(-?\d+(?:\.\d+)?|(?i:true|false|null)))\s*(?:,|$)`)
+	for strings.TrimSpace(rest) != "" {
+		found := argument.FindStringSubmatch(rest)
+		if found == nil {
+			return nil, bad
+		}
+		rest = rest[len(found[0]):]
+
+		if constant, ok := decode([]byte(strings.ToLower(found[3]))); ok {
+			c.args = append(c.args, func(values) (any, error) { return constant, nil })
+			continue
+		}
+		p, err := j.pattern(setting, strings.ReplaceAll(found[1], "''", "'")+found[2]+found[3], nil)
+		switch {
+		case err != nil:
+			return nil, err
+		case found[2] != "" && p[0].name == "":
+			return nil, bad
+		case found[2] != "":
+			c.args = append(c.args, p.value)
+		default:
+			c.args = append(c.args, func(v values) (any, error) { return p.fill(v, nil) })
+		}
+	}
+	return c, nil
+}
+
+// in returns the function that c calls, and checks the number of arguments.
+func (c *call) in(offered *lang.Interface) (*lang.Function, error) {
+	f := offered.Function(c.function)
+	if f == nil || f.Private {
+		return nil, fmt.Errorf("contract %s has no function %s", c.contract, c.function)
+	}
+	if len(f.Parameters) == len(c.args) {
+		return f, nil
+	}
+
+	var names []string
+	for _, p := range f.Parameters {
+		names = append(names, p.Name)
+	}
+	return nil, fmt.Errorf("it is called as %s(%s)", c, strings.Join(names, ", "))
+}
+
+// line returns the call as a line to submit. The error is a failure.
+func (c *call) line(f *lang.Function, v values) (string, error) {
+	args := make([]json.RawMessage, len(c.args))
+	for i, arg := range c.args {
+		given, err := arg(v)
+		if err != nil {
+			return "", err
+		}
+
+		param := f.Parameters[i]
+		enc, err := argumentOf(param.Type, given)
+		if err != nil {
+			return "", failf("%s of %s is no %s", param.Name, c, param.Type)
+		}
+		args[i] = value.AppendJSON(nil, enc)
+	}
+
+	line := jsonOf(map[string]any{"call": c.String(), "args": args})
+	if len(line) > maxCallBytes {
+		return "", failf("the answer has more than %d bytes", maxCallBytes)
+	}
+	return line, nil
+}
+
+// argumentOf encodes a value for a parameter of a type.
+func argumentOf(typeName string, v any) ([]byte, error) {
+	typ, err := value.ParseType(typeName)
+	if err != nil {
+		return nil, err
+	}
+
+	switch given := v.(type) {
+	case nil:
+		return value.AppendNull(nil), nil
+	case json.Number:
+		if f, err := given.Float64(); err == nil && strings.ContainsAny(string(given), "eE") {
+			v = json.Number(strconv.FormatFloat(f, 'f', -1, 64))
+		}
+	case string:
+		if typ == value.TypeAny { // a text stays a text, even if it looks like a number
+			typ = value.TypeText
+		}
+	}
+
+	if _, isList := v.([]any); typ == value.TypeList && !isList {
+		v = []any{v}
+	}
+	return value.ParsePlain(nil, typ, []byte(textOf(v)))
+}

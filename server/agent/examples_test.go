@@ -1,0 +1,322 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/cookiejar"
+	"net/http/httptest"
+	"net/mail"
+	"net/textproto"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"aergo/bridge/sqlsource"
+	"aergo/internal/test/accounts"
+	"aergo/internal/test/loopback"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/server/notify/webhook"
+	"aergo/table"
+)
+
+// These tests run the settings of docs/agents.md, with servers in this process. real_test.go runs them with
+// real ones.
+
+// example gives the agent the block of docs/agents.md that has a job, behind some settings, and with texts
+// replaced.
+func (w *world) example(job, above string, oldNew ...string) {
+	w.t.Helper()
+	page, err := os.ReadFile("../../docs/agents.md")
+	must.Do(w.t, err)
+	block := regexp.MustCompile("```toml\n([^`]*\\[job\\." + job + "\\][^`]*)```").FindSubmatch(page)[1]
+
+	text := strings.NewReplacer(oldNew...).Replace(string(block))
+	if regexp.MustCompile(`://[^"/]*example\.org`).MatchString(text) {
+		w.t.Fatalf("a server is not on this machine: %s", text)
+	}
+	w.settings("%s\n%s", above, text)
+}
+
+// ask asks the oracle, runs the agent, and returns the answers and the errors in the order of the questions.
+func (w *world) ask(topic string, questions ...string) string {
+	w.t.Helper()
+	var calls [][]any
+	first := len(w.told("oracle", "Asked"))
+	for i, q := range questions {
+		calls = append(calls, []any{"oracle.ask", strconv.Itoa(first + i), topic, q})
+	}
+	w.call(w.shop, calls...)
+	w.once()
+
+	var all []string
+	for i := range questions {
+		all = append(all, w.question("result", "ada", strconv.Itoa(first+i)))
+	}
+	return strings.Join(all, "; ")
+}
+
+// question returns what a function of the oracle answers, or the words of its refusal.
+func (w *world) question(function string, words ...string) string {
+	out, err := w.shop.Call(w.t.Context(), repo.CallRequest{Call: table.Call{Contract: "oracle", Function: function}, Words: words})
+	if err != nil {
+		return err.Error()[strings.LastIndex(err.Error(), ": ")+2:]
+	}
+	return textOf(valueOf(out.Result))
+}
+
+// keepsSecret looks for texts in the ledger, the agent's memory and its reports.
+func (w *world) keepsSecret(secrets ...string) {
+	w.t.Helper()
+	for _, secret := range secrets {
+		if in := repotest.Holders(w.t, w.Paths["shop"], secret); len(in) > 0 {
+			w.t.Errorf("%q is in %v", secret, in)
+		}
+		if strings.Contains(repotest.Snapshot(w.t, w.agent.State)+fmt.Sprint(w.reports), secret) {
+			w.t.Errorf("%q is in the memory or the reports", secret)
+		}
+	}
+}
+
+func TestHTTPSource(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	source := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		switch asked, _ := strings.CutPrefix(r.URL.Path, "/latest/"); {
+		case asked == "USD":
+			_, _ = io.WriteString(out, `{"rates":{"EUR":0.9250}}`)
+		case asked == "echo":
+			_, _ = fmt.Fprintf(out, `{"rates":{"EUR":%q}}`, r.Header.Get("Authorization"))
+		case asked == "large":
+			_, _ = out.Write(make([]byte, maxResultBytes+1))
+		case asked == "moved":
+			http.Redirect(out, r, "USD", http.StatusFound)
+		case asked == "a?b=c#d é" && r.URL.RawQuery == "":
+			_, _ = io.WriteString(out, `{"rates":{"EUR":"odd"}}`)
+		default:
+			http.NotFound(out, r)
+		}
+	}))
+	defer source.Close()
+
+	w.example("rate", "", "https://rates.example.org", source.URL)
+	w.wants("the answers", w.ask("rate", "USD", "a?b=c#d é", "XXX", "../latest/USD", "", "echo", "large", "moved"),
+		"0.9250; odd; the server answers 404 Not Found; question is empty, or would lead to another path; "+
+			"question is empty, or would lead to another path; the answer has one of the agent's secrets in it; "+
+			"the answer has more than 1048576 bytes; ")
+	w.wants("the event", w.told("oracle", "Answered")[0], "ada,0,0.9250,"+source.URL)
+	w.keepsSecret(token)
+
+	w.example("dollar", "", "https://rates.example.org", source.URL)
+	w.once()
+	w.wants("the reading", w.told("oracle", "Published"), "[USD,0.9250,"+source.URL+",1893456000000]")
+}
+
+func TestWebhook(t *testing.T) {
+	t.Parallel()
+	w, secret, got := newWorld(t), webhook.NewSecret(), make(chan string, 9)
+	chat := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		at, _ := strconv.ParseInt(r.Header.Get("Webhook-Timestamp"), 10, 64)
+		signature, _ := webhook.Sign(secret, r.Header.Get("Idempotency-Key"), time.Unix(at, 0), body)
+		got <- fmt.Sprint(string(body), " ", signature == r.Header.Get("Webhook-Signature"), r.Header["X-Words"])
+	}))
+	defer chat.Close()
+
+	w.write("chat-secret", secret+"\n")
+	w.example("chat", "", "https://chat.example.org", chat.URL)
+	w.call(w.shop, []any{"oracle.ask", "a", "b", "c"}, []any{"oracle.answer", "ada", "a", `","x":"`, "me", "here"})
+	w.wants("the job", w.once(), "done")
+	w.wants("the post", <-got, `{"text":"ada is told \",\"x\":\""} true []`)
+
+	w.settings(`job.sms = {on = "tally.Rung", webhook = {url = %q, headers.X-Words = "{words}", form.Body = "{words}"}}`, chat.URL)
+	w.call(w.shop, ring("a\r\nX-Words: b", 1), ring("a&To=b", 1))
+	w.wants("the job", w.once(), "failed done")
+	w.wants("the form", <-got, "Body=a%26To%3Db false [a&To=b]")
+}
+
+func TestMail(t *testing.T) {
+	t.Parallel()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	must.Do(t, err)
+	defer l.Close()
+	letters := make(chan string, 9)
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			takeLetters(textproto.NewConn(conn), letters)
+		}
+	}()
+
+	checkMail(newWorld(t), "", "smtp://"+l.Addr().String()+"\"\nmail.clear = true #", func() (all []string) {
+		for len(letters) > 0 {
+			all = append(all, <-letters)
+		}
+		return all
+	})
+}
+
+func takeLetters(c *textproto.Conn, letters chan<- string) {
+	defer c.Close()
+	for line, err := "", c.PrintfLine("220 here"); err == nil && line != "QUIT"; {
+		reply := "250 ok"
+		if line, err = c.ReadLine(); strings.HasPrefix(line, "RCPT TO:<nobody@") {
+			reply = "550 unknown"
+		}
+		if line == "DATA" && c.PrintfLine("354 go on") == nil {
+			text, _ := c.ReadDotBytes()
+			letters <- string(text)
+		}
+		_ = c.PrintfLine("%s", reply)
+	}
+}
+
+// checkMail takes a server that refuses nobody@example.org, and what returns the letters that have come since
+// its last call.
+func checkMail(w *world, above, server string, arrived func() []string) {
+	w.example("notice", above, "smtp://mail.example.org", server)
+	w.call(w.shop, []any{"oracle.ask", "first", "notice", "x\r\nBcc: eve@example.org"})
+	w.mortal().left = 1
+	w.wants("a death behind the letter", w.dies(), "true")
+	w.wants("the job", w.once()+w.once(), "done written")
+
+	letters := arrived()
+	w.wants("the letters", len(letters), "2")
+	for _, text := range letters {
+		m, err := mail.ReadMessage(strings.NewReader(text))
+		must.Do(w.t, err)
+		w.wants("a letter", []string{m.Header.Get("Message-Id"), m.Header.Get("To"), m.Header.Get("Bcc")},
+			"[<"+w.reports[0].ID+"@example.org> <ada@example.org> ]")
+	}
+
+	w.example("notice", above, "smtp://mail.example.org", server, `"{asker}@example.org"`, "'{question}'\nmail.domains = ['example.org']")
+	const none = "mail may not be sent to that address; "
+	w.wants("the answers", w.ask("notice", "a@example.com", "a%example.com@example.org", "a@example.org,b@example.org", "nobody@example.org", "b@example.org"),
+		none+none+none+"the mail server rejects this message; sent")
+	w.wants("the letters", len(arrived()), "1")
+}
+
+func TestDatabase(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	checkDatabase(w, w.write("stock.db", ""))
+}
+
+const databasePassword = "the database's password"
+
+func checkDatabase(w *world, address string) {
+	db, err := sqlsource.Open(address, databasePassword)
+	must.Do(w.t, err)
+	defer db.Close()
+	_, err = db.Exec(`CREATE TABLE agent_done (id TEXT PRIMARY KEY);
+		CREATE TABLE parts (id TEXT PRIMARY KEY, stock INTEGER CHECK (stock >= 0), price NUMERIC, since DATE);
+		INSERT INTO parts VALUES ('bolt', 2, 0.25, '2026-01-31')`)
+	must.Do(w.t, err)
+
+	const documented = "postgres://agent@db.example.org/stock?sslmode=verify-full"
+	w.write("db-password", databasePassword)
+	w.example("take", "", documented, address)
+	w.call(w.shop, []any{"oracle.ask", "first", "take", "bolt"})
+	w.mortal().left = 1
+	w.wants("a death behind the statement", w.dies(), "true")
+	w.wants("the answers", w.ask("take", "x' OR 'a'='a", "bolt", "bolt"), "taken; taken; the database refuses these values, or answers too much")
+
+	w.settings(`[job.look]
+		on = "oracle.Asked"
+		when.topic = "look"
+		sql = {database = %q, password = "{file:db-password}", query = "SELECT * FROM parts WHERE id = {question}"}
+		answer = "oracle.answer({asker}, {request}, {@result}, {@source}, {@place})"`, address)
+	w.wants("the answers", w.ask("look", "bolt", "x' OR 'a'='a"), `[{"id":"bolt","price":0.25,"since":"2026-01-31","stock":0}]; []`)
+	w.keepsSecret(databasePassword)
+}
+
+func staff() (all []accounts.Entry) {
+	for _, name := range []string{"search", "ben"} {
+		all = append(all, accounts.Entry{
+			"dn": {"cn=" + name + ",dc=example"}, "uid": {name}, "userPassword": {name + "'s password"}, "mail": {name + "@example.org"},
+		})
+	}
+	return all
+}
+
+func TestDirectoryAndSignIn(t *testing.T) {
+	t.Parallel()
+	server, certificate := accounts.NewDirectory(t, staff()...)
+	checkDirectory(newWorld(t), server, certificate)
+
+	provider := accounts.NewProvider(t)
+	provider.Say(accounts.Claims{"sub": "1", "preferred_username": "cyd", "groups": []string{}}, nil)
+	checkSignIn(newWorld(t), servers{server, certificate, provider.URL, loopback.FreePort(t)}, (*http.Client).Get)
+}
+
+func checkDirectory(w *world, server, certificate string) {
+	w.write("ldap-password", "search's password")
+	w.example("address", fmt.Sprintf("ca = %q", certificate), "ldap://ldap.example.org", server)
+	w.wants("the answers", w.ask("address", "ben", "*", "ben)(uid=*"), "ben@example.org; nothing is found; nothing is found")
+	w.wants("the event", w.told("oracle", "Answered"), "[ada,0,ben@example.org,"+server+"]")
+	w.keepsSecret("search's password")
+}
+
+// servers are those of a sign-in, and the agent's own address.
+type servers struct{ directory, certificate, issuer, listen string }
+
+// checkSignIn takes what leads a browser through the provider's pages as cyd.
+func checkSignIn(w *world, at servers, visit func(browser *http.Client, address string) (*http.Response, error)) {
+	w.write("ldap-password", "search's password")
+	w.write("oidc-secret", accounts.Secret)
+	certificate, err := os.ReadFile(at.certificate)
+	must.Do(w.t, err)
+	w.write("ca.pem", string(certificate))
+	w.example("staff", `ca = "ca.pem"`, "ldap://ldap.example.org", at.directory, "https://id.example.org", at.issuer, "127.0.0.1:7850", at.listen)
+
+	ctx, stop := context.WithCancel(w.t.Context())
+	ended := make(chan error)
+	go func() { ended <- w.agent.Run(ctx) }()
+	must.Become(w.t, "the agent listens", func() bool {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		return len(w.reports) > 0
+	})
+
+	var tokens []string
+	holder := func(res *http.Response, err error) string {
+		must.Do(w.t, err)
+		defer res.Body.Close()
+		var said struct{ Token string }
+		if must.Do(w.t, json.NewDecoder(res.Body).Decode(&said)); res.StatusCode != http.StatusOK {
+			return strconv.Itoa(res.StatusCode)
+		}
+		tokens = append(tokens, said.Token)
+		return w.question("holder", said.Token)
+	}
+	by := func(name, password string) string {
+		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+at.listen+"/staff", nil)
+		must.Do(w.t, err)
+		req.SetBasicAuth(name, password)
+		return holder(http.DefaultClient.Do(req))
+	}
+
+	w.wants("by a password", []string{by("ben", "ben's password"), by("ben", "wrong"), by("ben", ""), by("*", "ben's password")}, "[ben 401 401 401]")
+	for range 10 {
+		by("search", "wrong")
+	}
+	w.wants("after ten guesses", by("search", "search's password"), "429")
+
+	jar, _ := cookiejar.New(nil)
+	w.wants("at the provider", holder(visit(&http.Client{Jar: jar}, "http://"+at.listen+"/guests")), "cyd")
+	w.wants("without an attempt", holder(http.Get("http://"+at.listen+"/guests/callback?state=&code=x")), "403")
+	w.wants("the events", w.told("oracle", "Admitted"), "[ben,"+at.directory+" cyd,"+at.issuer+"]")
+
+	w.call(w.shop, []any{"oracle.appoint", "bob"})
+	w.wants("when the contract refuses", by("ben", "ben's password"), "403")
+	stop()
+	must.Do(w.t, <-ended)
+	w.keepsSecret(append(tokens, "ben's password", "search's password", accounts.Secret)...)
+}

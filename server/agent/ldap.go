@@ -1,0 +1,129 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/server/people/ldap"
+)
+
+// maxEntries bounds what a search finds.
+const maxEntries = 500
+
+// directory searches an LDAP server, or signs people in there.
+type directory struct {
+	URL, Bind, Password string
+	Base, Filter        string
+	Attributes          []string
+	Name, Groups        string // for signing in
+
+	server  ldap.Server
+	filter  pattern
+	guesses ldap.Guesses
+}
+
+func (d *directory) readServer(s *Settings) error {
+	if err := ldap.CheckURL(d.URL); err != nil {
+		return fmt.Errorf("ldap.url: %w", err)
+	}
+	if d.Base == "" || (d.Bind == "") != (d.Password == "") {
+		return errors.New("ldap takes a base, and with a bind its password")
+	}
+
+	password, err := s.secret("ldap.password", d.Password)
+	d.server = ldap.Server{URL: d.URL, Bind: d.Bind, Password: password, Base: d.Base, TLS: s.tls}
+	return err
+}
+
+func (d *directory) readForSignIn(s *Settings) (source string, err error) {
+	if err := d.readServer(s); err != nil {
+		return "", err
+	}
+	d.server.NameAttribute, d.server.GroupFilter = cmp.Or(d.Name, "uid"), d.Groups
+	d.server.Filter = cmp.Or(d.Filter, "("+d.server.NameAttribute+"={name})")
+
+	if err := ldap.CheckFilter(d.server.Filter); err != nil {
+		return "", fmt.Errorf("ldap.filter: %w", err)
+	}
+	if err := ldap.CheckFilter(d.Groups); err != nil && d.Groups != "" {
+		return "", fmt.Errorf("ldap.groups: %w", err)
+	}
+	if d.Attributes != nil {
+		return "", errors.New("ldap.attributes is for a search, and not for signin")
+	}
+	return d.URL, nil
+}
+
+func (d *directory) read(s *Settings, j *jobSettings) (source string, err error) {
+	if err := d.readServer(s); err != nil {
+		return "", err
+	}
+	if d.filter, err = j.pattern("ldap.filter", d.Filter, nil); err != nil {
+		return "", err
+	}
+
+	isUnfit := func(name string) bool {
+		name = strings.ToLower(name)
+		return strings.ContainsAny(name, "*+") || strings.HasSuffix(name, "password") || strings.HasSuffix(name, "pwd")
+	}
+	switch {
+	case !ldap.IsFilter(d.filter.with("x")):
+		return "", errors.New("ldap.filter must be an LDAP filter, such as (uid={name})")
+	case len(d.Attributes) == 0 || slices.ContainsFunc(d.Attributes, isUnfit):
+		return "", errors.New("ldap.attributes must name each attribute to read, and no password")
+	case d.Name != "" || d.Groups != "":
+		return "", errors.New("ldap.name and ldap.groups are for a job with signin")
+	}
+	return d.URL, nil
+}
+
+// act returns a list of entries. An attribute is null, its one value, or a list of them.
+func (d *directory) act(ctx context.Context, t task) (any, error) {
+	filter, err := d.filter.fill(t.values, ldap.Escape)
+	if err != nil {
+		return nil, err
+	}
+	const maxFilterBytes = 16 << 10 // a server hangs up on a long one, which would look as if it were away
+	if len(filter) > maxFilterBytes {
+		return nil, failf("the filter has more than %d bytes", maxFilterBytes)
+	}
+
+	found, err := d.server.Find(ctx, filter, d.Attributes, maxEntries)
+	if errors.Is(err, ldap.ErrSearch) {
+		return nil, &failure{"the directory refuses this search, or finds too much", err}
+	}
+
+	entries := make([]any, len(found))
+	for i, attributes := range found {
+		entry := map[string]any{}
+		for name, texts := range attributes {
+			switch list := listOf(texts); len(list) {
+			case 0:
+				entry[name] = nil
+			case 1:
+				entry[name] = list[0]
+			default:
+				entry[name] = list
+			}
+		}
+		entries[i] = entry
+	}
+	return entries, err
+}
+
+// listOf returns texts as a value. A text that is not UTF-8 becomes hexadecimal digits.
+func listOf(texts []string) []any {
+	list := make([]any, len(texts))
+	for i, text := range texts {
+		if list[i] = text; !utf8.ValidString(text) {
+			list[i] = hex.EncodeToString([]byte(text))
+		}
+	}
+	return list
+}

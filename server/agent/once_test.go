@@ -1,0 +1,300 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/bridge/sqlsource"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+)
+
+// receiver is a server that notes the keys of requests.
+type receiver struct {
+	*httptest.Server
+	status atomic.Int32
+
+	mu   sync.Mutex
+	keys []string
+}
+
+func newReceiver(t *testing.T) *receiver {
+	r := new(receiver)
+	r.status.Store(http.StatusOK)
+	r.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.keys = append(r.keys, req.Header.Get("Idempotency-Key"))
+		w.WriteHeader(int(r.status.Load()))
+	}))
+	t.Cleanup(r.Close)
+	return r
+}
+
+// counts returns how many requests have come, and under how many keys.
+func (r *receiver) counts() (requests, keys int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.keys), len(slices.Compact(slices.Sorted(slices.Values(r.keys))))
+}
+
+const bell = `
+[job.bell]
+on = "tally.Rung"
+webhook.url = %q
+answer = "tally.note({words})"
+failure = "tally.note({@error})"
+`
+
+// fuse kills the agent at its n-th step: before and after each change of its memory, and of the ledger.
+type fuse struct{ left int }
+
+var errDeath = errors.New("death")
+
+func (f *fuse) step() {
+	if f.left--; f.left == 0 {
+		panic(errDeath)
+	}
+}
+
+type mortalFolder struct {
+	billy.Filesystem
+	*fuse
+}
+
+func (m mortalFolder) Rename(from, to string) error {
+	m.step()
+	defer m.step()
+	return m.Filesystem.Rename(from, to)
+}
+
+type mortalDoor struct {
+	repo.Door
+	*fuse
+}
+
+// SubmitLines has a step between the receipt and the block, too.
+func (m mortalDoor) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
+	if req.Signed != nil {
+		early := req
+		early.Wait = repo.UntilNow
+		if out, err := m.Door.SubmitLines(ctx, strings.NewReader(""), early); err != nil {
+			return out, err
+		}
+		m.step()
+		defer m.step()
+	}
+	return m.Door.SubmitLines(ctx, in, req)
+}
+
+// mortal returns the fuse of the agent.
+func (w *world) mortal() *fuse {
+	f := new(fuse)
+	w.agent.State, w.door = mortalFolder{w.agent.State, f}, mortalDoor{w.door, f}
+	return f
+}
+
+// dies runs the agent, and says whether it has died.
+func (w *world) dies() (died bool) {
+	defer func() {
+		bug := recover()
+		if died = bug == any(errDeath); bug != nil && !died {
+			panic(bug)
+		}
+	}()
+	w.once()
+	return false
+}
+
+func TestDeathAtEveryStep(t *testing.T) {
+	t.Parallel()
+	for _, remote := range []string{"", "origin"} {
+		w, hook := newWorld(t), newReceiver(t)
+		if remote != "" {
+			w.door = w.Clone("shop", "clone", "ada")
+		}
+		db, err := sqlsource.Open(w.write("stock.db", ""), "")
+		must.Do(t, err)
+		_, err = db.Exec("CREATE TABLE done (id TEXT PRIMARY KEY); CREATE TABLE rung (words TEXT)")
+		must.Do(t, err)
+		w.settings(`remote = %q`+bell+`
+			[job.book]
+			on = "tally.Rung"
+			sql = {database = "stock.db", execute = "INSERT INTO rung VALUES ({words})", done = "done"}`, remote, hook.URL)
+
+		f, steps, repeated := w.mortal(), 0, 0
+		var want []string
+		for died := true; died; {
+			steps++
+			first, second := fmt.Sprint("a", steps), fmt.Sprint("b", steps)
+			w.call(w.shop, ring(first, 2), ring(second, 1))
+			want = append(want, first, first, second)
+
+			f.left = steps
+			died = w.dies()
+			f.left = 0
+			w.once()
+
+			requests, keys := hook.counts()
+			if keys != len(want) || requests-keys > repeated+1 {
+				t.Fatalf("a death at step %d: %d requests under %d keys, for %d events", steps, requests, keys, len(want))
+			}
+			repeated = requests - keys
+		}
+
+		w.wants("the answers", w.told("tally", "Noted"), fmt.Sprint(want))
+		found, err := db.Select(t.Context(), 1<<10, "SELECT count(*) FROM rung")
+		must.Do(t, errors.Join(err, db.Close()))
+		w.wants("the rows", found.Rows[0][0], fmt.Sprint(len(want)))
+		if t.Logf("%d steps, %d repeated", steps, repeated); steps < 20 || repeated != 3 { // between each request and its memory
+			t.Errorf("%d steps, of which %d have repeated a request", steps, repeated)
+		}
+	}
+}
+
+// A push puts the event into another block while the agent is dead.
+func TestIDSurvivesMerge(t *testing.T) {
+	t.Parallel()
+	w, hook := newWorld(t), newReceiver(t)
+	w.settings(bell, hook.URL)
+	other := w.Clone("shop", "clone", "ada")
+	w.call(other, ring("theirs", 1))
+	w.call(w.shop, ring("ours", 2))
+
+	w.mortal().left = 3
+	w.wants("a death after the second request", w.dies(), "true")
+	_, err := other.Pull(t.Context(), repo.PullRequest{Remote: "origin"})
+	must.Do(t, err)
+	_, err = other.Push(t.Context(), repo.PushRequest{Remote: "origin"})
+	must.Do(t, err)
+
+	w.once()
+	w.wants("requests and keys", fmt.Sprint(hook.counts()), "4 3")
+	w.wants("the answers", w.told("tally", "Noted"), "[ours theirs ours]")
+}
+
+func (w *world) takeBack() {
+	w.t.Helper()
+	_, err := w.shop.Reset(w.t.Context(), repo.ResetRequest{To: "HEAD~1", Hard: true})
+	must.Do(w.t, err)
+}
+
+func TestBlockIsTakenBackBeforeItIsFinal(t *testing.T) {
+	t.Parallel()
+	for _, setting := range []string{`confirmations = 1`, `delay = "1h"`} {
+		w, hook := newWorld(t), newReceiver(t)
+		w.settings(setting+bell, hook.URL)
+		head, err := w.shop.Resolve(t.Context(), "HEAD")
+		must.Do(t, err)
+		w.now = time.UnixMilli(int64(head.TimeMillis))
+
+		repotest.Put(t, w.shop, "a", "n", 1)
+		w.wants("without an event", w.once(), "")
+		w.takeBack()
+		w.call(w.shop, ring("dropped", 1))
+		w.wants("before it is final", w.once(), "")
+		w.takeBack()
+		w.call(w.shop, ring("kept", 1))
+		w.wants("before it is final", w.once(), "")
+
+		repotest.Put(t, w.shop, "a", "n", 2)
+		w.now = w.now.Add(2 * time.Hour)
+		w.wants("when it is final", w.once(), "done written")
+		w.wants("the answers", w.told("tally", "Noted"), "[kept]")
+		w.wants("requests and keys", fmt.Sprint(hook.counts()), "1 1")
+	}
+}
+
+func TestBlockIsTakenBackAfterwards(t *testing.T) {
+	t.Parallel()
+	w, hook := newWorld(t), newReceiver(t)
+	w.settings(bell, hook.URL)
+	w.call(w.shop, ring("dropped", 1))
+	w.once()
+	w.takeBack()
+	w.takeBack()
+	w.call(w.shop, ring("passed over", 1))
+
+	w.wants("the job", w.once(), "waiting")
+	hint := w.reports[len(w.reports)-1].Hint
+	w.settings(bell+hint[strings.Index(hint, "after = "):], hook.URL)
+	w.call(w.shop, ring("kept", 1))
+	w.wants("behind what the hint says", w.once()+w.once(), "done written")
+	w.wants("the answers", w.told("tally", "Noted"), "[kept]")
+}
+
+// The batch that waits was signed on a block that is gone.
+func TestGroundIsTakenBack(t *testing.T) {
+	t.Parallel()
+	w, hook := newWorld(t), newReceiver(t)
+	w.settings(bell, hook.URL)
+	w.call(w.shop, ring("kept", 1))
+	repotest.Put(t, w.shop, "a", "n", 1)
+
+	for f := w.mortal(); ; f.left = 0 {
+		f.left = 2
+		w.wants("a death", w.dies(), "true")
+		if jobs, _ := w.agent.jobs(); jobs[0].Signed != nil {
+			break
+		}
+	}
+	w.takeBack()
+	w.once()
+	w.once()
+	w.wants("the answers", w.told("tally", "Noted"), "[kept]")
+}
+
+func TestFailures(t *testing.T) {
+	t.Parallel()
+	w, hook := newWorld(t), newReceiver(t)
+	w.settings(bell+`give_up = "1h"`, hook.URL)
+	w.call(w.shop, ring("lost", 1), ring("late", 1), ring("rude", 1), ring("last", 1))
+
+	hook.status.Store(http.StatusServiceUnavailable)
+	w.wants("while the receiver is away", w.once()+" "+w.once(), "waiting waiting")
+	w.now = w.now.Add(time.Hour)
+	w.wants("after an hour", w.once(), "failed written waiting")
+	hook.status.Store(http.StatusNoContent)
+	w.wants("when it is back", w.once(), "done done done refused written written")
+
+	hook.status.Store(http.StatusGone)
+	w.call(w.shop, ring("gone", 1))
+	w.wants("when it refuses", w.once(), "failed written")
+	w.wants("the answers", w.told("tally", "Noted"), "[it has kept failing for 1h0m0s late last the server answers 410 Gone]")
+}
+
+func TestTimers(t *testing.T) {
+	t.Parallel()
+	for missed, want := range map[string]string{"last": "00:00 0, 03:00 2, 04:00 0", "all": "00:00 0, 01:00 0, 02:00 0, 03:00 0, 04:00 0"} {
+		w := newWorld(t)
+		w.settings(`job.clock = {every = "1h", missed = %q, answer = "tally.note('{@time} {@missed}')"}`, missed)
+		for _, minutes := range []int{0, 29, 150, -120, 120, 60} {
+			w.now = w.now.Add(time.Duration(minutes) * time.Minute)
+			w.once()
+		}
+		got := strings.NewReplacer("2030-01-01T", "", ":00Z", "").Replace(strings.Join(w.told("tally", "Noted"), ", "))
+		w.wants("the ticks", got, want)
+	}
+}
+
+func TestMoreThanAPage(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.settings(`job.echo = {on = "tally.Rung", when.words = "b", answer = "tally.note({1})"}`)
+	w.call(w.shop, ring("a", pageTasks/2), ring("a", pageTasks/2-1), ring("b", batchAnswers+1), ring("b", 1))
+	w.once()
+	w.wants("the answers", len(w.told("tally", "Noted")), fmt.Sprint(batchAnswers+2))
+}

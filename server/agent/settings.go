@@ -1,0 +1,324 @@
+package agent
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/BurntSushi/toml"
+
+	"aergo/internal/problem"
+	"aergo/repo/ref"
+)
+
+const (
+	defaultGiveUp = 24 * time.Hour
+	// minSecretBytes is the length from which a secret is looked for in texts. Shorter ones would be found
+	// everywhere.
+	minSecretBytes = 8
+)
+
+// Settings is what an agent's file says. docs/agents.md describes each setting.
+type Settings struct {
+	Identity      string
+	Remote        *string
+	Branch        string
+	Confirmations uint64
+	Delay         time.Duration
+	State         string // an absolute path once it is read
+	CA            string
+	Listen, URL   string
+	Job           map[string]*jobSettings
+
+	file    string
+	getenv  func(name string) string
+	jobs    []*jobSettings // in the order of the file
+	tls     *tls.Config    // nil is the system's
+	secrets []string
+}
+
+// jobSettings has one trigger, at most one action, and the calls that tell the ledger.
+type jobSettings struct {
+	On     string
+	When   map[string]any
+	After  string
+	Every  time.Duration
+	Missed string
+	SignIn bool
+
+	HTTP    *webRequest
+	Webhook *webRequest
+	Mail    *mailing
+	SQL     *statement
+	LDAP    *directory
+	OIDC    *provider
+
+	Source          string
+	Answer, Failure string
+	GiveUp          time.Duration `toml:"give_up"`
+
+	name, contract, event string
+	action                action // nil if it only calls, or signs in
+	answer, failure       *call
+	uses                  []use
+}
+
+// use is a name in braces, and the setting that has it.
+type use struct{ setting, name string }
+
+// Read reads the file at an absolute path, and the secrets that it names. It checks all that can be checked
+// without the ledger, and connects to nothing.
+func Read(file string, getenv func(name string) string) (*Settings, error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+
+	s := &Settings{file: file, getenv: getenv, Branch: "master", State: strings.TrimSuffix(file, ".toml") + ".state"}
+	if err := s.read(string(text)); err != nil {
+		return nil, s.bad(err)
+	}
+	return s, nil
+}
+
+// bad returns the error for what is wrong with the file.
+func (s *Settings) bad(err error) error {
+	return problem.Usagef("aergo help agent lists the settings", "%s: %s", filepath.Base(s.file), s.hide(err.Error()))
+}
+
+func (s *Settings) read(text string) error {
+	known, err := toml.Decode(text, s)
+	if err != nil {
+		return errors.New(strings.TrimPrefix(err.Error(), "toml: "))
+	}
+	for _, key := range known.Undecoded() {
+		if !slices.Contains(key[:len(key)-1], "body") {
+			return fmt.Errorf("there is no setting %s", key)
+		}
+	}
+
+	s.State = s.path(s.State)
+	if _, err := ref.ParseName(s.Branch); err != nil {
+		return fmt.Errorf("branch: %w", err)
+	}
+	if s.Delay != 0 && s.Delay < time.Second {
+		return errors.New(`delay is a second or more, and is written like "30s"`)
+	}
+	if err := s.readAuthorities(); err != nil {
+		return fmt.Errorf("ca: %w", err)
+	}
+
+	for _, key := range known.Keys() {
+		if len(key) < 2 || key[0] != "job" || slices.Contains(s.jobs, s.Job[key[1]]) {
+			continue
+		}
+		j := s.Job[key[1]]
+		j.name, s.jobs = key[1], append(s.jobs, j)
+		if err := j.read(s); err != nil {
+			return fmt.Errorf("job %s: %w", j.name, err)
+		}
+	}
+	if len(s.jobs) == 0 {
+		return errors.New("there is no job: each begins with a line [job.NAME]")
+	}
+	return s.checkAddress()
+}
+
+// path returns where a file is that the settings name.
+func (s *Settings) path(typed string) string {
+	if filepath.IsAbs(typed) {
+		return typed
+	}
+	return filepath.Join(filepath.Dir(s.file), typed)
+}
+
+func (s *Settings) readAuthorities() error {
+	if s.CA == "" {
+		return nil
+	}
+	text, err := os.ReadFile(s.path(s.CA))
+	if err != nil {
+		return err
+	}
+
+	s.tls = &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
+	if !s.tls.RootCAs.AppendCertsFromPEM(text) {
+		return errors.New("the file has no certificate in PEM")
+	}
+	return nil
+}
+
+// lookUp returns the secret that "env:NAME" or "file:PATH" stands for.
+func (s *Settings) lookUp(name string) (string, error) {
+	kind, where, _ := strings.Cut(name, ":")
+	var secret string
+	if kind == "env" {
+		secret = s.getenv(where)
+	} else if text, err := os.ReadFile(s.path(where)); err != nil {
+		return "", err
+	} else {
+		secret = strings.TrimRight(string(text), "\r\n")
+	}
+
+	if secret == "" {
+		return "", fmt.Errorf("{%s} is empty", name)
+	}
+	s.secrets = append(s.secrets, secret)
+	return secret, nil
+}
+
+// secret returns the value of a setting that has to name a secret, unless it is empty.
+func (s *Settings) secret(setting, typed string) (string, error) {
+	if typed == "" {
+		return "", nil
+	}
+	p := parsePattern(typed)
+	if len(p) != 1 || !p[0].isSecret() {
+		return "", fmt.Errorf(`%s: keep secrets out of this file: write "{file:PATH}" or "{env:NAME}"`, setting)
+	}
+
+	secret, err := s.lookUp(p[0].name)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", setting, err)
+	}
+	return secret, nil
+}
+
+// hide takes the secrets out of a text.
+func (s *Settings) hide(text string) string {
+	for _, secret := range s.secrets {
+		if len(secret) < minSecretBytes {
+			continue
+		}
+		for _, form := range []string{secret, strings.Trim(jsonOf(secret), `"`), escapeURL(secret)} {
+			text = strings.ReplaceAll(text, form, "(secret)")
+		}
+	}
+	return text
+}
+
+func (j *jobSettings) read(s *Settings) (err error) {
+	if !regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,39}$`).MatchString(j.name) {
+		return errors.New("a name has up to 40 small letters, digits, - and _")
+	}
+	if err := j.readTrigger(); err != nil {
+		return err
+	}
+	if err := j.readAction(s); err != nil {
+		return err
+	}
+
+	if j.answer, err = j.parseCall("answer", j.Answer); err != nil {
+		return err
+	}
+	if j.failure, err = j.parseCall("failure", j.Failure); err != nil {
+		return err
+	}
+	if j.action == nil && j.answer == nil {
+		return errors.New("it does nothing: give it an answer, or one of http, webhook, mail, sql and ldap")
+	}
+	return nil
+}
+
+func (j *jobSettings) readTrigger() error {
+	j.contract, j.event = cutLast(j.On)
+	j.GiveUp = cmp.Or(j.GiveUp, defaultGiveUp)
+
+	switch {
+	case count(j.On != "", j.Every != 0, j.SignIn) != 1:
+		return errors.New(`it takes one of on = "CONTRACT.EVENT", every = "1h" and signin = true`)
+	case j.On != "" && (j.contract == "" || j.event == ""):
+		return errors.New(`on is written like "CONTRACT.EVENT"`)
+	case j.On == "" && (j.When != nil || j.After != ""):
+		return errors.New("when and after are for a job with on")
+	case j.Every != 0 && (j.Every < time.Second || j.Every%time.Second != 0):
+		return errors.New(`every is a number of whole seconds, and is written like "90s" or "1h"`)
+	case j.Missed != "" && (j.Every == 0 || j.Missed != missedLast && j.Missed != missedAll):
+		return errors.New(`missed is "last" or "all", and is for a job with every`)
+	case j.GiveUp < time.Second:
+		return errors.New(`give_up is a second or more, and is written like "10m"`)
+	case j.SignIn && (j.Answer == "" || j.Failure != ""):
+		return errors.New("a job with signin has an answer, and no failure")
+	}
+
+	for name := range j.When {
+		j.uses = append(j.uses, use{"when", name})
+	}
+	return nil
+}
+
+func (j *jobSettings) readAction(s *Settings) (err error) {
+	source := "agent"
+	switch {
+	case count(j.HTTP != nil, j.Webhook != nil, j.Mail != nil, j.SQL != nil, j.LDAP != nil, j.OIDC != nil) > 1:
+		return errors.New("it takes one of http, webhook, mail, sql, ldap and oidc, and no more")
+	case j.SignIn && j.LDAP == nil && j.OIDC == nil:
+		return errors.New("signin takes ldap or oidc")
+	case j.OIDC != nil:
+		source, err = j.OIDC.read(s, j)
+	case j.SignIn:
+		source, err = j.LDAP.readForSignIn(s)
+	case j.HTTP != nil:
+		j.action = j.HTTP
+	case j.Webhook != nil:
+		j.action = j.Webhook
+	case j.Mail != nil:
+		j.action = j.Mail
+	case j.SQL != nil:
+		j.action = j.SQL
+	case j.LDAP != nil:
+		j.action = j.LDAP
+	case j.Every != 0:
+		source = "timer"
+	}
+
+	if j.action != nil {
+		source, err = j.action.read(s, j)
+	}
+	j.Source = cmp.Or(j.Source, source)
+	return err
+}
+
+// pattern reads a setting that may have values in it, and notes which. Secrets are put in from s, and refused
+// if that is nil.
+func (j *jobSettings) pattern(setting, typed string, s *Settings) (pattern, error) {
+	p := parsePattern(typed)
+	for i, each := range p {
+		switch {
+		case each.isSecret() && s == nil:
+			return nil, fmt.Errorf("%s: {%s} is a secret, which others would see there", setting, each.name)
+		case each.isSecret():
+			secret, err := s.lookUp(each.name)
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", setting, err)
+			}
+			p[i] = piece{text: secret}
+		case each.name != "":
+			j.uses = append(j.uses, use{setting, each.name})
+		}
+	}
+	return p, nil
+}
+
+// cutLast cuts CONTRACT.NAME in two. The name of a contract may have dots.
+func cutLast(typed string) (contract, name string) {
+	at := strings.LastIndexByte(typed, '.')
+	return typed[:max(at, 0)], typed[at+1:]
+}
+
+func count(holds ...bool) (n int) {
+	for _, h := range holds {
+		if h {
+			n++
+		}
+	}
+	return n
+}

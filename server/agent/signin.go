@@ -1,0 +1,226 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"aergo/repo"
+	"aergo/repo/gather"
+	"aergo/server/people"
+	"aergo/server/people/ldap"
+	"aergo/server/people/oidc"
+)
+
+// signInWithin is how long somebody may stay at the provider.
+const signInWithin = 10 * time.Minute
+
+// provider signs people in by OpenID Connect.
+type provider struct {
+	Issuer, Client, Secret string
+	Name, Groups           string // the claims with these
+
+	at *oidc.Provider
+}
+
+func (p *provider) read(s *Settings, j *jobSettings) (source string, err error) {
+	if u, err := url.Parse(p.Issuer); err != nil || !oidc.IsSafe(u) || p.Client == "" || !j.SignIn {
+		return "", errors.New("oidc takes an issuer with https:// and a client, and is for a job with signin")
+	}
+
+	secret, err := s.secret("oidc.secret", p.Secret)
+	p.at = oidc.New(oidc.Config{
+		Issuer: p.Issuer, Client: p.Client, Secret: secret, TLS: s.tls,
+		NameClaim: cmp.Or(p.Name, "preferred_username"), GroupsClaim: cmp.Or(p.Groups, "groups"),
+	})
+	return p.Issuer, err
+}
+
+// checkAddress allows passwords and tokens in clear text on the loopback only.
+func (s *Settings) checkAddress() error {
+	if slices.ContainsFunc(s.jobs, func(j *jobSettings) bool { return j.SignIn }) != (s.Listen != "") {
+		return errors.New(`a job with signin goes with an address, such as listen = "127.0.0.1:7850"`)
+	}
+	if _, _, err := net.SplitHostPort(s.Listen); s.Listen != "" && (err != nil || !oidc.IsSafe(&url.URL{Scheme: "http", Host: s.Listen})) {
+		return errors.New(`listen is a port of the loopback, such as "127.0.0.1:7850": others come through a proxy with HTTPS`)
+	}
+	if u, err := url.Parse(s.URL); s.URL != "" && (err != nil || !oidc.IsSafe(u)) {
+		return errors.New("url is the address of that proxy, with https://")
+	}
+	return nil
+}
+
+// address returns where others find the agent, and nothing if it does not listen.
+func (s *Settings) address(listener net.Listener) string {
+	if listener == nil {
+		return ""
+	}
+	return cmp.Or(strings.TrimSuffix(s.URL, "/"), "http://"+listener.Addr().String())
+}
+
+// serve signs people in until ctx ends.
+func (a *Agent) serve(ctx context.Context, listener net.Listener) error {
+	routes := http.NewServeMux()
+	for _, j := range a.Settings.jobs {
+		d := desk{jobSettings: j, agent: a, callback: a.Settings.address(listener) + "/" + j.name + "/callback"}
+		switch {
+		case j.OIDC != nil:
+			routes.HandleFunc("GET /"+j.name, d.sendToProvider)
+			routes.HandleFunc("GET /"+j.name+"/callback", d.comeBack)
+		case j.SignIn:
+			routes.HandleFunc("POST /"+j.name, d.checkPassword)
+		}
+	}
+
+	server := &http.Server{Handler: routes, ReadTimeout: 10 * time.Second, MaxHeaderBytes: 32 << 10, ErrorLog: log.New(io.Discard, "", 0)}
+	ended := make(chan error, 1)
+	go func() { ended <- server.Serve(listener) }()
+	select {
+	case err := <-ended:
+		return err
+	case <-ctx.Done():
+		return server.Shutdown(context.WithoutCancel(ctx))
+	}
+}
+
+// desk answers the requests for one job. It keeps no state: a client that gets no token asks again, and a
+// hash that was written without an answer has a token that nobody holds.
+type desk struct {
+	*jobSettings
+	agent    *Agent
+	callback string
+}
+
+func (d desk) checkPassword(w http.ResponseWriter, r *http.Request) {
+	name, password, _ := r.BasicAuth()
+	if !d.LDAP.guesses.Try(name, d.agent.now()) {
+		reply(w, http.StatusTooManyRequests, "error", "too many passwords were tried for this name")
+		return
+	}
+
+	account, err := d.LDAP.server.SignIn(r.Context(), name, password)
+	if errors.Is(err, ldap.ErrPassword) {
+		w.Header().Set("WWW-Authenticate", `Basic realm="`+d.name+`", charset="UTF-8"`)
+		reply(w, http.StatusUnauthorized, "error", ldap.ErrPassword.Error())
+		return
+	}
+	if err == nil {
+		d.LDAP.guesses.Forget(name)
+	}
+	d.admit(w, r, account, err)
+}
+
+// cookie returns the cookie in which a browser keeps its attempt. Its prefix stops other hosts from setting
+// it.
+func (d desk) cookie(text string, lasts time.Duration) *http.Cookie {
+	c := &http.Cookie{Name: "aergo-agent-" + d.name, Value: text, Path: "/", MaxAge: int(lasts.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode}
+	if strings.HasPrefix(d.callback, "https:") {
+		c.Name, c.Secure = "__Host-"+c.Name, true
+	}
+	return c
+}
+
+func (d desk) sendToProvider(w http.ResponseWriter, r *http.Request) {
+	to, attempt, err := d.OIDC.at.Begin(r.Context(), d.callback)
+	if err != nil {
+		d.admit(w, r, people.Account{}, err)
+		return
+	}
+
+	http.SetCookie(w, d.cookie(attempt.State+"."+attempt.Nonce+"."+attempt.Verifier, signInWithin))
+	http.Redirect(w, r, to, http.StatusSeeOther)
+}
+
+func (d desk) comeBack(w http.ResponseWriter, r *http.Request) {
+	attempt, gone := oidc.Attempt{Callback: d.callback}, d.cookie("", -time.Second)
+	if kept, err := r.Cookie(gone.Name); err == nil && strings.Count(kept.Value, ".") == 2 {
+		parts := strings.Split(kept.Value, ".")
+		attempt.State, attempt.Nonce, attempt.Verifier = parts[0], parts[1], parts[2]
+	}
+	http.SetCookie(w, gone)
+
+	account, err := d.OIDC.at.Finish(r.Context(), attempt, r.URL.Query())
+	if errors.Is(err, oidc.ErrRefused) {
+		reply(w, http.StatusForbidden, "error", d.agent.Settings.hide(err.Error()))
+		return
+	}
+	d.admit(w, r, account, err)
+}
+
+// admit hands out a token once the call with its hash is final. err says that the source could not be asked.
+func (d desk) admit(w http.ResponseWriter, r *http.Request, account people.Account, err error) {
+	token := rand.Text()
+	sum := sha256.Sum256([]byte(token))
+	hash := hex.EncodeToString(sum[:])
+	report := Report{Job: d.name, Outcome: Written, ID: d.name + "." + hash, Source: d.Source, Call: d.answer.String()}
+	if err == nil {
+		report.Block, err = d.write(r.Context(), values{"@hash": hash, "@source": d.Source, "@result": map[string]any{
+			"name": account.Name, "email": account.Email, "groups": listOf(account.Groups), "account": account.ID,
+		}})
+	}
+
+	switch {
+	case err == nil:
+		d.agent.report(report)
+		reply(w, http.StatusOK, "token", token, "name", account.Name, "block", report.Block)
+	case errors.Is(err, repo.ErrRefused):
+		report.Outcome, report.Error = Refused, err.Error()
+		d.agent.report(report)
+		reply(w, http.StatusForbidden, "error", report.Error)
+	default:
+		report.Outcome, report.Error = Failed, err.Error()
+		d.agent.report(report)
+		reply(w, http.StatusBadGateway, "error", "the sign-in does not work now, and the agent's log says why")
+	}
+}
+
+// write makes the call, and returns its block once that is final.
+func (d desk) write(ctx context.Context, v values) (block string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	l, err := d.agent.open(ctx)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = l.Close() }()
+
+	line, err := l.line(ctx, d.agent.Settings, d.answer, v)
+	if err != nil {
+		return "", err
+	}
+	l.request.Message = fmt.Sprintf("Job %s, from %s", d.name, d.Source)
+	out, err := gather.NewClient(l.Door, l.request).Submit(ctx, []byte(line))
+	switch {
+	case err != nil:
+		return "", err
+	case out.Applied == 0:
+		return "", fmt.Errorf("%w by its block", repo.ErrRefused)
+	}
+	return out.Batch.Block.String(), nil
+}
+
+// reply answers with a JSON object, given as pairs of name and text.
+func reply(w http.ResponseWriter, status int, members ...string) {
+	all := map[string]string{}
+	for pair := range slices.Chunk(members, 2) {
+		all[pair[0]] = pair[1]
+	}
+
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(status)
+	_, _ = io.WriteString(w, jsonOf(all)+"\n") // the client may have gone
+}

@@ -1,0 +1,284 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"aergo/server/notify/webhook"
+	"aergo/server/people/oidc"
+)
+
+// maxResultBytes bounds what is read of a source's answer.
+const maxResultBytes = 1 << 20
+
+// webRequest asks a source by HTTP, or posts to a webhook. It follows no redirect.
+type webRequest struct {
+	URL, Method, Secret string
+	Headers, Form       map[string]string
+	Body                map[string]any
+
+	isWebhook     bool
+	address       pattern
+	headers, form map[string]pattern
+	body          any // like Body, with patterns for texts
+	client        *http.Client
+}
+
+func (w *webRequest) read(s *Settings, j *jobSettings) (source string, err error) {
+	kind, method, secrets := "http", http.MethodGet, len(s.secrets)
+	if w.isWebhook = j.Webhook != nil; w.isWebhook {
+		kind = "webhook"
+	}
+	if w.isWebhook || w.Body != nil || w.Form != nil {
+		method = http.MethodPost
+	}
+	if w.Method = cmp.Or(w.Method, method); !slices.Contains([]string{"GET", "POST", "PUT", "PATCH", "DELETE"}, w.Method) {
+		return "", fmt.Errorf("%s.method is GET, POST, PUT, PATCH or DELETE", kind)
+	}
+	if w.Body != nil && w.Form != nil {
+		return "", fmt.Errorf("%s takes a body or a form, and not both", kind)
+	}
+
+	var errs [4]error
+	w.address, errs[0] = j.pattern(kind+".url", w.URL, s)
+	w.headers, errs[1] = j.patterns(kind+".headers", w.Headers, s)
+	w.form, errs[2] = j.patterns(kind+".form", w.Form, s)
+	w.body, errs[3] = mapLeaves(w.Body, func(text string) (any, error) { return j.pattern(kind+".body", text, s) })
+	if err := cmp.Or(errs[:]...); err != nil {
+		return "", err
+	}
+
+	for name := range w.headers {
+		if !regexp.MustCompile(`^[\w-]+$`).MatchString(name) {
+			return "", fmt.Errorf("%s.headers: %q is not a header name", kind, name)
+		}
+	}
+
+	host, err := w.host()
+	if err != nil {
+		return "", fmt.Errorf("%s.url: %w", kind, err)
+	}
+	if len(s.secrets) > secrets && !oidc.IsSafe(host) {
+		return "", fmt.Errorf("%s.url: secrets go by https://, or to this machine", kind)
+	}
+	if err := w.readSecret(s, kind); err != nil {
+		return "", err
+	}
+
+	w.client = &http.Client{
+		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: s.tls, IdleConnTimeout: time.Minute},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	return host.String(), nil
+}
+
+// host returns the scheme and the host of the address, which no value can influence. Paths often hold a
+// token.
+func (w *webRequest) host() (*url.URL, error) {
+	if !regexp.MustCompile(`^[^/\x00]*//[^/?#\x00]*([/?]|$)`).MatchString(w.address.with("\x00")) {
+		return nil, errors.New("it begins with http:// or https:// and a host, and values may appear only after the next / or ?")
+	}
+	if err := webhook.CheckURL(w.address.with("x")); err != nil {
+		return nil, err
+	}
+
+	u, err := url.Parse(w.address.with("x"))
+	if err != nil {
+		return nil, err
+	}
+	return &url.URL{Scheme: u.Scheme, Host: u.Host}, nil
+}
+
+func (w *webRequest) readSecret(s *Settings, kind string) (err error) {
+	if w.Secret, err = s.secret(kind+".secret", w.Secret); err != nil || w.Secret == "" {
+		return err
+	}
+	if _, err := webhook.Sign(w.Secret, "", time.Time{}, nil); err != nil {
+		return fmt.Errorf("%s.secret is in base64, with whsec_ before it or without", kind)
+	}
+	return nil
+}
+
+// patterns is pattern for each text of a table.
+func (j *jobSettings) patterns(setting string, typed map[string]string, s *Settings) (all map[string]pattern, err error) {
+	all = map[string]pattern{}
+	for _, name := range slices.Sorted(maps.Keys(typed)) {
+		if all[name], err = j.pattern(setting, typed[name], s); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// mapLeaves returns a copy of tables and lists in which fn has replaced all that is of one type.
+func mapLeaves[T any](tree any, fn func(T) (any, error)) (_ any, err error) {
+	switch tree := tree.(type) {
+	case T:
+		return fn(tree)
+	case map[string]any:
+		out := make(map[string]any, len(tree))
+		for name, v := range tree {
+			if out[name], err = mapLeaves(v, fn); err != nil {
+				return nil, err
+			}
+		}
+		return out, nil
+	case []any:
+		out := make([]any, len(tree))
+		for i, v := range tree {
+			if out[i], err = mapLeaves(v, fn); err != nil {
+				return nil, err
+			}
+		}
+		return out, nil
+	case float64:
+		if math.IsNaN(tree) || math.IsInf(tree, 0) {
+			return nil, errors.New("a body has a number that JSON cannot hold")
+		}
+	case []map[string]any:
+		return nil, errors.New("a list of tables in a body is written in brackets: [{...}, {...}]")
+	}
+	return tree, nil
+}
+
+func (w *webRequest) act(ctx context.Context, t task) (any, error) {
+	req, err := w.request(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	res, err := w.client.Do(req)
+	if withAddress := new(url.Error); errors.As(err, &withAddress) {
+		err = withAddress.Err
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+
+	// The statuses that are tried again mean that the server is busy, or that the operator has something to
+	// mend.
+	again := []int{401, 403, 407, 408, 409, 425, 429}
+	switch said := fmt.Sprint("the server answers ", res.StatusCode, " ", http.StatusText(res.StatusCode)); {
+	case res.StatusCode/100 == 4 && !slices.Contains(again, res.StatusCode):
+		return nil, &failure{words: said}
+	case res.StatusCode/100 != 2:
+		return nil, errors.New(said)
+	case w.isWebhook:
+		return nil, nil
+	}
+
+	body, err := io.ReadAll(io.LimitReader(res.Body, maxResultBytes+1))
+	switch {
+	case err != nil:
+		return nil, err
+	case len(body) > maxResultBytes:
+		return nil, failf("the answer has more than %d bytes", maxResultBytes)
+	case !utf8.Valid(body):
+		return nil, failf("the answer is not UTF-8 text")
+	}
+	if result, isJSON := decode(body); isJSON {
+		return result, nil
+	}
+	return strings.TrimSpace(string(body)), nil
+}
+
+// request makes the request for a task. The error is a failure.
+func (w *webRequest) request(ctx context.Context, t task) (*http.Request, error) {
+	address, err := w.fillAddress(t.values)
+	if err != nil {
+		return nil, err
+	}
+	kind, body, err := w.fillBody(t)
+	if err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, w.Method, address, strings.NewReader(body))
+	if err != nil {
+		return nil, failf("the address is not valid")
+	}
+
+	req.Header.Set("User-Agent", "aergo")
+	if kind != "" {
+		req.Header.Set("Content-Type", kind)
+	}
+	for name, p := range w.headers {
+		text, err := p.fill(t.values, nil)
+		if err != nil {
+			return nil, err
+		}
+		if strings.ContainsFunc(text, unicode.IsControl) {
+			return nil, failf("the header %s would have a control character", name)
+		}
+		req.Header.Set(name, text)
+	}
+
+	req.Header.Set("Idempotency-Key", t.id)
+	if w.Secret != "" {
+		now := time.Now()
+		signature, _ := webhook.Sign(w.Secret, t.id, now, []byte(body)) // the secret has been tried
+		req.Header.Set("Webhook-Id", t.id)
+		req.Header.Set("Webhook-Timestamp", strconv.FormatInt(now.Unix(), 10))
+		req.Header.Set("Webhook-Signature", signature)
+	}
+	return req, nil
+}
+
+func escapeURL(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
+
+// fillAddress returns the address with values in it. Many servers decode a path before they resolve it, so
+// escaping is not enough there: a value could lead to the folder above, or to the list of all.
+func (w *webRequest) fillAddress(v values) (string, error) {
+	for _, each := range w.address {
+		if strings.Contains(each.text, "?") {
+			break
+		}
+		if each.name == "" {
+			continue
+		}
+
+		got, err := v.get(each.name)
+		if err != nil {
+			return "", err
+		}
+		if text := textOf(got); strings.Trim(text, ".") == "" || strings.ContainsAny(text, `/\`) || strings.HasPrefix(text, "..") {
+			return "", failf("%s is empty, or would lead to another path", each.name)
+		}
+	}
+	return w.address.fill(v, escapeURL)
+}
+
+// fillBody returns the body, and its media type if there is one.
+func (w *webRequest) fillBody(t task) (kind, body string, err error) {
+	switch {
+	case w.Form != nil:
+		form := url.Values{}
+		for name, p := range w.form {
+			text, err := p.fill(t.values, nil)
+			if err != nil {
+				return "", "", err
+			}
+			form.Set(name, text)
+		}
+		return "application/x-www-form-urlencoded", form.Encode(), nil
+	case w.Body != nil:
+		filled, err := mapLeaves(w.body, func(p pattern) (any, error) { return p.value(t.values) })
+		return "application/json", jsonOf(filled), err
+	case w.isWebhook:
+		return "application/json", jsonOf(t.values), nil
+	}
+	return "", "", nil
+}

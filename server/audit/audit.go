@@ -1,0 +1,168 @@
+// Package audit reports who did what on a host, and who granted access to whom, across all its repositories:
+// as a page, as a route, and for aergo daemon audit. It reads records that exist anyway: the book of people,
+// each repository's operation log, and the blocks of its branches and its Directory. So it cannot disagree
+// with them.
+//
+// It stores nothing, so the record of a removed repository goes with it. It reports changes but not reads,
+// and shows neither cells nor the arguments of commands.
+package audit
+
+import (
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/server/daemon/service"
+	"aergo/server/people"
+)
+
+// Kind says what an event is about.
+type Kind string
+
+// The kinds of events.
+const (
+	Access     Kind = "access"     // people, teams, keys, tokens, grants, and the protection of branches
+	Data       Kind = "data"       // branches, tags and what is committed
+	Review     Kind = "review"     // proposals
+	Unreadable Kind = "unreadable" // the rest of a repository's record is missing here; no filter hides that
+)
+
+// Event is something that somebody has done.
+type Event struct {
+	Time       time.Time `json:"time"`
+	Who        string    `json:"who"`
+	Kind       Kind      `json:"kind"`
+	Verb       string    `json:"verb"`
+	Repository string    `json:"repository"` // empty for the host's people
+	Subject    string    `json:"subject"`    // a person, @team, branch or tag
+	What       string    `json:"what"`       // in words
+	Block      string    `json:"block"`      // empty if no block has it
+}
+
+// Filter says which events are wanted. Its zero value is all.
+type Filter struct {
+	Who          string // the actor or the subject, ignoring case
+	Repository   string // a pattern, as of path.Match
+	Kind         Kind
+	Verb         string
+	Since, Until time.Time // Since is inclusive, Until exclusive
+	Limit        int       // how many of the newest, plus ties with the last; 0 is all
+}
+
+func (f Filter) check() error {
+	if _, err := path.Match(f.Repository, ""); err != nil {
+		return problem.Usagef("name a repository, or some, as in finance/*", "%q is not a valid pattern", f.Repository)
+	}
+	if !slices.Contains([]Kind{"", Access, Data, Review}, f.Kind) {
+		return problem.Usagef("the kinds are access, data and review", "there is no kind %q", f.Kind)
+	}
+	return nil
+}
+
+func (f Filter) wants(k Kind) bool { return f.Kind == "" || f.Kind == k }
+
+func (f Filter) covers(repository string) bool {
+	fits, _ := path.Match(f.Repository, repository)
+	return f.Repository == "" || fits && repository != ""
+}
+
+func (f Filter) passes(e Event) bool {
+	return f.wants(e.Kind) && (f.Verb == "" || f.Verb == e.Verb) &&
+		(f.Who == "" || strings.EqualFold(f.Who, e.Who) || strings.EqualFold(f.Who, e.Subject))
+}
+
+// Trail is what Read has found.
+type Trail struct {
+	Events []Event // the newest first
+	More   bool    // the limit has left older ones out
+}
+
+// Read returns the events that a filter wants. Each repository is read back as far as the filter's times and
+// its limit reach. The error wraps problem.ErrUsage if the filter makes no sense.
+func Read(ctx context.Context, book *people.Book, from service.Repositories, f Filter) (Trail, error) {
+	if err := f.check(); err != nil {
+		return Trail{}, err
+	}
+	g := &gathering{Filter: f, Trail: Trail{Events: []Event{}}}
+	if err := g.people(book); err != nil {
+		return Trail{}, err
+	}
+	names, err := from.Names()
+	if err != nil {
+		return Trail{}, err
+	}
+
+	var unreadable []Event
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !f.covers(name) }) {
+		err := from.Peek(ctx, name, func(r *repo.Repo) error { return ledger{g, name, r}.read(ctx) })
+		if ctx.Err() != nil {
+			return Trail{}, ctx.Err()
+		}
+		if err != nil && !errors.Is(err, repo.ErrNoRepository) {
+			unreadable = append(unreadable, Event{Time: time.Now().UTC(), Kind: Unreadable, Repository: name, What: err.Error()})
+		}
+	}
+
+	g.trim()
+	g.Events = slices.Insert(g.Events, 0, unreadable...)
+	return g.Trail, nil
+}
+
+// gathering is a trail while it is read.
+type gathering struct {
+	Filter
+	Trail
+	oldest time.Time // that the limit still lets in
+}
+
+// isPast says whether nothing of a time, or before it, is wanted.
+func (g *gathering) isPast(t time.Time) bool { return t.Before(g.Since) || t.Before(g.oldest) }
+
+func (g *gathering) isAhead(t time.Time) bool { return !g.Until.IsZero() && !t.Before(g.Until) }
+
+func (g *gathering) add(e Event) {
+	if g.isPast(e.Time) || g.isAhead(e.Time) || !g.passes(e) {
+		return
+	}
+
+	e.Time = e.Time.UTC()
+	g.Events = append(g.Events, e)
+	if g.Limit > 0 && len(g.Events)%(2*g.Limit) == 0 {
+		g.trim()
+	}
+}
+
+// trim sorts the events, and drops those beyond the limit. It cuts between two instants, so that the time of
+// the last event is where the next page begins.
+func (g *gathering) trim() {
+	slices.SortStableFunc(g.Events, func(a, b Event) int { return b.Time.Compare(a.Time) })
+	if g.Limit == 0 || len(g.Events) <= g.Limit {
+		return
+	}
+
+	last := g.Events[g.Limit-1].Time
+	if cut := slices.IndexFunc(g.Events, func(e Event) bool { return e.Time.Before(last) }); cut >= 0 {
+		g.Events, g.More, g.oldest = g.Events[:cut], true, last
+	}
+}
+
+func (g *gathering) people(book *people.Book) error {
+	if !g.wants(Access) || !g.covers("") {
+		return nil
+	}
+
+	var all []people.Entry
+	err := book.History(0, func(e people.Entry) error {
+		all = append(all, e)
+		return nil
+	})
+	for _, e := range slices.Backward(all) { // their times are whole seconds, within which this order stays
+		g.add(Event{Time: e.Time, Who: e.By, Kind: Access, Verb: string(e.Verb), Subject: e.Person, What: e.Words()})
+	}
+	return err
+}

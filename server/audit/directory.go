@@ -1,0 +1,161 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch/approval"
+	"aergo/consensus/directory"
+	"aergo/ops/admin"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/words"
+	"aergo/server/quota"
+)
+
+// directory tells what each block of the repository's Directory has changed, and who signed it.
+func (l ledger) directory(ctx context.Context) error {
+	chain, err := admin.RefreshedLedger(ctx, l.repo.Inside())
+	if err != nil {
+		return err
+	}
+	viewAt := func(b repo.Block) (directory.View, error) {
+		block, err := chain.Block(ctx, b.ID)
+		if err != nil {
+			return directory.View{}, err
+		}
+		return directory.ReadView(ctx, chain.State(block))
+	}
+
+	// A block is told when the one before it has been read.
+	var later *Event
+	var after directory.View
+	err = l.repo.Log(ctx, chain.Directory.ID.String(), 0, func(b repo.Block) error {
+		if l.isAhead(b.Time) {
+			return nil
+		}
+		before, err := viewAt(b)
+		if err != nil {
+			return err
+		}
+		if later != nil {
+			l.differences(*later, &before, &after)
+		}
+		if l.isPast(b.Time) {
+			return errReached
+		}
+
+		e := Event{Time: b.Time, Who: b.Producer.Name, Kind: Access, Verb: "directory", Repository: l.name, Block: b.ID.String()}
+		if b.ID == chain.Directory.Genesis {
+			e.Who, e.Verb, e.What = cmp.Or(quota.Maker(l.repo.Inside().FS), e.Who), "create", l.name+" is made, and "+e.Who+" owns it"
+			l.add(e)
+			return errReached
+		}
+		for _, batch := range b.Batches {
+			e.Who, e.What = batch.Author.Name, words.FirstLine(batch.Message)
+		}
+		later, after = &e, before
+		return nil
+	})
+	return ignoreReached(err)
+}
+
+// differences tells how one state of a Directory differs from that before it. What is about nobody's rights,
+// such as a network's votes, is told by the block's message.
+func (l ledger) differences(block Event, before, after *directory.View) {
+	told := false
+	tell := func(verb, subject, format string, args ...any) {
+		e := block
+		e.Verb, e.Subject, told = verb, spoken(subject), true
+		e.What = e.Subject + " " + fmt.Sprintf(format, args...)
+		l.add(e)
+	}
+
+	for _, now := range after.Identities() {
+		identityDifferences(tell, before, after, now)
+	}
+	grantDifferences(tell, before.Grants(), after.Grants())
+
+	for _, now := range after.Protections() {
+		if was := before.ProtectionOf(now.ID); was == nil || approval.Demand(was) != approval.Demand(now) {
+			tell("protect", now.Branch, "moves with %s", approval.Demand(now))
+		}
+	}
+	for _, was := range before.Protections() {
+		if after.ProtectionOf(was.ID) == nil {
+			tell("protect", was.Branch, "is no longer protected")
+		}
+	}
+
+	if !told {
+		block.What = cmp.Or(block.What, "the Directory is changed")
+		l.add(block)
+	}
+}
+
+// teller tells an event whose words follow its subject.
+type teller func(verb, subject, format string, args ...any)
+
+func identityDifferences(tell teller, before, after *directory.View, now *directory.Identity) {
+	teams := "no team"
+	if len(now.Roles) > 0 {
+		teams = "@" + strings.Join(now.Roles, ", @")
+	}
+
+	was := before.Identity(now.Name)
+	switch {
+	case was == nil:
+		tell("add", now.Name, "is let in with the key %s, in %s", key.Public(now.Key).Short(), teams)
+		return
+	case now.Key == directory.Key{} && was.Key != now.Key:
+		tell("revoke", now.Name, "is revoked")
+		return
+	case !slices.Equal(was.Roles, now.Roles):
+		tell("teams", now.Name, "is now in %s", teams)
+	}
+	if was.Since != now.Since || was.Until != now.Until {
+		tell("validity", now.Name, "is let in for another time")
+	}
+
+	for _, k := range after.Keys(now.Name) {
+		switch was := before.KeyState(k.Key); {
+		case was == k.State:
+		case k.State == directory.Current:
+			tell("add-key", now.Name, "gets the key %s", key.Public(k.Key).Short())
+		default:
+			tell("remove-key", now.Name, "loses the key %s", key.Public(k.Key).Short())
+		}
+	}
+}
+
+func grantDifferences(tell teller, before, after []directory.Grant) {
+	type place struct{ subject, pattern string }
+	had := map[place]directory.Permission{}
+	for _, g := range before {
+		had[place{g.Subject, g.Pattern}] = g.May
+	}
+
+	for _, g := range after {
+		at := place{g.Subject, g.Pattern}
+		if had[at] != g.May {
+			tell("grant", g.Subject, "may %s on %s", g.May, g.Pattern)
+		}
+		delete(had, at)
+	}
+	for _, g := range before {
+		if _, lost := had[place{g.Subject, g.Pattern}]; lost {
+			tell("grant", g.Subject, "may no longer %s on %s", g.May, g.Pattern)
+		}
+	}
+}
+
+// spoken writes a role as people write a team.
+func spoken(subject string) string {
+	if team, ok := strings.CutPrefix(subject, directory.RolePrefix); ok {
+		return "@" + team
+	}
+	return subject
+}

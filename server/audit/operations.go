@@ -1,0 +1,169 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/oplog"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+	"aergo/repo/words"
+)
+
+// ledger is a repository whose events are gathered.
+type ledger struct {
+	*gathering
+	name string
+	repo *repo.Repo
+}
+
+func (l ledger) read(ctx context.Context) error {
+	if l.wants(Access) {
+		if err := l.directory(ctx); err != nil || l.Kind == Access {
+			return err
+		}
+	}
+
+	for op, err := range l.repo.Operations(ctx) {
+		if err != nil || l.isPast(op.Time) {
+			return err
+		}
+		if l.isAhead(op.Time) {
+			continue
+		}
+		for _, c := range op.Refs {
+			if err := l.change(ctx, op, c); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// change tells what an operation has done to a branch or a tag. Other refs are the repository's own business.
+func (l ledger) change(ctx context.Context, op oplog.Entry, c oplog.Change) error {
+	folder, name, _ := strings.Cut(c.Name, "/")
+	e := Event{Time: op.Time, Who: op.Who, Kind: Data, Verb: op.Verb, Repository: l.name, Subject: name}
+
+	switch folder {
+	case "branches":
+		before, after, err := statesOf[ref.Branch](c)
+		if err != nil {
+			return err
+		}
+		if ref.Name(name) == proposal.Branch {
+			return l.reviews(ctx, e, before.Head, after.Head)
+		}
+		return l.branch(ctx, e, before.Head, after.Head)
+	case "tags":
+		before, after, err := statesOf[ref.Tag](c)
+		l.add(moved(e, "tag", before.Block, after.Block))
+		return err
+	}
+	return nil
+}
+
+func statesOf[T any](c oplog.Change) (before, after T, err error) {
+	if c.Before != nil {
+		err = json.Unmarshal(c.Before, &before)
+	}
+	if c.After != nil {
+		err = errors.Join(err, json.Unmarshal(c.After, &after))
+	}
+	return before, after, err
+}
+
+// moved completes the event of a ref that has gone from one block to another; the zero hash is none.
+func moved(e Event, kind string, from, to object.Hash) Event {
+	e.Block = cmp.Or(to, from).String()
+	switch {
+	case from.IsZero():
+		e.What = fmt.Sprintf("%s %s is made at %s", kind, e.Subject, to.Short())
+	case to.IsZero():
+		e.What = fmt.Sprintf("%s %s is deleted at %s", kind, e.Subject, from.Short())
+	default:
+		e.What = fmt.Sprintf("%s %s moves from %s to %s", kind, e.Subject, from.Short(), to.Short())
+	}
+	return e
+}
+
+// committed turns the event of a branch into that of a batch that has arrived on it.
+func committed(e Event, block object.Hash, batch repo.Batch) Event {
+	e.Who, e.Verb, e.Block = batch.Author.Name, "commit", block.String()
+	e.What = words.Count(int64(min(batch.Transactions, 1<<62)), "transaction", "") + " on " + e.Subject
+	if batch.Message != "" {
+		e.What += ": " + words.FirstLine(batch.Message)
+	}
+	return e
+}
+
+// errReached ends a walk back through blocks.
+var errReached = errors.New("reached the earlier head")
+
+func ignoreReached(err error) error {
+	if errors.Is(err, errReached) {
+		return nil
+	}
+	return err
+}
+
+// branch tells who has moved a branch, and whose signed work has come to it by that.
+func (l ledger) branch(ctx context.Context, e Event, from, to object.Hash) error {
+	if !l.wants(Data) {
+		return nil
+	}
+	if e.Verb != "commit" && e.Verb != "seal" || from.IsZero() || to.IsZero() { // else the work says all
+		l.add(moved(e, "branch", from, to))
+	}
+	if from.IsZero() || to.IsZero() {
+		return nil
+	}
+
+	was, err := l.repo.Resolve(ctx, from.String())
+	if err == nil {
+		err = l.repo.Log(ctx, to.String(), 0, func(b repo.Block) error {
+			if b.Height <= was.Height {
+				return errReached
+			}
+			for _, batch := range b.Batches {
+				l.add(committed(e, b.ID, batch))
+			}
+			return nil
+		})
+	}
+
+	// gc has taken the blocks of branches that are gone; that they moved is still told.
+	if errors.Is(err, repo.ErrNoRevision) || errors.Is(err, store.ErrNotFound) {
+		if e.Verb == "commit" || e.Verb == "seal" {
+			l.add(moved(e, "branch", from, to))
+		}
+		return nil
+	}
+	return ignoreReached(err)
+}
+
+// reviews tells the acts of proposals, each with its signer.
+func (l ledger) reviews(ctx context.Context, e Event, from, to object.Hash) error {
+	if !l.wants(Review) || to.IsZero() {
+		return nil
+	}
+
+	acts, err := proposal.Between(ctx, l.repo.Inside(), from, to)
+	for _, act := range acts {
+		e.Who, e.Kind, e.Verb, e.Block = act.Name, Review, string(act.Kind), to.String()
+		e.Subject = fmt.Sprintf("proposal %d", act.Number)
+		e.What = fmt.Sprintf("%s: %s at %s", e.Subject, act.Kind, act.Head.Short())
+		if act.Kind == proposal.Open {
+			e.What = fmt.Sprintf("%s asks for %s to be merged into %s: %s", e.Subject, act.From, act.Into, act.Title)
+		}
+		l.add(e)
+	}
+	return err
+}

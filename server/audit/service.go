@@ -1,0 +1,158 @@
+package audit
+
+import (
+	"embed"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"aergo/internal/problem"
+	"aergo/server/daemon/service"
+	"aergo/server/gateway"
+	"aergo/server/people"
+	"aergo/server/people/signin"
+)
+
+//go:embed web
+var files embed.FS
+
+const (
+	pageEvents = 200     // on a page, and in a list unless it is asked for more
+	MaxEvents  = 100_000 // in one answer
+)
+
+// Service has the page and the route, for those in people.Admins and the daemon's own identity. It is a
+// service.Service.
+type Service struct {
+	host service.Host
+	book *people.Book
+}
+
+// Start implements service.Service.
+func (s *Service) Start(host service.Host) error {
+	s.host, s.book = host, service.Find[*signin.Service](host.Services()).Book()
+	host.Show(gateway.Part{
+		Routes: []gateway.Route{
+			{Name: "audit", Host: true, Params: append(filters(), "limit", "format"), Handle: s.route},
+			{Name: "audit", Host: true, Page: true, Params: filters(), Handle: s.page},
+		},
+		Tabs:  []gateway.Tab{{Title: "Audit", Page: "audit", Host: true, Shown: func(v gateway.Visit) bool { return s.allow(v) == nil }}},
+		Files: files,
+	})
+	return nil
+}
+
+func filters() []string { return []string{"who", "repository", "kind", "verb", "since", "until"} }
+
+func (s *Service) allow(v gateway.Visit) error {
+	if err := v.SignedIn(); err != nil {
+		return err
+	}
+	who := v.Who()
+	p, err := s.book.WithKey(who.Key)
+	if err != nil || p != nil && p.Has(who.Key) && p.In(people.Admins) {
+		return err
+	}
+	if owner, err := s.host.Owner(v.Context()); err == nil && owner.Key == who.Key {
+		return nil
+	}
+	return gateway.Refusal(http.StatusForbidden, "not-permitted", who.Name+" does not manage this host",
+		"the operator can change that: aergo people join "+who.Name+" "+people.Admins)
+}
+
+// read returns the trail that a visit asks for.
+func (s *Service) read(v gateway.Visit, limit int) (trail Trail, err error) {
+	if err := s.allow(v); err != nil {
+		return Trail{}, err
+	}
+
+	f := Filter{Who: v.Param("who"), Repository: v.Param("repository"), Kind: Kind(v.Param("kind")), Verb: v.Param("verb"), Limit: limit}
+	if f.Since, err = parseTime(v.Param("since")); err != nil {
+		return Trail{}, err
+	}
+	if f.Until, err = parseTime(v.Param("until")); err != nil {
+		return Trail{}, err
+	}
+	if typed := v.Param("limit"); typed != "" {
+		if f.Limit, err = strconv.Atoi(typed); err != nil || f.Limit < 1 || f.Limit > MaxEvents {
+			return Trail{}, problem.Usagef("ask for limit=1000", "the limit is from 1 to %d", MaxEvents)
+		}
+	}
+	return Read(v.Context(), s.book, s.host, f)
+}
+
+func parseTime(typed string) (time.Time, error) {
+	for _, layout := range []string{time.RFC3339Nano, time.DateOnly} {
+		if t, err := time.Parse(layout, typed); err == nil || typed == "" {
+			return t, nil
+		}
+	}
+	return time.Time{}, problem.Usagef("write 2027-01-31, or 2027-01-31T08:00:00Z", "%q is not a valid time", typed)
+}
+
+// next returns the value of until for the events that follow a trail, nil if there are none.
+func (t Trail) next() *string {
+	if !t.More {
+		return nil
+	}
+	until := t.Events[len(t.Events)-1].Time.Format(time.RFC3339Nano)
+	return &until
+}
+
+func (s *Service) route(v gateway.Visit) (gateway.Answer, error) {
+	switch v.Param("format") {
+	case "csv":
+		return s.export(v, "text/csv; charset=utf-8", WriteCSV)
+	case "jsonl":
+		return s.export(v, "application/x-ndjson", WriteLines)
+	case "":
+		trail, err := s.read(v, pageEvents)
+		return gateway.JSON(struct {
+			Items []Event `json:"items"`
+			Next  *string `json:"next"`
+		}{trail.Events, trail.next()}), err
+	}
+	return gateway.Answer{}, problem.Usagef("the formats are csv and jsonl", "there is no format %q", v.Param("format"))
+}
+
+// export answers with a file. One that would be cut without being asked to is refused: a file cannot say so.
+func (s *Service) export(v gateway.Visit, contentType string, write func(io.Writer, []Event) error) (gateway.Answer, error) {
+	trail, err := s.read(v, MaxEvents)
+	if err == nil && trail.More && v.Param("limit") == "" {
+		err = problem.Usagef("ask for a shorter time, by since and until; aergo daemon audit has no bound", "there are more than %d events", MaxEvents)
+	}
+	return gateway.Answer{
+		Type: contentType, Header: [][2]string{{"Content-Disposition", `attachment; filename="audit.` + v.Param("format") + `"`}},
+		Stream: func(w io.Writer) error { return write(w, trail.Events) },
+	}, err
+}
+
+func (s *Service) page(v gateway.Visit) (gateway.Answer, error) {
+	trail, err := s.read(v, pageEvents)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	with := func(path, name, value string) string {
+		query := url.Values{}
+		for _, each := range filters() {
+			if v.Param(each) != "" {
+				query.Set(each, v.Param(each))
+			}
+		}
+		query.Set(name, value)
+		return path + "?" + query.Encode()
+	}
+
+	view := struct {
+		Events            []Event
+		Asked             url.Values
+		CSV, Lines, Older string
+	}{trail.Events, v.Request().URL.Query(), with("/api/v1/audit", "format", "csv"), with("/api/v1/audit", "format", "jsonl"), ""}
+	if until := trail.next(); until != nil {
+		view.Older = with("/audit", "until", *until)
+	}
+	return v.Render(gateway.Page{Template: "audit", Title: "Audit", Main: view})
+}

@@ -1,0 +1,110 @@
+package daemon
+
+import (
+	"net/url"
+	"testing"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/hosttest"
+	"aergo/internal/test/must"
+	"aergo/ops/admin"
+	"aergo/repo"
+	"aergo/server/daemon/service"
+	"aergo/server/people"
+	"aergo/server/people/dirsync"
+	"aergo/server/people/signin"
+)
+
+// company is a host with people, and the book as a command on its machine has it.
+type company struct {
+	*world
+	d    *Daemon
+	book *people.Book
+}
+
+// newCompany starts a host with the repository shop, which @finance may write to.
+func newCompany(t testing.TB, configure func(*signin.Config)) *company {
+	t.Helper()
+	c := &company{world: newWorld(t)}
+	c.book = people.Open(c.root, people.Options{Own: c.ring})
+	c.init("shop")
+	c.open(configure)
+	c.grant("shop", "role:finance", directory.Write)
+	return c
+}
+
+func (c *company) open(configure func(*signin.Config)) {
+	c.t.Helper()
+	c.d = c.start(func(o *Options) {
+		o.Settings.Gateway, o.Settings.Postgres = "127.0.0.1:0", "127.0.0.1:0"
+		if configure != nil {
+			configure(&service.Find[*signin.Service](o.Settings.Services).Config)
+		}
+	})
+}
+
+// govern changes a Directory as its owner.
+func (c *company) govern(repository string, changes ...directory.Change) {
+	c.t.Helper()
+	must.Do(c.t, c.d.hosting.Use(c.t.Context(), repository, func(r *repo.Repo) error {
+		_, err := r.ChangeDirectory(c.t.Context(), repo.DirectoryChange{Changes: changes})
+		return err
+	}))
+}
+
+func (c *company) grant(repository, subject string, may directory.Permission) {
+	c.t.Helper()
+	c.govern(repository, directory.Change{Grant: &directory.Grant{Subject: subject, Pattern: "*", May: may}})
+}
+
+func (c *company) directory(repository string) (d *directory.Directory) {
+	c.t.Helper()
+	must.Do(c.t, c.d.hosting.Use(c.t.Context(), repository, func(r *repo.Repo) (err error) {
+		d, err = admin.DirectoryNow(c.t.Context(), r.Inside())
+		return err
+	}))
+	return d
+}
+
+func (c *company) do(req people.Request) people.Done {
+	c.t.Helper()
+	done, err := c.book.Do(c.t.Context(), "operator:ada", req)
+	must.Do(c.t, err)
+	return done
+}
+
+// hire adds somebody, and returns a client with a token of that one.
+func (c *company) hire(name string, teams ...string) *visitor {
+	c.t.Helper()
+	c.do(people.Request{Verb: people.Add, Person: name, Teams: teams})
+	v := c.visitor()
+	v.Token = c.do(people.Request{Verb: people.AddToken, Person: name}).Secret
+	return v
+}
+
+// followed waits until all repositories have followed the book, and returns what they could not follow.
+func (c *company) followed() []dirsync.Trouble { return hosttest.Followed(c.t, c.book) }
+
+func (c *company) person(name string) *people.Person {
+	c.t.Helper()
+	p, err := c.book.Named(name)
+	must.Do(c.t, err)
+	return p
+}
+
+// visitor is a browser, or a program with a token.
+type visitor = hosttest.Visitor
+
+func (c *company) visitor() *visitor {
+	return hosttest.NewVisitor(c.t, func() string { return c.d.GatewayURL() })
+}
+
+// Paths of the gateway.
+const (
+	shopAPI    = "/api/v1/repositories/shop/-/"
+	accountAPI = "/api/v1/account"
+)
+
+func password(name, password string) url.Values {
+	return url.Values{"name": {name}, "password": {password}}
+}

@@ -1,0 +1,151 @@
+package daemon
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/net/peer"
+	"aergo/net/transfer"
+	"aergo/repo"
+	"aergo/repo/durable"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/server/daemon/service"
+	"aergo/server/provision"
+)
+
+// unfinishedFolder, among the daemon's own, holds repositories until they are whole, and what has come for
+// them.
+const unfinishedFolder = "unfinished"
+
+// Owner implements service.Host.
+func (h *hosting) Owner(ctx context.Context) (object.Identity, error) {
+	opts, err := h.d.opts.Repository(filepath.Join(h.Root(), ownFolder))
+	if err != nil {
+		return object.Identity{}, err
+	}
+	private, err := opts.Keys.Load(ctx, opts.Identity)
+	return object.Identity{Name: opts.Identity, Key: private.Public()}, err
+}
+
+// Create implements service.Host.
+func (h *hosting) Create(ctx context.Context, name string, fill func(billy.Filesystem, repo.Options) error) error {
+	if err := h.d.repositories.vacant(name); err != nil {
+		return err
+	}
+	unfinished, err := h.Folder(unfinishedFolder)
+	if err != nil {
+		return err
+	}
+	made := filepath.Join(unfinished, rand.Text())
+	defer func() { _ = os.RemoveAll(made) }()
+
+	folder := filepath.Join(made, repositoryFolder)
+	if err := os.MkdirAll(folder, 0o777); err != nil {
+		return err
+	}
+	opts, err := h.d.repositoryOptions(folder)
+	if err != nil {
+		return err
+	}
+	opts.Changed = nil // nobody knows of it yet
+	opts.Room = h.d.quotas.RoomOfNew(name, folder)
+	if _, err = opts.Keys.Load(ctx, opts.Identity); errors.Is(err, key.ErrNoKey) { // on a new host
+		_, err = opts.Keys.Create(ctx, opts.Identity, opts.Random)
+	}
+	if err != nil && !errors.Is(err, key.ErrExists) {
+		return err
+	}
+	if err := fill(durable.Disk(folder), opts); err != nil {
+		return err
+	}
+
+	if opts.Room != nil {
+		if err := opts.Room(0); err != nil {
+			return err
+		}
+	}
+
+	if err := h.d.repositories.adopt(name, made); err != nil {
+		return err
+	}
+	h.changed(filepath.Join(h.Root(), filepath.FromSlash(name), repositoryFolder))
+	return nil
+}
+
+// vacant returns nil if there can be a new repository of a name: nothing has it yet, and it leads through
+// folders that are no repositories.
+func (r *Repositories) vacant(name string) error {
+	if err := transfer.CheckRepository(name); err != nil {
+		return err
+	}
+	if !filepath.IsLocal(filepath.FromSlash(name)) {
+		return &ref.NameError{Name: name, Rule: "must be a name that folders can have here"}
+	}
+
+	above := ""
+	for part := range strings.SplitSeq(name, "/") {
+		above = path.Join(above, part)
+		info, err := os.Lstat(filepath.Join(r.root, filepath.FromSlash(above)))
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if _, err := r.folder(above); err == nil || !info.IsDir() {
+			break
+		}
+	}
+	return fmt.Errorf("%q %w", above, transfer.ErrTaken)
+}
+
+// adopt moves a folder below the root, where it is a repository of a name from then on.
+func (r *Repositories) adopt(name, made string) error {
+	r.adopting.Lock()
+	defer r.adopting.Unlock()
+	if err := r.vacant(name); err != nil {
+		return err
+	}
+
+	to := filepath.Join(r.root, filepath.FromSlash(name))
+	if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
+		return err
+	}
+	if err := os.Rename(made, to); err != nil {
+		return err
+	}
+
+	var err error
+	for at := name; at != "."; at = path.Dir(at) {
+		err = errors.Join(err, durable.Folder(durable.Disk(r.root), path.Dir(at)))
+	}
+	return errors.Join(err, durable.Folder(durable.Disk(r.root), name))
+}
+
+// Create implements transfer.Creator.
+func (h host) Create(ctx context.Context, from, name string, source repo.Remote) error {
+	who, err := keyOf(ctx, peer.ID(from))
+	if err != nil {
+		return err
+	}
+	creator := service.Find[*provision.Service](h.d.hosting.Services())
+	if creator == nil {
+		return fmt.Errorf("peers %w", transfer.ErrNoCreator)
+	}
+
+	h.d.merging.Add(1) // a daemon that stops waits for it as for a push
+	defer h.d.merging.Add(-1)
+	defer owe(ctx)
+	return creator.Create(ctx, who, name, source)
+}

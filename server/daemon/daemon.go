@@ -1,0 +1,382 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"aergo/internal/problem"
+	"aergo/net/peer"
+	"aergo/net/rpc"
+	"aergo/net/transfer"
+	"aergo/net/tunnel"
+	"aergo/repo"
+	"aergo/repo/durable"
+	"aergo/repo/gather"
+	"aergo/repo/lock"
+	"aergo/server/daemon/service"
+	"aergo/server/people/signin"
+	"aergo/server/quota"
+)
+
+// Options configure a Daemon.
+type Options struct {
+	Settings Settings // as Load returns them, with a root that is an absolute path
+	// Repository gives what the door needs to know about the repository in a folder. Its keys
+	// sign what a push makes.
+	Repository func(folder string) (repo.Options, error)
+	// Caller gives what the door of the repository in a folder needs to know to act for a
+	// caller on this machine; nil opens no sockets for them.
+	Caller func(caller rpc.Caller, folder string, tell rpc.Notes) repo.Options
+	// Program is the program's name and version.
+	Program string
+	// Access says who may do what; nil is the repository's Directory, with Rights.
+	Access Access
+	// NotifySocket is where a service manager listens for the daemon's readiness and shutdown; empty for
+	// none.
+	NotifySocket string
+	// Log is where to log; nil is nowhere.
+	Log io.Writer
+}
+
+const (
+	// ownFolder, in the root, holds the daemon's own files.
+	ownFolder    = ".daemon"
+	identityFile = "identity"
+	knownFile    = "known_peers"
+	rootLockFile = "lock"
+)
+
+// ErrServed says that another daemon serves the root.
+var ErrServed = errors.New("another daemon serves this folder")
+
+// Daemon is one that runs. It is safe for concurrent use.
+type Daemon struct {
+	opts         Options
+	log          *slog.Logger
+	repositories *Repositories
+	metrics      *metrics
+	peers        *peer.Host
+	transfers    *transfer.Server
+	tunnel       *tunnel.Server
+	sockets      *sockets
+	networks     *networks
+	status       *web
+	gateway      *web
+	postgres     atomic.Pointer[sqlPort] // which metrics may ask for while it starts
+	ethereum     *ethereumPort
+	hosting      *hosting
+	gatherer     gather.Gatherer // of lines that the gateway has signed
+	people       *signin.Service
+	quotas       *quota.Service
+	present      present
+	unlock       func()
+
+	ready   atomic.Bool
+	talking atomic.Int64 // conversations
+	merging atomic.Int64
+
+	mu      sync.Mutex
+	streams map[*watched]bool
+}
+
+// Start starts a daemon, and returns when peers can reach it. ctx bounds the start only.
+// The error wraps ErrServed if another daemon serves the root.
+func Start(ctx context.Context, opts Options) (*Daemon, error) {
+	level, err := opts.Settings.level()
+	if err != nil {
+		return nil, err
+	}
+	if opts.Access == nil {
+		opts.Access = Rights{Readable: opts.Settings.Readable}
+	}
+	if opts.Log == nil {
+		opts.Log = io.Discard
+	}
+	d := &Daemon{opts: opts, log: newLogger(opts, level), streams: map[*watched]bool{}, unlock: func() {}}
+	d.repositories = NewRepositories(opts.Settings.Root, opts.Settings.OpenRepositories, d.repositoryOptions)
+	d.repositories.tend = d.seal
+	d.hosting, d.networks = newHosting(d), newNetworks(d)
+	d.people = service.Find[*signin.Service](opts.Settings.Services)
+	d.quotas = service.Find[*quota.Service](opts.Settings.Services)
+	d.hosting.Go(d.cutOffLeft)
+	var names []string
+	if err = ctx.Err(); err == nil {
+		err = d.start()
+	}
+	if err == nil {
+		names, err = d.repositories.Names()
+	}
+	if err != nil {
+		return nil, errors.Join(err, d.close(context.WithoutCancel(ctx)))
+	}
+	d.sealLeft(ctx, names)
+	d.ready.Store(true)
+	d.hosting.begin()
+	d.tellManager(stateReady)
+	d.log.Info("ready", "root", opts.Settings.Root, "peer", string(d.peers.ID()), "repositories", len(names))
+	return d, nil
+}
+
+func newLogger(opts Options, level slog.Level) *slog.Logger {
+	how := &slog.HandlerOptions{Level: level}
+	if opts.Settings.LogFormat == "json" {
+		return slog.New(slog.NewJSONHandler(opts.Log, how))
+	}
+	return slog.New(slog.NewTextHandler(opts.Log, how))
+}
+
+// start starts the parts, those that others rely on first.
+func (d *Daemon) start() error {
+	own, err := d.takeRoot()
+	if err != nil {
+		return err
+	}
+	folder := durable.Disk(own)
+	identity, err := peer.LoadIdentity(folder, identityFile)
+	if err != nil {
+		return err
+	}
+	d.transfers, err = transfer.NewServer(transfer.ServerOptions{
+		Host: host{d}, Spool: host{d}.spool, Room: d.quotas.Left, Report: d.report,
+		MaxPushBytes: d.opts.Settings.PushBytes, MaxConversations: d.opts.Settings.Conversations,
+		MaxPerPeer: max(d.opts.Settings.Conversations/2, 1),
+	})
+	if err != nil {
+		return err
+	}
+	d.peers, err = peer.New(peer.Options{
+		Identity: identity, Known: peer.OpenKnown(folder, knownFile), Listen: d.opts.Settings.Listen, Public: d.opts.Settings.Public,
+		Log: d.log.WithGroup("libp2p").Handler(), Limits: limitsFor(d.opts.Settings.Conversations),
+	})
+	if err != nil {
+		return err
+	}
+	d.metrics = newMetrics(d)
+	if err := d.hosting.start(); err != nil {
+		return err
+	}
+
+	// Networks come before the ports and sockets, so that even the first request knows which have a node.
+	d.peers.Handle(transfer.Protocol, d.converse)
+	if err := d.networks.start(); err != nil {
+		return err
+	}
+
+	if at := d.opts.Settings.Status; at != "" {
+		if d.status, err = d.startStatus(at); err != nil {
+			return err
+		}
+	}
+	if at := d.opts.Settings.Gateway; at != "" {
+		if d.gateway, err = d.startGateway(at); err != nil {
+			return err
+		}
+	}
+	if d.opts.Caller != nil {
+		if err := d.startSockets(); err != nil {
+			return err
+		}
+	}
+	if err := d.startEthereum(); err != nil || d.opts.Settings.Postgres == "" {
+		return err
+	}
+	port, err := d.startPostgres(d.opts.Settings.Postgres, own)
+	d.postgres.Store(port)
+	return err
+}
+
+// limitsFor returns what peers may take so that there can be as many conversations: a connection and a stream
+// each, and as many again that come and go. A stream counts with the buffer that it may fill, 256 KiB at
+// first.
+func limitsFor(conversations int) peer.Limits {
+	return peer.Limits{Conns: max(512, 2*conversations), Streams: max(2048, 2*conversations), MemoryBytes: max(512<<20, int64(conversations)<<19)}
+}
+
+// repositoryOptions returns what the door needs to know about a repository. What there is to tell
+// goes to the log.
+func (d *Daemon) repositoryOptions(folder string) (repo.Options, error) {
+	opts, err := d.opts.Repository(folder)
+	opts.Note = func(line string) { d.log.Info(line, "folder", folder) }
+	opts.Changed = func() { d.hosting.changed(folder) }
+	opts.Command = ""
+	opts.Daemon = true
+	opts.Room = d.quotas.Room(d.hosting.nameAt(folder))
+	return opts, err
+}
+
+// optionsOf is repositoryOptions by a repository's name. args are what its operation log records.
+func (d *Daemon) optionsOf(repository string, args ...string) (repo.Options, error) {
+	folder, err := d.repositories.folder(repository)
+	if err != nil {
+		return repo.Options{}, err
+	}
+	opts, err := d.repositoryOptions(folder)
+	opts.Args = args
+	return opts, err
+}
+
+// IdentityOf returns the name of the key of the daemon that serves a root, or is going to. The key
+// is made if there is none.
+func IdentityOf(root string) (peer.ID, error) {
+	if _, err := os.Stat(root); err != nil {
+		return "", err
+	}
+	own := filepath.Join(root, ownFolder)
+	if err := os.MkdirAll(own, 0o700); err != nil {
+		return "", err
+	}
+	identity, err := peer.LoadIdentity(durable.Disk(own), identityFile)
+	return identity.ID(), err
+}
+
+// takeRoot makes the daemon's own folder, and locks it against other daemons.
+func (d *Daemon) takeRoot() (own string, err error) {
+	root := d.opts.Settings.Root
+	if _, err := os.Stat(root); err != nil {
+		return "", err
+	}
+	if _, err := os.Stat(filepath.Join(root, repositoryFolder)); err == nil {
+		return "", fmt.Errorf("root %s: %w: it is a repository; the root is a folder around repositories", root, ErrBadSetting)
+	}
+	own = filepath.Join(root, ownFolder)
+	if err := os.MkdirAll(own, 0o700); err != nil {
+		return "", err
+	}
+	unlock, holder, err := lock.NewFile(filepath.Join(own, rootLockFile), "aergo daemon").Try()
+	if errors.Is(err, lock.ErrBusy) {
+		return "", problem.WithHint("use the daemon that runs, or end it first", fmt.Errorf("%s: %w (%s): %w", root, ErrServed, holder, err))
+	}
+	if err != nil {
+		return "", err
+	}
+	d.unlock = unlock
+	return own, nil
+}
+
+// converse serves a stream that a peer has opened.
+func (d *Daemon) converse(ctx context.Context, from peer.ID, stream peer.Stream) {
+	if !d.ready.Load() {
+		_ = stream.Reset()
+		return
+	}
+	d.talking.Add(1)
+	defer d.talking.Add(-1)
+	w := d.watch(stream)
+	defer d.unwatch(w)
+	ctx, leave := d.enterStream(withPeer(ctx, from), stream)
+	defer leave()
+	defer func() {
+		if bug := recover(); bug != nil {
+			d.reportBug(bug, "peer", string(from))
+			_ = stream.Reset()
+			for _, name := range d.repositories.Open() {
+				d.repositories.Forget(name) // one of them is in a state that nobody knows
+			}
+		}
+	}()
+	_ = d.transfers.Serve(withStream(ctx, w), w, string(from)) // report has been told
+}
+
+// reportBug counts and logs a panic that was recovered. It is called from the deferred function, where the
+// stack still shows the panic.
+func (d *Daemon) reportBug(bug any, about ...any) {
+	d.metrics.panics.Inc()
+	d.log.With(about...).Error("bug", "panic", fmt.Sprint(bug), "stack", string(debug.Stack()))
+}
+
+func (d *Daemon) report(r transfer.Report) {
+	d.metrics.report(r)
+	level := slog.LevelInfo
+	if o := outcome(r.Err); o == "error" || o == "protocol" {
+		level = slog.LevelError
+	}
+	d.log.Log(context.Background(), level, "conversation", "peer", r.Peer, "repository", r.Repository, "sent_bytes", r.Traffic.Sent,
+		"received_bytes", r.Traffic.Received, "elapsed", r.Elapsed, "outcome", outcome(r.Err), "error", text(r.Err))
+}
+
+// levelOf returns the log level of a refusal: it is an error if this machine is at fault.
+func levelOf(ctx context.Context, err error) slog.Level {
+	switch problem.Of(ctx, err).Exit {
+	case problem.ExitStorage, problem.ExitIntegrity, problem.ExitBug:
+		return slog.LevelError
+	}
+	return slog.LevelInfo
+}
+
+func text(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
+
+// Addresses returns where peers reach the daemon.
+func (d *Daemon) Addresses() []peer.Address { return d.peers.Addresses() }
+
+// ID returns the name of the daemon's key.
+func (d *Daemon) ID() peer.ID { return d.peers.ID() }
+
+// Repositories returns the served repositories.
+func (d *Daemon) Repositories() *Repositories { return d.repositories }
+
+// StatusURL returns where health, readiness and metrics are, empty if nowhere.
+func (d *Daemon) StatusURL() string { return d.status.url() }
+
+// GatewayURL returns where the HTTP gateway is, empty if nowhere.
+func (d *Daemon) GatewayURL() string { return d.gateway.url() }
+
+// Ready says whether peers are served.
+func (d *Daemon) Ready() bool { return d.ready.Load() }
+
+// Stop refuses new conversations, waits for busy ones, and shuts the daemon down. The wait ends with ctx or
+// after Settings.StopWait. Calling it again does nothing.
+func (d *Daemon) Stop(ctx context.Context) error {
+	if !d.ready.CompareAndSwap(true, false) {
+		return nil
+	}
+	d.tellManager(stateStopping)
+	d.log.Info("stopping", "conversations", d.talking.Load(), "merges", d.merging.Load())
+	var doors sync.WaitGroup
+	if d.sockets != nil {
+		doors.Go(d.sockets.stop)
+	}
+	d.drain(ctx)
+	doors.Wait()
+	err := d.close(ctx)
+	d.log.Info("stopped", "error", text(err))
+	return err
+}
+
+// close ends the parts, in the order opposite to that of start.
+func (d *Daemon) close(ctx context.Context) error {
+	d.hosting.stop()
+	err := d.ethereum.stop(ctx)
+	if port := d.postgres.Load(); port != nil {
+		port.stop()
+	}
+	if d.sockets != nil {
+		d.sockets.stop()
+	}
+	d.networks.stop()
+	if d.tunnel != nil {
+		d.tunnel.Close()
+	}
+	if d.peers != nil {
+		err = errors.Join(err, d.peers.Close())
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	err = errors.Join(err, d.gateway.stop(ctx), d.status.stop(ctx))
+	err = errors.Join(err, d.repositories.Close())
+	d.unlock()
+	return err
+}

@@ -1,0 +1,223 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"aergo/internal/problem"
+	"aergo/net/transfer"
+	"aergo/ops/edit"
+	"aergo/ops/mempool"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/server/gateway"
+	"aergo/server/postgres"
+	"aergo/server/postgres/database"
+)
+
+// What a client of Postgres may take.
+const (
+	queryMemoryBytes = 128 << 20
+	anybodyTime      = 10 * time.Second // for a statement without a token, as over HTTP
+)
+
+// databases are the repositories as clients of Postgres see them.
+type databases struct {
+	d *Daemon
+	// turns has a channel for each repository. It is the lock of writers, so that their transactions do not
+	// overlap.
+	turns sync.Map
+}
+
+// guest is a client that has connected to a repository. It implements database.Writer.
+type guest struct {
+	*databases
+	token      string // empty for anybody
+	who        object.Identity
+	repository string
+}
+
+// connect finds the database of a login. A repository that the client may not read is reported as missing.
+func (all *databases) connect(ctx context.Context, login postgres.Login) (*database.Database, error) {
+	g := &guest{databases: all, token: login.Password}
+	stay, leave := all.d.present.enter(ctx, func() { login.End(errToken) })
+	context.AfterFunc(ctx, leave)
+	var err error
+	if g.who, err = g.identify(stay); err != nil {
+		return nil, err
+	}
+
+	for _, name := range database.Readings(login.Database) {
+		if all.d.repositories.Check(name.Repository) != nil {
+			continue
+		}
+		err := shown{all.d}.Allow(ctx, g.who, name.Repository, gateway.Read, "")
+		if errors.Is(err, gateway.ErrDenied) {
+			continue
+		}
+
+		g.repository = name.Repository
+		db := &database.Database{
+			Name: name, User: g.who.Name, Open: g.open, Allow: g.mayRead, Others: g.others, Writer: g,
+			MemoryBytes: queryMemoryBytes, WriteBytes: repo.MaxSubmissionBytes,
+		}
+		if g.token == "" {
+			db.User, db.MaxTime = postgres.Anybody, anybodyTime
+		}
+		return db, err
+	}
+	return nil, noDatabase(login.Database)
+}
+
+func noDatabase(name string) error {
+	const hint = "a database is a repository that you may read, as in shop, shop/BRANCH or shop@REVISION"
+	return problem.WithHint(hint, fmt.Errorf("database %.80q: %w", name, repo.ErrNoRepository))
+}
+
+var errToken = problem.WithHint("the password is a token, which the operator makes: aergo daemon token NAME", postgres.ErrPassword)
+
+// identify returns who the token stands for now.
+func (g *guest) identify(ctx context.Context) (object.Identity, error) {
+	if g.token == "" {
+		return object.Identity{}, nil
+	}
+	who, err := g.d.authenticate(ctx, g.token)
+	if errors.Is(err, gateway.ErrBadToken) {
+		err = errToken
+	}
+	return who, err
+}
+
+func (g *guest) allow(ctx context.Context, r *repo.Repo, verb transfer.Verb, branch ref.Name) error {
+	return g.d.allow(ctx, r, Request{Who: key.Public(g.who.Key), Repository: g.repository, Verb: verb, Branch: branch})
+}
+
+// mayRead fails if the token has been revoked, or the right to read taken away.
+func (g *guest) mayRead(ctx context.Context, r *repo.Repo) error {
+	if _, err := g.identify(ctx); err != nil {
+		return err
+	}
+	err := g.allow(ctx, r, transfer.Read, "")
+	if errors.Is(err, transfer.ErrDenied) {
+		g.d.metrics.denials.WithLabelValues(string(transfer.Read)).Inc()
+		return noDatabase(g.repository)
+	}
+	return err
+}
+
+// open opens the repository for a transaction: as the guest, if the daemon has the key for that.
+func (g *guest) open(ctx context.Context) (*repo.Repo, func(), error) {
+	r, release, err := g.d.repositories.hold(ctx, g.repository, func(r *repo.Repo) error { return g.mayRead(ctx, r) })
+	if err != nil {
+		return nil, nil, err
+	}
+
+	opts, err := g.d.optionsAs(ctx, g.who, g.repository, "sql")
+	if err != nil { // May reports this if the guest tries to write
+		return r, release, nil
+	}
+	as, err := r.As(ctx, opts)
+	if err != nil {
+		release()
+		return nil, nil, err
+	}
+	return as, func() {
+		_ = as.Close()
+		release()
+	}, nil
+}
+
+// others returns the repositories that the guest may read.
+func (g *guest) others(ctx context.Context) ([]string, error) {
+	names, err := g.d.repositories.Names()
+	return slices.DeleteFunc(names, func(name string) bool {
+		return g.d.allowByName(ctx, Request{Who: g.who.Key, Repository: name, Verb: transfer.Read}) != nil
+	}), err
+}
+
+// May implements database.Writer.
+func (g *guest) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
+	if g.token == "" {
+		return database.ReadOnly("connect with your name, and a token for the password", "it has no token")
+	}
+	if _, err := g.identify(ctx); err != nil {
+		return err
+	}
+	if err := g.allow(ctx, r, transfer.Write, branch); errors.Is(err, transfer.ErrDenied) {
+		return database.ReadOnly("an administrator can change that: aergo directory grant "+g.who.Name+" write", "%s may not write on branch %s", g.who.Name, branch)
+	} else if err != nil {
+		return err
+	}
+
+	if signer, err := r.Inside().Signer(ctx, r.Inside().Opts.Identity); err != nil || signer.Identity != g.who {
+		const hint = "the operator can give you an identity whose key the daemon holds: aergo daemon token --help"
+		return database.ReadOnly(hint, "the daemon holds no key of %s to sign changes with", g.who.Name)
+	}
+	return nil
+}
+
+// Write implements database.Writer. It returns when a block holds the changes, and that block is final.
+func (g *guest) Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error) (repo.Prepared, error) {
+	out, submitted, err := g.submit(ctx, r, branch, message, fn)
+	if err != nil || submitted.State == "" {
+		return out, err
+	}
+	if submitted.Settled() && !r.IsDelegated() {
+		return out, database.Outcome(submitted)
+	}
+
+	if !r.IsDelegated() { // the client waits, so the block does not wait for more batches
+		g.d.sealNow(ctx, g.repository, branch)
+	}
+	submitted, err = served{g.d, g.repository}.Submission(ctx, branch, submitted.Batch, repo.UntilFinal)
+	if err != nil {
+		err = fmt.Errorf("%w: %w", database.ErrUnknown, err)
+		return out, problem.WithHint("SELECT * FROM aergo_log shows whether it has happened", err)
+	}
+	return out, database.Outcome(submitted)
+}
+
+// statementPatience is how long a statement waits for a busy network. Clients of Postgres know no time to
+// wait.
+const statementPatience = 10 * time.Second
+
+// submit signs what fn writes, and has the branch accept it. Several transactions go into a block at once, so
+// that none is applied without the others. The status is zero if nothing would change.
+func (g *guest) submit(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error) (repo.Prepared, repo.Submitted, error) {
+	found, _ := g.turns.LoadOrStore(g.repository, make(chan struct{}, 1))
+	turn, _ := found.(chan struct{})
+	select {
+	case turn <- struct{}{}:
+		defer func() { <-turn }()
+	case <-ctx.Done():
+		return repo.Prepared{}, repo.Submitted{}, ctx.Err()
+	}
+
+	s, out, err := database.Sign(ctx, r, branch, message, fn)
+	if err != nil || s.Batch == nil {
+		return out, repo.Submitted{}, err
+	}
+
+	var submitted repo.Submitted
+	switch {
+	case out.Transactions == 1:
+		err = mempool.Retry(ctx, statementPatience, nil, func() (err error) {
+			submitted, err = served{g.d, g.repository}.Submit(ctx, s)
+			return err
+		})
+	case r.IsDelegated(): // its blocks decide each transaction by itself, on a state that nobody knows yet
+		return out, submitted, database.NotOne(out.Transactions)
+	default:
+		submitted, err = g.d.sealWhole(ctx, g.repository, s)
+	}
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("%w: %w", database.ErrUnknown, err)
+	}
+	return out, submitted, err
+}

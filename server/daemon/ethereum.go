@@ -1,0 +1,66 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"aergo/server/ethereum"
+	"aergo/server/gateway/cors"
+)
+
+// ethereumFolder, among the daemon's files, has the index of receipts.
+const ethereumFolder = "ethereum"
+
+// ethereumPort is where a daemon answers Ethereum's tools.
+type ethereumPort struct {
+	server *ethereum.Server
+	web    *web
+}
+
+// startEthereum starts to answer them, if the settings ask for it. They have the rights and the bounds of the
+// gateway.
+func (d *Daemon) startEthereum() (err error) {
+	s := d.opts.Settings
+	if s.Ethereum == "" {
+		return nil
+	}
+	opts := ethereum.Options{
+		Repositories: shown{d}, Access: shown{d}, Hosts: s.hosts(), Development: s.EthereumDev,
+		Index: FolderOf(s.Root, ethereumFolder), Program: d.opts.Program, Log: d.log,
+	}
+	if opts.Proxies, err = s.proxies(); err != nil {
+		return err
+	}
+	if opts.Origins, err = cors.Parse(s.Origins); err != nil {
+		return err
+	}
+
+	server, err := ethereum.New(d.hosting.ctx, opts)
+	if err != nil {
+		return err
+	}
+	d.hosting.OnChange(func(context.Context, string) { server.Changed() })
+	d.ethereum = &ethereumPort{server: server}
+	d.ethereum.web, err = d.startWeb("ethereum", s.Ethereum, server.HTTP())
+	return err
+}
+
+func (p *ethereumPort) stop(ctx context.Context) error {
+	if p == nil {
+		return nil
+	}
+	err := p.server.Close() // which ends the requests
+
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	return errors.Join(err, p.web.stop(ctx))
+}
+
+// EthereumURL returns where Ethereum's tools connect, without repository and branch; empty if nowhere.
+func (d *Daemon) EthereumURL() string {
+	if d.ethereum == nil {
+		return ""
+	}
+	return d.ethereum.web.url()
+}

@@ -1,0 +1,156 @@
+package daemon
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"aergo/internal/problem"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/net/rpc"
+	"aergo/ops/health"
+	"aergo/ops/mempool"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+)
+
+const aRow = `{"op":"put","table":"t","key":"late","fields":{"n":1}}`
+
+// TestHealth has two of four delegates leave a network at rest, and one come back: all who tell of its health
+// say so.
+func TestHealth(t *testing.T) {
+	t.Parallel()
+	l := newLeague(t, 4)
+	d := l.daemons["d0"]
+	l.wantHealth(d, http.StatusOK, health.AtRest, 0)
+
+	submitAgain := l.submitFirst(d)
+	l.wantHealth(d, http.StatusOK, health.AtRest, 0)
+
+	clone := l.clone("d0", "d0")
+	must.Do(t, errors.Join(l.daemons["d2"].Stop(t.Context()), l.daemons["d3"].Stop(t.Context())))
+	l.wantHealth(d, http.StatusServiceUnavailable, health.NoQuorum, 2)
+	l.wantLines(d.StatusURL()+"/readyz", "not ready\nstock: Waiting: too few delegates", "d2 is not there; d3 is not there")
+	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_healthy{repository="stock"} 0`, `aergo_network_delegate_present{delegate="d3",repository="stock"} 0`)
+	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="health red"><strong>✗ Not healthy.`, "d2 is not there", `aria-current="page">Network<`)
+	if code, _ := get(t, d.StatusURL()+"/readyz?repository=other"); code != http.StatusNotFound {
+		t.Errorf("a network that is not there: %d", code)
+	}
+
+	t.Log("nothing is accepted, and each way tells how long to wait")
+	door, err := rpc.Dial(t.Context(), l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
+	must.Do(t, err)
+	defer door.Close()
+	_, bySocket := door.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{})
+	_, byPeer := clone.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{Remote: "origin"})
+	for _, err := range []error{bySocket, byPeer} {
+		if err == nil || problem.Of(t.Context(), err).Code != "busy" || mempool.RetryAfter(err) != 2*time.Second {
+			t.Errorf("submitted: %v", err)
+		}
+	}
+	l.wantBusyByHTTP(d)
+	if out, err := submitAgain(); err != nil || out.Receipt == nil {
+		t.Errorf("a batch that has a receipt: %+v, %v", out, err)
+	}
+
+	t.Log("who has patience is served when a delegate is back")
+	l.run("d2")
+	out, err := clone.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{Remote: "origin", Patience: time.Hour, Wait: repo.UntilFinal})
+	if err != nil || out.State != repo.SubmissionFinal {
+		t.Fatalf("%+v, %v", out, err)
+	}
+	l.wantHealth(d, http.StatusOK, health.AtRest, 1)
+	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="health green"><strong>✓ Healthy.`)
+	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_receipts_total{outcome="kept",repository="stock"} 2`,
+		`aergo_network_stage_runs_total{repository="stock",stage="store"} 2`, `aergo_network_queue_transactions{repository="stock"} 0`)
+	for _, want := range []string{`level=WARN msg="network is not healthy" repository=stock state=no-quorum`, `msg="network is healthy again"`} {
+		if !strings.Contains(l.log.String(), want) {
+			t.Errorf("the log lacks %s", want)
+		}
+	}
+}
+
+// submitFirst has a row become final, and returns what submits its batch again.
+func (l *league) submitFirst(d *Daemon) func() (repo.Submitted, error) {
+	t, ctx, to := l.t, l.t.Context(), served{d, "stock"}
+	t.Helper()
+
+	var s repo.Submission
+	must.Do(t, d.repositories.Use(ctx, "stock", func(r *repo.Repo) error {
+		ledger, err := r.Inside().Ledger(ctx)
+		must.Do(t, err)
+		on, err := mempool.GroundOf(ctx, r.Inside(), "master")
+		must.Do(t, err)
+
+		in := strings.NewReader(strings.Replace(aRow, "late", "early", 1))
+		s, _, err = mempool.SignLines(ctx, r.Inside(), ledger, on, in, repo.SubmitRequest{Branch: "master"})
+		return err
+	}))
+
+	must.Do(t, mempool.Retry(ctx, time.Hour, nil, func() error {
+		_, err := to.Submit(ctx, s)
+		return err
+	}))
+	_, err := to.Submission(ctx, "master", object.Sum(s.Batch), repo.UntilFinal)
+	must.Do(t, err)
+	return func() (repo.Submitted, error) { return to.Submit(ctx, s) }
+}
+
+// wantHealth waits until the route of a network has a state, with so many delegates away, and /readyz a
+// status.
+func (l *league) wantHealth(d *Daemon, status int, state health.State, away int) {
+	t := l.t
+	t.Helper()
+
+	must.Become(t, string(state), func() bool {
+		var n shape.NetworkStatus
+		_, body := get(t, d.GatewayURL()+"/api/v1/repositories/stock/-/network")
+		must.Do(t, json.Unmarshal([]byte(body), &n))
+
+		missing := 0
+		for _, w := range n.Health.Warnings {
+			if w.Delegate != "" {
+				missing++
+			}
+		}
+		code, _ := get(t, d.StatusURL()+"/readyz?repository=stock")
+		return n.Health.State == string(state) && missing == away && code == status && !n.Trust.IsZero()
+	})
+}
+
+func (l *league) wantLines(url string, all ...string) {
+	l.t.Helper()
+
+	_, body := get(l.t, url)
+	for _, want := range all {
+		if !strings.Contains(body, want) {
+			l.t.Errorf("%s lacks %s:\n%s", url, want, body)
+		}
+	}
+}
+
+func (l *league) wantBusyByHTTP(d *Daemon) {
+	t := l.t
+	t.Helper()
+
+	token, err := TokensOf(l.roots["d0"]).Add(object.Identity{Name: "d0", Key: repotest.Key("d0").Public()})
+	must.Do(t, err)
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, d.GatewayURL()+"/api/v1/repositories/stock/-/submit?branch=master", strings.NewReader(aRow))
+	must.Do(t, err)
+	req.Header.Set("Content-Type", "application/x-ndjson")
+	req.Header.Set("Authorization", "Bearer "+token)
+	resp, err := http.DefaultClient.Do(req)
+	must.Do(t, err)
+	defer resp.Body.Close()
+
+	var body struct{ Error map[string]any }
+	must.Do(t, json.NewDecoder(resp.Body).Decode(&body))
+	if resp.StatusCode != http.StatusServiceUnavailable || resp.Header.Get("Retry-After") != "2" || body.Error["code"] != "busy" || body.Error["retry_after_millis"] != 2000.0 {
+		t.Errorf("%s, %v, %v", resp.Status, resp.Header, body)
+	}
+}

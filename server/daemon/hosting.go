@@ -1,0 +1,228 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"aergo/net/transfer"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/server/daemon/service"
+	"aergo/server/gateway"
+	"aergo/server/gateway/networkpage"
+)
+
+// hosting is a daemon as its services see it. It implements service.Host.
+type hosting struct {
+	d      *Daemon
+	ctx    context.Context // ends when the daemon stops
+	cancel context.CancelFunc
+	ready  chan struct{} // closed when the daemon is
+	work   sync.WaitGroup
+	parts  []gateway.Part
+
+	changes changes
+
+	mu        sync.Mutex
+	listeners []*listener
+}
+
+// listener is a subscriber to changes.
+type listener struct {
+	changed []string // repositories that it has not heard of yet, each once
+	wake    chan struct{}
+}
+
+func newHosting(d *Daemon) *hosting {
+	h := &hosting{d: d, ready: make(chan struct{})}
+	h.ctx, h.cancel = context.WithCancel(context.Background())
+	h.Show(networkpage.Part(d.visitedNetwork))
+	return h
+}
+
+// start starts the services.
+func (h *hosting) start() error {
+	if err := os.RemoveAll(FolderOf(h.Root(), unfinishedFolder)); err != nil { // of a daemon that was killed
+		return err
+	}
+
+	for _, each := range h.Services() {
+		if err := each.Start(h); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// begin lets their work in the background begin.
+func (h *hosting) begin() { close(h.ready) }
+
+// stop ends that work, and waits for it.
+func (h *hosting) stop() {
+	h.mu.Lock()
+	h.cancel()
+	h.mu.Unlock()
+	h.work.Wait()
+}
+
+// Log implements service.Host.
+func (h *hosting) Log() *slog.Logger { return h.d.log }
+
+// Root implements service.Host.
+func (h *hosting) Root() string { return h.d.opts.Settings.Root }
+
+// Services implements service.Host.
+func (h *hosting) Services() []service.Service { return h.d.opts.Settings.Services }
+
+// Names implements service.Host.
+func (h *hosting) Names() ([]string, error) { return h.d.repositories.Names() }
+
+// Folder implements service.Host.
+func (h *hosting) Folder(name string) (string, error) {
+	at := FolderOf(h.Root(), name)
+	return at, os.MkdirAll(at, 0o700)
+}
+
+// FolderOf returns the path of a service's folder in a root, which need not be there.
+func FolderOf(root, name string) string { return filepath.Join(root, ownFolder, name) }
+
+// Use implements service.Host.
+func (h *hosting) Use(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
+	if err := h.d.repositories.Check(repository); err != nil {
+		return err
+	}
+	return h.d.repositories.Use(ctx, repository, fn)
+}
+
+// UseAs implements service.Host.
+func (h *hosting) UseAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo) error) error {
+	opts, err := h.d.optionsAs(ctx, who, repository, verb)
+	if err != nil {
+		return err
+	}
+	return h.Use(ctx, repository, func(r *repo.Repo) error { return actAs(ctx, r, opts, fn) })
+}
+
+// actAs runs fn with a view of a repository that has other options: another signer, or another name in its
+// log.
+func actAs(ctx context.Context, r *repo.Repo, opts repo.Options, fn func(*repo.Repo) error) error {
+	as, err := r.As(ctx, opts)
+	if err != nil {
+		return err
+	}
+	defer as.Close()
+	return fn(as)
+}
+
+// DoorAs implements service.Host.
+func (h *hosting) DoorAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo, repo.Door) error) error {
+	m := h.d.networks.await(ctx, repository)
+	return h.UseAs(ctx, who, repository, verb, func(r *repo.Repo) error {
+		if m == nil {
+			return fn(r, r)
+		}
+		return fn(r, &delegated{door: &door{Repo: r, daemon: h.d, name: repository, leave: func() {}}, member: m})
+	})
+}
+
+// MayRead implements service.Host.
+func (h *hosting) MayRead(ctx context.Context, who object.Identity, repository string, r *repo.Repo) (bool, error) {
+	err := h.d.allow(ctx, r, Request{Who: who.Key, Repository: repository, Verb: transfer.Read})
+	if errors.Is(err, transfer.ErrDenied) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// Show implements service.Host.
+func (h *hosting) Show(part gateway.Part) { h.parts = append(h.parts, part) }
+
+// Go implements service.Host.
+func (h *hosting) Go(work func(ctx context.Context)) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.ctx.Err() != nil {
+		return
+	}
+
+	h.work.Go(func() {
+		defer h.survive()
+		select {
+		case <-h.ready:
+			work(h.ctx)
+		case <-h.ctx.Done():
+		}
+	})
+}
+
+// survive is deferred, and keeps the bug of a service from ending the daemon.
+func (h *hosting) survive() {
+	if bug := recover(); bug != nil {
+		h.d.reportBug(bug)
+	}
+}
+
+// OnChange implements service.Host.
+func (h *hosting) OnChange(hear func(ctx context.Context, repository string)) {
+	l := &listener{wake: make(chan struct{}, 1)}
+	h.mu.Lock()
+	h.listeners = append(h.listeners, l)
+	h.mu.Unlock()
+
+	tell := func(ctx context.Context, repository string) {
+		defer h.survive()
+		hear(ctx, repository)
+	}
+	h.Go(func(ctx context.Context) {
+		for ctx.Err() == nil {
+			if repository, ok := h.next(l); ok {
+				tell(ctx, repository)
+				continue
+			}
+			select {
+			case <-l.wake:
+			case <-ctx.Done():
+			}
+		}
+	})
+}
+
+// next takes the repository whose change a listener has waited for longest.
+func (h *hosting) next(l *listener) (repository string, ok bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(l.changed) == 0 {
+		return "", false
+	}
+	repository, l.changed = l.changed[0], l.changed[1:]
+	return repository, true
+}
+
+// nameAt returns the name of the repository in a folder below the root.
+func (h *hosting) nameAt(folder string) string {
+	name, _ := filepath.Rel(h.Root(), filepath.Dir(folder))
+	return filepath.ToSlash(name)
+}
+
+// changed notes for all listeners that the repository in a folder has changed.
+func (h *hosting) changed(folder string) {
+	name := h.nameAt(folder)
+	h.changes.add(name)
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, l := range h.listeners {
+		if !slices.Contains(l.changed, name) {
+			l.changed = append(l.changed, name)
+		}
+		select {
+		case l.wake <- struct{}{}:
+		default:
+		}
+	}
+}

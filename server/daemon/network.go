@@ -1,0 +1,430 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"aergo/consensus/directory"
+	"aergo/net/gossip"
+	"aergo/net/monitor"
+	"aergo/net/peer"
+	"aergo/net/replica"
+	"aergo/net/statemachine"
+	"aergo/net/transfer"
+	"aergo/repo"
+	"aergo/repo/durable"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/server/daemon/service"
+)
+
+// networks are the repositories of the root that several delegates run: for each of them the
+// daemon is a node.
+type networks struct {
+	d      *Daemon
+	ctx    context.Context
+	cancel context.CancelFunc
+	all    sync.WaitGroup
+
+	mu   sync.Mutex
+	open map[string]*network // by the repository's name
+	came chan struct{}       // closed, and replaced, when a node starts or fails
+}
+
+// network is one that the daemon has joined, or is trying to join.
+type network struct {
+	monitor *monitor.Monitor
+	member  *membership // nil while no node runs
+	failed  bool        // the last node ended with an error, and will be started again
+}
+
+// membership is the daemon's part in one network.
+type membership struct {
+	d    *Daemon
+	name string
+	repo *repo.Repo
+	node *replica.Node
+	net  *gossip.Net
+	log  *slog.Logger
+
+	mu      sync.Mutex
+	members map[peer.ID]place
+	owners  map[key.Public]peer.ID
+
+	changed chan struct{} // has one if the Directory has changed
+}
+
+// place is where a server of the network has the repository.
+type place struct {
+	address    peer.Address
+	hostPorts  []string // of all its addresses
+	identity   string
+	repository string
+}
+
+// restartPause is how long a node rests that has ended by an error.
+const restartPause = time.Second
+
+func newNetworks(d *Daemon) *networks {
+	n := &networks{d: d, open: map[string]*network{}, came: make(chan struct{})}
+	n.ctx, n.cancel = context.WithCancel(context.Background())
+	return n
+}
+
+// start joins the networks of the repositories, and keeps looking for new ones.
+func (n *networks) start() error {
+	if err := n.look(); err != nil {
+		return err
+	}
+
+	n.all.Go(func() {
+		service.Every(n.ctx, lookEvery, func() {
+			if err := n.look(); err != nil {
+				n.d.log.Warn("looking for networks", "error", err.Error())
+			}
+		})
+	})
+	return nil
+}
+
+// look takes part in the networks that are new.
+func (n *networks) look() error {
+	names, err := n.d.repositories.Names()
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		folder, err := n.d.repositories.folder(name)
+		if err != nil {
+			continue // it has just gone
+		}
+		if delegated, err := repo.IsDelegatedAt(durable.Disk(folder)); err == nil && delegated {
+			n.begin(name)
+		}
+	}
+	return nil
+}
+
+// begin takes part in one network, unless the daemon does.
+func (n *networks) begin(name string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if _, known := n.open[name]; known || n.ctx.Err() != nil {
+		return
+	}
+	n.d.repositories.Forget(name) // which may have been its owner's alone until now
+	watcher := monitor.New(n.d.log.With("repository", name))
+	n.open[name] = &network{monitor: watcher}
+	n.all.Go(func() {
+		for n.ctx.Err() == nil {
+			err := n.d.repositories.Use(n.ctx, name, func(r *repo.Repo) error { return n.run(name, r, watcher) })
+			if errors.Is(err, repo.ErrNoRepository) {
+				break
+			}
+			if err != nil && n.ctx.Err() == nil {
+				n.d.log.Error("network", "repository", name, "error", err.Error())
+				watcher.Fail(err)
+				n.ended(name)
+			}
+			pause(n.ctx, restartPause)
+		}
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		delete(n.open, name)
+	})
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+}
+
+// run takes part in a network as long as the repository is there.
+func (n *networks) run(name string, r *repo.Repo, watcher *monitor.Monitor) error {
+	m := &membership{d: n.d, name: name, repo: r, log: n.d.log.With("repository", name), changed: make(chan struct{}, 1)}
+	options, err := m.options(n.ctx)
+	if err != nil {
+		return err
+	}
+	if m.node, err = replica.New(options); err != nil {
+		return err
+	}
+	genesis := options.Protocol.Genesis().ID
+	m.net, err = gossip.Join(gossip.Options{
+		Host: n.d.peers, Name: fmt.Sprintf("%x", genesis[:]), Handler: m.node, Members: m.gossips(), Log: m.log,
+	})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = m.net.Close() }()
+	defer statemachine.Machine{Repo: r}.LeaveSealing()() // callers may submit as soon as they see the node, before it runs
+	stopWatching, err := watcher.Watch(n.ctx, monitor.Node{Repo: r, Status: m.node.Status, Peers: m.peers})
+	if err != nil {
+		return err
+	}
+	defer stopWatching()
+	n.set(name, m)
+	defer n.set(name, nil)
+	ctx, cancel := context.WithCancel(n.ctx)
+	var telling sync.WaitGroup
+	telling.Go(func() { m.tellEdition(ctx) })
+	defer telling.Wait()
+	defer cancel()
+	return m.node.Run(n.ctx)
+}
+
+// tellEdition keeps the Directory saying that this delegate is ready for the network's edition, and for the
+// one that is adopted automatically. Only the delegate's owner votes for a later one.
+func (m *membership) tellEdition(ctx context.Context) {
+	for {
+		req, needed, err := m.repo.EditionToTell(ctx)
+		if err == nil && needed {
+			_, err = m.node.Govern(ctx, m.repo, req)
+		}
+		if err != nil && ctx.Err() == nil && !errors.Is(err, repo.ErrNothing) {
+			m.log.Warn("telling the edition", "error", err.Error())
+		}
+		select {
+		case <-m.changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (n *networks) set(name string, m *membership) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.open[name].member = m
+	if m != nil {
+		n.open[name].failed = false
+		n.tell()
+	}
+}
+
+// ended notes that a node has ended by an error, so that nobody waits for the next.
+func (n *networks) ended(name string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.open[name].failed = true
+	n.tell()
+}
+
+// tell wakes the callers of await. The caller holds mu.
+func (n *networks) tell() {
+	close(n.came)
+	n.came = make(chan struct{})
+}
+
+// of returns the daemon's part in the network of a repository; nil if it has none.
+func (n *networks) of(name string) *membership {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if joined := n.open[name]; joined != nil {
+		return joined.member
+	}
+	return nil
+}
+
+// nodeWait is how long callers wait for a node that the daemon is about to start.
+const nodeWait = time.Minute
+
+// await is like of, but waits for a node that is about to start, unless the last one has
+// failed.
+func (n *networks) await(ctx context.Context, name string) *membership {
+	ctx, cancel := context.WithTimeout(ctx, nodeWait)
+	defer cancel()
+	for {
+		n.mu.Lock()
+		joined, came := n.open[name], n.came
+		var now network
+		if joined != nil {
+			now = *joined
+		}
+		n.mu.Unlock()
+		if joined == nil || now.member != nil || now.failed {
+			return now.member
+		}
+		select {
+		case <-came:
+		case <-n.ctx.Done():
+			return nil
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// stop ends all nodes.
+func (n *networks) stop() {
+	n.cancel()
+	n.all.Wait()
+}
+
+func (m *membership) options(ctx context.Context) (replica.Options, error) {
+	var o replica.Options
+	if err := m.governed(ctx); err != nil {
+		return o, err
+	}
+	protocol, err := m.repo.Protocol(ctx)
+	if err != nil {
+		return o, err
+	}
+	folder, err := m.repo.NetworkFolder()
+	if err != nil {
+		return o, err
+	}
+	o = replica.Options{
+		Repo: statemachine.Machine{Repo: m.repo}, Folder: folder, Protocol: protocol, Peers: m, Where: m.where, Others: m.others, Remote: m.remote, Governed: m.governed,
+		Log: m.log,
+	}
+	if o.First, err = o.Repo.FirstTree(ctx); err != nil {
+		return o, err
+	}
+	who, err := m.repo.Delegate(ctx)
+	switch {
+	case err == nil:
+		o.Signer = who.Private
+		o.Renew = func(ctx context.Context, anchor object.Hash) error { return m.renew(ctx, who.Identity.Name, anchor) }
+	case !errors.Is(err, key.ErrNoKey):
+		return o, err
+	}
+	return o, nil
+}
+
+// renew registers the anchor of another hash chain for a delegate whose own is nearly used up.
+func (m *membership) renew(ctx context.Context, delegate string, anchor object.Hash) error {
+	_, err := m.node.Govern(ctx, m.repo, repo.DirectoryChange{
+		As: delegate, Message: "Another hash chain", Changes: []directory.Change{{Candidate: &directory.Candidate{Anchor: anchor}}},
+	})
+	return err
+}
+
+// governed reads in the Directory who belongs to the network.
+func (m *membership) governed(ctx context.Context) error {
+	servers, err := m.repo.Servers(ctx)
+	if err != nil {
+		return err
+	}
+	members, owners := map[peer.ID]place{}, map[key.Public]peer.ID{}
+	for _, s := range servers {
+		for _, typed := range s.Addresses {
+			at, err := peer.ParseAddress(typed)
+			if err != nil || at.Peer == "" {
+				continue // it is there for others to read
+			}
+			name := at.Repository
+			if name == "" {
+				name = m.name
+			}
+			hostPorts := members[at.Peer].hostPorts
+			if at.HostPort != "" {
+				hostPorts = append(hostPorts, at.HostPort)
+			}
+			members[at.Peer] = place{address: at, hostPorts: hostPorts, identity: s.Name, repository: name}
+			owners[key.Public(s.Key)] = at.Peer
+		}
+	}
+	m.mu.Lock()
+	m.members, m.owners = members, owners
+	m.mu.Unlock()
+	if m.net != nil {
+		m.net.SetMembers(m.gossips())
+	}
+	select {
+	case m.changed <- struct{}{}:
+	default: // it is going to look anyway
+	}
+	return nil
+}
+
+func (m *membership) gossips() []gossip.Member {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var all []gossip.Member
+	for id, at := range m.members {
+		all = append(all, gossip.Member{ID: id, Places: at.hostPorts})
+	}
+	return all
+}
+
+// belongs says whether a peer is a node of the network.
+func (m *membership) belongs(id peer.ID) bool {
+	if m == nil {
+		return false
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, known := m.members[id]
+	return known
+}
+
+func (m *membership) where(k key.Public) (peer.ID, bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	id, known := m.owners[k]
+	return id, known
+}
+
+func (m *membership) others() []peer.ID {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var all []peer.ID
+	for id := range m.members {
+		if id != m.d.peers.ID() {
+			all = append(all, id)
+		}
+	}
+	return all
+}
+
+// remote opens another node's copy of the repository.
+func (m *membership) remote(ctx context.Context, at peer.ID) (repo.Remote, error) {
+	m.mu.Lock()
+	there, known := m.members[at]
+	m.mu.Unlock()
+	if !known {
+		return nil, fmt.Errorf("%s: %w", at, gossip.ErrNotMember)
+	}
+	folder, err := m.d.repositories.folder(m.name)
+	if err != nil {
+		return nil, err
+	}
+	spool := filepath.Join(folder, repo.SpoolFolder)
+	if err := os.MkdirAll(spool, 0o777); err != nil {
+		return nil, err
+	}
+	// One more attempt, since the other node may have been started again since it was asked last.
+	return transfer.Open(ctx, func(ctx context.Context) (transfer.Stream, error) {
+		return m.net.Open(ctx, at, transfer.Protocol)
+	}, there.repository, transfer.ClientOptions{Spool: durable.Disk(spool), Attempts: 1})
+}
+
+// Spread implements replica.Peers.
+func (m *membership) Spread(message []byte) error { return m.net.Spread(message) }
+
+// Send implements replica.Peers.
+func (m *membership) Send(to peer.ID, message []byte) error { return m.net.Send(to, message) }
+
+// Ask implements replica.Peers.
+func (m *membership) Ask(ctx context.Context, to peer.ID, request []byte) ([]byte, error) {
+	return m.net.Ask(ctx, to, request)
+}
+
+// receive merges what is pushed, in this node's turn, and answers when that is final.
+func (m *membership) receive(ctx context.Context, by *repo.Repo, from repo.Source, req repo.RemoteMerge) (repo.RemoteMerged, error) {
+	if err := (statemachine.Machine{Repo: by}).PrefetchPush(ctx, from, req.Head); err != nil {
+		return repo.RemoteMerged{}, err
+	}
+	return inTurn(ctx, m, by, func(r *repo.Repo) (repo.RemoteMerged, error) { return r.Receive(ctx, from, req) })
+}

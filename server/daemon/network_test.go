@@ -1,0 +1,327 @@
+package daemon
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/go-git/go-billy/v5/osfs"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/loopback"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/net/peer"
+	"aergo/net/rpc"
+	"aergo/ops/filetable"
+	"aergo/repo"
+	"aergo/repo/lock"
+)
+
+// league is several daemons that run one repository, stock, together: each with a root and a key
+// of its own.
+type league struct {
+	*world
+	names   []string
+	roots   map[string]string
+	ids     map[string]peer.ID
+	ports   map[string]string
+	daemons map[string]*Daemon
+	rows    int    // pushed so far
+	edition uint64 // that the repository begins with
+}
+
+// newLeague founds a network of n delegates and starts their daemons.
+func newLeague(t testing.TB, n int) *league {
+	t.Helper()
+	return newLeagueOf(t, n, repo.NewEdition)
+}
+
+// newLeagueOf is newLeague with a repository of an edition.
+func newLeagueOf(t testing.TB, n int, edition uint64) *league {
+	t.Helper()
+	l := &league{
+		edition: edition,
+		world:   newWorld(t), roots: map[string]string{}, ids: map[string]peer.ID{}, ports: map[string]string{}, daemons: map[string]*Daemon{},
+	}
+	for i := range n {
+		name := fmt.Sprintf("d%d", i)
+		l.names = append(l.names, name)
+		must.Do(t, l.ring.Add(t.Context(), name, repotest.Key(name)))
+		l.roots[name] = t.TempDir()
+		own := filepath.Join(l.roots[name], ownFolder)
+		must.Do(t, os.MkdirAll(own, 0o700))
+		identity, err := peer.LoadIdentity(osfs.New(own, osfs.WithBoundOS()), identityFile)
+		must.Do(t, err)
+		l.ids[name], l.ports[name] = identity.ID(), loopback.FreePort(t)
+	}
+	l.found()
+	for _, name := range l.names {
+		if name != l.names[0] {
+			l.replicate(name)
+		}
+	}
+	for _, name := range l.names {
+		l.run(name)
+	}
+	return l
+}
+
+func (l *league) folder(name string) string {
+	return filepath.Join(l.roots[name], "stock", repositoryFolder)
+}
+
+func (l *league) opts(name string) func(folder string) (repo.Options, error) {
+	return func(folder string) (repo.Options, error) {
+		return repo.Options{
+			Keys: l.ring, Identity: name, Who: name, Workers: 1, Lock: lock.NewFile(filepath.Join(folder, "lock"), name),
+			Intake: lock.NewFile(filepath.Join(folder, "intake"), name),
+			OpenPath: func(_ context.Context, path string) (*repo.Repo, error) {
+				return repo.Open(osfs.New(path, osfs.WithBoundOS()), repo.Options{Keys: l.ring, Identity: name, Workers: 1})
+			},
+		}, nil
+	}
+}
+
+func (l *league) found() {
+	t, first := l.t, l.names[0]
+	t.Helper()
+	must.Do(t, os.MkdirAll(l.folder(first), 0o777))
+	opts, err := l.opts(first)(l.folder(first))
+	must.Do(t, err)
+	opts.Edition = &l.edition
+	r, err := repo.Init(t.Context(), osfs.New(l.folder(first), osfs.WithBoundOS()), opts)
+	must.Do(t, err)
+	defer r.Close()
+	repotest.Put(t, r, "first", "n", 1)
+	req := repo.FoundRequest{Network: directory.Network{
+		SlotMillis: 50, ToleranceMillis: 25, Seats: len(l.names), TermRounds: 10, WindowRounds: 1, CertifyEvery: 1,
+	}, Tokens: 100, Addresses: []string{l.address(first)}}
+	for _, name := range l.names[1:] {
+		ticket, err := r.TicketOf(t.Context(), name, repotest.Key(name), l.address(name))
+		must.Do(t, err)
+		req.Delegates = append(req.Delegates, ticket)
+	}
+	_, err = r.FoundNetwork(t.Context(), req)
+	must.Do(t, err)
+}
+
+func (l *league) address(name string) string {
+	return peer.Address{Peer: l.ids[name], HostPort: l.ports[name], Repository: "stock"}.String()
+}
+
+func (l *league) replicate(name string) {
+	t := l.t
+	t.Helper()
+	must.Do(t, os.MkdirAll(l.folder(name), 0o777))
+	opts, err := l.opts(name)(l.folder(name))
+	must.Do(t, err)
+	r, _, err := repo.Replicate(t.Context(), osfs.New(l.folder(name), osfs.WithBoundOS()), opts, l.folder(l.names[0]), 0)
+	must.Do(t, err)
+	must.Do(t, r.Close())
+}
+
+func (l *league) run(name string) {
+	t := l.t
+	t.Helper()
+	s := Defaults()
+	s.Root, s.Listen, s.LogLevel, s.Postgres = l.roots[name], []string{l.ports[name]}, "debug", "127.0.0.1:0"
+	s.Status, s.Gateway, s.Readable = "127.0.0.1:0", "127.0.0.1:0", []string{"stock"}
+	d, err := Start(t.Context(), Options{Settings: s, Repository: l.opts(name), Log: l.log, Caller: func(c rpc.Caller, folder string, _ rpc.Notes) repo.Options {
+		opts, err := l.opts(c.Identity)(folder)
+		must.Do(t, err)
+		return opts
+	}})
+	must.Do(t, err)
+	l.daemons[name] = d
+	t.Cleanup(func() { _ = d.Stop(context.Background()) })
+}
+
+// clone returns a clone of the repository as a daemon has it, with who pushes from it.
+func (l *league) clone(who, from string) *repo.Repo {
+	t := l.t
+	t.Helper()
+	opts := repo.Options{Keys: l.ring, Identity: who, Who: who, Workers: 1, Dial: func(ctx context.Context, address string) (repo.Remote, error) {
+		return l.connect(l.daemons[from], who, "stock")
+	}}
+	r, _, err := repo.Clone(t.Context(), faultfs.New(), opts, repo.CloneRequest{From: "aergo://" + from})
+	must.Do(t, err)
+	t.Cleanup(func() { _ = r.Close() })
+	return r
+}
+
+// heads returns where the branches of a daemon's repository are.
+func (l *league) heads(name string) string {
+	t := l.t
+	t.Helper()
+	out := ""
+	must.Do(t, l.daemons[name].repositories.Use(t.Context(), "stock", func(r *repo.Repo) error {
+		all, _, err := r.Branches(t.Context())
+		for _, b := range all {
+			out += string(b.Name) + " " + b.Head.Short() + "\n"
+		}
+		return err
+	}))
+	return out
+}
+
+// TestDelegates has daemons run a repository together: what anybody does at any of them is the same
+// everywhere. It is one story, since it takes a while to found a network.
+func TestDelegates(t *testing.T) {
+	t.Parallel()
+	l := newLeague(t, 3)
+	l.together()
+	t.Log("clones push to different daemons at once")
+	l.push(l.names...)
+	for _, name := range l.names {
+		must.Become(l.t, "the same heads at "+name, func() bool { return l.heads(name) == l.heads("d0") })
+	}
+	t.Log("a push comes when a daemon has just been started, and waits for its node")
+	must.Do(t, l.daemons["d1"].Stop(t.Context()))
+	l.run("d1")
+	l.push("d1")
+	t.Log("somebody works at a daemon's machine")
+	l.workAt("d1")
+	t.Log("a daemon is lost to which a file was pushed")
+	l.pushFile("d1")
+	for _, name := range l.names { // without the third of them the others agree on nothing any more
+		must.Become(t, name+" knows that the push is final", func() bool { return l.heads(name) == l.heads("d1") })
+	}
+	must.Do(t, l.daemons["d1"].Stop(t.Context()))
+	for _, name := range []string{"d0", "d2"} {
+		l.wantFile(name)
+	}
+}
+
+// pushFile pushes a file to a daemon, as soon as all delegates know files.
+func (l *league) pushFile(to string) {
+	t := l.t
+	t.Helper()
+	for _, name := range l.names {
+		must.Do(t, l.daemons[name].repositories.Use(t.Context(), "stock", func(r *repo.Repo) error {
+			must.Become(t, name+" says that it knows files", func() bool {
+				_, needed, err := r.EditionToTell(t.Context())
+				return err == nil && !needed
+			})
+			return nil
+		}))
+	}
+	clone := l.clone("d0", to)
+	var in bytes.Buffer
+	p := filetable.NewPacker(&in)
+	must.Do(t, p.Add(filetable.Header{Path: "a"}, strings.NewReader(strings.Repeat("picture", 1<<20))))
+	must.Do(t, p.Close())
+	_, err := clone.PutFiles(t.Context(), &in, filetable.PutRequest{})
+	must.Do(t, err)
+	_, err = clone.Commit(t.Context(), repo.CommitRequest{Message: "A picture"})
+	must.Do(t, err)
+	_, err = clone.Push(t.Context(), repo.PushRequest{Branch: "master"})
+	must.Do(t, err)
+}
+
+// wantFile waits until a clone of what a daemon has holds the file.
+func (l *league) wantFile(at string) {
+	t := l.t
+	t.Helper()
+	must.Become(t, "the file at "+at, func() bool {
+		clone, size := l.clone("d0", at), 0
+		err := clone.ListFiles(t.Context(), filetable.ListRequest{At: "master"}, func(f filetable.File) error {
+			return clone.ReadFile(t.Context(), filetable.ReadRequest{Hash: f.Hash, SizeBytes: f.SizeBytes, Count: f.SizeBytes}, func(part []byte) error {
+				size += len(part)
+				return nil
+			})
+		})
+		return err == nil && size == 7<<20
+	})
+}
+
+// push pushes a row to each of some daemons, from clones of their own.
+func (l *league) push(to ...string) {
+	t := l.t
+	t.Helper()
+	type answer struct {
+		to string
+		repo.Pushed
+		error
+	}
+	answers := make(chan answer)
+	for _, name := range to {
+		r := l.clone("d0", name)
+		l.rows++
+		repotest.Put(t, r, fmt.Sprintf("row %d", l.rows), "n", 1)
+		go func() {
+			out, err := r.Push(t.Context(), repo.PushRequest{Branch: "master"})
+			answers <- answer{name, out, err}
+		}()
+	}
+	for range to {
+		if a := <-answers; a.error != nil || a.Merged.Applied != 1 {
+			t.Errorf("push to %s: %+v, %v", a.to, a.Merged, a.error)
+		}
+	}
+}
+
+// workAt runs every kind of change at a daemon's machine. When one is answered, all nodes have it.
+func (l *league) workAt(at string) {
+	t := l.t
+	t.Helper()
+	reader, err := l.daemons[at].door(t.Context(), "stock", l.folder(at), rpc.Caller{Identity: at}, rpc.Notes{})
+	must.Do(t, err)
+	defer reader.Close()
+	if _, err := reader.CreateBranch(t.Context(), "mine", ""); !errors.Is(err, repo.ErrNotPermitted) {
+		t.Errorf("who may only read makes a branch: %v", err)
+	}
+	door, err := l.daemons[at].door(t.Context(), "stock", l.folder(at), rpc.Caller{Identity: "d0"}, rpc.Notes{})
+	must.Do(t, err)
+	defer door.Close()
+	_, err = door.CreateBranch(t.Context(), "august", "")
+	must.Do(t, err)
+	_, err = door.CreateTag(t.Context(), "v1", "master", "")
+	must.Do(t, err)
+	changed, err := door.ChangeDirectory(t.Context(), repo.DirectoryChange{As: "d0", Changes: []directory.Change{
+		{Grant: &directory.Grant{Subject: directory.Anyone, Pattern: "*", May: directory.Read}},
+	}})
+	must.Do(t, err)
+	_, err = door.DeleteBranch(t.Context(), "august", false)
+	must.Do(t, err)
+	_, err = door.ApplyLines(t.Context(), strings.NewReader(`{"op":"put","table":"t","key":"at the node","fields":{"n":1}}`))
+	must.Do(t, err)
+	committed, err := door.Commit(t.Context(), repo.CommitRequest{As: "d0", Message: "At the node"})
+	must.Do(t, err)
+	if s, err := door.Status(t.Context()); err != nil || s.Pending != 0 || committed.Transactions != 1 {
+		t.Errorf("committed %+v, then %+v, %v", committed, s, err)
+	}
+	if _, err := door.Undo(t.Context()); !errors.Is(err, repo.ErrDelegated) {
+		t.Errorf("what delegates have agreed on is undone: %v", err)
+	}
+	for _, name := range l.names {
+		must.Do(t, l.daemons[name].repositories.Use(t.Context(), "stock", func(r *repo.Repo) error {
+			must.Become(l.t, "the tag and the grant at "+name, func() bool {
+				tags, err := r.Tags(t.Context())
+				must.Do(t, err)
+				info, err := r.Directory(t.Context())
+				must.Do(t, err)
+				branches, _, err := r.Branches(t.Context())
+				must.Do(t, err)
+				granted := slices.ContainsFunc(info.Grants, func(g directory.Grant) bool { return g.Subject == directory.Anyone && g.May == directory.Read })
+				return len(tags) == 1 && info.Block == changed.Block && granted && len(branches) == 1
+			})
+			return nil
+		}))
+	}
+}
+
+// together waits until all take part.
+func (l *league) together() {
+	l.t.Helper()
+	for _, name := range l.names {
+		must.Become(l.t, name+" takes part", func() bool { m := l.daemons[name].networks.of("stock"); return m != nil && m.node.Seated() })
+	}
+}

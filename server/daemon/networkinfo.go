@@ -1,0 +1,73 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"aergo/net/monitor"
+	"aergo/repo"
+	"aergo/server/gateway"
+)
+
+// info says where the network of a repository stands: all of it if the daemon is a node, or tries to be.
+func (n *networks) info(ctx context.Context, name string, r *repo.Repo) (repo.NetworkInfo, error) {
+	if m := n.monitorsNow()[name]; m != nil {
+		return m.Info(ctx, r)
+	}
+	return r.Network(ctx)
+}
+
+// monitorsNow returns the monitors of all networks, by the names of their repositories.
+func (n *networks) monitorsNow() map[string]*monitor.Monitor {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	all := map[string]*monitor.Monitor{}
+	for name, joined := range n.open {
+		all[name] = joined.monitor
+	}
+	return all
+}
+
+// samples returns how all networks were a moment ago, by the names of their repositories.
+func (d *Daemon) samples() map[string]monitor.Sample {
+	all := map[string]monitor.Sample{}
+	for name, m := range d.networks.monitorsNow() {
+		all[name] = m.Latest()
+	}
+	return all
+}
+
+// visitedNetwork implements networkpage.Ask.
+func (d *Daemon) visitedNetwork(v gateway.Visit) (repo.NetworkInfo, error) {
+	return using(v.Context(), served{d, v.Name()}, func(r *repo.Repo) (repo.NetworkInfo, error) {
+		return d.networks.info(v.Context(), v.Name(), r)
+	})
+}
+
+// absentAfter is how long a node may be silent, though it is pinged every second, before it counts as not
+// there.
+const absentAfter = 4 * time.Second
+
+// peers lists the other nodes by the names of those whose they are.
+func (m *membership) peers() []repo.NetworkPeer {
+	var all []repo.NetworkPeer
+	states := m.net.Members()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, s := range states {
+		at, known := m.members[s.ID]
+		if !known {
+			continue // it has just gone
+		}
+		all = append(all, repo.NetworkPeer{
+			Name: at.identity, Address: at.address.String(), Connected: s.Connected && s.Silent < absentAfter, RoundTrip: s.RoundTrip,
+			ID: string(s.ID),
+		})
+	}
+	slices.SortFunc(all, func(a, b repo.NetworkPeer) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address))
+	})
+	return all
+}

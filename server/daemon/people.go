@@ -1,0 +1,205 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"slices"
+
+	"aergo/net/transfer"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/server/gateway"
+	"aergo/server/people"
+)
+
+// The host's people, as far as the daemon's doors have to do with them. server/people/signin has the rest.
+
+// allow decides every request for a repository: first by the host's people, then by Options.Access.
+func (d *Daemon) allow(ctx context.Context, r *repo.Repo, req Request) error {
+	if err := d.people.Follower().Admit(ctx, req.Repository, r, req.Who, req.Verb == transfer.Write); err != nil {
+		return denied(err)
+	}
+	return d.opts.Access.Allow(ctx, r, req)
+}
+
+// allowByName is allow for a repository that the caller has not opened.
+func (d *Daemon) allowByName(ctx context.Context, req Request) error {
+	return d.hosting.Use(ctx, req.Repository, func(r *repo.Repo) error { return d.allow(ctx, r, req) })
+}
+
+// ChangeDirectory implements repo.Door. A grant may name one of the host's people whom the Directory does not
+// list yet.
+func (d *door) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
+	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
+		return out, err
+	}
+	return d.Repo.ChangeDirectory(ctx, req)
+}
+
+// settle waits until a repository's Directory has followed the people, so that nothing counts that a revoked
+// one has signed.
+func (d *Daemon) settle(ctx context.Context, repository string) error {
+	book := d.people.Book()
+	if _, err := book.Last(); err != nil || book.IsEmpty() {
+		return err
+	}
+	return d.hosting.Use(ctx, repository, func(r *repo.Repo) error { return d.people.Follower().Settle(ctx, repository, r) })
+}
+
+// bearerOf returns who a token stands for: one of the people, or an identity that the operator has made a
+// token for. The error wraps gateway.ErrBadToken if it is nobody.
+func (d *Daemon) bearerOf(token string) (object.Identity, error) {
+	book := d.people.Book()
+	p, err := book.WithToken(token)
+	if err != nil {
+		return object.Identity{}, err
+	}
+	if p != nil {
+		return p.Identity(), nil
+	}
+
+	who, known, err := TokensOf(d.opts.Settings.Root).Find(token)
+	if err == nil && known {
+		p, err = book.Named(who.Name)
+	}
+	if err == nil && (!known || p != nil && p.Left || d.isRevoked(who.Key)) {
+		err = gateway.ErrBadToken
+	}
+	return who, err
+}
+
+// isRevoked says whether a key was that of one of the people, and is no more. If the book cannot be read, all
+// are.
+func (d *Daemon) isRevoked(k key.Public) bool {
+	p, err := d.people.Book().WithKey(k)
+	return err != nil || p != nil && !p.Has(k)
+}
+
+// authenticate is bearerOf for a request or a connection, which is cut when the token ends.
+func (d *Daemon) authenticate(ctx context.Context, token string) (object.Identity, error) {
+	who, err := d.bearerOf(token)
+	if err == nil {
+		d.present.watch(ctx, func() bool {
+			_, err := d.bearerOf(token)
+			return err == nil
+		})
+	}
+	return who, err
+}
+
+// session returns who has signed in with the browser of a request, which is cut when the session ends.
+func (d *Daemon) session(r *http.Request) (object.Identity, error) {
+	p, err := d.people.Session(r)
+	if p == nil {
+		return object.Identity{}, err
+	}
+
+	cookies := &http.Request{Header: http.Header{"Cookie": slices.Clone(r.Header["Cookie"])}}
+	d.present.watch(r.Context(), func() bool {
+		p, _ := d.people.Session(cookies)
+		return p != nil
+	})
+	return p.Identity(), nil
+}
+
+// dropTokensOfLeft removes the tokens that the operator made for people who have left, so that restoring a
+// person does not revive them.
+func (d *Daemon) dropTokensOfLeft() {
+	_, err := TokensOf(d.opts.Settings.Root).remove(func(who object.Identity) bool {
+		p, _ := d.people.Book().Named(who.Name)
+		return p != nil && p.Left
+	})
+	if err != nil {
+		d.log.Error("tokens", "error", err.Error())
+	}
+}
+
+// keysFor returns keys among which is that of an identity. The error wraps key.ErrNoKey if the daemon does
+// not hold it.
+func (d *Daemon) keysFor(ctx context.Context, who object.Identity, own *key.Keyring) (*key.Keyring, error) {
+	p, err := d.people.Book().WithKey(who.Key)
+	if err != nil {
+		return nil, err
+	}
+	if isKept(p, who) {
+		private, err := d.people.Book().PrivateKey(ctx, p)
+		return own.With(who.Name, private), err
+	}
+
+	private, err := own.Load(ctx, who.Name)
+	if err == nil && (private.Public() != key.Public(who.Key) || p != nil && !p.Has(who.Key)) {
+		err = fmt.Errorf("key of %s: %w", who.Name, key.ErrNoKey)
+	}
+	return own, err
+}
+
+func isKept(p *people.Person, who object.Identity) bool {
+	return p != nil && p.Kept && p.Identity() == who
+}
+
+// Keys implements service.Host.
+func (h *hosting) Keys() (*key.Keyring, error) {
+	opts, err := h.d.opts.Repository(filepath.Join(h.Root(), ownFolder))
+	return opts.Keys, err
+}
+
+// Peek implements service.Host.
+func (h *hosting) Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
+	if !slices.Contains(h.d.repositories.Open(), repository) {
+		defer h.d.repositories.closeIdle(repository)
+	}
+	return h.Use(ctx, repository, fn)
+}
+
+// closeIdle closes a repository, unless somebody uses it.
+func (r *Repositories) closeIdle(name string) {
+	r.mu.Lock()
+	o := r.open[name]
+	idle := o != nil && o.users == 0
+	if idle {
+		delete(r.open, name)
+	}
+	r.mu.Unlock()
+
+	if idle {
+		_ = o.close()
+	}
+}
+
+// Govern implements service.Host.
+func (h *hosting) Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (out repo.DirectoryChanged, err error) {
+	govern := func(r *repo.Repo) error {
+		if !r.IsDelegated() {
+			out, err = r.ChangeDirectory(ctx, req)
+		} else if m := h.d.networks.await(ctx, repository); m != nil {
+			out, err = m.node.Govern(ctx, r, req)
+		} else {
+			err = errors.Join(repo.ErrDelegated, ctx.Err())
+		}
+		return err
+	}
+
+	if who == (object.Identity{}) {
+		err = h.Use(ctx, repository, func(r *repo.Repo) error { return h.asOwner(ctx, r, repository, govern) })
+	} else {
+		err = h.UseAs(ctx, who, repository, "directory", govern)
+	}
+	return out, err
+}
+
+// asOwner runs fn with a repository that signs as its owner or, in a network, as the daemon, to change the
+// Directory.
+func (h *hosting) asOwner(ctx context.Context, r *repo.Repo, repository string, fn func(*repo.Repo) error) error {
+	opts, err := h.d.optionsOf(repository, "directory")
+	if err != nil {
+		return err
+	}
+	if !r.IsDelegated() {
+		opts.Identity = r.Inside().Config().Owner
+	}
+	return actAs(ctx, r, opts, fn)
+}

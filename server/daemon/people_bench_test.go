@@ -1,0 +1,116 @@
+package daemon
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/server/people"
+	"aergo/server/people/dirsync"
+)
+
+// The company of docs/benchmarks/people.md.
+const (
+	benchPeople       = 1000
+	benchTeams        = 50
+	benchRepositories = 500
+)
+
+func benchTeam(n int) string { return fmt.Sprint("team", n%benchTeams) }
+
+// timings are how long requests took.
+type timings []time.Duration
+
+func (t *timings) ask(v *visitor) {
+	began := time.Now()
+	v.Wants(200, "", "/api/v1/repositories/r0/-/get?table=t&key=from+r0", nil)
+	*t = append(*t, time.Since(began))
+}
+
+func (t timings) report(b *testing.B, when string) {
+	slices.Sort(t)
+	b.ReportMetric(float64(t[len(t)/2].Microseconds()), when+"-median-µs")
+	b.ReportMetric(float64(t[len(t)*99/100].Microseconds()), when+"-p99-µs")
+}
+
+func timed(v *visitor, requests int) (t timings) {
+	for range requests {
+		t.ask(v)
+	}
+	return t
+}
+
+// largeCompany has repositories that grant three teams write each; every tenth lets everyone read, too.
+func largeCompany(b *testing.B) *company {
+	c := &company{world: newWorld(b)}
+	c.book = people.Open(c.root, people.Options{})
+	c.d = c.start(func(o *Options) {
+		o.Settings.Gateway, o.Settings.Postgres, o.Settings.LogLevel = "127.0.0.1:0", "127.0.0.1:0", "warn"
+	})
+
+	for n := range benchRepositories {
+		grants := []directory.Change{}
+		for i := range 3 {
+			grants = append(grants, directory.Change{Grant: &directory.Grant{Subject: "role:" + benchTeam(n+7*i), Pattern: "*", May: directory.Write}})
+		}
+		if n%10 == 0 {
+			grants = append(grants, directory.Change{Grant: &directory.Grant{Subject: "role:" + people.Everyone, Pattern: "*", May: directory.Read}})
+		}
+		c.init(fmt.Sprint("r", n))
+		c.govern(fmt.Sprint("r", n), grants...)
+	}
+	return c
+}
+
+// BenchmarkRevoke revokes one person in each round, while another one reads a row over and over.
+func BenchmarkRevoke(b *testing.B) {
+	c := largeCompany(b)
+	owner := c.visitor()
+	var err error
+	owner.Token, err = TokensOf(c.root).Add(repotest.Identity("ada"))
+	must.Do(b, err)
+	nobody := timed(owner, 2000)
+
+	var staff []*visitor
+	for n := range benchPeople {
+		staff = append(staff, c.hire(fmt.Sprint("p", n), benchTeam(n), benchTeam(n+1+n/benchTeams)))
+	}
+	last, err := c.book.Last()
+	must.Do(b, err)
+	_, err = dirsync.Await(b.Context(), c.book, last)
+	must.Do(b, err)
+	c.followed()
+	quiet := timed(staff[0], 2000)
+
+	var meanwhile timings
+	var refused, cut, followed time.Duration // the longest of each
+	for n := 1; b.Loop(); n++ {
+		c.connectAs(staff[n], "r0")
+
+		began := time.Now()
+		done := c.do(people.Request{Verb: people.Revoke, Person: fmt.Sprint("p", n)})
+		staff[n].Wants(401, "", accountAPI, nil)
+		refused = max(refused, time.Since(began))
+
+		for report := (dirsync.Report{}); report.Followed < done.N || c.d.postgresConnections() > 0; {
+			if c.d.postgresConnections() > 0 {
+				cut = max(cut, time.Since(began))
+			}
+			meanwhile.ask(staff[0])
+			report, err = dirsync.ReadReport(c.book)
+			must.Do(b, err)
+		}
+		followed = max(followed, time.Since(began))
+	}
+
+	nobody.report(b, "no-people")
+	quiet.report(b, "quiet")
+	meanwhile.report(b, "meanwhile")
+	b.ReportMetric(refused.Seconds()*1000, "refused-ms")
+	b.ReportMetric(cut.Seconds()*1000, "cut-ms")
+	b.ReportMetric(followed.Seconds()*1000, "ledgers-ms")
+}

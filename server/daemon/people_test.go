@@ -1,0 +1,234 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/server/daemon/service"
+	"aergo/server/gateway"
+	"aergo/server/people"
+)
+
+const submitToShop = shopAPI + "submit?branch=master&wait=block"
+
+// withMachine gives somebody a machine, whose identity is called as the test's keyring has it.
+func (c *company) withMachine(v *visitor, name, identity string) key.Public {
+	c.t.Helper()
+	v.Wants(200, "add-key", "/api/v1/people/add-key", people.Request{Key: people.Prove(name, repotest.Key(identity))})
+	return repotest.Key(identity).Public()
+}
+
+func (c *company) connectAs(v *visitor, repository string) *sqlClient {
+	c.t.Helper()
+	config, err := pgconn.ParseConfig(c.d.PostgresURL() + "/" + repository + "?user=somebody&sslmode=disable")
+	must.Do(c.t, err)
+	config.Password = v.Token
+	conn, err := pgconn.ConnectConfig(c.t.Context(), config)
+	must.Do(c.t, err)
+	c.t.Cleanup(func() { _ = conn.Close(context.Background()) })
+	return &sqlClient{conn: conn}
+}
+
+// The daemon signs for a person what comes by HTTP and Postgres, and their machine signs by itself. A clone
+// can tell.
+func TestTheHostSignsForItsPeople(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, nil)
+	ben, cyd := c.hire("ben", "finance"), c.hire("cyd", "sales")
+	ben.Wants(200, "", submitToShop, repotest.PutLine("by http", 1))
+	cyd.Wants(404, "", submitToShop, repotest.PutLine("by cyd", 1))
+	if got := c.connectAs(ben, "shop").ask("UPDATE t SET n = 2 WHERE key = 'from shop'"); got != "UPDATE 1" {
+		t.Fatal(got)
+	}
+	ben.Wants(200, `"signed_by_host":true`, shopAPI+"blame?table=t&key=by+http", nil)
+
+	c.withMachine(ben, "ben", "bob")
+	clone, err := c.clone(c.d, "bob", "shop")
+	must.Do(t, err)
+	repotest.Put(t, clone, "by machine", "n", 3)
+	_, err = clone.Push(t.Context(), repo.PushRequest{})
+	must.Do(t, err)
+
+	for row, byHost := range map[string]bool{"by http": true, "from shop": true, "by machine": false} {
+		blamed, err := clone.Blame(t.Context(), "t", row, "")
+		must.Do(t, err)
+		if b := blamed[0]; b.SignedByHost != byHost || b.Author.Name != "ben" || c.directory("shop").Bearer(b.Author.Key).Name != "ben" {
+			t.Errorf("%s: %+v", row, b)
+		}
+	}
+	if c.directory("shop").Identity("cyd") != nil {
+		t.Error("the Directory lists somebody whom it grants nothing")
+	}
+	_, err = clone.Verify(t.Context(), repo.VerifyRequest{})
+	must.Do(t, err)
+}
+
+func TestPeopleMakeRepositories(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, nil)
+	ben, cyd := c.hire("ben"), c.hire("cyd", "sales")
+	ben.Wants(200, "", "/new", url.Values{"name": {"prices"}})
+	ben.Wants(200, "@sales", "/r/prices/-/access", url.Values{"who": {"@sales"}, "may": {"read"}})
+
+	ben.Wants(200, "", "/api/v1/repositories/prices/-/submit?branch=master&wait=block", repotest.PutLine("a", 1))
+	cyd.Wants(200, "ben (signed by the host)", "/r/prices/-/row?table=t&key=a", nil)
+}
+
+// endless is a service with an answer that goes on until its request ends.
+type endless struct{}
+
+func (endless) Start(host service.Host) error {
+	stream := func(w io.Writer) (err error) {
+		for block := make([]byte, 1<<16); err == nil; {
+			_, err = w.Write(block)
+		}
+		return err
+	}
+	answer := func(gateway.Visit) (gateway.Answer, error) { return gateway.Answer{Stream: stream}, nil }
+	host.Show(gateway.Part{Routes: []gateway.Route{{Name: "endless", Handle: answer}}})
+	return nil
+}
+
+func (p *present) count() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.all)
+}
+
+func TestWhoLeavesIsOutEverywhere(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, nil)
+	must.Do(t, c.d.Stop(t.Context()))
+	c.d = c.start(func(o *Options) {
+		o.Settings.Gateway, o.Settings.Postgres = "127.0.0.1:0", "127.0.0.1:0"
+		o.Settings.Services = append(o.Settings.Services, endless{})
+	})
+	ben, cyd := c.hire("ben", "finance"), c.hire("cyd", "finance")
+	machine, kept := c.withMachine(ben, "ben", "bob"), c.person("ben").Key
+
+	// One repository has known ben's machine for long, under another name; another one knows another ben.
+	c.init("old")
+	c.govern("old", directory.Change{Add: &directory.Identity{Name: "benjamin", Kind: directory.Client, Key: machine}})
+	c.init("other")
+	c.govern("other", directory.Change{Add: &directory.Identity{Name: "ben", Kind: directory.Client, Key: repotest.Key("namesake").Public()}})
+
+	// All that ben can have open.
+	earlier := c.visitor()
+	var err error
+	earlier.Token, err = TokensOf(c.root).Add(repotest.Identity("ben"))
+	must.Do(t, err)
+	sql, staying := c.connectAs(ben, "shop"), c.connectAs(cyd, "shop")
+	_, err = c.connect(c.d, "bob", "shop")
+	must.Do(t, err)
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.d.GatewayURL()+shopAPI+"endless", nil)
+	must.Do(t, err)
+	req.SetBasicAuth("", ben.Token)
+	download, err := ben.Client.Do(req)
+	must.Do(t, err)
+	defer download.Body.Close()
+	must.Become(t, "four are watched", func() bool { return c.d.present.count() == 4 })
+
+	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
+	ben.Wants(401, "", shopAPI+"status", nil)
+	earlier.Wants(401, "", shopAPI+"status", nil)
+	if _, err := c.connect(c.d, "bob", "shop"); !errors.Is(err, repo.ErrNoRepository) {
+		t.Errorf("ben's machine connects: %v", err)
+	}
+
+	must.Become(t, "ben's idle connections are cut", func() bool {
+		return c.d.present.count() == 1 && c.d.talking.Load() == 0 && c.d.postgresConnections() == 1
+	})
+	if got, others := sql.ask("SELECT 1"), staying.ask("SELECT 1"); got != "28P01" || others != "[1]" {
+		t.Errorf("ben is answered %s, and cyd %s", got, others)
+	}
+
+	troubles := c.followed()
+	shop, old := c.directory("shop"), c.directory("old")
+	if shop.KeyState(kept) != directory.Revoked || shop.KeyState(machine) != directory.Revoked || old.KeyState(machine) != directory.Revoked {
+		t.Errorf("ben's keys are %v and %v", shop.Keys("ben"), old.Keys("benjamin"))
+	}
+	if len(troubles) != 1 || troubles[0].Repository != "other" || c.directory("other").Identity("ben").Key == (directory.Key{}) {
+		t.Errorf("the troubles are %v", troubles)
+	}
+
+	// Ben comes back under the same name, with no earlier key or token.
+	must.Become(t, "the operator's token is gone", func() bool {
+		_, known, err := TokensOf(c.root).Find(earlier.Token)
+		return err == nil && !known
+	})
+	c.do(people.Request{Verb: people.Restore, Person: "ben"})
+	c.do(people.Request{Verb: people.Join, Person: "ben", Teams: []string{"@finance"}})
+	ben.Wants(401, "", shopAPI+"status", nil)
+	ben.Token = c.do(people.Request{Verb: people.AddToken, Person: "ben"}).Secret
+	ben.Wants(200, "", submitToShop, repotest.PutLine("back", 1))
+}
+
+// No request is judged by a Directory that is behind, however far the work in the background has come.
+func TestRequestsDoNotWaitForTheSweep(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, nil)
+	c.d.hosting.stop()
+	ben, cyd := c.hire("ben", "finance"), c.hire("cyd", "finance")
+	ben.Wants(200, "", shopAPI+"status", nil)
+
+	before := c.directory("shop").Height
+	c.do(people.Request{Verb: people.Revoke, Person: "cyd"})
+	cyd.Wants(401, "", shopAPI+"status", nil)
+	if ben.Wants(200, "", shopAPI+"status", nil); c.directory("shop").Height != before {
+		t.Error("who reads has waited for another's revocation")
+	}
+	if ben.Wants(200, "", submitToShop, repotest.PutLine("a", 1)); c.directory("shop").Identity("cyd").Key != (directory.Key{}) {
+		t.Error("a block was made before the revocation")
+	}
+
+	c.do(people.Request{Verb: people.Leave, Person: "ben", Teams: []string{"finance"}})
+	ben.Wants(404, "", shopAPI+"status", nil)
+}
+
+// A Directory that cannot be changed lets nobody keep what the host has taken away.
+func TestADirectoryThatCannotFollow(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, nil)
+	ben, cyd := c.hire("ben", "finance"), c.hire("cyd", "finance")
+	c.followed()
+	must.Do(t, c.d.Stop(t.Context()))
+	c.ring = repotest.Keyring(t, "bob") // the owner's key is gone
+	c.open(nil)
+
+	c.do(people.Request{Verb: people.Leave, Person: "ben", Teams: []string{"finance"}})
+	ben.Wants(404, "", shopAPI+"status", nil)
+	cyd.Wants(200, "", shopAPI+"status", nil)
+	if troubles := c.followed(); len(troubles) != 1 || !strings.Contains(troubles[0].What, "cannot be changed") {
+		t.Errorf("the troubles are %v", troubles)
+	}
+}
+
+// Where delegates run a repository, its Directory follows by their blocks.
+func TestPeopleInANetwork(t *testing.T) {
+	t.Parallel()
+	l := newLeague(t, 1)
+	d := l.daemons["d0"]
+	c := &company{world: l.world, d: d, book: d.people.Book()}
+	grant := directory.Change{Grant: &directory.Grant{Subject: "role:finance", Pattern: "*", May: directory.Write}}
+	_, err := d.hosting.Govern(t.Context(), object.Identity{}, "stock", repo.DirectoryChange{Changes: []directory.Change{grant}})
+	must.Do(t, err)
+
+	c.hire("ben", "finance").Wants(200, "", "/api/v1/repositories/stock/-/submit?branch=master&wait=final", repotest.PutLine("a", 1))
+	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
+	if troubles := c.followed(); len(troubles) > 0 || c.directory("stock").Identity("ben").Key != (directory.Key{}) {
+		t.Errorf("ben is not revoked: %v", troubles)
+	}
+}

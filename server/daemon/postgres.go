@@ -1,0 +1,133 @@
+package daemon
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"aergo/internal/problem"
+	"aergo/repo/durable"
+	"aergo/server/postgres"
+)
+
+// The certificate that a daemon makes for itself, and its key, among the daemon's files.
+const (
+	certificateFile    = "postgres.crt"
+	certificateKeyFile = "postgres.key"
+)
+
+// sqlPort is where a daemon answers clients of Postgres.
+type sqlPort struct {
+	address net.Addr
+	server  *postgres.Server
+	stop    func() // returns when all connections have ended
+}
+
+// startPostgres starts to answer clients of Postgres. own is the folder of the daemon's files.
+func (d *Daemon) startPostgres(at, own string) (*sqlPort, error) {
+	settings := d.opts.Settings
+	config, err := postgresTLS(settings, own)
+	if err != nil {
+		return nil, err
+	}
+	l, err := d.listen("postgres", at)
+	if err != nil {
+		return nil, err
+	}
+
+	server := postgres.NewServer(postgres.Options{
+		Connect: (&databases{d: d}).connect, TLS: config, Clear: settings.PostgresClear, Connections: settings.Conversations, Shared: true,
+		Report: d.reportStatement,
+	})
+	ctx, cancel := context.WithCancel(context.Background())
+	var serving sync.WaitGroup
+	serving.Go(func() { server.Serve(ctx, l) })
+	return &sqlPort{address: l.Addr(), server: server, stop: func() {
+		cancel()
+		serving.Wait()
+	}}, nil
+}
+
+// postgresTLS reads the operator's certificate, or else the daemon's own, which it makes if there is none.
+func postgresTLS(settings Settings, own string) (*tls.Config, error) {
+	certificatePath, keyPath := settings.PostgresCertificate, settings.PostgresKey
+	if certificatePath == "" {
+		certificatePath, keyPath = filepath.Join(own, certificateFile), filepath.Join(own, certificateKeyFile)
+		if err := ensureCertificate(own); err != nil {
+			return nil, err
+		}
+	}
+
+	certificate, err := os.ReadFile(certificatePath)
+	if err != nil {
+		return nil, err
+	}
+	key, err := os.ReadFile(keyPath)
+	if err != nil {
+		return nil, err
+	}
+	config, err := postgres.TLSOf(certificate, key)
+	if err != nil {
+		return nil, problem.Usagef("name a certificate and its key, both in PEM", "%s and %s: %v", certificatePath, keyPath, err)
+	}
+	return config, nil
+}
+
+func ensureCertificate(own string) error {
+	if _, err := os.Stat(filepath.Join(own, certificateFile)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+
+	certificate, key, err := postgres.NewCertificate()
+	if err != nil {
+		return err
+	}
+	if err := durable.Replace(durable.Disk(own), certificateKeyFile, key, 0o600); err != nil {
+		return err
+	}
+	// The certificate comes last, so that it never exists without its key.
+	return durable.Replace(durable.Disk(own), certificateFile, certificate, 0o644)
+}
+
+func (d *Daemon) reportStatement(r postgres.Report) {
+	result, level := "ok", slog.LevelDebug
+	if r.Code != "" {
+		result = r.Code
+	}
+	switch {
+	case postgres.IsServers(r.Code):
+		level = slog.LevelError
+	case r.Verb == postgres.VerbConnect:
+		level = slog.LevelInfo
+	}
+	if r.Verb == postgres.VerbBug {
+		d.metrics.panics.Inc()
+	}
+
+	d.refusedStatement(r)
+	d.metrics.statements.WithLabelValues(r.Verb, result).Observe(r.Elapsed.Seconds())
+	d.log.Log(context.Background(), level, "postgres", "client", r.Client, "identity", r.User, "database", fmt.Sprintf("%.200s", r.Database),
+		"verb", r.Verb, "elapsed", r.Elapsed, "outcome", result, "error", text(r.Err))
+}
+
+// PostgresURL returns where clients of Postgres connect, without user and database; empty if nowhere.
+func (d *Daemon) PostgresURL() string {
+	if port := d.postgres.Load(); port != nil {
+		return "postgres://" + port.address.String()
+	}
+	return ""
+}
+
+func (d *Daemon) postgresConnections() int {
+	if port := d.postgres.Load(); port != nil {
+		return port.server.Connections()
+	}
+	return 0
+}

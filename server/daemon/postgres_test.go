@@ -1,0 +1,252 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/net/rpc"
+	"aergo/ops/edit"
+	"aergo/repo"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/sql/sqledit"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// sqlClient is a client of Postgres with the notices that it has got.
+type sqlClient struct {
+	conn    *pgconn.PgConn
+	err     error // of connecting
+	notices []string
+}
+
+// connectSQL connects by TLS, and checks the daemon's certificate. Each call makes a token, unless it is for
+// anybody.
+func (w *world) connectSQL(d *Daemon, who, database string) *sqlClient {
+	w.t.Helper()
+	at, err := url.Parse(d.PostgresURL())
+	must.Do(w.t, err)
+	at.Path, at.User = database, url.User(who)
+	at.RawQuery = url.Values{"sslmode": {"verify-full"}, "sslrootcert": {filepath.Join(w.root, ownFolder, certificateFile)}}.Encode()
+	config, err := pgconn.ParseConfig(at.String())
+	must.Do(w.t, err)
+	if who != "anybody" {
+		config.Password, err = TokensOf(w.root).Add(object.Identity{Name: who, Key: repotest.Key(who).Public()})
+		must.Do(w.t, err)
+	}
+
+	c := &sqlClient{}
+	config.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) { c.notices = append(c.notices, n.Message) }
+	if c.conn, c.err = pgconn.ConnectConfig(w.t.Context(), config); c.err == nil {
+		w.t.Cleanup(func() { _ = c.conn.Close(context.Background()) })
+	}
+	return c
+}
+
+// ask returns the first row of the last statement, or else its tag, or an SQLSTATE.
+func (c *sqlClient) ask(script string) string {
+	var results []*pgconn.Result
+	err := c.err
+	if err == nil {
+		results, err = c.conn.Exec(context.Background(), script).ReadAll()
+	}
+	if e := new(pgconn.PgError); errors.As(err, &e) {
+		c.notices = append(c.notices, e.Message)
+		return e.Code
+	} else if err != nil {
+		return err.Error()
+	}
+
+	last := results[len(results)-1]
+	if len(last.Rows) == 0 {
+		return last.CommandTag.String()
+	}
+	return fmt.Sprintf("%s", last.Rows[0])
+}
+
+func (c *sqlClient) check(t *testing.T, script, want string) {
+	t.Helper()
+	if got := c.ask(script); got != want {
+		t.Errorf("%.200s: got %s, want %s; %q", script, got, want, c.notices)
+	}
+}
+
+func (w *world) startWithPostgres() *Daemon {
+	return w.start(func(o *Options) { o.Settings.Postgres, o.Settings.Readable = "127.0.0.1:0", []string{"open"} })
+}
+
+func letIn(who string, may directory.Permission) repo.DirectoryChange {
+	return repo.DirectoryChange{Changes: []directory.Change{repotest.Added(who), repotest.Granted(who, "*", may)}}
+}
+
+func (w *world) grant(d *Daemon, repository, who string, may directory.Permission) {
+	w.t.Helper()
+	must.Do(w.t, d.repositories.Use(w.t.Context(), repository, func(r *repo.Repo) error {
+		_, err := r.ChangeDirectory(w.t.Context(), letIn(who, may))
+		return err
+	}))
+}
+
+func TestPostgresRights(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.init("team/shop")
+	w.init("open")
+	d := w.startWithPostgres()
+	const create = "CREATE TABLE notes (id INT PRIMARY KEY, x TEXT)"
+	w.connectSQL(d, "ada", "team/shop/master").check(t, create, "CREATE TABLE")
+
+	w.connectSQL(d, "bob", "team/shop").check(t, "SELECT 1", "3D000")
+	w.connectSQL(d, "anybody", "team/shop").check(t, "SELECT 1", "3D000")
+	w.connectSQL(d, "ada", "team/shop@@{1}").check(t, "SELECT 1", "3D000")
+	anybody := w.connectSQL(d, "anybody", "open")
+	anybody.check(t, "SELECT count(*), min(datname) FROM pg_database", "[1 open]")
+	anybody.check(t, create, "25006")
+
+	w.grant(d, "team/shop", "cyd", directory.Write)
+	cyd := w.connectSQL(d, "cyd", "team/shop")
+	if !strings.Contains(fmt.Sprint(cyd.notices), "the daemon holds no key of cyd") {
+		t.Errorf("cyd has heard %q", cyd.notices)
+	}
+	cyd.check(t, "INSERT INTO notes VALUES (1, 'a')", "25006")
+
+	w.grant(d, "team/shop", "bob", directory.Read)
+	bob := w.connectSQL(d, "bob", "team/shop")
+	bob.check(t, "INSERT INTO notes VALUES (1, 'a')", "25006")
+	w.grant(d, "team/shop", "bob", directory.Write)
+	bob.check(t, "SET aergo.message = 'Two notes'; INSERT INTO notes VALUES (1, 'a'), (2, 'b')", "INSERT 0 2")
+	cyd.check(t, "SELECT author, message, applied FROM aergo_log", "[bob Two notes 1]")
+	bob.check(t, "INSERT INTO notes VALUES (3, printf('%01000000d', 1))", "54000")
+
+	bob.check(t, "BEGIN; DELETE FROM notes", "DELETE 2")
+	reader := w.connectSQL(d, "bob", "team/shop")
+	reader.check(t, "BEGIN; SELECT count(*) FROM notes", "[2]")
+	_, err := TokensOf(w.root).Revoke("bob")
+	must.Do(t, err)
+	bob.check(t, "COMMIT", "28P01")
+	bob.check(t, "SELECT count(*) FROM notes", "28P01")
+	reader.check(t, "SELECT count(*) FROM notes AS OF 'master'", "28P01")
+
+	cyd.check(t, "BEGIN; SELECT count(*) FROM notes", "[2]")
+	w.grant(d, "team/shop", "cyd", directory.None)
+	cyd.check(t, "SELECT count(*) FROM notes AS OF 'master'", "3D000")
+	cyd.check(t, "ROLLBACK", "ROLLBACK")
+}
+
+// TestPostgresWritersTakeTurns has clients change one row at once: nothing is lost, and nothing is excluded.
+func TestPostgresWritersTakeTurns(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.init("shop")
+	d := w.startWithPostgres()
+	first := w.connectSQL(d, "ada", "shop")
+	first.check(t, "CREATE TABLE notes (id INT PRIMARY KEY, x TEXT); INSERT INTO notes VALUES (0, '')", "INSERT 0 1")
+
+	var all sync.WaitGroup
+	for range 4 {
+		c := w.connectSQL(d, "ada", "shop")
+		all.Go(func() {
+			for range 5 {
+				c.check(t, "BEGIN; UPDATE notes SET x = x || '.' WHERE id = 0; INSERT INTO notes SELECT max(id) + 1, '' FROM notes; COMMIT", "COMMIT")
+			}
+		})
+	}
+	all.Wait()
+
+	first.check(t, "SELECT count(*), max(length(x)), (SELECT count(*) FROM aergo_excluded) FROM notes", "[21 20 0]")
+	must.Do(t, d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {
+		_, err := r.Verify(t.Context(), repo.VerifyRequest{})
+		return err
+	}))
+}
+
+// TestPostgresInANetwork commits at a delegate that is not the founder: the next statement sees it.
+func TestPostgresInANetwork(t *testing.T) {
+	t.Parallel()
+	l := newLeague(t, 2)
+	door, err := l.daemons["d0"].door(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
+	must.Do(t, err)
+	defer door.Close()
+	_, err = door.ChangeDirectory(t.Context(), letIn("bob", directory.Write))
+	must.Do(t, err)
+
+	l.root = l.roots["d1"]
+	var c *sqlClient
+	must.Become(t, "bob's right at the other delegate", func() bool {
+		c = l.connectSQL(l.daemons["d1"], "bob", "stock")
+		return c.ask("SHOW transaction_read_only") == "[off]"
+	})
+	const create, insert = "CREATE TABLE notes (id INT PRIMARY KEY, n INT);", "INSERT INTO notes VALUES (1, 1)"
+	c.check(t, create+insert, "54000") // a block could apply one without the other
+	c.check(t, create, "CREATE TABLE")
+	c.check(t, insert, "INSERT 0 1")
+	c.check(t, "UPDATE notes SET n = n * 2", "UPDATE 1")
+	c.check(t, "SELECT n, (SELECT author FROM aergo_log) FROM notes", "[2 bob]")
+
+	// Each transaction sets both rows, and changes one. They commit at two delegates at the same time.
+	c.check(t, "INSERT INTO notes VALUES (2, 2)", "INSERT 0 1")
+	l.root = l.roots["d0"]
+	other := l.connectSQL(l.daemons["d0"], "bob", "stock")
+	const sum = "SELECT sum(n) FROM notes"
+	must.Become(t, "both rows at the founder", func() bool { return other.ask(sum) == "[4]" })
+	var commits sync.WaitGroup
+	c.check(t, "BEGIN; UPDATE notes SET n = CASE id WHEN 1 THEN 2 ELSE 0 END", "UPDATE 2")
+	other.check(t, "BEGIN; UPDATE notes SET n = CASE id WHEN 1 THEN 0 ELSE 2 END", "UPDATE 2")
+	for _, each := range []*sqlClient{c, other} {
+		commits.Go(func() {
+			if got := each.ask("COMMIT"); got != "COMMIT" && got != "40001" {
+				t.Errorf("COMMIT gets %s: %q", got, each.notices)
+			}
+		})
+	}
+	commits.Wait()
+	c.check(t, sum, "[2]")
+	other.check(t, sum, "[2]")
+}
+
+// TestPostgresMeetsAnotherSubmitter has a batch arrive between the signing of a transaction and its receipt.
+func TestPostgresMeetsAnotherSubmitter(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.init("shop")
+	d := w.startWithPostgres()
+	c := w.connectSQL(d, "ada", "shop")
+	c.check(t, "CREATE TABLE notes (id INT PRIMARY KEY, n INT); INSERT INTO notes VALUES (1, 1)", "INSERT 0 1")
+
+	g := &guest{databases: &databases{d: d}, repository: "shop"}
+	overtaken := func(between string, ids ...int64) { // each row is a transaction
+		t.Helper()
+		err := d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {
+			_, err := g.Write(t.Context(), r, "master", "", func(s *edit.Script) (err error) {
+				c.check(t, between, "UPDATE 1")
+				nine := []value.Field{{Name: "n", Enc: value.AppendInt(nil, 9)}}
+				for _, id := range ids {
+					err = errors.Join(err, s.Write([]table.Spec{{Code: table.Put, Table: "notes", Key: []rowkey.Component{rowkey.Int(id)}, Fields: nine}}))
+				}
+				return err
+			})
+			return err
+		})
+		if !errors.Is(err, sqledit.ErrOvertaken) {
+			t.Error(err)
+		}
+	}
+
+	const all = "SELECT count(*), sum(n), (SELECT count(*) FROM aergo_excluded) FROM notes"
+	overtaken("UPDATE notes SET n = 2", 0, 1, 2)
+	c.check(t, all, "[1 2 0]")
+	overtaken("UPDATE notes SET n = 3", 1)
+	c.check(t, all, "[1 3 1]")
+}

@@ -1,0 +1,97 @@
+package daemon
+
+import (
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/server/people"
+)
+
+// proposed is a company whose master takes one approval, where ben has proposed a change from a clone. All
+// three are in @finance.
+type proposed struct {
+	*company
+	ben, cyd, fay *visitor
+	clone         *repo.Repo // ben's
+	head          string
+}
+
+func newProposed(t *testing.T) *proposed {
+	t.Helper()
+	t.Parallel()
+	c := newCompany(t, nil)
+	p := &proposed{company: c, ben: c.hire("ben", "finance"), cyd: c.hire("cyd", "finance"), fay: c.hire("fay", "finance")}
+	must.Do(t, c.d.hosting.Use(t.Context(), "shop", func(r *repo.Repo) error {
+		_, err := r.SetRule(t.Context(), proposal.RuleRequest{Branch: "master", Approvals: 1})
+		return err
+	}))
+
+	var err error
+	c.withMachine(p.ben, "ben", "bob")
+	p.clone, err = c.clone(c.d, "bob", "shop")
+	must.Do(t, err)
+	repotest.Put(t, p.clone, "pen", "n", 3)
+	opened, err := p.clone.Review(t.Context(), proposal.Request{Remote: "origin", Kind: proposal.Open})
+	must.Do(t, err)
+	p.head = opened.Head.String()
+	return p
+}
+
+func (p *proposed) act(v *visitor, kind string, status int, says string) {
+	p.t.Helper()
+	v.Wants(status, says, shopAPI+"proposals/1", map[string]string{"kind": kind, "head": p.head})
+}
+
+func TestAuthorsCannotApproveWithAnotherKey(t *testing.T) {
+	p := newProposed(t)
+	p.act(p.ben, "approve", 409, "nobody approves their own")
+	if page := p.ben.Wants(200, "ben, 1 transaction", "/r/shop/-/proposals/1", nil); strings.Contains(page, `value="approve"`) {
+		t.Error("ben's page has the button")
+	}
+
+	p.hire("sam", "sales").Wants(404, "", shopAPI+"proposals/1", nil)
+	p.act(p.hire("eve"), "approve", 404, "")
+}
+
+// The follower is slow where there are many repositories. Here it has stopped.
+func TestAMergeWaitsForARevocation(t *testing.T) {
+	for name, merge := range map[string]func(p *proposed){
+		"on the pages": func(p *proposed) { p.act(p.cyd, "merge", 409, "0 of 1 approval") },
+		"from a clone": func(p *proposed) {
+			_, err := p.clone.Review(p.t.Context(), proposal.Request{Remote: "origin", Kind: proposal.Merge, Number: 1})
+			if err == nil || !strings.Contains(err.Error(), "0 of 1 approval") {
+				p.t.Errorf("the error is %v", err)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newProposed(t)
+			p.act(p.fay, "approve", 200, `"approved_by":["fay"]`)
+
+			p.d.hosting.stop()
+			p.do(people.Request{Verb: people.Revoke, Person: "fay"})
+			merge(p)
+		})
+	}
+}
+
+func TestPostgresDoesNotGoRoundARule(t *testing.T) {
+	p := newProposed(t)
+	before := p.cyd.Wants(200, "", shopAPI+"get?table=t&key=from+shop", nil)
+
+	for _, script := range []string{
+		"UPDATE t SET n = 2", "INSERT INTO t (key, n) VALUES ('ink', 1)", "BEGIN; DELETE FROM t; COMMIT", "CREATE TABLE u (id INTEGER PRIMARY KEY)", "DROP TABLE t",
+	} {
+		client := p.connectAs(p.cyd, "shop")
+		if got := client.ask(script); got != "42501" || !strings.Contains(strings.Join(client.notices, ""), "is protected") {
+			t.Errorf("%s: %s %q", script, got, client.notices)
+		}
+	}
+	if after := p.cyd.Wants(200, "", shopAPI+"get?table=t&key=from+shop", nil); after != before {
+		t.Errorf("the row is %s", after)
+	}
+}

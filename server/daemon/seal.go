@@ -1,0 +1,90 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"aergo/ops/maintenance"
+	"aergo/ops/mempool"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/repo/store/backend"
+)
+
+// seal makes blocks of what is submitted to a repository, as long as it is open.
+func (d *Daemon) seal(ctx context.Context, name string, r *repo.Repo) {
+	defer func() {
+		if bug := recover(); bug != nil {
+			d.reportBug(bug, "repository", name)
+			go d.repositories.Forget(name) // which waits until this has ended
+		}
+	}()
+	if r.IsDelegated() {
+		return // its delegates make the blocks
+	}
+	if err := maintenance.EnsureExecuted(ctx, r.Inside()); err != nil { // a clone that others may ask for, and build on
+		d.log.Log(ctx, levelOf(ctx, err), "execute", "repository", name, "error", err.Error())
+		return
+	}
+	err := r.KeepSealing(ctx, repo.SealPolicy{Report: func(s repo.SealedSubmissions, err error) { d.reportSeal(name, s, err) }})
+	if err != nil && !errors.Is(err, context.Canceled) {
+		d.log.Error("seal", "repository", name, "error", err.Error())
+	}
+}
+
+func (d *Daemon) reportSeal(name string, s repo.SealedSubmissions, err error) {
+	if err != nil {
+		d.log.Error("seal", "repository", name, "branch", string(s.Branch), "error", err.Error())
+		return
+	}
+	d.metrics.sealed.Add(float64(s.Batches))
+	d.log.Info("seal", "repository", name, "branch", string(s.Branch), "block", s.Block.Short(), "height", s.Height,
+		"batches", s.Batches, "changed", s.Changed, "refused", s.Refused)
+}
+
+// sealNow makes a block of what a branch has accepted. If that fails, seal tries again, and says why.
+func (d *Daemon) sealNow(ctx context.Context, name string, branch ref.Name) {
+	_ = d.repositories.Use(ctx, name, func(r *repo.Repo) error {
+		s, err := r.SealSubmissions(ctx, branch)
+		if err == nil && s.Batches+s.Refused > 0 {
+			d.reportSeal(name, s, nil)
+		}
+		return err
+	})
+}
+
+// sealWhole makes a block that applies all of a submission, or none.
+func (d *Daemon) sealWhole(ctx context.Context, name string, s repo.Submission) (repo.Submitted, error) {
+	out, err := using(ctx, served{d, name}, func(r *repo.Repo) (repo.Submitted, error) {
+		return mempool.SealWhole(ctx, r.Inside(), s)
+	})
+	if err == nil && out.Held() {
+		d.reportSeal(name, repo.SealedSubmissions{Branch: s.Branch, Block: out.Block, Height: out.Height, Batches: 1}, nil)
+	}
+	return out, err
+}
+
+// sealLeft opens the repositories in which an earlier daemon may have accepted submissions that
+// are in no block yet, and clones that have not been executed.
+func (d *Daemon) sealLeft(ctx context.Context, names []string) {
+	for _, name := range names {
+		at, err := d.repositories.folder(name)
+		if err != nil {
+			continue
+		}
+		store, err := backend.StoreOf(at) // which is asked, so that the log tells if it does not answer
+		if err == nil && store == nil {
+			_, err := os.Stat(filepath.Join(at, repo.InboxesFolder))
+			_, unexecuted := os.Stat(filepath.Join(at, maintenance.UnexecutedFile))
+			if errors.Is(err, fs.ErrNotExist) && errors.Is(unexecuted, fs.ErrNotExist) {
+				continue
+			}
+		}
+		if err := d.repositories.Use(ctx, name, func(*repo.Repo) error { return nil }); err != nil {
+			d.log.Error("open", "repository", name, "error", err.Error())
+		}
+	}
+}

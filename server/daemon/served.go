@@ -1,0 +1,350 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/osfs"
+
+	"aergo/branch/erasure"
+	"aergo/consensus/directory"
+	"aergo/net/peer"
+	"aergo/net/replica"
+	"aergo/net/transfer"
+	"aergo/ops/admin"
+	"aergo/ops/mempool"
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// peerKey is the key of a conversation's context under which its peer is.
+type peerKey struct{}
+
+// identified is a peer whose key is read out of its ID once, and not for each message.
+type identified struct {
+	id  peer.ID
+	key func() (key.Public, error)
+}
+
+func withPeer(ctx context.Context, id peer.ID) context.Context {
+	return context.WithValue(ctx, peerKey{}, identified{id, sync.OnceValues(id.Key)})
+}
+
+// peerOf returns who is at the other end of a conversation.
+func peerOf(ctx context.Context) peer.ID {
+	t, _ := ctx.Value(peerKey{}).(identified)
+	return t.id
+}
+
+// keyOf returns the key of a peer, as a rule that of the conversation.
+func keyOf(ctx context.Context, id peer.ID) (key.Public, error) {
+	if t, ok := ctx.Value(peerKey{}).(identified); ok && t.id == id {
+		return t.key()
+	}
+	return id.Key()
+}
+
+// host is the repositories as a transfer.Server sees them.
+type host struct{ d *Daemon }
+
+// Repository implements transfer.Host.
+func (h host) Repository(_ context.Context, name string) (transfer.Repository, error) {
+	if _, err := h.d.repositories.folder(name); err != nil {
+		return nil, err
+	}
+	return served{h.d, name}, nil
+}
+
+// Allow implements transfer.Host. A repository that does not exist is denied like one that may not be read.
+func (h host) Allow(ctx context.Context, from, name string, verb transfer.Verb, branch ref.Name) error {
+	who, err := keyOf(ctx, peer.ID(from))
+	if err != nil {
+		return err
+	}
+	// Nodes of a network read each other's copies, and bring each other files, for which they name no branch.
+	if (verb == transfer.Read || branch == "") && h.d.networks.of(name).belongs(peer.ID(from)) {
+		return nil
+	}
+	err = h.d.allowByName(ctx, Request{who, name, verb, branch})
+	if errors.Is(err, repo.ErrNoRepository) {
+		err = fmt.Errorf("%w: there is no such repository", transfer.ErrDenied)
+	}
+	if errors.Is(err, transfer.ErrDenied) {
+		h.d.metrics.denials.WithLabelValues(string(verb)).Inc()
+		h.d.log.Warn("denied", "peer", from, "key", who.Short(), "repository", name, "verb", string(verb), "branch", string(branch), "reason", err.Error())
+	}
+	return err
+}
+
+// served is a repository that is opened for each thing that is done with it.
+type served struct {
+	d    *Daemon
+	name string
+}
+
+// using returns what fn returns for a served repository, which stays open meanwhile.
+func using[T any](ctx context.Context, s served, fn func(*repo.Repo) (T, error)) (out T, err error) {
+	err = s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
+		out, err = fn(r)
+		return err
+	})
+	return out, err
+}
+
+// asPeer is like using, but the operation log names the peer of the conversation, and args as its command.
+func asPeer[T any](ctx context.Context, s served, args []string, fn func(*repo.Repo) (T, error)) (T, error) {
+	return using(ctx, s, func(r *repo.Repo) (out T, err error) {
+		opts, err := s.d.optionsOf(s.name, args...)
+		if err == nil {
+			opts.Who, err = nameOf(ctx, r, peerOf(ctx))
+		}
+		if err != nil {
+			return out, err
+		}
+
+		err = actAs(ctx, r, opts, func(as *repo.Repo) error {
+			out, err = fn(as)
+			return err
+		})
+		return out, err
+	})
+}
+
+// Home implements transfer.Repository.
+func (s served) Home(ctx context.Context) (repo.Home, error) {
+	return using(ctx, s, func(r *repo.Repo) (repo.Home, error) { return r.Home(ctx) })
+}
+
+// Refs implements transfer.Repository.
+func (s served) Refs(ctx context.Context) (repo.RemoteRefs, error) {
+	return using(ctx, s, func(r *repo.Repo) (repo.RemoteRefs, error) { return r.Offer(ctx) })
+}
+
+// Objects implements transfer.Repository.
+func (s served) Objects() repo.Source { return source{s} }
+
+// Merge implements transfer.Repository.
+func (s served) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (out repo.RemoteMerged, err error) {
+	s.d.merging.Add(1)
+	defer func() {
+		owe(ctx) // first, so that a daemon that stops sees one or the other
+		s.d.merging.Add(-1)
+	}()
+	began := time.Now()
+	pusher := peerOf(ctx)
+	out, err = asPeer(ctx, s, []string{"push", string(req.Branch)}, func(r *repo.Repo) (repo.RemoteMerged, error) {
+		return s.receive(ctx, r, pusher, from, req)
+	})
+	elapsed := time.Since(began)
+	s.refusedPeer(ctx, req.Branch, err)
+	s.d.metrics.merges.WithLabelValues(outcome(err)).Observe(elapsed.Seconds())
+	s.d.log.Info("merge", "peer", string(pusher), "repository", s.name, "branch", string(req.Branch), "head", req.Head.Short(), "applied", out.Merged.Applied,
+		"excluded", len(out.Merged.Excluded), "elapsed", elapsed, "error", text(err))
+	if errors.Is(err, key.ErrNoKey) { // no permission would help the pusher
+		err = fmt.Errorf("the daemon cannot sign for the owner: %w", key.ErrNoKey)
+	}
+	return out, err
+}
+
+// receive merges what a peer pushes.
+func (s served) receive(ctx context.Context, r *repo.Repo, pusher peer.ID, from repo.Source, req repo.RemoteMerge) (out repo.RemoteMerged, err error) {
+	refused, err := s.mayTag(ctx, r, pusher, &req)
+	if err != nil {
+		return repo.RemoteMerged{}, err
+	}
+	defer func() { out.Refused = append(out.Refused, refused...) }()
+	if m := s.d.networks.await(ctx, s.name); m != nil {
+		out, err = m.receive(ctx, r, from, req)
+	} else {
+		out, err = r.Receive(ctx, from, req)
+	}
+	return out, byNode(err)
+}
+
+// mayTag takes those tags out of a push that are new here and that the pusher may not write, as if they were
+// branches. The tag of an erasure is judged by its signer.
+func (s served) mayTag(ctx context.Context, r *repo.Repo, pusher peer.ID, req *repo.RemoteMerge) (refused []repo.TagConflict, err error) {
+	who, err := pusher.Key()
+	if err != nil {
+		return nil, err
+	}
+	here, err := r.Tags(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var may []ref.Tag
+	for _, t := range req.Tags {
+		err := error(nil)
+		if !strings.HasPrefix(string(t.Name), erasure.Prefix) && !slices.ContainsFunc(here, func(h ref.Tag) bool { return h.Name == t.Name }) {
+			err = s.d.allow(ctx, r, Request{who, s.name, transfer.Write, t.Name})
+		}
+		switch {
+		case err == nil:
+			may = append(may, t)
+		case errors.Is(err, transfer.ErrDenied):
+			refused = append(refused, repo.TagConflict{Name: t.Name, Theirs: t.Block})
+		default:
+			return nil, err
+		}
+	}
+	req.Tags = may
+	return refused, nil
+}
+
+// byNode says in a client's words why a daemon that stops, or a node of a network, has not done something.
+func byNode(err error) error {
+	switch {
+	case errors.Is(err, replica.ErrStopped), errors.Is(err, repo.ErrDelegated), // it is not there now
+		errors.Is(err, errClosed), errors.Is(err, context.Canceled): // a client that has left never reads this
+		return fmt.Errorf("%w: %w", transfer.ErrBusy, err)
+	case errors.Is(err, replica.ErrNoSeat):
+		return fmt.Errorf("%w: %w", transfer.ErrDenied, err)
+	}
+	return err
+}
+
+// nameOf returns what the Directory calls the holder of a peer's key, or the key's first
+// digits.
+func nameOf(ctx context.Context, r *repo.Repo, id peer.ID) (string, error) {
+	k, err := id.Key()
+	if err != nil {
+		return "", err
+	}
+	d, err := admin.DirectoryNow(ctx, r.Inside())
+	if err != nil {
+		return "", err
+	}
+	if d.Owner.Key == k {
+		return d.Owner.Name, nil
+	}
+	if record, _ := d.Record(k); record.State == directory.Current {
+		return record.Identity, nil
+	}
+	return k.Short(), nil
+}
+
+// Submit implements repo.Submitter.
+func (s served) Submit(ctx context.Context, what repo.Submission) (out repo.Submitted, err error) {
+	if err := s.d.settle(ctx, s.name); err != nil {
+		return out, byNode(err)
+	}
+	if what.Branch == proposal.Branch {
+		return s.review(ctx, what)
+	}
+	began := time.Now()
+	s.d.networks.await(ctx, s.name) // else nobody is known to make blocks of what is accepted
+	out, err = using(ctx, s, func(r *repo.Repo) (repo.Submitted, error) { return r.Submit(ctx, what) })
+	err = byNode(err)
+	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs that once
+		s.d.log.Log(ctx, levelOf(ctx, err), "submission refused", "peer", string(peerOf(ctx)), "repository", s.name, "branch", string(what.Branch), "error", err.Error())
+	}
+	s.refusedPeer(ctx, what.Branch, err)
+	s.d.metrics.submissions.WithLabelValues(outcome(err)).Observe(time.Since(began).Seconds())
+	return out, err
+}
+
+// TakeFiles implements repo.FileTaker.
+func (s served) TakeFiles(ctx context.Context, from repo.Source, branch ref.Name, files []object.FileRef) error {
+	err := s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
+		return repo.AsRemote(r).(repo.FileTaker).TakeFiles(ctx, from, branch, files)
+	})
+	s.d.log.Info("files", "peer", string(peerOf(ctx)), "repository", s.name, "branch", string(branch), "files", len(files), "error", text(err))
+	return err
+}
+
+// Govern implements repo.Governor.
+func (s served) Govern(ctx context.Context, what repo.Submission) (out repo.DirectoryChanged, err error) {
+	if m := s.d.networks.await(ctx, s.name); m != nil {
+		out, err = using(ctx, s, func(*repo.Repo) (repo.DirectoryChanged, error) { return m.node.GovernSigned(ctx, what) })
+	} else if err = s.d.settle(ctx, s.name); err == nil {
+		out, err = asPeer(ctx, s, []string{"directory"}, func(r *repo.Repo) (repo.DirectoryChanged, error) {
+			return r.Govern(ctx, what)
+		})
+	}
+	err = byNode(err)
+	s.d.log.Info("directory", "peer", string(peerOf(ctx)), "repository", s.name, "block", out.Block.Short(), "error", text(err))
+	return out, err
+}
+
+// Submission implements repo.Submitter.
+func (s served) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+	out, err := using(ctx, s, func(r *repo.Repo) (repo.Submitted, error) { return r.Submission(ctx, name, batch, until) })
+	return out, byNode(err)
+}
+
+// Attest implements repo.Attester.
+func (s served) Attest(ctx context.Context, known repo.AttestRequest) (repo.Attestation, error) {
+	return using(ctx, s, func(r *repo.Repo) (repo.Attestation, error) { return r.Attest(ctx, known) })
+}
+
+var (
+	_ repo.Submitter = served{}
+	_ repo.Governor  = served{}
+	_ repo.Attester  = served{}
+	_ repo.FileTaker = served{}
+)
+
+// source is the objects of a repository.
+type source struct{ served }
+
+// Get implements repo.Source.
+func (s source) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	return using(ctx, s.served, func(r *repo.Repo) ([]byte, error) { return repo.AsRemote(r).Objects().Get(ctx, h) })
+}
+
+// Stored implements repo.StoredSource.
+func (s source) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
+	err := s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
+		if from, ok := repo.AsRemote(r).Objects().(repo.StoredSource); ok {
+			packed, sizeBytes = from.Stored(ctx, h)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, 0
+	}
+	return packed, sizeBytes
+}
+
+// Frames implements repo.FrameSource.
+func (s source) Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error {
+	return s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
+		packs, ok := repo.AsRemote(r).Objects().(repo.FrameSource)
+		if !ok {
+			return nil
+		}
+		return packs.Frames(ctx, heads, fromBytes, fn)
+	})
+}
+
+// Seal implements repo.Source.
+func (s source) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+	return using(ctx, s.served, func(r *repo.Repo) ([]byte, error) { return repo.AsRemote(r).Objects().Seal(ctx, h) })
+}
+
+// spool returns the folder for what is pushed to a repository, or for new ones if the name is empty.
+func (h host) spool(name string) (billy.Filesystem, error) {
+	folder, err := h.d.repositories.folder(name)
+	if name == "" {
+		folder, err = h.d.hosting.Folder(unfinishedFolder)
+	}
+	if err != nil {
+		return nil, err
+	}
+	at := filepath.Join(folder, repo.SpoolFolder)
+	if err := os.MkdirAll(at, 0o777); err != nil {
+		return nil, err
+	}
+	return osfs.New(at, osfs.WithBoundOS()), nil
+}

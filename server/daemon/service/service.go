@@ -1,0 +1,122 @@
+// Package service is the interface between a daemon and those of its parts that are packages of their own.
+// Such a package implements Service, and has a line in server/daemon/services.go.
+//
+// A service does not import the daemon: all that it gets from there is a Host.
+package service
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/server/daemon/setting"
+	"aergo/server/gateway"
+)
+
+// Service is a part of a daemon. Making one must be cheap and have no effects: every run of aergo makes all
+// of them, to list the options of aergo daemon. A service may also be Configurable, a Hearer, or a
+// prometheus.Collector that adds to the daemon's metrics.
+type Service interface {
+	// Start is called once, before the daemon answers requests, and must not wait for other machines. An
+	// error ends the daemon.
+	Start(host Host) error
+}
+
+// Configurable is a service with settings. A new one holds their defaults.
+type Configurable interface {
+	// Settings lists the settings, which point into the service. Their names share a prefix of their own.
+	Settings() []setting.Setting
+	// Check returns an error that wraps setting.ErrBad if the settings are invalid. It reads no file and
+	// contacts no server.
+	Check() error
+}
+
+// Repositories are those of a host, for code that goes through all of them.
+type Repositories interface {
+	// Names returns the names of all repositories, sorted.
+	Names() ([]string, error)
+	// Peek is like Host.Use, but does not evict the repositories that others keep open.
+	Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error
+}
+
+// Host is a daemon as its services see it. It is safe for concurrent use.
+type Host interface {
+	Repositories
+
+	// Log returns the daemon's log.
+	Log() *slog.Logger
+	// Root returns the absolute path of the folder around the repositories.
+	Root() string
+	// Folder returns the path of a folder for the files of a service, among those of the daemon, and makes
+	// it.
+	Folder(name string) (string, error)
+	// Services returns all services of the daemon, in the order of their start.
+	Services() []Service
+	// Keys returns the keys of the daemon's user.
+	Keys() (*key.Keyring, error)
+
+	// Use runs fn with a repository, which acts as its owner. It checks no rights. The error wraps
+	// repo.ErrNoRepository if there is none of this name.
+	Use(ctx context.Context, repository string, fn func(*repo.Repo) error) error
+	// MayRead says whether an identity may read all of a repository that Use or Peek has opened. The zero
+	// identity is an anonymous caller.
+	MayRead(ctx context.Context, who object.Identity, repository string, r *repo.Repo) (bool, error)
+	// Govern changes a repository's Directory, by its delegates if it has any. who signs, as with UseAs; the
+	// zero identity is the owner, or in a network the daemon's own.
+	Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (repo.DirectoryChanged, error)
+	// UseAs is Use with a repository that signs as somebody, and records the verb in its log of operations.
+	// It checks no rights. The error wraps repo.ErrNotPermitted if the daemon does not hold that key.
+	UseAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo) error) error
+
+	// Owner returns the daemon's own identity, which owns the repositories that it makes. The error wraps
+	// key.ErrNoKey if it has no key yet.
+	Owner(ctx context.Context) (object.Identity, error)
+	// Create calls fill to make a repository in an empty folder and close it, and then serves it under a
+	// name. It checks no rights. If it fails, nothing is left. The error wraps transfer.ErrTaken if the name
+	// is not available.
+	Create(ctx context.Context, repository string, fill func(billy.Filesystem, repo.Options) error) error
+	// DoorAs is like UseAs, and also passes a door that can move branches even if delegates run the
+	// repository.
+	DoorAs(ctx context.Context, who object.Identity, repository, verb string, fn func(*repo.Repo, repo.Door) error) error
+
+	// Show adds routes and pages to the gateway, if the daemon has one. It is called from Start.
+	Show(part gateway.Part)
+	// Go runs work in the background, as soon as the daemon is ready. When the daemon stops, it ends ctx and
+	// waits for work to return. A panic is logged.
+	Go(work func(ctx context.Context))
+	// OnChange calls hear, in the background and for one repository at a time, after the daemon has changed a
+	// repository's refs, pending transactions or Directory. Changes that happen while hear is busy are
+	// coalesced into one call; Repo.Operations lists them, with numbers that survive a restart. Changes that
+	// other processes make in the folder, or in an object store, are not reported.
+	OnChange(hear func(ctx context.Context, repository string))
+}
+
+// Find returns the first service of a type, or the zero value if there is none.
+func Find[T any](all []Service) T {
+	for _, each := range all {
+		if found, ok := each.(T); ok {
+			return found
+		}
+	}
+	var none T
+	return none
+}
+
+// Every calls fn once per period until ctx ends. The first call comes after one period.
+func Every(ctx context.Context, period time.Duration, fn func()) {
+	tick := time.NewTicker(period)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			fn()
+		}
+	}
+}

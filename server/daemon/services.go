@@ -1,0 +1,33 @@
+package daemon
+
+import (
+	"aergo/server/audit"
+	"aergo/server/daemon/service"
+	"aergo/server/hostbackup"
+	"aergo/server/mirror"
+	"aergo/server/notify/dispatcher"
+	"aergo/server/people/signin"
+	"aergo/server/provision"
+	"aergo/server/quota"
+	"aergo/server/relayer"
+	"aergo/server/review"
+	"aergo/server/search"
+	"aergo/server/sheets"
+)
+
+// services returns new ones of all services, in the order in which they start.
+func services() []service.Service {
+	return []service.Service{
+		signin.New(), // first: the others act for its people
+		&quota.Service{},
+		sheets.Service{},
+		review.Service{},
+		&provision.Service{},
+		&mirror.Service{},
+		&relayer.Service{},
+		&dispatcher.Service{},
+		&audit.Service{},
+		&search.Service{},
+		&hostbackup.Service{},
+	}
+}

@@ -1,0 +1,187 @@
+// Package setting reads a daemon's settings from options, environment variables and a file.
+//
+// It defines no settings and checks only their types: the daemon and each of its services list their own.
+package setting
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/BurntSushi/toml"
+
+	"aergo/internal/problem"
+)
+
+// ErrBad means that a setting is unknown or invalid.
+var ErrBad = problem.Usagef("aergo daemon --help tells about the settings, --show-config where each comes from", "bad setting")
+
+// Bad returns an error that wraps ErrBad, and says what is wrong with the setting of a name.
+func Bad(name, format string, args ...any) error {
+	return fmt.Errorf("%s: %w: %s", name, ErrBad, fmt.Sprintf(format, args...))
+}
+
+// Setting is one setting. Its value is printed, and visible to other users of the machine, so a secret is
+// given as the path of a file that holds it.
+type Setting struct {
+	Name   string // "stop_wait": in the environment AERGO_DAEMON_STOP_WAIT, as an option --stop-wait
+	Help   string // with the word for the value in backquotes
+	Into   any    // points to a string, []string, bool, int, int64 or time.Duration, which holds the default
+	IsPath bool   // the string names a file; the command line makes it absolute
+
+	From string // set by Load: "default", "file", "environment" or "option"
+}
+
+// Option returns the name of a setting on the command line, without dashes.
+func (s Setting) Option() string { return strings.ReplaceAll(s.Name, "_", "-") }
+
+// Variable returns the name of a setting in the environment.
+func (s Setting) Variable() string { return "AERGO_DAEMON_" + strings.ToUpper(s.Name) }
+
+// IsSwitch says whether a setting is true or false.
+func (s Setting) IsSwitch() bool { _, ok := s.Into.(*bool); return ok }
+
+// Value returns a string, a list of strings, a bool, an int or an int64.
+func (s Setting) Value() any {
+	switch v := s.Into.(type) {
+	case *string:
+		return *v
+	case *[]string:
+		return append([]string{}, *v...)
+	case *bool:
+		return *v
+	case *int:
+		return *v
+	case *int64:
+		return *v
+	case *time.Duration:
+		return v.String()
+	}
+	return nil
+}
+
+// String writes the value as a file has it.
+func (s Setting) String() string {
+	switch v := s.Value().(type) {
+	case string:
+		return strconv.Quote(v)
+	case []string:
+		quoted := make([]string, len(v))
+		for i, x := range v {
+			quoted[i] = strconv.Quote(x)
+		}
+		return "[" + strings.Join(quoted, ", ") + "]"
+	default:
+		return fmt.Sprint(v)
+	}
+}
+
+// set reads values that were typed.
+func (s Setting) set(typed ...string) error {
+	last := ""
+	if len(typed) > 0 {
+		last = typed[len(typed)-1]
+	}
+	var err error
+	switch v := s.Into.(type) {
+	case *string:
+		*v = last
+	case *[]string:
+		*v = slices.Clone(typed)
+	case *bool:
+		*v, err = strconv.ParseBool(last)
+	case *int:
+		*v, err = strconv.Atoi(last)
+	case *int64:
+		*v, err = strconv.ParseInt(last, 10, 64)
+	case *time.Duration:
+		*v, err = time.ParseDuration(last)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w: %q is not a valid value", s.Name, ErrBad, last)
+	}
+	return nil
+}
+
+// Sources are where settings come from. Later fields override earlier ones.
+type Sources struct {
+	File        string // in TOML
+	FileName    string // for errors
+	Environment func(name string) string
+	Options     map[string][]string // by Setting.Option
+}
+
+// Load gives each setting its value: that of the options, else of the environment, else of the file. A
+// setting in the file that is not among them is refused. The error wraps ErrBad.
+func Load(all []Setting, from Sources) error {
+	inFile := map[string]any{}
+	if _, err := toml.Decode(from.File, &inFile); err != nil {
+		return fmt.Errorf("%s: %w: %w", from.FileName, ErrBad, err)
+	}
+	for i := range all {
+		each := &all[i]
+		each.From = "default"
+		if v, ok := inFile[each.Name]; ok {
+			delete(inFile, each.Name)
+			typed, ok := each.typed(v)
+			if !ok {
+				return fmt.Errorf("%s: %s: %w: a value of another type", from.FileName, each.Name, ErrBad)
+			}
+			if err := each.set(typed...); err != nil {
+				return fmt.Errorf("%s: %w", from.FileName, err)
+			}
+			each.From = "file"
+		}
+		if v := from.Environment(each.Variable()); v != "" {
+			if err := each.set(each.split(v)...); err != nil {
+				return fmt.Errorf("%s: %w", each.Variable(), err)
+			}
+			each.From = "environment"
+		}
+		if v, ok := from.Options[each.Option()]; ok {
+			if err := each.set(v...); err != nil {
+				return fmt.Errorf("--%s: %w", each.Option(), err)
+			}
+			each.From = "option"
+		}
+	}
+	for name := range inFile {
+		return fmt.Errorf("%s: %w: there is none called %q", from.FileName, ErrBad, name)
+	}
+	return nil
+}
+
+// split cuts what the environment says at commas, if it is a list.
+func (s Setting) split(v string) []string {
+	if _, ok := s.Into.(*[]string); ok {
+		return strings.Split(v, ",")
+	}
+	return []string{v}
+}
+
+// typed returns a value of a file as it would have been typed, if its type is right.
+func (s Setting) typed(v any) ([]string, bool) {
+	switch s.Into.(type) {
+	case *string, *time.Duration:
+		text, ok := v.(string)
+		return []string{text}, ok
+	case *bool:
+		b, ok := v.(bool)
+		return []string{strconv.FormatBool(b)}, ok
+	case *int, *int64:
+		n, ok := v.(int64)
+		return []string{strconv.FormatInt(n, 10)}, ok
+	case *[]string:
+		list, ok := v.([]any)
+		typed := []string{}
+		for _, x := range list {
+			text, isText := x.(string)
+			ok = ok && isText
+			typed = append(typed, text)
+		}
+		return typed, ok
+	}
+	return nil, false
+}

@@ -1,0 +1,179 @@
+package daemon
+
+import (
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"time"
+
+	"aergo/server/daemon/service"
+	"aergo/server/daemon/setting"
+	"aergo/server/gateway/cors"
+)
+
+// Settings say how a daemon runs. List describes each of them.
+type Settings struct {
+	Root             string
+	Stores           []string
+	Listen           []string
+	Public           bool
+	Readable         []string
+	Status           string
+	Gateway          string
+	GatewayNames     []string
+	Proxies          []string
+	Origins          []string
+	ReadyFile        string
+	LogFormat        string
+	LogLevel         string
+	OpenRepositories int
+	Conversations    int
+	PushBytes        int64
+	StopWait         time.Duration
+
+	Postgres, PostgresCertificate, PostgresKey string
+	PostgresClear                              bool
+
+	Ethereum, EthereumDev string
+
+	// Services hold their own settings, and serve one daemon. service.Find picks one by its type.
+	Services []service.Service
+}
+
+// Defaults returns the default settings. The root is empty.
+func Defaults() Settings {
+	return Settings{
+		Listen: []string{"127.0.0.1:7846"}, LogFormat: "text", LogLevel: "info",
+		OpenRepositories: 16, Conversations: 256, PushBytes: 16 << 30, StopWait: 15 * time.Second,
+		Services: services(),
+	}
+}
+
+// settings lists them, with those of the services.
+func (s *Settings) settings() []setting.Setting {
+	all := []setting.Setting{
+		{Name: "root", Help: "serve the repositories below `DIR`", Into: &s.Root},
+		{Name: "store", Help: "serve the repository at `ADDRESS` in an object store, as in s3://BUCKET/PATH, too, by the last name of its path; may be repeated", Into: &s.Stores},
+		{Name: "listen", Help: "listen at `IP:PORT`, by TCP and QUIC; port 0 is any that is free; may be repeated", Into: &s.Listen},
+		{Name: "public", Help: "listen where other machines can reach it", Into: &s.Public},
+		{Name: "readable", Help: "let everybody read the repositories that match `PATTERN`, such as open or team/*; may be repeated", Into: &s.Readable},
+		{Name: "status", Help: "serve health, readiness and metrics over HTTP at `IP:PORT` (default: not at all)", Into: &s.Status},
+		{Name: "gateway", Help: "show repositories by HTTP, as JSON and as pages, at `IP:PORT` (default: not at all)", Into: &s.Gateway},
+		{Name: "gateway_names", Help: "accept requests for the host `NAME` there, as sent by a proxy in front; may be repeated (default: the names of this machine)", Into: &s.GatewayNames},
+		{Name: "proxies", Help: "take the client's address from X-Forwarded-For, as a proxy at `IP` writes it; or a range, as in 10.0.0.0/8; may be repeated", Into: &s.Proxies},
+		{Name: "origins", Help: "let pages of the site `URL`, such as https://app.example.org, use the gateway's API; may be repeated", Into: &s.Origins},
+		{Name: "postgres", Help: "answer clients of Postgres at `IP:PORT` (default: not at all)", Into: &s.Postgres},
+		{Name: "postgres_certificate", Help: "present the TLS certificate in `FILE` to them (default: one of the daemon's own)", Into: &s.PostgresCertificate, IsPath: true},
+		{Name: "postgres_key", Help: "read that certificate's key from `FILE`", Into: &s.PostgresKey, IsPath: true},
+		{Name: "postgres_clear", Help: "let other machines send their tokens there without TLS", Into: &s.PostgresClear},
+		{Name: "ethereum", Help: "answer Ethereum's tools and wallets at `IP:PORT` (default: not at all)", Into: &s.Ethereum},
+		{Name: "ethereum_dev", Help: "give `REPOSITORY` a branch dev with funded accounts, on which everybody on this machine may do anything there, without a token", Into: &s.EthereumDev},
+		{Name: "ready_file", Help: "write the addresses as JSON to `FILE` when ready", Into: &s.ReadyFile, IsPath: true},
+		{Name: "log_format", Help: "`FORMAT` of the log on stderr: text or json", Into: &s.LogFormat},
+		{Name: "log_level", Help: "the lowest `LEVEL` that is logged: debug, info, warn or error", Into: &s.LogLevel},
+		{Name: "open_repositories", Help: "keep at most `N` repositories open", Into: &s.OpenRepositories},
+		{Name: "conversations", Help: "hold at most `N` conversations with peers at the same time, and as many with clients of Postgres", Into: &s.Conversations},
+		{Name: "push_bytes", Help: "accept at most `N` bytes in one push", Into: &s.PushBytes},
+		{Name: "stop_wait", Help: "when asked to stop, wait at most `DURATION` for work in progress", Into: &s.StopWait},
+	}
+	for _, each := range s.Services {
+		if c, ok := each.(service.Configurable); ok {
+			all = append(all, c.Settings()...)
+		}
+	}
+	return all
+}
+
+// ErrBadSetting says that a setting is unknown or makes no sense.
+var ErrBadSetting = setting.ErrBad
+
+// List returns the settings with their defaults.
+func List() []setting.Setting {
+	s := Defaults()
+	return s.settings()
+}
+
+// Sources are where settings come from.
+type Sources = setting.Sources
+
+// Load returns the settings: those of the options, else of the environment, else of the
+// file, else the defaults. The error wraps ErrBadSetting.
+func Load(from Sources) (Settings, []setting.Setting, error) {
+	s := Defaults()
+	all := s.settings()
+	if err := setting.Load(all, from); err != nil {
+		return s, nil, err
+	}
+	return s, all, s.check()
+}
+
+// Paths returns the settings that name a file, for the caller to make them absolute. The root is not among
+// them.
+func (s *Settings) Paths() []*string {
+	var paths []*string
+	for _, each := range s.settings() {
+		if path, ok := each.Into.(*string); ok && each.IsPath && *path != "" {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// check returns an error for the first invalid setting.
+func (s Settings) check() error {
+	switch {
+	case s.LogFormat != "text" && s.LogFormat != "json":
+		return fmt.Errorf("log_format: %w: text or json", ErrBadSetting)
+	case s.OpenRepositories < 1 || s.Conversations < 1 || s.PushBytes < 1:
+		return fmt.Errorf("%w: open_repositories, conversations and push_bytes must be at least 1", ErrBadSetting)
+	case (s.PostgresCertificate == "") != (s.PostgresKey == ""):
+		return fmt.Errorf("%w: postgres_certificate and postgres_key go together", ErrBadSetting)
+	case s.EthereumDev != "" && s.Ethereum == "":
+		return fmt.Errorf("ethereum_dev: %w: it needs an address, as in --ethereum 127.0.0.1:8545", ErrBadSetting)
+	case s.EthereumDev != "" && (s.Public || len(s.GatewayNames)+len(s.Proxies) > 0):
+		return fmt.Errorf("ethereum_dev: %w: it is for this machine only, and cannot be combined with public, gateway_names or proxies", ErrBadSetting)
+	case s.StopWait < 0:
+		return fmt.Errorf("stop_wait: %w: it must not be negative", ErrBadSetting)
+	}
+	if _, err := s.level(); err != nil {
+		return err
+	}
+	if _, err := cors.Parse(s.Origins); err != nil {
+		return setting.Bad("origins", "%v", err)
+	}
+	if _, err := s.proxies(); err != nil {
+		return err
+	}
+	for _, each := range s.Services {
+		if c, ok := each.(service.Configurable); ok {
+			if err := c.Check(); err != nil {
+				return err
+			}
+		}
+	}
+	return checkPatterns(s.Readable)
+}
+
+// proxies returns the addresses of proxies as ranges.
+func (s Settings) proxies() ([]netip.Prefix, error) {
+	var out []netip.Prefix
+	for _, typed := range s.Proxies {
+		at, err := netip.ParsePrefix(typed)
+		if one, oneErr := netip.ParseAddr(typed); oneErr == nil {
+			at, err = netip.PrefixFrom(one, one.BitLen()), nil
+		}
+		if err != nil {
+			return nil, fmt.Errorf("proxies: %w: %q is not an IP address or range", ErrBadSetting, typed)
+		}
+		out = append(out, at)
+	}
+	return out, nil
+}
+
+func (s Settings) level() (slog.Level, error) {
+	var l slog.Level
+	if err := l.UnmarshalText([]byte(s.LogLevel)); err != nil {
+		return 0, fmt.Errorf("log_level: %w: debug, info, warn or error", ErrBadSetting)
+	}
+	return l, nil
+}

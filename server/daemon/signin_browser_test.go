@@ -1,0 +1,64 @@
+//go:build signin && browser
+
+package daemon
+
+import (
+	"context"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/accounts"
+	"aergo/internal/test/chromium"
+	"aergo/internal/test/must"
+	"aergo/server/people"
+	"aergo/server/people/signin"
+)
+
+// A real browser has its own rules for cookies, forms and the way back from another site.
+func TestRealBrowser(t *testing.T) {
+	provider := accounts.NewProvider(t)
+	provider.Say(accounts.Claims{"sub": "id of eve", "preferred_username": "eve", "groups": []string{people.Admins, "finance"}}, nil)
+	server, certificate := accounts.NewDirectory(t, staffEntries()...)
+	c := newCompany(t, func(c *signin.Config) {
+		withProvider(t, provider)(c)
+		withLDAP(t, server, certificate)(c)
+		c.Groups, c.Require = nil, ""
+	})
+	c.grant("shop", "role:"+people.Admins, directory.Admin)
+	host := strings.Replace(c.d.GatewayURL(), "127.0.0.1", "localhost", 1) // so that the provider is another site
+
+	ctx, cancel := context.WithTimeout(chromium.Start(t, os.Getenv("AERGO_CHROMIUM")), 2*time.Minute)
+	defer cancel()
+	step := func(says string, actions ...chromedp.Action[chromedp.Void]) {
+		t.Helper()
+		_, err := chromedp.RunResponse(ctx, actions...)
+		must.Do(t, err)
+
+		text, err := chromedp.Run(ctx, chromedp.Text("body"))
+		must.Do(t, err)
+		if !strings.Contains(text, says) {
+			t.Fatalf("want %q in: %s", says, text)
+		}
+	}
+	press := func(form string) chromedp.Action[chromedp.Void] {
+		return chromedp.Click(`form[action="` + form + `"] > button:not([name])`)
+	}
+
+	step("Use a token", chromedp.Navigate(host+"/account"))
+	step("@finance", chromedp.Click(`a[href^="/signin-oidc"]`))
+	step("shown once", press("/people/add-token"))
+	step("Everybody", chromedp.Click(`a[href="/people"]`))
+	step("invited", chromedp.SendKeys(`[name=person]`, "ben"), press("/people/add"))
+	step("as the owner", chromedp.Navigate(host+"/r/shop/-/access"))
+	step("@choir", chromedp.SendKeys(`[list=teams]`, "@choir"), press("/r/shop/-/access"))
+	step("Sign out", chromedp.Click(`a[href="/account"]`))
+	step("Sign in", press("/people/sign-out"))
+
+	step("Password", chromedp.Click(`a[href="/signin"]`))
+	step("shop", chromedp.SendKeys(`[name=name]`, "ben"), chromedp.SendKeys(`[name=password]`, "ben's password"), press("/signin"))
+}

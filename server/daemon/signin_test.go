@@ -1,0 +1,119 @@
+package daemon
+
+import (
+	"net/url"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/accounts"
+	"aergo/internal/test/hosttest"
+	"aergo/internal/test/must"
+	"aergo/server/people"
+	"aergo/server/people/signin"
+)
+
+func withProvider(t *testing.T, p *accounts.Provider) func(*signin.Config) {
+	return func(c *signin.Config) {
+		c.OIDC.Issuer, c.OIDC.Client, c.OIDCSecretFile = p.URL, accounts.Client, hosttest.SecretFile(t, accounts.Secret)
+	}
+}
+
+func TestSignInByOpenID(t *testing.T) {
+	t.Parallel()
+	provider := accounts.NewProvider(t)
+	c := newCompany(t, withProvider(t, provider))
+	ben := c.visitor()
+	ben.Wants(404, "", shopAPI+"status", nil)
+	ben.Wants(200, "/signin-oidc?next=%2faccount", "/account", nil)
+
+	provider.Say(accounts.Claims{"sub": "id of ben"}, accounts.Claims{
+		"preferred_username": "ben", "email": "ben@example.org", "groups": []string{"/finance", "Domain Users", "everyone"},
+	})
+	ben.Wants(200, "@finance", "/signin-oidc?next=/account", nil)
+	ben.Wants(200, `"email":"ben@example.org","teams":["finance"]`, accountAPI, nil)
+	ben.Wants(200, "", shopAPI+"status", nil)
+
+	// A session outlasts the daemon. The account is the person, whatever it is called later; its groups are
+	// read anew.
+	must.Do(t, c.d.Stop(t.Context()))
+	c.open(withProvider(t, provider))
+	ben.Wants(200, "", shopAPI+"status", nil)
+	provider.Say(accounts.Claims{"sub": "id of ben", "preferred_username": "benjamin", "groups": "sales", "email": "x@y", "email_verified": false}, nil)
+	other := c.visitor()
+	other.Wants(200, `"name":"ben","state":"active","email":"","teams":["sales"]`, "/signin-oidc?next="+accountAPI, nil)
+	ben.Wants(404, "", shopAPI+"status", nil)
+
+	ben.Wants(200, "Sign in", "/people/sign-out", url.Values{})
+	other.Wants(401, "", accountAPI, nil)
+
+	for _, elsewhere := range []string{provider.URL, "//" + strings.TrimPrefix(provider.URL, "http://"), `/\x`} {
+		if ben.Wants(200, "", "/signin-oidc?next="+url.QueryEscape(elsewhere), nil); ben.At.String() != c.d.GatewayURL()+"/" {
+			t.Errorf("next=%s leads to %s", elsewhere, ben.At)
+		}
+	}
+
+	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
+	ben.Wants(401, "", accountAPI, nil)
+	ben.Wants(403, "ben has left", "/signin-oidc", nil)
+}
+
+// staffEntries are those of the company's LDAP server.
+func staffEntries() []accounts.Entry {
+	person := func(dn, name string) accounts.Entry {
+		return accounts.Entry{"dn": {dn}, "uid": {name}, "userPassword": {name + "'s password"}, "mail": {name + "@example.org"}}
+	}
+	group := func(name string, members ...string) accounts.Entry {
+		return accounts.Entry{"dn": {"cn=" + name + ",dc=example"}, "cn": {name}, "member": members}
+	}
+	const ben, cyd = "cn=Ben (finance),dc=example", "cn=cyd,dc=example"
+	return []accounts.Entry{
+		person("cn=search,dc=example", "search"), person(ben, "ben"), person(cyd, "cyd"), person("cn=dan,dc=example", "dan"),
+		person("cn=twin1,dc=example", "twin"), person("cn=twin2,dc=example", "twin"),
+		group("staff", ben, cyd), group("finance", ben), group("choir", ben), group("Domain Admins", cyd),
+	}
+}
+
+func withLDAP(t *testing.T, url, certificate string) func(*signin.Config) {
+	return func(c *signin.Config) {
+		c.LDAP.URL, c.LDAP.Base, c.CA = url, "dc=example", certificate
+		c.LDAP.Bind, c.LDAPPasswordFile = "cn=search,dc=example", hosttest.SecretFile(t, "search's password")
+		c.Groups, c.Require = []string{"fin*", "Domain Admins=" + people.Admins}, "staff"
+	}
+}
+
+// checkLDAP holds a server with staffEntries to all that a sign-in promises.
+func checkLDAP(t *testing.T, url, certificate string) {
+	c := newCompany(t, withLDAP(t, url, certificate))
+	v := c.visitor()
+	for _, wrong := range [][2]string{
+		{"ben", ""}, {"ben", "cyd's password"}, {"", ""}, {"nobody", "x"}, {"be*", "ben's password"}, {"*", "ben's password"},
+		{"ben)(uid=*", "ben's password"}, {"ben\x00", "ben's password"}, {"twin", "twin's password"},
+	} {
+		v.Wants(403, "The name or the password is wrong", "/signin", password(wrong[0], wrong[1]))
+	}
+	v.Wants(403, "not in the group staff", "/signin", password("dan", "dan's password"))
+
+	v.Wants(200, "shop", "/signin", password("BEN", "ben's password"))
+	v.Wants(200, `"name":"ben","state":"active","email":"ben@example.org","teams":["finance"]`, accountAPI, nil)
+	v.Wants(403, "does not manage", "/people", nil)
+	v.Wants(200, "", "/signin", password("cyd", "cyd's password"))
+	v.Wants(200, "ben@example.org", "/people", nil)
+
+	for range 10 {
+		v.Wants(403, "", "/signin", password("ben", "a guess"))
+	}
+	v.Wants(429, "Too many", "/signin", password(" Ben", "ben's password"))
+
+	another, _ := accounts.Certificate(t)
+	mistrusting := newCompany(t, withLDAP(t, url, another))
+	mistrusting.visitor().Wants(502, "cannot be asked", "/signin", password("ben", "ben's password"))
+	if log := c.log.String() + mistrusting.log.String(); !strings.Contains(log, "certificate") || strings.Contains(log, "'s password") {
+		t.Errorf("the log is %s", log)
+	}
+}
+
+func TestSignInByLDAP(t *testing.T) {
+	t.Parallel()
+	url, certificate := accounts.NewDirectory(t, staffEntries()...)
+	checkLDAP(t, url, certificate)
+}

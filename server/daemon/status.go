@@ -1,0 +1,58 @@
+package daemon
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"aergo/ops/health"
+)
+
+// startStatus starts to answer by HTTP how the daemon is: /healthz, /readyz and /metrics.
+func (d *Daemon) startStatus(at string) (*web, error) {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, "ok") })
+	mux.HandleFunc("GET /readyz", d.answerReady)
+	mux.Handle("GET /metrics", promhttp.HandlerFor(d.metrics.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: 2 * collectWait}))
+	return d.startWeb("status", at, &http.Server{
+		Handler: mux, ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second,
+		IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10,
+	})
+}
+
+// answerReady says whether the daemon serves, and all its networks are healthy: or that of ?repository=NAME
+// alone. A line for each network follows the first.
+func (d *Daemon) answerReady(w http.ResponseWriter, r *http.Request) {
+	if !d.Ready() {
+		http.Error(w, "stopping", http.StatusServiceUnavailable)
+		return
+	}
+
+	samples := d.samples()
+	names := slices.Sorted(maps.Keys(samples))
+	if only := r.URL.Query().Get("repository"); only != "" {
+		if _, known := samples[only]; !known {
+			http.Error(w, "this daemon is not a node of a repository with that name", http.StatusNotFound)
+			return
+		}
+		names = []string{only}
+	}
+
+	status, lines := http.StatusOK, []string{"ready"}
+	for _, name := range names {
+		v := health.Of(samples[name].Info)
+		if !v.Green() {
+			status, lines[0] = http.StatusServiceUnavailable, "not ready"
+		}
+		lines = append(lines, name+": "+v.Details())
+	}
+
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.WriteHeader(status)
+	_, _ = fmt.Fprintln(w, strings.Join(lines, "\n"))
+}

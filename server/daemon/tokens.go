@@ -1,0 +1,180 @@
+package daemon
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/repo/durable"
+	"aergo/repo/key"
+	"aergo/repo/lock"
+	"aergo/repo/object"
+	"aergo/server/people"
+)
+
+// Tokens are the credentials of HTTP and Postgres clients. Each stands for an identity. A file in the root
+// holds their hashes, one per line:
+//
+//	SHA-256 of the token, public key of the identity, its name
+//
+// The hash and the key are in lower-case hex.
+type Tokens struct {
+	path     string
+	maxBytes int // of the file
+}
+
+const tokensFile = "tokens"
+
+// ErrBadTokens means that the file of tokens is malformed.
+var ErrBadTokens = errors.New("bad file of tokens")
+
+// TokensOf returns the tokens of a daemon's root.
+func TokensOf(root string) Tokens {
+	return Tokens{path: filepath.Join(root, ownFolder, tokensFile), maxBytes: 1 << 20}
+}
+
+// Find returns the identity that a token stands for, and false if it stands for none.
+func (t Tokens) Find(token string) (object.Identity, bool, error) {
+	want := people.HashToken(token)
+	all, err := t.read()
+	for _, line := range all {
+		if line.hash == want {
+			return line.identity, true, err
+		}
+	}
+	return object.Identity{}, false, err
+}
+
+// Add makes a new token for an identity. Only its hash is stored, so it cannot be shown again.
+func (t Tokens) Add(identity object.Identity) (token string, err error) {
+	if err := key.CheckName(identity.Name); err != nil {
+		return "", err
+	}
+	if err := os.MkdirAll(filepath.Dir(t.path), 0o700); err != nil {
+		return "", err
+	}
+	unlock, err := t.lock()
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+
+	all, err := t.read()
+	if err != nil {
+		return "", err
+	}
+	token = people.NewToken()
+	line := tokenLine{people.HashToken(token), identity}.String()
+	if info, err := os.Stat(t.path); err == nil && info.Size()+int64(len(line)) > int64(t.maxBytes) {
+		err := fmt.Errorf("%s: %w: it has %d tokens", t.path, repo.ErrTooLarge, len(all))
+		return "", problem.WithHint("end tokens that nobody uses: aergo daemon token NAME --revoke", err)
+	}
+
+	f, err := os.OpenFile(t.path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	if err != nil {
+		return "", err
+	}
+	_, err = f.WriteString(line)
+	return token, errors.Join(err, f.Sync(), f.Close())
+}
+
+// Revoke removes all tokens of an identity, by its name, and returns how many there were.
+func (t Tokens) Revoke(name string) (gone int, err error) {
+	return t.remove(func(who object.Identity) bool { return who.Name == name })
+}
+
+// remove removes the tokens of the identities that are meant.
+func (t Tokens) remove(meant func(object.Identity) bool) (gone int, err error) {
+	if _, err := os.Stat(t.path); errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	}
+	unlock, err := t.lock()
+	if err != nil {
+		return 0, err
+	}
+	defer unlock()
+
+	all, err := t.read()
+	if err != nil {
+		return 0, err
+	}
+	var left strings.Builder
+	for _, line := range all {
+		if meant(line.identity) {
+			gone++
+			continue
+		}
+		left.WriteString(line.String())
+	}
+	if gone == 0 {
+		return 0, nil
+	}
+	return gone, durable.Replace(durable.Disk(filepath.Dir(t.path)), tokensFile, []byte(left.String()), 0o600)
+}
+
+// lock keeps other writers out, in all processes. Without it, one revocation could bring back the tokens
+// that another has removed.
+func (t Tokens) lock() (unlock func(), err error) {
+	return lock.NewFile(t.path+".lock", "aergo daemon token").Acquire(context.Background(), nil)
+}
+
+type tokenLine struct {
+	hash     string
+	identity object.Identity
+}
+
+func (l tokenLine) String() string {
+	return fmt.Sprintf("%s %x %s\n", l.hash, l.identity.Key, l.identity.Name)
+}
+
+// read reads the file, which need not be there.
+func (t Tokens) read() ([]tokenLine, error) {
+	f, err := os.Open(t.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, int64(t.maxBytes)+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(text) > t.maxBytes {
+		return nil, fmt.Errorf("%s: %w: it has more than %d bytes", t.path, ErrBadTokens, t.maxBytes)
+	}
+	var all []tokenLine
+	for line := range strings.Lines(string(text)) {
+		words := strings.Fields(line)
+		if len(words) == 0 || words[0][0] == '#' {
+			continue
+		}
+		line, err := parseToken(words)
+		if err != nil {
+			err = fmt.Errorf("%s: %w: %w", t.path, ErrBadTokens, err)
+			return nil, problem.WithHint("remove the line, and make a new token: aergo daemon token NAME", err)
+		}
+		all = append(all, line)
+	}
+	return all, nil
+}
+
+func parseToken(words []string) (tokenLine, error) {
+	if len(words) != 3 || len(words[0]) != 2*sha256.Size {
+		return tokenLine{}, errors.New("want a hash, a key and a name")
+	}
+	public, err := key.ParsePublic(words[1])
+	if err != nil {
+		return tokenLine{}, err
+	}
+	return tokenLine{words[0], object.Identity{Key: public, Name: words[2]}}, key.CheckName(words[2])
+}

@@ -1,0 +1,77 @@
+package daemon
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/go-git/go-billy/v5/osfs"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/net/rpc"
+	"aergo/ops/plumbing"
+	"aergo/repo"
+)
+
+// TestDelegatesVoteForAnEdition has two candidates vote, and a node follow that is none.
+func TestDelegatesVoteForAnEdition(t *testing.T) {
+	t.Parallel()
+	l, ctx := newLeagueOf(t, 3, 1), t.Context()
+	l.together()
+	doors := map[string]repo.Door{}
+	for _, name := range l.names {
+		door, err := l.daemons[name].door(ctx, "stock", l.folder(name), rpc.Caller{Identity: name}, rpc.Notes{})
+		must.Do(t, err)
+		defer door.Close()
+		doors[name] = door
+	}
+	_, err := doors["d2"].ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{Resigned: true}}}})
+	must.Do(t, err)
+	if _, err := doors["d2"].Upgrade(ctx, repo.UpgradeRequest{}); !errors.Is(err, repo.ErrNotPermitted) {
+		t.Errorf("who has resigned votes: %v", err)
+	}
+	waitsFor := func(at string, names ...string) {
+		must.Become(t, at+" knows whose votes are missing", func() bool {
+			st, err := doors[at].Status(ctx)
+			return err == nil && st.Outdated != nil && st.Outdated.Edition == 1 && slices.Equal(st.Outdated.Missing, names)
+		})
+	}
+	waitsFor("d0", "d0", "d1")
+	for _, already := range []bool{false, true} {
+		if u, err := doors["d0"].Upgrade(ctx, repo.UpgradeRequest{}); err != nil || u.Already != already || !slices.Equal(u.Missing, []string{"d1"}) {
+			t.Errorf("%+v, %v", u, err)
+		}
+	}
+	stale := repo.DirectoryChange{Changes: []directory.Change{directory.KnownEdition("d0", 1)}}
+	if _, err := doors["d0"].ChangeDirectory(ctx, stale); !errors.Is(err, repo.ErrNothing) {
+		t.Errorf("what a daemon tells by itself takes the vote back: %v", err)
+	}
+	l.push("d0")
+	l.wantEdition(doors, "d0", 1, 2)
+	waitsFor("d1", "d1")
+	if u, err := doors["d1"].Upgrade(ctx, repo.UpgradeRequest{}); err != nil || len(u.Missing) > 0 {
+		t.Errorf("%+v, %v", u, err)
+	}
+	l.push("d1")
+	l.wantEdition(doors, "d1", 2, 4)
+}
+
+// wantEdition checks the edition of the head and the version of the folder at every node, once it has what
+// one has.
+func (l *league) wantEdition(doors map[string]repo.Door, newest string, edition uint64, version int) {
+	t := l.t
+	t.Helper()
+	for name, door := range doors {
+		must.Become(t, "the same heads at "+name, func() bool { return l.heads(name) == l.heads(newest) })
+		head, err := door.Resolve(t.Context(), "master")
+		must.Do(t, err)
+		made, err := branch.EditionOf(head)
+		must.Do(t, err)
+		c, err := plumbing.ReadConfig(osfs.New(l.folder(name), osfs.WithBoundOS()))
+		if err != nil || made != edition || c.Version != version {
+			t.Errorf("%s: block of edition %d in a folder of version %d, %v", name, made, c.Version, err)
+		}
+	}
+}

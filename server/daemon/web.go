@@ -1,0 +1,176 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"strconv"
+	"strings"
+
+	"aergo/net/peer"
+	"aergo/net/transfer"
+	"aergo/ops/mempool"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/server/gateway"
+	"aergo/server/gateway/cors"
+)
+
+// web is an HTTP server of a daemon.
+type web struct {
+	listener net.Listener
+	server   *http.Server
+	done     chan error
+}
+
+// listen listens at IP:PORT, which other machines reach only if they may.
+func (d *Daemon) listen(setting, at string) (net.Listener, error) {
+	addr, err := netip.ParseAddrPort(at)
+	if err != nil {
+		return nil, fmt.Errorf("%s %q: %w: want IP:PORT", setting, at, ErrBadSetting)
+	}
+	if !addr.Addr().Unmap().IsLoopback() && !d.opts.Settings.Public {
+		return nil, fmt.Errorf("%s at %s: %w", setting, at, peer.ErrNotLoopback)
+	}
+	return net.Listen("tcp", at)
+}
+
+// startWeb starts a server at IP:PORT.
+func (d *Daemon) startWeb(setting, at string, server *http.Server) (*web, error) {
+	l, err := d.listen(setting, at)
+	if err != nil {
+		return nil, err
+	}
+	server.ErrorLog = slog.NewLogLogger(d.log.Handler(), slog.LevelDebug)
+	w := &web{listener: l, server: server, done: make(chan error, 1)}
+	go func() { w.done <- server.Serve(l) }()
+	return w, nil
+}
+
+func (w *web) url() string {
+	if w == nil {
+		return ""
+	}
+	return "http://" + w.listener.Addr().String()
+}
+
+func (w *web) stop(ctx context.Context) error {
+	if w == nil {
+		return nil
+	}
+	err := w.server.Shutdown(ctx)
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = w.server.Close()
+	}
+	if served := <-w.done; !errors.Is(served, http.ErrServerClosed) {
+		err = errors.Join(err, served)
+	}
+	return err
+}
+
+// startGateway starts the HTTP gateway.
+func (d *Daemon) startGateway(at string) (*web, error) {
+	opts := gateway.Options{Repositories: shown{d}, Access: shown{d}, Report: d.reportRequest, Submissions: true, Lines: shown{d}, Parts: d.hosting.parts}
+	var err error
+	if opts.Proxies, err = d.opts.Settings.proxies(); err != nil {
+		return nil, err
+	}
+	if opts.Origins, err = cors.Parse(d.opts.Settings.Origins); err != nil {
+		return nil, err
+	}
+	opts.Hosts = d.opts.Settings.hosts()
+	d.tunnel = d.newTunnel()
+	opts.Session = d.session
+	opts.Aside = d.tunnel.Answer
+	g, err := gateway.New(opts)
+	if err != nil {
+		return nil, err
+	}
+
+	server := g.Server()
+	server.Handler = d.present.handler(server.Handler)
+	return d.startWeb("gateway", at, server)
+}
+
+// hosts returns the names that requests may be addressed to, and none if any will do.
+func (s Settings) hosts() []string {
+	if s.Public && len(s.GatewayNames) == 0 {
+		return nil
+	}
+	all := []string{"localhost", "127.0.0.1", "::1", "[::1]"}
+	for _, name := range s.GatewayNames {
+		all = append(all, strings.ToLower(name))
+	}
+	return all
+}
+
+func (d *Daemon) reportRequest(r gateway.Report) {
+	d.metrics.requests.WithLabelValues(r.Route, strconv.Itoa(r.Status)).Observe(r.Elapsed.Seconds())
+	d.refusedRequest(r)
+
+	level := slog.LevelDebug
+	if r.Status >= http.StatusInternalServerError && mempool.RetryAfter(r.Err) == 0 { // the monitor logs a busy network once
+		level = slog.LevelError
+	}
+	d.log.Log(context.Background(), level, "request", "client", r.Client, "identity", r.Who.Name, "method", r.Method, "route", r.Route,
+		"repository", r.Repository, "status", r.Status, "size_bytes", r.SizeBytes, "elapsed", r.Elapsed, "error", text(r.Err))
+}
+
+// shown is the repositories as the gateway sees them.
+type shown struct{ d *Daemon }
+
+// Names implements gateway.Repositories.
+func (s shown) Names(context.Context) ([]string, error) { return s.d.repositories.Names() }
+
+// Open implements gateway.Repositories.
+func (s shown) Open(ctx context.Context, name string) (gateway.Repository, func(), error) {
+	r, release, err := s.d.repositories.hold(ctx, name, func(*repo.Repo) error { return nil }) // the gateway asks Allow
+	if err != nil {
+		return nil, nil, err
+	}
+	return showing{r, served{s.d, name}}, release, nil
+}
+
+// showing is a repository as the gateway looks through it. What is submitted there is counted with
+// what peers submit.
+type showing struct {
+	*repo.Repo
+	submitted served
+}
+
+// Submit implements repo.Submitter.
+func (d showing) Submit(ctx context.Context, s repo.Submission) (repo.Submitted, error) {
+	return d.submitted.Submit(ctx, s)
+}
+
+// Submission implements repo.Submitter.
+func (d showing) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.Submitted, error) {
+	return d.submitted.Submission(ctx, name, batch, until)
+}
+
+// Authenticate implements gateway.Access.
+func (s shown) Authenticate(ctx context.Context, token string) (object.Identity, error) {
+	return s.d.authenticate(ctx, token)
+}
+
+// Allow implements gateway.Access.
+func (s shown) Allow(ctx context.Context, who object.Identity, name string, verb gateway.Verb, branch ref.Name) error {
+	req := Request{Who: key.Public(who.Key), Repository: name, Verb: transfer.Read, Branch: branch}
+	if verb != gateway.Read {
+		req.Verb = transfer.Write
+	}
+	err := s.d.allowByName(ctx, req)
+	if !errors.Is(err, transfer.ErrDenied) && !errors.Is(err, repo.ErrNoRepository) {
+		return err
+	}
+	s.d.metrics.denials.WithLabelValues(string(req.Verb)).Inc()
+	s.d.log.Debug("denied", "identity", who.Name, "key", req.Who.Short(), "repository", name, "verb", string(req.Verb), "branch", string(branch),
+		"reason", err.Error())
+	return fmt.Errorf("%w: %w", gateway.ErrDenied, err)
+}

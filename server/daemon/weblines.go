@@ -1,0 +1,57 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"aergo/internal/problem"
+	"aergo/ops/filetable"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// SubmitLines implements gateway.LineSubmitter. The operations are signed with the key of the
+// identity that the token stands for, which the daemon has to have.
+func (s shown) SubmitLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error) {
+	return author{s.d, who, repository, branch}.submit(ctx, in, false)
+}
+
+// HasKey implements gateway.LineSubmitter.
+func (s shown) HasKey(ctx context.Context, who object.Identity, repository string) bool {
+	_, err := s.d.optionsAs(ctx, who, repository, "submit")
+	return err == nil
+}
+
+// optionsAs returns what the door of a repository needs to do a verb as an identity, whose key the daemon has
+// to hold. The Directory has followed the people by then.
+func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository, verb string) (repo.Options, error) {
+	opts, err := d.optionsOf(repository, verb)
+	if err != nil {
+		return opts, err
+	}
+
+	if opts.Keys, err = d.keysFor(ctx, who, opts.Keys); err != nil {
+		err := fmt.Errorf("%s as %s: %w: the daemon has no key to sign with", verb, who.Name, repo.ErrNotPermitted)
+		return opts, problem.WithHint("sign it yourself: aergo submit, with the address of the daemon", err)
+	}
+	opts.Identity, opts.Who = who.Name, who.Name
+	return opts, d.settle(ctx, repository)
+}
+
+// SubmitFile implements gateway.FileSubmitter.
+func (s shown) SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.Submitted, error) {
+	var out repo.SubmittedLines
+	err := s.d.hosting.UseAs(ctx, who, repository, "file put", func(r *repo.Repo) error {
+		transactions, err := p.Transactions(ctx, r.Inside(), string(branch))
+		if err != nil {
+			return err
+		}
+		req := repo.SubmitRequest{Branch: branch, Message: "Put " + p.File.Path, Transactions: transactions, Wait: repo.UntilBlock}
+		out, err = r.SubmitLines(ctx, strings.NewReader(""), req)
+		return err
+	})
+	return out.Submitted, err
+}

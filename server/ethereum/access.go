@@ -1,0 +1,145 @@
+package ethereum
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/server/ethereum/jsonrpc"
+	"aergo/server/gateway"
+)
+
+// endpoint is who asks, and about which chain.
+type endpoint struct {
+	who         object.Identity // zero for anybody
+	repository  string
+	branch      ref.Name // empty for the one that is checked out
+	isDeveloper bool     // the branch is a development branch, where everybody may do anything
+}
+
+func (e endpoint) isStranger() bool { return e.who == object.Identity{} && !e.isDeveloper }
+
+// refusal is an error about a request as a whole, with its HTTP status.
+type refusal struct {
+	error
+	status int
+}
+
+func (r refusal) Unwrap() error { return r.error }
+
+func refuse(status int, format string, args ...any) error {
+	return refusal{jsonrpc.Errorf(jsonrpc.CodeRefused, format, args...), status}
+}
+
+func statusOf(err error) int {
+	if r := new(refusal); errors.As(err, r) {
+		return r.status
+	}
+	return http.StatusInternalServerError
+}
+
+// maxNameParts bounds the slashes in the name of a repository, each of which costs a look.
+const maxNameParts = 16
+
+const needsToken = "add ?token=TOKEN to the address; the operator makes one with aergo daemon token NAME"
+
+// admit returns the endpoint of a request whose sender may read there. To other senders the repository does
+// not exist.
+func (s *Server) admit(r *http.Request) (at endpoint, err error) {
+	if err := s.checkSite(r); err != nil {
+		return at, err
+	}
+	if at.who, err = s.identify(r); err != nil {
+		return at, err
+	}
+
+	path := strings.Trim(r.URL.Path, "/")
+	if name, is := s.developmentBranch(path); is {
+		return endpoint{at.who, s.opts.Development, name, true}, nil
+	}
+	if path == "" {
+		return at, refuse(http.StatusNotFound, "the address has to end with /REPOSITORY, or with /REPOSITORY/BRANCH")
+	}
+
+	// Both names may have slashes, but no repository lies in another one.
+	parts := strings.Split(path, "/")
+	for n := 1; n <= min(len(parts), maxNameParts); n++ {
+		at.repository, at.branch = strings.Join(parts[:n], "/"), ref.Name(strings.Join(parts[n:], "/"))
+		if err := s.opts.Access.Allow(r.Context(), at.who, at.repository, gateway.Read, ""); !errors.Is(err, gateway.ErrDenied) {
+			return at, err
+		}
+	}
+	if at.isStranger() {
+		return at, refuse(http.StatusNotFound, "%.80q: no such repository, or it is private: %s", path, needsToken)
+	}
+	return at, refuse(http.StatusNotFound, "%.80q: no such repository, or %s may not read it", path, at.who.Name)
+}
+
+// checkSite refuses what a page has made a browser send, unless the operator has named its site. Wallets that
+// are browser extensions pass.
+func (s *Server) checkSite(r *http.Request) error {
+	host := strings.ToLower((&url.URL{Host: r.Host}).Hostname())
+	if len(s.opts.Hosts) > 0 && !slices.Contains(s.opts.Hosts, host) {
+		return refuse(http.StatusMisdirectedRequest, "this daemon is not known by that name: see --gateway-names")
+	}
+
+	origin := r.Header.Get("Origin")
+	scheme, _, _ := strings.Cut(origin, "://")
+	isWallet := scheme == "chrome-extension" || scheme == "moz-extension" || scheme == "safari-web-extension"
+	if origin != "" && !isWallet && !s.opts.Origins.Has(r) {
+		return refuse(http.StatusForbidden, "pages of %.80q may not ask: the operator names those that may with --origins", origin)
+	}
+	return nil
+}
+
+// identify returns who the token of a request stands for: anybody if it has none. Wallets can only put it
+// into the address.
+func (s *Server) identify(r *http.Request) (object.Identity, error) {
+	token, header := r.URL.Query().Get("token"), r.Header.Get("Authorization")
+	if scheme, rest, _ := strings.Cut(header, " "); strings.EqualFold(scheme, "Bearer") {
+		token = strings.TrimSpace(rest)
+	} else if _, password, isBasic := r.BasicAuth(); isBasic {
+		token = password
+	}
+	if token == "" && header == "" {
+		return object.Identity{}, nil
+	}
+
+	who, err := s.opts.Access.Authenticate(r.Context(), token)
+	if errors.Is(err, gateway.ErrBadToken) {
+		err = refuse(http.StatusUnauthorized, "unknown token: the operator makes one with aergo daemon token NAME")
+	}
+	return who, err
+}
+
+// mayWrite refuses a client that may not send transactions to the branch.
+func (v *visit) mayWrite() error {
+	switch {
+	case v.isDeveloper:
+		return nil
+	case v.isStranger():
+		return refused("sending needs a token: %s", needsToken)
+	}
+
+	err := v.opts.Access.Allow(v.ctx, v.who, v.repository, gateway.Propose, v.branch)
+	if errors.Is(err, gateway.ErrDenied) {
+		hint := fmt.Sprintf("an administrator can change that: aergo directory grant %s write", v.who.Name)
+		return refused("%s may not write on branch %s: %s", v.who.Name, v.branch, hint)
+	}
+	return err
+}
+
+// refused returns the error about one request that is understood, and not done.
+func refused(format string, args ...any) error {
+	return jsonrpc.Errorf(jsonrpc.CodeRefused, format, args...)
+}
+
+// invalid returns the error about parameters that make no sense.
+func invalid(format string, args ...any) error {
+	return jsonrpc.Errorf(jsonrpc.CodeParams, format, args...)
+}

@@ -1,0 +1,179 @@
+package ethereum
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"aergo/branch"
+	"aergo/server/ethereum/jsonrpc"
+	"aergo/server/ethereum/receipts"
+	"aergo/server/ethereum/wallet"
+	"aergo/server/ethereum/wire"
+	"aergo/table"
+)
+
+// The accounts for which a development branch signs, and those for which it sends without a signature.
+
+func (v *visit) accounts(jsonrpc.Params) (any, error) {
+	var all []wire.Address
+	for _, a := range v.dev.accounts {
+		all = append(all, a.Address)
+	}
+	return all, nil
+}
+
+func (v *visit) signer(address wire.Address) (wallet.Account, error) {
+	at := slices.IndexFunc(v.dev.accounts, func(a wallet.Account) bool { return a.Address == address })
+	if at < 0 {
+		return wallet.Account{}, refused("unknown account %s: eth_accounts lists those whose keys are here", address)
+	}
+	return v.dev.accounts[at], nil
+}
+
+func (v *visit) sign(address wire.Address, digest wire.Hash) (any, error) {
+	a, err := v.signer(address)
+	if err != nil {
+		return nil, err
+	}
+	signature := a.Sign(digest)
+	return wire.Bytes(signature[:]), nil
+}
+
+// signMessage returns a method that signs a message. There are two, which differ in the order of their
+// parameters.
+func signMessage(addressFirst bool) method {
+	return func(v *visit, p jsonrpc.Params) (any, error) {
+		var address wire.Address
+		var message wire.Bytes
+		into := []any{&message, &address}
+		if addressFirst {
+			slices.Reverse(into)
+		}
+		if err := p.Read(2, into...); err != nil {
+			return nil, err
+		}
+		return v.sign(address, wallet.MessageDigest(message))
+	}
+}
+
+func (v *visit) signTypedData(p jsonrpc.Params) (any, error) {
+	var address wire.Address
+	var text string
+	if len(p) == 2 && json.Unmarshal(p[1], &text) == nil { // wallets take the object as a string
+		p[1] = json.RawMessage(text)
+	}
+	var data wallet.TypedData
+	if err := p.Read(2, &address, &data); err != nil {
+		return nil, err
+	}
+
+	digest, err := data.Digest()
+	if err != nil {
+		return nil, invalid("%.300s", err)
+	}
+	return v.sign(address, digest)
+}
+
+// everyone stands for all addresses.
+type everyone struct{}
+
+func impersonate(on bool) method {
+	return func(v *visit, p jsonrpc.Params) (any, error) {
+		var address wire.Address
+		err := p.Read(1, &address)
+		if err == nil {
+			v.dev.impersonated.Store(address, on)
+		}
+		return true, err
+	}
+}
+
+func (v *visit) impersonateAll(p jsonrpc.Params) (any, error) {
+	var on bool
+	err := p.Read(1, &on)
+	if err == nil {
+		v.dev.impersonated.Store(everyone{}, on)
+	}
+	return nil, err
+}
+
+func (d *development) impersonates(address wire.Address) bool {
+	one, _ := d.impersonated.Load(address)
+	all, _ := d.impersonated.Load(everyone{})
+	return one == true || all == true
+}
+
+// sendTransaction signs a draft and sends it. For an account whose key is not here, the block shows a call of
+// send_as.
+func (v *visit) sendTransaction(p jsonrpc.Params) (any, error) {
+	var d draft
+	if err := cmp.Or(p.Read(1, &d), d.check()); err != nil {
+		return nil, err
+	}
+	a, unknown := v.signer(d.From)
+	if unknown != nil && !v.dev.impersonates(d.From) {
+		return nil, unknown
+	}
+	if d.Nonce != nil {
+		if err := v.awaitNonce(d.From, *d.Nonce); err != nil {
+			return nil, err
+		}
+	}
+
+	sent, err := v.mine(d.From, func() (*table.Call, error) {
+		tx, err := v.complete(&d)
+		switch {
+		case err != nil:
+			return nil, err
+		case unknown != nil:
+			return withGas(callOf("send_as", d.From, tx.To, tx.Data, tx.Value, tx.Gas), tx.Gas), nil
+		}
+		tx.SetSignature(a.Sign(tx.Digest()))
+		return withGas(callOf("send", wire.Bytes(tx.Encode())), tx.Gas), nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	return onChain(v, func(c *receipts.Chain, _ branch.Block) (any, error) {
+		all, err := c.Receipts(sent.Block)
+		at := slices.IndexFunc(all, func(r *receipts.Receipt) bool { return r.From == d.From })
+		if at < 0 {
+			return nil, cmp.Or(err, refused("the transaction's block has been taken back"))
+		}
+		return all[at].Hash, nil
+	})
+}
+
+// complete returns the transaction of a draft for the next block, with what the draft leaves open.
+func (v *visit) complete(d *draft) (*wire.Transaction, error) {
+	s, err := v.stateAt(blockName{})
+	if err != nil {
+		return nil, err
+	}
+	a, err := s.account(d.From)
+	if err != nil {
+		return nil, err
+	}
+	if d.Nonce != nil && *d.Nonce != a.nonce {
+		side := map[bool]string{true: "low", false: "high"}[*d.Nonce < a.nonce]
+		return nil, refused("nonce too %s: the next one of %s is %d", side, d.From, a.nonce)
+	}
+
+	typ := wire.DynamicFee
+	if d.GasPrice != nil && d.AccessList != nil {
+		typ = wire.AccessList
+	} else if d.GasPrice != nil {
+		typ = wire.Legacy
+	}
+	tx := &wire.Transaction{
+		Type: *cmp.Or(d.Type, &typ), ChainID: *cmp.Or(d.ChainID, &s.chainID), Nonce: a.nonce, Gas: d.Gas, To: d.To, Value: d.Value,
+		Data: d.Data, Access: d.AccessList, Tip: d.MaxPriorityFeePerGas,
+		Price: *cmp.Or(d.GasPrice, d.MaxFeePerGas, new(sum(s.baseFee, d.MaxPriorityFeePerGas))),
+	}
+	if tx.Gas == 0 {
+		tx.Gas, err = v.estimate(s, d)
+	}
+	return tx, err
+}

@@ -1,0 +1,167 @@
+package ethereum
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+
+	"aergo/branch"
+	"aergo/contract/evm/abi"
+	"aergo/contract/evm/ipc"
+	"aergo/ops/edit"
+	"aergo/repo/object"
+	"aergo/server/ethereum/jsonrpc"
+	"aergo/server/ethereum/wire"
+)
+
+// draft is a transaction as clients describe it, to have it tried or signed.
+type draft struct {
+	From                     wire.Address
+	To                       *wire.Address
+	Gas                      wire.Uint // 0 if it is not stated
+	Nonce, Type, ChainID     *wire.Uint
+	Value                    wire.Big
+	Data, Input              wire.Bytes // two names of the same
+	GasPrice, MaxFeePerGas   *wire.Big
+	MaxPriorityFeePerGas     wire.Big
+	AccessList               []wire.Access
+	AuthorizationList, Blobs []json.RawMessage
+}
+
+// check refuses what cannot be tried as it is, and leaves the data in Data.
+func (d *draft) check() error {
+	switch {
+	case d.Data != nil && d.Input != nil && !bytes.Equal(d.Data, d.Input):
+		return invalid("both data and input are set, and they differ")
+	case len(d.Blobs) > 0:
+		return refused("transaction type not supported: there are no blobs")
+	case len(d.AuthorizationList) > 0:
+		return refused("a transaction with authorizations cannot be tried: state its gas, sign it and send it")
+	case d.Input != nil:
+		d.Data = d.Input
+	}
+	return nil
+}
+
+// readDraft reads the parameters of eth_call and eth_estimateGas.
+func (v *visit) readDraft(p jsonrpc.Params) (d draft, n blockName, err error) {
+	var state, block map[string]json.RawMessage
+	if err := cmp.Or(p.Read(1, &d, &n, &state, &block), d.check()); err != nil {
+		return d, n, err
+	}
+	if len(state)+len(block) > 0 {
+		err = invalid("overrides are not offered: make the changes on a development branch, and ask there")
+	}
+	return d, n, err
+}
+
+// call runs a draft as if it were the last transaction of a block, or the first of the pending one.
+func (v *visit) call(p jsonrpc.Params) (any, error) {
+	d, n, err := v.readDraft(p)
+	if err != nil {
+		return nil, err
+	}
+	s, err := v.stateAt(n)
+	if err != nil {
+		return nil, err
+	}
+
+	if s.snapshot.Next = v.next(s); !n.isPending && !s.block.Parent.IsZero() {
+		parent, err := v.ledger.Block(v.ctx, s.block.Parent)
+		if err != nil {
+			return nil, err
+		}
+		s.snapshot.Next = branch.After(parent, s.block.TimeMillis)
+	}
+
+	out, err := s.simulate(&d, d.Gas)
+	return out.output, cmp.Or(err, out.failed())
+}
+
+// next returns the block that would follow that of a state.
+func (v *visit) next(s *state) branch.Next {
+	now := v.repo.Inside().Now()
+	if planned := v.plannedTime(); planned > s.seconds() {
+		now = uint64(int64(planned)-s.timeOffset) * 1000
+	}
+	return branch.After(s.block, max(now, s.block.TimeMillis))
+}
+
+func (v *visit) estimateGas(p jsonrpc.Params) (any, error) {
+	d, n, err := v.readDraft(p)
+	if err != nil {
+		return nil, err
+	}
+	s, err := v.stateAt(n)
+	if err != nil {
+		return nil, err
+	}
+	return v.estimate(s, &d)
+}
+
+// What an access list costs (EIP-2930), and what a call with a value passes on at the least.
+const accessAddressGas, accessKeyGas, stipendGas = 2400, 1900, 2300
+
+// estimate returns gas with which a draft succeeds in the block after a state: at most 1/64 more than the
+// least.
+func (v *visit) estimate(s *state, d *draft) (wire.Uint, error) {
+	s.snapshot.Next = v.next(s)
+	enough := min(cmp.Or(d.Gas, s.gasLimit), s.gasLimit)
+	most, err := s.simulate(d, enough)
+	if err := cmp.Or(err, most.failed()); err != nil {
+		return 0, err
+	}
+
+	// As a rule, what it has used will do. If it calls others, it needs the 1/64 on top that each call holds
+	// back.
+	tooLittle := most.gasUsed - 1
+	guesses := []wire.Uint{most.gasUsed, (most.gasUsed + stipendGas) * 64 / 63}
+	for enough-tooLittle > max(enough/64, 1) {
+		gas := min(tooLittle+(enough-tooLittle)/2, 2*tooLittle)
+		if len(guesses) > 0 {
+			gas, guesses = min(guesses[0], enough-1), guesses[1:]
+		}
+
+		out, err := s.simulate(d, gas)
+		if err != nil && !isRefusal(err) {
+			return 0, err
+		}
+		if err == nil && out.failure == "" {
+			enough = gas
+		} else {
+			tooLittle = gas
+		}
+	}
+
+	for _, a := range d.AccessList {
+		enough += wire.Uint(accessAddressGas + accessKeyGas*len(a.Keys))
+	}
+	return enough, nil
+}
+
+// simulate runs a draft on the state with some gas, 0 for all that a transaction may have.
+func (s *state) simulate(d *draft, gas wire.Uint) (run, error) {
+	gas = min(cmp.Or(gas, s.gasLimit), s.gasLimit)
+	call := withGas(callOf("simulate", d.From, d.To, d.Data, d.Value, gas), gas)
+	called, err := edit.TryCall(s.v.ctx, s.v.repo.Inside(), s.snapshot, call, new([object.PublicSize]byte))
+	if err != nil {
+		return run{}, inEthereumsWords(err)
+	}
+	return runOf(elementsOf(called.Result))
+}
+
+// codeReverted is the code of an error whose data are what a contract has reverted with.
+const codeReverted = 3
+
+// failed returns the error about a run that has failed, and nil about another one.
+func (r run) failed() error {
+	switch {
+	case r.failure == "":
+		return nil
+	case r.failure != ipc.Reverted:
+		return refused("%s", r.failure)
+	case len(r.output) > 0:
+		r.failure += ": " + abi.Reason(r.output)
+	}
+	return &jsonrpc.Error{Code: codeReverted, Message: r.failure, Data: r.output}
+}

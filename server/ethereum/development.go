@@ -1,0 +1,268 @@
+package ethereum
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/big"
+	"strings"
+	"sync"
+
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/server/ethereum/jsonrpc"
+	"aergo/server/ethereum/wallet"
+	"aergo/server/ethereum/wire"
+	"aergo/table"
+)
+
+// DevelopmentBranch is the branch on which developers try things. So are those whose names begin with it and
+// a slash.
+const DevelopmentBranch = "dev"
+
+const (
+	// developmentChainID is the one that tools expect. What is signed for it counts on no other branch.
+	developmentChainID = 31337
+
+	accountCount = 20
+	startEther   = 10_000
+	maxMined     = 1000 // blocks by one request
+)
+
+// development is what the development branches have besides their blocks.
+type development struct {
+	methods  map[string]method
+	accounts []wallet.Account
+
+	turn         sync.Mutex // held while moving a branch, so that each transaction has a block of its own
+	lastSnapshot uint64     // guarded by turn
+
+	planned      sync.Map // by the name of a branch, the timestamp that its next block is to have
+	impersonated sync.Map // has addresses, and everyone{} if all are
+}
+
+// developmentMethods returns the methods of development branches. The ones without a family's name can begin
+// with evm_, hardhat_ or anvil_.
+func developmentMethods() map[string]method {
+	return map[string]method{
+		"eth_accounts":         (*visit).accounts,
+		"eth_requestAccounts":  (*visit).accounts,
+		"eth_sendTransaction":  (*visit).sendTransaction,
+		"eth_sign":             signMessage(true),
+		"personal_sign":        signMessage(false),
+		"eth_signTypedData_v4": (*visit).signTypedData,
+
+		"impersonateAccount":       impersonate(true),
+		"stopImpersonatingAccount": impersonate(false),
+		"autoImpersonateAccount":   (*visit).impersonateAll,
+
+		"snapshot": (*visit).snapshot,
+		"revert":   (*visit).revert,
+
+		"getAutomine":           always(true),
+		"mine":                  (*visit).mineBlocks,
+		"increaseTime":          (*visit).increaseTime,
+		"setNextBlockTimestamp": (*visit).setNextTime,
+
+		"setBalance":   setter[wire.Big]("set_balance"),
+		"setNonce":     setter[wire.Uint]("set_nonce"),
+		"setCode":      setter[wire.Bytes]("set_code"),
+		"setStorageAt": (*visit).setStorage,
+	}
+}
+
+// developmentBranch returns the development branch that the path of an address names, if it names one.
+func (s *Server) developmentBranch(path string) (name ref.Name, is bool) {
+	if s.dev == nil || path == "" {
+		return DevelopmentBranch, s.dev != nil
+	}
+	rest, is := strings.CutPrefix(path, s.opts.Development+"/")
+	return ref.Name(rest), is && strings.HasPrefix(rest+"/", DevelopmentBranch+"/")
+}
+
+// develop makes the development branch of the one that is checked out, and funds the accounts there, as far
+// as that has not happened yet.
+func (s *Server) develop(ctx context.Context) error {
+	s.dev = &development{methods: developmentMethods(), accounts: wallet.Accounts(accountCount)}
+	at := endpoint{repository: s.opts.Development, branch: DevelopmentBranch, isDeveloper: true}
+
+	err := s.visit(ctx, at, func(v *visit) error {
+		if v.repo.Inside().Config().Network {
+			return problem.WithHint("develop in a clone: aergo clone", fmt.Errorf("%w: a network takes no block back", repo.ErrNotPermitted))
+		}
+		if _, err := v.repo.CreateBranch(ctx, v.branch, ""); err != nil && !errors.Is(err, ref.ErrExists) {
+			return err
+		}
+		return v.fund()
+	})
+	if errors.Is(err, repo.ErrNoRepository) {
+		err = problem.WithHint("name a repository below the daemon's root, or make one there with aergo init NAME", err)
+	}
+	if err != nil {
+		return fmt.Errorf("branch %s of %s: %w", at.branch, at.repository, err)
+	}
+	return nil
+}
+
+func (v *visit) fund() error {
+	s, err := v.stateAt(blockName{})
+	if err != nil {
+		return err
+	}
+	if first, err := s.account(v.dev.accounts[0].Address); first != (account{}) || err != nil {
+		return err
+	}
+
+	var wei wire.Big
+	new(big.Int).Mul(big.NewInt(startEther), big.NewInt(1e18)).FillBytes(wei[:])
+	calls := []*table.Call{callOf("configure", "chain_id", wire.Uint(developmentChainID))}
+	for _, a := range v.dev.accounts {
+		calls = append(calls, callOf("set_balance", a.Address, wei))
+	}
+	_, err = v.commit("Fund the accounts for development", calls...)
+	return err
+}
+
+// commit makes a block of calls.
+func (v *visit) commit(message string, calls ...*table.Call) (repo.Submitted, error) {
+	accepted, err := v.submit(message, calls...)
+	if err != nil {
+		return accepted, err
+	}
+	return v.settle(accepted)
+}
+
+// mine makes the block of one transaction, at the time that is planned for it.
+func (v *visit) mine(from wire.Address, write func() (*table.Call, error)) (repo.Submitted, error) {
+	v.dev.turn.Lock()
+	defer v.dev.turn.Unlock()
+
+	call, err := write()
+	if err != nil {
+		return repo.Submitted{}, err
+	}
+	calls := []*table.Call{call}
+	if at := v.plannedTime(); at != 0 {
+		calls = []*table.Call{callOf("warp", at), call}
+	}
+
+	out, err := v.commit(sentBy(from), calls...)
+	if err == nil {
+		v.dev.planned.Delete(v.branch)
+	}
+	return out, err
+}
+
+// plannedTime returns the timestamp that a developer has asked for the next block, 0 if none has.
+func (v *visit) plannedTime() (at wire.Uint) {
+	if v.isDeveloper {
+		found, _ := v.dev.planned.Load(v.branch)
+		at, _ = found.(wire.Uint)
+	}
+	return at
+}
+
+// times returns the timestamp of the head, and the one that a block would get now.
+func (v *visit) times() (last, next wire.Uint, err error) {
+	s, err := v.stateAt(blockName{})
+	if err != nil {
+		return 0, 0, err
+	}
+	return s.seconds(), s.secondsAt(v.next(s).TimeMillis()), nil
+}
+
+// maxSeconds is the end of the year 9999.
+const maxSeconds = 253_402_300_799
+
+// plan has the next block come at a time, which is later than that of the last one.
+func (v *visit) plan(at wire.Uint) error {
+	last, _, err := v.times()
+	switch {
+	case err != nil:
+		return err
+	case at <= last || at > maxSeconds:
+		return invalid("timestamp %d is not after that of the previous block, %d, and before the year 10000", at, last)
+	}
+	v.dev.planned.Store(v.branch, at)
+	return nil
+}
+
+func (v *visit) setNextTime(p jsonrpc.Params) (any, error) {
+	var at wire.Uint
+	if err := p.Read(1, &at); err != nil {
+		return nil, err
+	}
+	return nil, v.plan(at)
+}
+
+func (v *visit) increaseTime(p jsonrpc.Params) (any, error) {
+	var by wire.Uint
+	_, next, err := v.times()
+	if err := cmp.Or(p.Read(1, &by), err); err != nil || by == 0 {
+		return 0, err
+	}
+	return uint64(by), v.plan(next + min(by, maxSeconds))
+}
+
+// mineBlocks makes blocks without transactions. evm_mine takes the timestamp of one, and the others their
+// number and the seconds between them.
+func (v *visit) mineBlocks(p jsonrpc.Params) (_ any, err error) {
+	var at wire.Uint
+	count, interval := wire.Uint(1), wire.Uint(1)
+	if v.asked != "evm_mine" {
+		err = p.Read(0, &count, &interval)
+	} else if err = p.Read(0, &at); err == nil && at != 0 {
+		err = v.plan(at)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if count > maxMined || interval > maxSeconds/maxMined {
+		return nil, invalid("each block is a real one: ask for at most %d, at most %d seconds apart", maxMined, maxSeconds/maxMined)
+	}
+
+	v.dev.turn.Lock()
+	defer v.dev.turn.Unlock()
+	last, next, err := v.times()
+	for i := wire.Uint(0); i < count && err == nil; i++ {
+		_, err = v.commit("Make an empty block", callOf("warp", max(next, last+1)+i*interval))
+		v.dev.planned.Delete(v.branch)
+	}
+	return "0x0", err
+}
+
+// setter returns a method whose parameters are an address and a value, and that calls a function with them.
+func setter[T any](function string) method {
+	return func(v *visit, p jsonrpc.Params) (any, error) {
+		var address wire.Address
+		var to T
+		if err := p.Read(2, &address, &to); err != nil {
+			return nil, err
+		}
+		return v.set(callOf(function, address, to))
+	}
+}
+
+func (v *visit) setStorage(p jsonrpc.Params) (any, error) {
+	var address wire.Address
+	var slot, to wire.Big
+	if err := p.Read(3, &address, &slot, &to); err != nil {
+		return nil, err
+	}
+	return v.set(callOf("set_storage", address, wordText(slot), wordText(to)))
+}
+
+// set makes a block of a call that changes an account by hand. It is at the time of the last one, so that a
+// planned time stays ahead.
+func (v *visit) set(call *table.Call) (any, error) {
+	v.dev.turn.Lock()
+	defer v.dev.turn.Unlock()
+
+	last, _, err := v.times()
+	if err == nil {
+		_, err = v.commit("Change an account by hand", callOf("warp", last), call)
+	}
+	return true, err
+}

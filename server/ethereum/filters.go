@@ -1,0 +1,323 @@
+package ethereum
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	"aergo/branch"
+	"aergo/repo/object"
+	"aergo/server/ethereum/jsonrpc"
+	"aergo/server/ethereum/receipts"
+	"aergo/server/ethereum/wire"
+)
+
+// Bounds of filters.
+const (
+	maxTopics     = 4
+	maxChoices    = 1000 // addresses, or topics at one position
+	maxFilters    = 256  // of one identity, or of all who have none; and the subscriptions of a socket
+	maxNewBlocks  = 1000 // in one answer; the next one has the rest
+	filterTimeout = 5 * time.Minute
+)
+
+// oneOrMany is a list that may be written as its one element.
+type oneOrMany[T any] []T
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (all *oneOrMany[T]) UnmarshalJSON(text []byte) error {
+	if text[0] == '"' {
+		text = fmt.Appendf(nil, "[%s]", text)
+	}
+	var read []*T
+	if err := json.Unmarshal(text, &read); err != nil {
+		return err
+	}
+	if len(read) > maxChoices {
+		return fmt.Errorf("a list has at most %d addresses or topics", maxChoices)
+	}
+
+	for _, each := range read {
+		if each == nil { // which matches anything
+			*all = nil
+			break
+		}
+		*all = append(*all, *each)
+	}
+	return nil
+}
+
+// logQuery asks for logs.
+type logQuery struct {
+	FromBlock, ToBlock *blockName
+	BlockHash          *wire.Hash
+	Address            oneOrMany[wire.Address]
+	Topics             []oneOrMany[wire.Hash]
+}
+
+func (q *logQuery) check() error {
+	switch {
+	case len(q.Topics) > maxTopics:
+		return invalid("a log has at most %d topics", maxTopics)
+	case q.BlockHash != nil && (q.FromBlock != nil || q.ToBlock != nil):
+		return invalid("blockHash goes with neither fromBlock nor toBlock")
+	case q.FromBlock != nil && q.FromBlock.hash != nil, q.ToBlock != nil && q.ToBlock.hash != nil:
+		return invalid("fromBlock and toBlock are numbers or tags")
+	}
+	return nil
+}
+
+func (q *logQuery) filter() receipts.Filter {
+	f := receipts.Filter{Addresses: q.Address}
+	for _, choices := range q.Topics {
+		f.Topics = append(f.Topics, choices)
+	}
+	return f
+}
+
+// heightOr returns the height that a name states, or else another one.
+func (n *blockName) heightOr(other uint64) uint64 {
+	if n == nil || n.height == nil {
+		return other
+	}
+	return uint64(*n.height)
+}
+
+func (v *visit) getLogs(p jsonrpc.Params) (any, error) {
+	var q logQuery
+	if err := cmp.Or(p.Read(1, &q), q.check()); err != nil {
+		return nil, err
+	}
+	return v.logs(q)
+}
+
+func (v *visit) logs(q logQuery) ([]receipts.Log, error) {
+	return onChain(v, func(c *receipts.Chain, head branch.Block) ([]receipts.Log, error) {
+		b, err := v.find(c, head, blockName{hash: q.BlockHash})
+		if b == nil || err != nil {
+			return nil, cmp.Or(err, refused("unknown block"))
+		}
+
+		first, last := q.FromBlock.heightOr(b.Height), q.ToBlock.heightOr(b.Height)
+		switch {
+		case first > last:
+			return nil, invalid("invalid block range: it begins at %d, and ends at %d", first, last)
+		case last > head.Height:
+			return nil, invalid("block range extends beyond current head block, which is %d", head.Height)
+		}
+		return c.Logs(q.filter(), first, last)
+	})
+}
+
+// watched is what a watch reports about new blocks.
+type watched int
+
+const (
+	newLogs watched = iota
+	newHashes
+	newHeaders
+	newTransactions // their hashes
+)
+
+// watch follows a branch, for a filter or a subscription.
+type watch struct {
+	what  watched
+	query logQuery
+
+	mu   sync.Mutex
+	seen object.Hash // the last block that it has reported
+}
+
+// newWatch returns a watch that begins after the head.
+func (v *visit) newWatch(what watched, q logQuery) (*watch, error) {
+	if err := q.check(); err != nil {
+		return nil, err
+	}
+	return onChain(v, func(_ *receipts.Chain, head branch.Block) (*watch, error) {
+		return &watch{what: what, query: q, seen: head.ID}, nil
+	})
+}
+
+// news returns what a watch has not reported yet. If the branch has dropped blocks, their logs come first, as
+// removed.
+func (v *visit) news(w *watch) ([]any, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	return onChain(v, func(c *receipts.Chain, head branch.Block) ([]any, error) {
+		removed, first, err := c.Since(w.query.filter(), w.seen)
+		if err != nil {
+			return nil, err
+		}
+
+		all := []any{}
+		for _, l := range removed {
+			if height := uint64(l.Height); w.what == newLogs && w.covers(height) {
+				all = append(all, l)
+			}
+		}
+
+		// It stops at a bound rather than fail, since its client cannot ask for less.
+		height := first
+		for ; height <= head.Height && height < first+maxNewBlocks && len(all) < receipts.MaxLogs; height++ {
+			more, err := v.newsOf(c, w, height)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, more...)
+		}
+
+		seen, err := c.At(height - 1)
+		if err == nil {
+			w.seen = seen
+		}
+		return all, err
+	})
+}
+
+func (w *watch) covers(height uint64) bool {
+	return w.query.FromBlock.heightOr(height) <= height && height <= w.query.ToBlock.heightOr(height)
+}
+
+// newsOf returns what a watch reports about the block at a height.
+func (v *visit) newsOf(c *receipts.Chain, w *watch, height uint64) (news []any, err error) {
+	id, err := c.At(height)
+	if err != nil || !w.covers(height) {
+		return nil, err
+	}
+	if w.what == newHashes {
+		return []any{wire.Hash(id)}, nil
+	}
+	all, err := c.Receipts(id)
+	if err != nil {
+		return nil, err
+	}
+
+	if w.what == newHeaders {
+		b, err := v.ledger.Block(v.ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		header, err := v.headerOf(b, all)
+		return []any{header}, err
+	}
+
+	wanted := w.query.filter()
+	for _, r := range all {
+		if w.what == newTransactions {
+			news = append(news, r.Hash)
+		}
+		for _, l := range r.Logs {
+			if w.what == newLogs && wanted.Matches(&l) {
+				news = append(news, l)
+			}
+		}
+	}
+	return news, nil
+}
+
+// filters are the watches that clients poll. The zero value has none.
+type filters struct {
+	mu  sync.Mutex
+	all map[string]*filter // by id
+}
+
+// filter is a watch that is found only at the endpoint where it was made.
+type filter struct {
+	*watch
+	at   endpoint
+	used time.Time
+}
+
+// newID returns a quantity that nobody guesses.
+func newID() string {
+	id := make(wire.Bytes, 16)
+	_, _ = rand.Read(id) // it never fails
+	id[0] |= 0x10        // no leading zero, which clients would drop
+	return id.String()
+}
+
+// newFilter returns the method that makes a kind of filter.
+func newFilter(what watched) method {
+	return func(v *visit, p jsonrpc.Params) (any, error) {
+		var q logQuery
+		if err := p.Read(0, &q); what == newLogs && err != nil {
+			return nil, err
+		}
+		w, err := v.newWatch(what, q)
+		if err != nil {
+			return nil, err
+		}
+		return v.filters.add(&filter{w, v.endpoint, time.Now()})
+	}
+}
+
+func (fs *filters) add(f *filter) (id string, err error) {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	maps.DeleteFunc(fs.all, func(_ string, other *filter) bool { return f.used.Sub(other.used) > filterTimeout })
+
+	own := 0
+	for _, other := range fs.all {
+		if other.at.who == f.at.who {
+			own++
+		}
+	}
+	if own >= maxFilters {
+		return "", jsonrpc.Errorf(jsonrpc.CodeLimit, "there are %d filters already: eth_uninstallFilter ends one", own)
+	}
+
+	if id = newID(); fs.all == nil {
+		fs.all = map[string]*filter{}
+	}
+	fs.all[id] = f
+	return id, nil
+}
+
+// withFilter returns a method whose one parameter is the id of a filter.
+func withFilter(fn func(v *visit, w *watch) (any, error)) method {
+	return func(v *visit, p jsonrpc.Params) (any, error) {
+		var id string
+		if err := p.Read(1, &id); err != nil {
+			return nil, err
+		}
+		if f := v.filters.take(id, v.endpoint, false); f != nil {
+			return fn(v, f.watch)
+		}
+		return nil, refused("filter not found")
+	}
+}
+
+func filterChanges(v *visit, w *watch) (any, error) { return v.news(w) }
+
+func filterLogs(v *visit, w *watch) (any, error) {
+	if w.what != newLogs {
+		return nil, refused("filter not found: it is not a log filter")
+	}
+	return v.logs(w.query)
+}
+
+func (v *visit) uninstallFilter(p jsonrpc.Params) (any, error) {
+	var id string
+	err := p.Read(1, &id)
+	return v.filters.take(id, v.endpoint, true) != nil, err
+}
+
+// take returns a filter of an endpoint, or nil, and keeps it alive or ends it.
+func (fs *filters) take(id string, at endpoint, end bool) *filter {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	f := fs.all[id]
+	if f == nil || f.at != at {
+		return nil
+	}
+
+	if f.used = time.Now(); end {
+		delete(fs.all, id)
+	}
+	return f
+}

@@ -1,0 +1,189 @@
+// Package receipts finds Ethereum's blocks, transactions and logs on a branch: by height, by hash, by address
+// and topic.
+//
+// Its index is derived from blocks, and says nothing about branches. What it notes of a block is true for
+// ever, and a Chain picks those blocks that a head leads to. So a new branch costs nothing, and a reset or a
+// merge takes nothing out.
+//
+// It refuses to know how transactions are executed, and who may read them.
+package receipts
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"slices"
+	"sync"
+
+	"aergo/branch"
+	"aergo/repo/object"
+	"aergo/repo/store/derived"
+	"aergo/server/ethereum/wire"
+)
+
+// Receipt is a transaction with what it has come to.
+type Receipt struct {
+	Place
+	Transaction wire.Transaction // without a signature if a call of aergo has made it
+	From        wire.Address
+	Failed      bool
+	Price       wire.Big // that it has paid for gas
+	GasUsed     wire.Uint
+	GasSoFar    wire.Uint     // in its block, with its own
+	Created     *wire.Address // nil unless it is to make a contract
+	Logs        []Log
+}
+
+// Place names a transaction and its block.
+type Place struct {
+	Block   wire.Hash `json:"blockHash"`
+	Height  wire.Uint `json:"blockNumber"`
+	Seconds wire.Uint `json:"blockTimestamp"`
+	Hash    wire.Hash `json:"transactionHash"`
+	Index   wire.Uint `json:"transactionIndex"`
+}
+
+// Log is a log as clients get it.
+type Log struct {
+	Address wire.Address `json:"address"`
+	Topics  []wire.Hash  `json:"topics"`
+	Data    wire.Bytes   `json:"data"`
+	Place
+	LogIndex wire.Uint `json:"logIndex"` // in its block
+	Removed  bool      `json:"removed"`
+}
+
+// Source has the blocks of a repository.
+type Source interface {
+	Block(ctx context.Context, id object.Hash) (branch.Block, error)
+	// Receipts returns a block's receipts in their order. The index fills in what follows from the order, and
+	// the block.
+	Receipts(ctx context.Context, b branch.Block) ([]Receipt, error)
+}
+
+// The kinds of the index's keys. Numbers in keys have eight bytes, the most significant one first.
+const (
+	keyLink    = 'b' // block: its link; a block that has one is indexed, and so are those before it
+	keyReceipt = 'r' // block, index: the receipt in JSON
+	keyHash    = 'h' // hash of a transaction, block, index
+	keyTerm    = 't' // lineage, term, height, block, index: the transaction has a log with this term
+)
+
+// format is the index's watermark. An index with another one is made anew.
+const format = "1"
+
+// Index is the index of any number of repositories. It is safe for concurrent use.
+type Index struct {
+	db    *derived.Index
+	turns sync.Map // a semaphore for each lineage, held while adding blocks
+}
+
+// Open opens the index in a folder, and makes it if need be.
+func Open(path string) (*Index, error) {
+	db, err := derived.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	if had, err := db.Watermark(); err == nil && had != nil && string(had) != format {
+		return &Index{db: db}, db.Reset()
+	}
+	return &Index{db: db}, nil
+}
+
+// Close implements io.Closer.
+func (x *Index) Close() error { return x.db.Close() }
+
+// Use adds the blocks up to a head that the index lacks, and runs fn with their chain: twice if the index
+// turns out to be damaged. What was added stays when ctx ends.
+func (x *Index) Use(ctx context.Context, from Source, head branch.Block, fn func(*Chain) error) error {
+	c := &Chain{ctx: ctx, db: x.db, head: head}
+	return x.db.Use(ctx,
+		func(context.Context, *derived.Index) error { return x.catchUp(c, from) },
+		func(context.Context, *derived.Index) error { return fn(c) })
+}
+
+func (x *Index) catchUp(c *Chain, from Source) error {
+	if _, has, err := c.db.Get(keyOf(keyLink, c.head.ID[:])); has || err != nil {
+		return err
+	}
+	found, _ := x.turns.LoadOrStore(c.head.Lineage, make(chan struct{}, 1))
+	turn, _ := found.(chan struct{})
+	select {
+	case turn <- struct{}{}:
+		defer func() { <-turn }()
+	case <-c.ctx.Done():
+		return c.ctx.Err()
+	}
+
+	lacking, err := c.lacking(from)
+	if err != nil {
+		return err
+	}
+	for _, id := range slices.Backward(lacking) {
+		if err := c.add(from, id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lacking returns the blocks of the chain that are not indexed, the newest first.
+func (c *Chain) lacking(from Source) (all []object.Hash, err error) {
+	for id := c.head.ID; !id.IsZero(); {
+		if _, has, err := c.db.Get(keyOf(keyLink, id[:])); has || err != nil {
+			return all, err
+		}
+		b, err := from.Block(c.ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		all, id = append(all, id), b.Parent
+	}
+	return all, nil
+}
+
+// add indexes a block whose parent is indexed, as a whole or not at all.
+func (c *Chain) add(from Source, id object.Hash) error {
+	b, err := from.Block(c.ctx, id)
+	if err != nil {
+		return err
+	}
+	own, err := c.linkFor(b)
+	if err != nil {
+		return err
+	}
+	all, err := from.Receipts(c.ctx, b)
+	if err != nil {
+		return err
+	}
+
+	var batch derived.Batch
+	var gas, logs wire.Uint
+	for i := range all {
+		r, at := &all[i], slices.Concat(id[:], number(uint64(i)))
+		gas += r.GasUsed
+		r.Block, r.Height, r.Index, r.GasSoFar = wire.Hash(id), wire.Uint(b.Height), wire.Uint(i), gas
+
+		for j := range r.Logs {
+			r.Logs[j].Place, r.Logs[j].LogIndex = r.Place, logs
+			logs++
+			for _, term := range termsOf(&r.Logs[j]) {
+				batch.Put(keyOf(keyTerm, b.Lineage[:], term, number(b.Height), at), nil)
+			}
+		}
+
+		record, _ := json.Marshal(r) // each of its types can be written
+		batch.Put(keyOf(keyReceipt, at), record)
+		batch.Put(keyOf(keyHash, r.Hash[:], at), nil)
+	}
+
+	record, _ := binary.Append(nil, binary.BigEndian, own) // its size is fixed
+	batch.Put(keyOf(keyLink, id[:]), record)
+	return c.db.Write(&batch, []byte(format))
+}
+
+func keyOf(kind byte, parts ...[]byte) []byte {
+	return append([]byte{kind}, slices.Concat(parts...)...)
+}
+
+func number(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }

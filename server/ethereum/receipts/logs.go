@@ -1,0 +1,186 @@
+package receipts
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/repo/object"
+	"aergo/repo/store/derived"
+	"aergo/server/ethereum/wire"
+)
+
+// MaxLogs bounds the logs of one answer.
+const MaxLogs = 10_000
+
+// ErrTooMany says that more than MaxLogs logs match.
+var ErrTooMany = errors.New("query returned more than 10000 results")
+
+// Filter picks logs. An empty list matches anything; another list matches its elements.
+type Filter struct {
+	Addresses []wire.Address
+	Topics    [][]wire.Hash // by position; a log has at least as many
+}
+
+// Matches says whether the filter picks a log.
+func (f Filter) Matches(l *Log) bool {
+	if len(f.Topics) > len(l.Topics) || len(f.Addresses) > 0 && !slices.Contains(f.Addresses, l.Address) {
+		return false
+	}
+	for i, wanted := range f.Topics {
+		if len(wanted) > 0 && !slices.Contains(wanted, l.Topics[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+// A term is what logs are found by: one of these, or the position of a topic, followed by the value.
+const (
+	termAny     = '*'
+	termAddress = 'a'
+)
+
+func termsOf(l *Log) [][]byte {
+	all := [][]byte{{termAny}, keyOf(termAddress, l.Address[:])}
+	for i, topic := range l.Topics {
+		all = append(all, keyOf(byte(i), topic[:]))
+	}
+	return all
+}
+
+// conditions returns lists of terms. A log that the filter picks has a term of each list.
+func (f Filter) conditions() (all [][][]byte) {
+	var addresses [][]byte
+	for _, a := range f.Addresses {
+		addresses = append(addresses, keyOf(termAddress, a[:]))
+	}
+	all = append(all, addresses)
+
+	for i, wanted := range f.Topics {
+		var topics [][]byte
+		for _, topic := range wanted {
+			topics = append(topics, keyOf(byte(i), topic[:]))
+		}
+		all = append(all, topics)
+	}
+
+	if all = slices.DeleteFunc(all, func(terms [][]byte) bool { return terms == nil }); len(all) == 0 {
+		return [][][]byte{{{termAny}}}
+	}
+	return all
+}
+
+// candidate is a transaction that may have a log for a filter, on any chain.
+type candidate struct {
+	block step
+	index uint64
+}
+
+// Logs returns the logs that a filter picks from one height up to another, in their order. Its cost follows
+// the number of transactions that meet the filter's rarest condition.
+func (c *Chain) Logs(f Filter, first, last uint64) ([]Log, error) {
+	all, err := c.rarest(f.conditions(), first, last)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(all, func(a, b candidate) int {
+		return cmp.Or(cmp.Compare(b.block.Height, a.block.Height), slices.Compare(a.block.ID[:], b.block.ID[:]), cmp.Compare(b.index, a.index))
+	})
+
+	// From the head downwards, so that each way is as short as the gap between two candidates.
+	logs, at := []Log{}, step{c.head.ID, c.head.Height}
+	for _, each := range slices.Compact(all) {
+		if at, err = c.back(at, each.block.Height); err != nil {
+			return nil, err
+		}
+		if at != each.block {
+			continue
+		}
+
+		r, err := c.Receipt(at.ID, each.index)
+		if r == nil {
+			return nil, cmp.Or(err, derived.ErrLost)
+		}
+		for _, l := range slices.Backward(r.Logs) {
+			if f.Matches(&l) {
+				logs = append(logs, l)
+			}
+		}
+		if len(logs) > MaxLogs {
+			return nil, fmt.Errorf("%w: ask for fewer blocks", ErrTooMany)
+		}
+	}
+	slices.Reverse(logs)
+	return logs, nil
+}
+
+var (
+	errBeyond = errors.New("beyond the last height")
+	errCommon = errors.New("more candidates than were asked for")
+)
+
+// rarest returns the candidates of the condition that has about the fewest. It reads all conditions up to a
+// bound, which grows until one of them ends.
+func (c *Chain) rarest(conditions [][][]byte, first, last uint64) ([]candidate, error) {
+	for most := 64; ; most *= 4 {
+		for _, terms := range conditions {
+			if all, err := c.candidates(terms, first, last, most); !errors.Is(err, errCommon) {
+				return all, err
+			}
+		}
+	}
+}
+
+func (c *Chain) candidates(terms [][]byte, first, last uint64, most int) (all []candidate, err error) {
+	for _, term := range terms {
+		prefix := keyOf(keyTerm, c.head.Lineage[:], term)
+		err := c.db.Range(c.ctx, prefix, slices.Concat(prefix, number(first)), func(key, _ []byte) error {
+			height := binary.BigEndian.Uint64(key[len(prefix):])
+			switch {
+			case height > last:
+				return errBeyond
+			case len(all) == most:
+				return errCommon
+			}
+
+			block, index := placeIn(key[len(prefix)+8:])
+			all = append(all, candidate{step{block, height}, index})
+			return nil
+		})
+		if err != nil && !errors.Is(err, errBeyond) {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// Since returns how the chain differs from that of an earlier head: the logs that a filter has picked there
+// and that are gone, marked as removed, and the first height whose block is new.
+func (c *Chain) Since(f Filter, earlier object.Hash) (removed []Log, firstNew uint64, err error) {
+	for id := earlier; !id.IsZero(); {
+		l, err := c.link(id)
+		if err != nil {
+			return nil, 0, err
+		}
+		if there, err := c.At(l.Height); there == id || err != nil {
+			return removed, l.Height + 1, err
+		}
+
+		gone, err := c.Receipts(id)
+		if err != nil {
+			return nil, 0, err
+		}
+		for _, r := range slices.Backward(gone) {
+			for _, log := range slices.Backward(r.Logs) {
+				if log.Removed = true; f.Matches(&log) {
+					removed = append(removed, log)
+				}
+			}
+		}
+		id = l.Parent
+	}
+	return removed, 0, nil
+}

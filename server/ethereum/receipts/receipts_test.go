@@ -1,0 +1,191 @@
+package receipts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+
+	"aergo/branch"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/repo/object"
+	"aergo/server/ethereum/wire"
+)
+
+// tree is blocks with their receipts, and the model of the index: it finds things by walking through all of
+// them.
+type tree struct {
+	blocks   map[object.Hash]branch.Block
+	receipts map[object.Hash][]Receipt
+	read     int // how often receipts were asked for
+}
+
+func newTree() *tree {
+	return &tree{blocks: map[object.Hash]branch.Block{}, receipts: map[object.Hash][]Receipt{}}
+}
+
+func (w *tree) Block(_ context.Context, id object.Hash) (branch.Block, error) {
+	return w.blocks[id], nil
+}
+
+func (w *tree) Receipts(_ context.Context, b branch.Block) ([]Receipt, error) {
+	w.read++
+	return w.receipts[b.ID], nil // which the index completes for the model, too
+}
+
+// grow adds a block to a parent, which is zero for the first one.
+func (w *tree) grow(parent branch.Block, all ...Receipt) branch.Block {
+	b := branch.Block{ID: object.Sum(fmt.Append(nil, len(w.blocks))), Header: &object.Header{Parent: parent.ID}}
+	if parent.Header != nil {
+		b.Height = parent.Height + 1
+	}
+	w.blocks[b.ID], w.receipts[b.ID] = b, all
+	return b
+}
+
+// chain returns the blocks up to a head, by height.
+func (w *tree) chain(head object.Hash) []object.Hash {
+	if head.IsZero() {
+		return nil
+	}
+	return append(w.chain(w.blocks[head].Parent), head)
+}
+
+func (w *tree) logs(blocks []object.Hash, f Filter) []Log {
+	all := []Log{}
+	for _, id := range blocks {
+		for _, r := range w.receipts[id] {
+			all = append(all, r.Logs...)
+		}
+	}
+	return slices.DeleteFunc(all, func(l Log) bool {
+		lacks := len(f.Addresses) > 0 && !slices.Contains(f.Addresses, l.Address)
+		for i, choices := range f.Topics {
+			lacks = lacks || i >= len(l.Topics) || len(choices) > 0 && !slices.Contains(choices, l.Topics[i])
+		}
+		return lacks
+	})
+}
+
+func some[T any](rng *rand.Rand, most int, one func() T) (all []T) {
+	for range rng.IntN(most + 1) {
+		all = append(all, one())
+	}
+	return all
+}
+
+func open(t *testing.T) *Index {
+	x, err := Open(t.TempDir())
+	must.Do(t, err)
+	t.Cleanup(func() { must.Do(t, x.Close()) })
+	return x
+}
+
+// Heads grow, fork and go back, and the same transactions are on several chains.
+func TestIndexAnswersAsAWalk(t *testing.T) {
+	rng, w, x := random.New(t), newTree(), open(t)
+	address := func() wire.Address { return wire.Address{byte(rng.IntN(3))} }
+	topic := func() wire.Hash { return wire.Hash{byte(rng.IntN(3))} }
+	log := func() Log { return Log{Address: address(), Topics: some(rng, 4, topic), Data: wire.Bytes{}} }
+
+	heads := []branch.Block{w.grow(branch.Block{})}
+	for round := range 120 {
+		earlier := heads[len(heads)-1]
+		head := earlier
+		if rng.IntN(8) == 0 {
+			head = heads[max(0, len(heads)-1-rng.IntN(10))]
+		}
+		for range rng.IntN(3) {
+			all := some(rng, 2, func() Receipt { return Receipt{Logs: some(rng, 2, log)} })
+			for i := range all {
+				all[i].Hash = wire.Hash{byte(head.Height), byte(i)}
+			}
+			head = w.grow(head, all...)
+		}
+		heads = append(heads, head)
+
+		f := Filter{some(rng, 2, address), some(rng, 2, func() []wire.Hash { return some(rng, 2, topic) })}
+		must.Do(t, x.Use(t.Context(), w, head, func(c *Chain) error {
+			w.checkChain(t, rng, c, f)
+			if round > 0 {
+				w.checkSince(t, c, f, earlier.ID)
+			}
+			return nil
+		}))
+	}
+	if w.read != len(w.blocks) {
+		t.Errorf("%d blocks were read %d times", len(w.blocks), w.read)
+	}
+}
+
+func (w *tree) checkChain(t *testing.T, rng *rand.Rand, c *Chain, f Filter) {
+	chain := w.chain(c.head.ID)
+	last := rng.IntN(len(chain))
+	first := rng.IntN(last + 1)
+	if got, err := c.At(uint64(last)); got != chain[last] {
+		t.Fatalf("the block at %d is %s, want %s: %v", last, got, chain[last], err)
+	}
+
+	got, err := c.Logs(f, uint64(first), uint64(last))
+	if want := w.logs(chain[first:last+1], f); !reflect.DeepEqual(got, want) {
+		t.Fatalf("%v from %d to %d picks %d logs, want %d: %v", f, first, last, len(got), len(want), err)
+	}
+
+	found, err := c.Find(wire.Hash{byte(last - 1), 1})
+	must.Do(t, err)
+	if isThere := len(w.receipts[chain[last]]) > 1; (found != nil) != isThere || isThere && found.Block != wire.Hash(chain[last]) {
+		t.Fatalf("the second transaction at %d is %+v", last, found)
+	}
+}
+
+func (w *tree) checkSince(t *testing.T, c *Chain, f Filter, earlier object.Hash) {
+	now, before := w.chain(c.head.ID), w.chain(earlier)
+	shared := 0
+	for shared < min(len(now), len(before)) && now[shared] == before[shared] {
+		shared++
+	}
+	if has, err := c.Has(earlier); has != (shared == len(before)) {
+		t.Fatalf("the chain has the earlier head: %v, %v", has, err)
+	}
+
+	removed, first, err := c.Since(f, earlier)
+	if want := w.logs(before[shared:], f); int(first) != shared || len(removed) != len(want) || len(want) > 0 && !removed[0].Removed {
+		t.Fatalf("%d logs are removed, and height %d is new; want %d and %d: %v", len(removed), first, len(want), shared, err)
+	}
+}
+
+// A rare topic beside a common address costs what the topic does, and an old block a few links.
+func TestCostFollowsTheAnswer(t *testing.T) {
+	w, x := newTree(), open(t)
+	head := w.grow(branch.Block{})
+	for i := range 1000 {
+		head = w.grow(head, Receipt{Logs: []Log{{Topics: []wire.Hash{wire.Hash(wire.BigOf(uint64(i)))}}}})
+	}
+	head = w.grow(head, Receipt{Logs: make([]Log, MaxLogs)})
+
+	must.Do(t, x.Use(t.Context(), w, head, func(c *Chain) error {
+		f := Filter{Addresses: []wire.Address{{}}, Topics: [][]wire.Hash{{wire.Hash(wire.BigOf(3))}}}
+		if all, err := c.rarest(f.conditions(), 0, head.Height); len(all) != 1 {
+			t.Errorf("%d candidates for one log: %v", len(all), err)
+		}
+
+		links := 0
+		for at := (step{head.ID, head.Height}); at.Height > 0; links++ {
+			l, err := c.link(at.ID)
+			must.Do(t, err)
+			at = l.Jump
+		}
+		if links > 10 {
+			t.Errorf("%d links lead back %d blocks", links, head.Height)
+		}
+
+		if _, err := c.Logs(Filter{}, head.Height-1, head.Height); !errors.Is(err, ErrTooMany) {
+			t.Errorf("one log more than MaxLogs: %v", err)
+		}
+		return nil
+	}))
+}

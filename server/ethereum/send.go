@@ -1,0 +1,171 @@
+package ethereum
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"aergo/contract/evm"
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/ops/mempool"
+	"aergo/repo"
+	"aergo/server/ethereum/jsonrpc"
+	"aergo/server/ethereum/wire"
+	"aergo/table"
+)
+
+// How long a transaction waits: for those with lower nonces, and for a busy network.
+const gapPatience, networkPatience = 5 * time.Second, 10 * time.Second
+
+func (v *visit) sendRawTransaction(p jsonrpc.Params) (any, error) {
+	var raw wire.Bytes
+	if err := cmp.Or(p.Read(1, &raw), v.mayWrite()); err != nil {
+		return nil, err
+	}
+	tx, err := wire.Decode(raw)
+	if err != nil {
+		return nil, refused("%v", err)
+	}
+	from, err := tx.Sender()
+	if err != nil {
+		return nil, refused("%v", err)
+	}
+	if err := v.awaitNonce(from, tx.Nonce); err != nil {
+		return nil, err
+	}
+
+	return wire.Keccak(raw), v.send(from, tx.Nonce, withGas(callOf("send", raw), tx.Gas))
+}
+
+// awaitNonce waits for an account to reach a nonce, as long as it gets nearer. Tools send several
+// transactions at once, and these overtake each other on the way. It does not wait for more of them than can
+// be under way.
+func (v *visit) awaitNonce(from wire.Address, nonce wire.Uint) error {
+	tick := time.NewTicker(lookEvery) // for those that come another way
+	defer tick.Stop()
+	v.waiting.Add(1)
+	defer v.waiting.Add(-1)
+
+	for last, since := wire.Uint(0), time.Now(); ; {
+		reached := v.reached(from, nonce).next()
+		next, err := v.nextNonce(from)
+		if next != last {
+			last, since = next, time.Now()
+		}
+		if next >= nonce || nonce-next > maxKnown || time.Since(since) > gapPatience || err != nil {
+			return err // if the nonce is wrong, the contract says so
+		}
+
+		select {
+		case <-reached:
+		case <-tick.C:
+		case <-v.ctx.Done():
+			return v.ctx.Err()
+		}
+	}
+}
+
+// reached returns the signal that an account has reached a nonce. Few others share it.
+func (s *Server) reached(from wire.Address, nonce wire.Uint) *signal {
+	return &s.nonces[(wire.Uint(from[0])+nonce)%wire.Uint(len(s.nonces))]
+}
+
+func (v *visit) nextNonce(from wire.Address) (wire.Uint, error) {
+	s, err := v.pendingState()
+	if err != nil {
+		return 0, err
+	}
+	a, err := s.account(from)
+	return a.nonce, err
+}
+
+// send submits the call that makes a transaction, and returns when a final block has it.
+func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error {
+	next := v.reached(from, nonce+1)
+	if v.isDeveloper {
+		defer next.raise()
+		_, err := v.mine(from, func() (*table.Call, error) { return call, nil })
+		return err
+	}
+
+	// One after another, so that of two with the same nonce the second is refused, and not recorded as
+	// excluded.
+	accepted, err := func() (repo.Submitted, error) {
+		turn := &v.senders[int(from[0])%len(v.senders)]
+		turn.Lock()
+		defer turn.Unlock()
+		return v.submit(sentBy(from), call)
+	}()
+	if next.raise(); err == nil {
+		_, err = v.settle(accepted)
+	}
+	return err
+}
+
+func sentBy(from wire.Address) string { return "Send a transaction of " + from.String() }
+
+// submit has the branch accept calls, which the daemon signs. The message names the client, if it has a
+// token.
+func (v *visit) submit(message string, calls ...*table.Call) (repo.Submitted, error) {
+	req := repo.SubmitRequest{Branch: v.branch, Message: message, Patience: networkPatience}
+	if v.who.Name != "" {
+		req.Message += ", for " + v.who.Name
+	}
+	for _, c := range calls {
+		req.Transactions = append(req.Transactions, []table.Spec{{Call: c}})
+	}
+
+	out, err := v.repo.SubmitLines(v.ctx, strings.NewReader(""), req)
+	return out.Submitted, inEthereumsWords(err)
+}
+
+// settle waits until a final block has what was accepted. The error says so if it has been left out after
+// all.
+func (v *visit) settle(accepted repo.Submitted) (repo.Submitted, error) {
+	defer v.changes.raise()
+
+	// The client waits, so the block is made at once, unless more transactions are about to join it.
+	if r := v.repo.Inside(); !r.Config().Network && (v.isDeveloper || v.waiting.Load() == 0) {
+		if _, err := mempool.SealSubmissions(v.ctx, r, v.branch); err != nil && v.ctx.Err() == nil {
+			return accepted, err
+		}
+	}
+
+	out, err := v.repo.Submission(v.ctx, v.branch, accepted.Batch, repo.UntilFinal)
+	switch left := out.Exclusions(); {
+	case err != nil && v.ctx.Err() != nil:
+		return out, refused("the transaction is accepted, and no final block has it yet: ask for its receipt before you sign another one")
+	case err != nil:
+		return out, err
+	case !out.Held():
+		return out, refused("no block takes the transaction: %s", out.Refusal)
+	case len(left) > 0:
+		return out, refused("%s", withoutCaller(cmp.Or(left[0].Words, left[0].Reason.String())))
+	}
+	return out, nil
+}
+
+// inEthereumsWords returns a refusal of the contract without aergo's prefix: tools look for its first words.
+func inEthereumsWords(err error) error {
+	switch {
+	case errors.Is(err, edit.ErrNoFunction):
+		const hint = "aergo upgrade brings the repository to an edition that has it"
+		return problem.WithHint(hint, fmt.Errorf("%w: there is no contract %s here", edit.ErrRefused, evm.Name))
+	case errors.Is(err, edit.ErrContractRefuses):
+		return refused("%s", withoutCaller(err.Error()))
+	}
+	return err
+}
+
+// withoutCaller returns the words of a refusal after the name of the function.
+func withoutCaller(words string) string {
+	if _, rest, found := strings.Cut(words, evm.Name+"."); found {
+		_, words, _ = strings.Cut(rest, ": ")
+	}
+	return words
+}
+
+func isRefusal(err error) bool { return errors.As(err, new(*jsonrpc.Error)) }

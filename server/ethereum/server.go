@@ -1,0 +1,262 @@
+package ethereum
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"mime"
+	"net/http"
+	"net/netip"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gorilla/websocket"
+
+	"aergo/contract/evm/ipc"
+	"aergo/internal/problem"
+	"aergo/server/ethereum/jsonrpc"
+	"aergo/server/ethereum/receipts"
+	"aergo/server/gateway"
+	"aergo/server/gateway/cors"
+	"aergo/server/throttle"
+)
+
+// Options are what a Server gets from outside.
+type Options struct {
+	// Repositories act as the identity that signs the calls around transactions.
+	Repositories gateway.Repositories
+	Access       gateway.Access
+	// Hosts, Origins and Proxies are those of gateway.Options.
+	Hosts   []string
+	Origins cors.Origins
+	Proxies []netip.Prefix
+	// Development names the repository on whose development branches everybody who reaches the server may do
+	// anything, without a token; empty for none.
+	Development string
+	// Index is the folder of the index of receipts.
+	Index string
+	// Program is what runs, with its version.
+	Program string
+	Log     *slog.Logger
+}
+
+// Limits for clients.
+const (
+	timeout = 30 * time.Second // for a message, a batch included
+	// Concurrent requests: of all clients without a token, of each such client, and of all others.
+	maxStrangers, maxPerStranger, maxKnown = 64, 16, 1024
+)
+
+// Server is an http.Handler. It is safe for concurrent use.
+type Server struct {
+	opts    Options
+	methods map[string]method
+	index   *receipts.Index
+	dev     *development // nil if there is none
+
+	strangers, known, sockets *throttle.Gate
+
+	filters filters
+	senders [64]sync.Mutex   // by the first byte of an address: held while submitting for those accounts
+	nonces  [maxKnown]signal // see reached
+	waiting atomic.Int64     // transactions, for their nonces
+	changes signal           // of branches
+
+	ctx     context.Context // ends when the server is closed
+	cancel  context.CancelFunc
+	serving sync.RWMutex // held for reading by each request
+}
+
+// New returns a server. It makes the development branch, if there is to be one. The caller closes it.
+func New(ctx context.Context, opts Options) (*Server, error) {
+	if _, err := ipc.Find(); err != nil { // else the first client would find out
+		return nil, err
+	}
+	index, err := receipts.Open(opts.Index)
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{
+		opts: opts, methods: methods(), index: index,
+		strangers: throttle.New(maxStrangers, maxPerStranger), known: throttle.New(maxKnown, maxKnown), sockets: throttle.New(maxSockets, maxSockets/2),
+	}
+	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
+
+	if opts.Development != "" {
+		if err := s.develop(ctx); err != nil {
+			return nil, errors.Join(err, s.Close())
+		}
+	}
+	return s, nil
+}
+
+// HTTP returns a server that answers with this one, with limits for headers and times. The caller gives it a
+// listener.
+func (s *Server) HTTP() *http.Server {
+	return &http.Server{
+		Handler: s, MaxHeaderBytes: 16 << 10, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: timeout, WriteTimeout: 3 * timeout,
+		IdleTimeout: time.Minute,
+	}
+}
+
+// Changed tells the server that a repository has changed, so that subscribers hear of it at once.
+func (s *Server) Changed() { s.changes.raise() }
+
+// Close ends the requests and connections that are open, and waits for them. Later ones are refused.
+func (s *Server) Close() error {
+	s.cancel()
+	s.serving.Lock()
+	defer s.serving.Unlock()
+	return s.index.Close()
+}
+
+// ServeHTTP implements http.Handler.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if s.opts.Origins.Admit(w, r) {
+		return
+	}
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	defer context.AfterFunc(s.ctx, cancel)()
+	r = r.WithContext(ctx)
+
+	var answer []byte
+	at, err := s.admit(r)
+	switch {
+	case err != nil:
+	case websocket.IsWebSocketUpgrade(r):
+		if err = s.converse(w, r); err == nil {
+			return
+		}
+	default:
+		if answer, err = readMessage(w, r); err == nil {
+			answer, err = s.answer(r, at, answer, nil)
+		}
+	}
+
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	if err != nil {
+		w.WriteHeader(statusOf(err))
+		answer = jsonrpc.Failure(s.explain(ctx, err))
+	}
+	_, _ = w.Write(answer) // a client that has gone needs no answer
+}
+
+// readMessage returns the body of a request. It insists on JSON, which a page cannot send to another site
+// without a preflight request.
+func readMessage(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	if r.Method != http.MethodPost {
+		w.Header().Set("Allow", http.MethodPost)
+		return nil, refuse(http.StatusMethodNotAllowed, "this address speaks Ethereum's JSON-RPC, by POST or WebSocket")
+	}
+	if typ, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); typ != "application/json" {
+		return nil, refuse(http.StatusUnsupportedMediaType, "the Content-Type has to be application/json")
+	}
+
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, jsonrpc.MaxRequestBytes))
+	if err != nil {
+		return nil, refuse(http.StatusRequestEntityTooLarge, "a request has at most %d bytes, and comes within %v", jsonrpc.MaxRequestBytes, timeout)
+	}
+	return body, nil
+}
+
+// answer answers a message that has come by a request, or by the socket that it has opened.
+func (s *Server) answer(r *http.Request, at endpoint, message []byte, by *socket) (answer []byte, err error) {
+	err = s.inTurn(r, at, func(v *visit) error {
+		v.socket = by
+		answer = jsonrpc.Answer(message, v.handle, "eth_sendRawTransaction")
+		return nil
+	})
+	return answer, err
+}
+
+// inTurn is visit for a client, who may have to wait for others, and has a limited time.
+func (s *Server) inTurn(r *http.Request, at endpoint, fn func(*visit) error) error {
+	ctx, cancel := context.WithTimeout(r.Context(), timeout)
+	defer cancel()
+
+	gate := s.known
+	if at.isStranger() {
+		gate = s.strangers
+	}
+	leave, err := gate.Enter(ctx, throttle.Client(r, s.opts.Proxies))
+	if err != nil {
+		return refuse(http.StatusTooManyRequests, "%v", throttle.ErrBusy)
+	}
+	defer leave()
+	return s.visit(ctx, at, fn)
+}
+
+// handle answers one request, with a visit of its own.
+func (v visit) handle(name string, p jsonrpc.Params) (result any, err error) {
+	defer func(began time.Time) {
+		if bug := recover(); bug != nil {
+			err = fmt.Errorf("panic: %v\n%s", bug, debug.Stack())
+		}
+		v.opts.Log.Debug("ethereum", "identity", v.who.Name, "repository", v.repository, "branch", string(v.branch),
+			"method", fmt.Sprintf("%.60s", name), "elapsed", time.Since(began), "error", err)
+		if err != nil {
+			err = v.explain(v.ctx, err)
+		}
+	}(time.Now())
+
+	v.asked = name
+	m, err := v.method(name)
+	if err != nil {
+		return nil, err
+	}
+	return m(&v, p)
+}
+
+// explain returns an error as a client gets it. Failures of this machine go to the log only.
+func (s *Server) explain(ctx context.Context, err error) error {
+	if own := new(jsonrpc.Error); errors.As(err, &own) {
+		return own
+	}
+	switch {
+	case ctx.Err() != nil:
+		return jsonrpc.Errorf(jsonrpc.CodeLimit, "the request has taken more than %v, or the daemon is stopping: try again", timeout)
+	case errors.Is(err, receipts.ErrTooMany):
+		return jsonrpc.Errorf(jsonrpc.CodeLimit, "%v", err)
+	}
+
+	kind := problem.Of(ctx, err)
+	switch {
+	case kind.Exit == problem.ExitStorage, kind.Exit == problem.ExitIntegrity, kind.Exit == problem.ExitBug:
+		s.opts.Log.Error("ethereum", "error", err.Error())
+		return errors.New("the daemon has failed, and its log says why")
+	case kind.Hint != "":
+		return fmt.Errorf("%w (%s)", err, kind.Hint)
+	}
+	return err
+}
+
+// signal wakes every goroutine that waits for it. The zero value is ready.
+type signal struct {
+	mu     sync.Mutex
+	raised chan struct{}
+}
+
+// next returns a channel that is closed when the signal is raised next.
+func (s *signal) next() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.raised == nil {
+		s.raised = make(chan struct{})
+	}
+	return s.raised
+}
+
+func (s *signal) raise() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.raised != nil {
+		close(s.raised)
+		s.raised = nil
+	}
+}

@@ -1,0 +1,168 @@
+package ethereum
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"time"
+
+	"github.com/gorilla/websocket"
+
+	"aergo/server/ethereum/jsonrpc"
+	"aergo/server/throttle"
+)
+
+const (
+	maxSockets = 512
+	// lookEvery is how often waiting requests poll for unannounced changes, and sockets recheck their tokens.
+	lookEvery = time.Second
+)
+
+// socket is a WebSocket. One goroutine answers its messages in their order, and notifies subscribers in
+// between.
+type socket struct {
+	conn          *websocket.Conn
+	subscriptions map[string]*watch // by id
+}
+
+// converse serves a WebSocket until it ends. An error means that the connection was not upgraded.
+func (s *Server) converse(w http.ResponseWriter, r *http.Request) error {
+	leave, err := s.sockets.Enter(r.Context(), throttle.Client(r, s.opts.Proxies))
+	if err != nil {
+		return refuse(http.StatusTooManyRequests, "too many WebSockets at a time")
+	}
+	defer leave()
+
+	upgrader := websocket.Upgrader{CheckOrigin: func(*http.Request) bool { return true }} // admit has checked it
+	conn, err := upgrader.Upgrade(w, r, nil)
+	if err != nil {
+		return nil // it has been answered
+	}
+	defer func() { _ = conn.Close() }() // the client may have done so
+	conn.SetReadLimit(jsonrpc.MaxRequestBytes)
+
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	k, messages := &socket{conn, map[string]*watch{}}, make(chan []byte)
+	go func() {
+		defer cancel()
+		k.read(ctx, messages)
+	}()
+
+	why := s.explain(ctx, s.serve(k, r.WithContext(ctx), messages)).Error()
+	goodbye := websocket.FormatCloseMessage(websocket.CloseGoingAway, why[:min(len(why), 120)])
+	_ = conn.WriteControl(websocket.CloseMessage, goodbye, time.Now().Add(time.Second)) // it may have gone
+	return nil
+}
+
+func (k *socket) read(ctx context.Context, into chan<- []byte) {
+	for {
+		_, message, err := k.conn.ReadMessage()
+		if err != nil {
+			return
+		}
+		select {
+		case into <- message:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// serve answers messages and sends notifications, as long as the request that has opened the socket would be
+// admitted. It returns why it has ended.
+func (s *Server) serve(k *socket, r *http.Request, messages <-chan []byte) error {
+	tick := time.NewTicker(lookEvery)
+	defer tick.Stop()
+
+	for changed := s.changes.next(); ; {
+		var message []byte
+		select {
+		case <-r.Context().Done():
+			return refused("the daemon is stopping")
+		case message = <-messages:
+		case <-changed:
+			changed = s.changes.next()
+		case <-tick.C:
+		}
+
+		at, err := s.admit(r)
+		if err == nil && message != nil {
+			if message, err = s.answer(r, at, message, k); err == nil && message != nil {
+				err = k.write(message)
+			}
+		} else if err == nil && len(k.subscriptions) > 0 {
+			err = s.tell(k, r, at)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// tell sends subscribers their news. It holds the repository only while it gathers the news of one
+// subscription.
+func (s *Server) tell(k *socket, r *http.Request, at endpoint) error {
+	for id, w := range k.subscriptions {
+		var news []any
+		err := s.inTurn(r, at, func(v *visit) (err error) {
+			news, err = v.news(w)
+			return err
+		})
+		if statusOf(err) == http.StatusTooManyRequests {
+			return nil // they come with the next look
+		}
+
+		for i := 0; i < len(news) && err == nil; i++ {
+			message, _ := json.Marshal(shape{"jsonrpc": "2.0", "method": "eth_subscription", "params": shape{"subscription": id, "result": news[i]}})
+			err = k.write(message)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (k *socket) write(message []byte) error {
+	_ = k.conn.SetWriteDeadline(time.Now().Add(timeout)) // it never fails
+	if k.conn.WriteMessage(websocket.TextMessage, message) != nil {
+		return refused("the client does not read")
+	}
+	return nil
+}
+
+func (v *visit) subscribe(p jsonrpc.Params) (any, error) {
+	var kind string
+	var q logQuery
+	if err := p.Read(1, &kind, &q); err != nil {
+		return nil, err
+	}
+
+	what, known := map[string]watched{"logs": newLogs, "newHeads": newHeaders, "newPendingTransactions": newTransactions}[kind]
+	switch {
+	case v.socket == nil:
+		return nil, jsonrpc.Errorf(jsonrpc.CodeNoMethod, "notifications not supported over HTTP: connect to the same address with ws://")
+	case !known:
+		return nil, invalid("there are subscriptions to newHeads, logs and newPendingTransactions, and not to %.40q", kind)
+	case len(v.socket.subscriptions) >= maxFilters:
+		return nil, jsonrpc.Errorf(jsonrpc.CodeLimit, "a connection has at most %d subscriptions", maxFilters)
+	}
+
+	w, err := v.newWatch(what, q)
+	if err != nil {
+		return nil, err
+	}
+	id := newID()
+	v.socket.subscriptions[id] = w
+	return id, nil
+}
+
+func (v *visit) unsubscribe(p jsonrpc.Params) (any, error) {
+	var id string
+	if err := p.Read(1, &id); err != nil || v.socket == nil || v.socket.subscriptions[id] == nil {
+		return false, err
+	}
+	delete(v.socket.subscriptions, id)
+	return true, nil
+}

@@ -1,0 +1,127 @@
+package ethereum
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/chain"
+	"aergo/contract/evm"
+	"aergo/contract/vm"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/server/ethereum/receipts"
+	"aergo/server/ethereum/wire"
+	"aergo/table/execution"
+)
+
+// source makes receipts of what the calls of a block tell when they run again. It implements receipts.Source.
+type source struct{ *visit }
+
+// Block implements receipts.Source.
+func (s source) Block(ctx context.Context, id object.Hash) (branch.Block, error) {
+	return s.ledger.Block(ctx, id)
+}
+
+// Receipts implements receipts.Source. There is one for each transaction of aergo in which the machine has
+// run.
+func (s source) Receipts(ctx context.Context, b branch.Block) (all []receipts.Receipt, err error) {
+	if may, err := s.mayHaveRun(ctx, b); !may || err != nil {
+		return nil, err
+	}
+	after, err := s.stateOf(b)
+	if err != nil {
+		return nil, err
+	}
+
+	calls := &callReader{chunks: chain.ChunkReader{Chain: s.ledger.Chain}, runtime: s.ledger.Runtime}
+	err = s.ledger.Trace(ctx, b, func(t branch.Traced) error {
+		if t.Told == nil {
+			return nil
+		}
+		r, hasRun, err := receiptFrom(t.Told.Events)
+		if !hasRun || err != nil {
+			return err
+		}
+
+		if r.Seconds = after.seconds(); r.Hash == (wire.Hash{}) {
+			r.Hash = wire.Keccak(fmt.Appendf(nil, "%s.%d", t.Batch.ID, t.Index)) // of its name in aergo
+		} else if err := calls.complete(ctx, t, &r.Transaction); err != nil {
+			return err
+		}
+		r.Price = after.price(&r.Transaction)
+		all = append(all, r)
+		return nil
+	})
+	return all, err
+}
+
+// mayHaveRun says whether a block is worth running again: the contract has its tables, and a call has told
+// something.
+func (s source) mayHaveRun(ctx context.Context, b branch.Block) (bool, error) {
+	schema, _ := rowkey.Schema(evm.AccountTable) // which is a valid name
+	if _, has, err := s.ledger.State(b).Get(ctx, schema); !has || err != nil {
+		return false, err
+	}
+	told, err := s.ledger.Receipts(ctx, b)
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(told.Runs, func(r object.ReceiptRun) bool { return !r.Receipt.Result.IsZero() }), nil
+}
+
+// receiptFrom returns the receipt of a call with all its logs. It describes the outermost run, which ends
+// last.
+func receiptFrom(events []execution.Event) (r receipts.Receipt, hasRun bool, err error) {
+	var last run
+	for _, e := range events {
+		switch {
+		case e.Contract != evm.Name || err != nil:
+		case e.Name == evm.LogEvent:
+			l := receipts.Log{Topics: []wire.Hash{}}
+			err = decode(e.Values, &l.Address, &l.Topics, &l.Data)
+			r.Logs = append(r.Logs, l)
+		case e.Name == evm.RanEvent:
+			hasRun = true
+			last, err = runOf(e.Values)
+		}
+	}
+
+	r.Hash, r.From, r.Created, r.GasUsed, r.Failed = last.hash, last.from, last.created, last.gasUsed, last.failure != ""
+	r.Transaction = wire.Transaction{To: last.to, Nonce: last.nonce, Gas: last.gasUsed}
+	return r, hasRun, err
+}
+
+// callReader reads the calls of a block in their order.
+type callReader struct {
+	chunks  chain.ChunkReader
+	runtime branch.Runtime
+	last    *object.Chunk
+	names   any // of that chunk
+}
+
+// complete fills in a transaction from the arguments of its call.
+func (c *callReader) complete(ctx context.Context, t branch.Traced, tx *wire.Transaction) error {
+	return c.chunks.Transactions(ctx, t.Batch, t.Index, 1, func(_ uint64, stored *object.Transaction, chunk *object.Chunk) error {
+		if chunk != c.last {
+			c.last, c.names = chunk, c.runtime.Prepare(chunk.Names)
+		}
+		call, err := vm.ReadCall(stored, c.names)
+		if err != nil || call.Contract != evm.Name {
+			return err
+		}
+
+		// The contract takes its arguments in more forms than this reads. A receipt that lacks them is better
+		// than none.
+		var raw wire.Bytes
+		if call.Function == "send_as" {
+			_ = decode(call.Args, nil, nil, &tx.Data, &tx.Value, &tx.Gas)
+		} else if decode(call.Args, &raw) == nil {
+			if signed, err := wire.Decode(raw); err == nil {
+				*tx = *signed
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,123 @@
+package ethereum
+
+import (
+	"cmp"
+	"encoding"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"aergo/contract/evm"
+	"aergo/contract/lang"
+	"aergo/server/ethereum/wire"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Ethereum's values as the contract takes and gives them: addresses and words are texts, quantities are
+// integers.
+
+// callOf returns a call of the contract.
+func callOf(function string, args ...any) *table.Call {
+	c := &table.Call{Contract: evm.Name, Function: function}
+	for _, arg := range args {
+		c.Args = append(c.Args, encode(arg))
+	}
+	return c
+}
+
+// withGas gives a call the steps for its gas, if the usual ones do not cover it.
+func withGas(c *table.Call, gas wire.Uint) *table.Call {
+	if gas > evm.DefaultGasLimit {
+		c.Steps = min(uint64(gas/evm.GasPerStep)+lang.DefaultSteps, lang.MaxSteps)
+	}
+	return c
+}
+
+func encode(arg any) []byte {
+	switch arg := arg.(type) {
+	case string:
+		return value.AppendText(nil, arg)
+	case wire.Address:
+		return value.AppendText(nil, arg.String())
+	case *wire.Address:
+		if arg == nil {
+			return value.AppendNull(nil)
+		}
+		return encode(*arg)
+	case wire.Bytes:
+		return value.AppendBytes(nil, arg)
+	case wire.Uint:
+		return value.AppendUint(nil, uint64(arg))
+	case wire.Big:
+		enc, _ := value.AppendBigInt(nil, arg.Int()) // 256 bits fit
+		return enc
+	}
+	panic(fmt.Sprintf("no argument is of type %T", arg))
+}
+
+// wordText returns a slot or a word of storage as its table has it.
+func wordText(word wire.Big) string { return fmt.Sprintf("%#x", word.Int()) }
+
+// decode reads values into as many places. A place that is nil, or whose value is null or missing, is left as
+// it is.
+func decode(values [][]byte, into ...any) error {
+	for i, enc := range values[:min(len(values), len(into))] {
+		if into[i] == nil || !isSet(enc) {
+			continue
+		}
+		if err := decodeOne(enc, into[i]); err != nil {
+			return fmt.Errorf("value %d of %s: %w", i+1, evm.Name, err)
+		}
+	}
+	return nil
+}
+
+func isSet(enc []byte) bool { return !value.Absent(enc) && value.KindOf(enc) != value.KindNull }
+
+func decodeOne(enc []byte, into any) (err error) {
+	text, isText := value.AsText(enc)
+	if data, isBytes := value.AsBytes(enc); isBytes {
+		text = []byte(wire.Bytes(data).String())
+	} else if !isText {
+		text = value.AppendPlain(nil, enc)
+	}
+
+	switch into := into.(type) {
+	case *string:
+		*into = string(text)
+	case *int64:
+		*into, err = strconv.ParseInt(string(text), 10, 64)
+	case **wire.Address:
+		*into = new(wire.Address)
+		err = (*into).UnmarshalText(text)
+	case *[]wire.Hash:
+		for topic := range value.Elements(enc) {
+			*into = append(*into, wire.Hash{})
+			err = cmp.Or(err, decodeOne(topic, &(*into)[len(*into)-1]))
+		}
+	case json.Unmarshaler:
+		err = into.UnmarshalJSON(text)
+	case encoding.TextUnmarshaler:
+		err = into.UnmarshalText(text)
+	}
+	return err
+}
+
+// run is what the contract says about a message that has run.
+type run struct {
+	hash           wire.Hash // zero unless it is a transaction
+	from           wire.Address
+	to, created    *wire.Address
+	nonce, gasUsed wire.Uint
+	output         wire.Bytes
+	failure        string // empty if it has succeeded
+}
+
+func runOf(values [][]byte) (r run, err error) {
+	err = decode(values, &r.hash, &r.from, &r.to, &r.nonce, nil, &r.gasUsed, &r.created, &r.output, &r.failure)
+	return r, err
+}
+
+func elementsOf(list []byte) [][]byte { return slices.Collect(value.Elements(list)) }

@@ -1,0 +1,85 @@
+// Package wallet has the accounts that Hardhat and anvil give to developers, and signs with them. Everybody
+// knows their keys, so the package keeps nothing secret, and takes no other key.
+package wallet
+
+import (
+	"crypto/hmac"
+	"crypto/pbkdf2"
+	"crypto/sha512"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"github.com/decred/dcrd/dcrec/secp256k1/v4"
+	"github.com/decred/dcrd/dcrec/secp256k1/v4/ecdsa"
+
+	"aergo/server/ethereum/wire"
+)
+
+// Mnemonic is the phrase from which the accounts follow.
+const Mnemonic = "test test test test test test test test test test test junk"
+
+// Account is an address with its key.
+type Account struct {
+	Address wire.Address
+	key     *secp256k1.PrivateKey
+}
+
+// Accounts returns the first accounts of Mnemonic, by BIP-39 and the path m/44'/60'/0'/0/N of BIP-32.
+func Accounts(count int) []Account {
+	seed, _ := pbkdf2.Key(sha512.New, Mnemonic, []byte("mnemonic"), 2048, sha512.Size) // only other sizes fail
+	parent := extend([]byte("Bitcoin seed"), seed)
+	for _, step := range [...]uint32{hardened + 44, hardened + 60, hardened, 0} {
+		parent = parent.child(step)
+	}
+
+	all := make([]Account, count)
+	for i := range all {
+		child := parent.child(uint32(i))
+		key := secp256k1.NewPrivateKey(&child.key)
+		all[i] = Account{wire.AddressOf(key.PubKey().SerializeUncompressed()[1:]), key}
+	}
+	return all
+}
+
+// hardened marks the steps of a path that need the private key.
+const hardened = 1 << 31
+
+// extended is a key from which others follow.
+type extended struct {
+	key   secp256k1.ModNScalar
+	chain []byte
+}
+
+func extend(chain, data []byte) (out extended) {
+	mac := hmac.New(sha512.New, chain)
+	mac.Write(data)
+	sum := mac.Sum(nil)
+
+	out.key.SetByteSlice(sum[:32])
+	out.chain = sum[32:]
+	return out
+}
+
+func (e extended) child(step uint32) extended {
+	private := secp256k1.NewPrivateKey(&e.key)
+	data := private.PubKey().SerializeCompressed()
+	if step >= hardened {
+		data = append([]byte{0}, private.Serialize()...)
+	}
+
+	child := extend(e.chain, binary.BigEndian.AppendUint32(data, step))
+	child.key.Add(&e.key)
+	return child
+}
+
+// Sign signs a hash.
+func (a Account) Sign(digest wire.Hash) wire.Signature {
+	vrs := ecdsa.SignCompact(a.key, digest[:], false)
+	return wire.Signature(slices.Concat(vrs[1:], vrs[:1]))
+}
+
+// MessageDigest returns the hash by which a message is signed (EIP-191).
+func MessageDigest(message []byte) wire.Hash {
+	return wire.Keccak(fmt.Appendf(nil, "\x19Ethereum Signed Message:\n%d", len(message)), message)
+}

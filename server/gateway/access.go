@@ -1,0 +1,111 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+var (
+	// ErrDenied is wrapped by Access.Allow if an identity may not do something.
+	ErrDenied = errors.New("denied")
+	// ErrBadToken is wrapped by Access.Authenticate for an unknown token.
+	ErrBadToken = errors.New("unknown token")
+)
+
+// Verb is what somebody wants to do with a repository.
+type Verb string
+
+// The verbs.
+const (
+	Read    Verb = "read"
+	Propose Verb = "propose"
+	Edit    Verb = "edit" // by forms on pages; see Editor
+)
+
+// Access decides who may do what. It is safe for concurrent use. The zero identity is an anonymous caller.
+type Access interface {
+	// Authenticate returns the identity that a bearer token belongs to, or an error that
+	// wraps ErrBadToken.
+	Authenticate(ctx context.Context, token string) (object.Identity, error)
+	// Allow says whether an identity may do something with a branch of a repository, or with all
+	// that it holds if branch is empty: nil if so, otherwise an error that wraps ErrDenied.
+	// The repository need not exist.
+	Allow(ctx context.Context, who object.Identity, repository string, verb Verb, branch ref.Name) error
+}
+
+// Repositories are those that a gateway shows. They are safe for concurrent use.
+type Repositories interface {
+	// Names returns all names, sorted. Access decides which of them a caller sees.
+	Names(ctx context.Context) ([]string, error)
+	// Open returns a repository by its name, or an error that wraps repo.ErrNoRepository. The
+	// gateway calls release when it is done with it.
+	Open(ctx context.Context, name string) (r Repository, release func(), err error)
+}
+
+// Repository is the door, plus the methods that need the repository open in this process. repo.Repo
+// implements it. It is safe for concurrent use.
+type Repository interface {
+	repo.Door
+	Inside() *plumbing.Repository
+	Object(ctx context.Context, h object.Hash) ([]byte, error)
+	RowsFrom(ctx context.Context, tableName, at string, tuple []byte, fn func(repo.Row) error) error
+	QueryWithin(ctx context.Context, view repo.QueryView, req repo.QueryRequest, fn func(repo.QueryRow) error) error
+}
+
+var _ Repository = (*repo.Repo)(nil)
+
+// LineSubmitter signs operations with an identity's key and submits them. It is safe for
+// concurrent use.
+type LineSubmitter interface {
+	// SubmitLines reads operations as JSON lines, as of repo.Repo.ApplyLines. Access has allowed
+	// Propose. The error wraps repo.ErrNotPermitted if the key is not here.
+	SubmitLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error)
+	// HasKey says whether the key of an identity is here, so that pages offer to call in its name.
+	HasKey(ctx context.Context, who object.Identity, repository string) bool
+}
+
+// bearerToken returns the token of a header, if it bears one.
+func bearerToken(header string) (token string, ok bool) {
+	scheme, token, _ := strings.Cut(header, " ")
+	return strings.TrimSpace(token), strings.EqualFold(scheme, "Bearer")
+}
+
+// identify returns the caller, who is anonymous if the request has no token. A browser sends the token as the
+// password of Basic authentication. Submissions need a bearer token, which no other site can make a browser
+// send.
+func (g *Gateway) identify(r *http.Request) (who object.Identity, bearer bool, err error) {
+	header := r.Header.Values("Authorization")
+	if len(header) == 0 && g.opts.Session != nil {
+		who, err = g.opts.Session(r)
+	}
+	if len(header) == 0 {
+		return who, false, err
+	}
+	token, bearer := bearerToken(header[0])
+	if !bearer {
+		_, password, basic := r.BasicAuth()
+		if !basic {
+			return object.Identity{}, false, errBadToken
+		}
+		token = password
+	}
+	if len(header) > 1 || token == "" {
+		return object.Identity{}, false, errBadToken
+	}
+	who, err = g.opts.Access.Authenticate(r.Context(), token)
+	switch {
+	case errors.Is(err, ErrBadToken), err == nil && who == object.Identity{}:
+		return object.Identity{}, false, errBadToken
+	case err != nil:
+		return object.Identity{}, false, err
+	}
+	return who, bearer, nil
+}

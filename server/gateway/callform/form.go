@@ -1,0 +1,130 @@
+// Package callform prepares a contract for display: forms for its functions, the calls that they stand for,
+// and its events, newest first. It does not know the caller, and signs and changes nothing.
+package callform
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"unicode/utf16"
+
+	"aergo/repo/shape"
+	"aergo/repo/words"
+	"aergo/server/gateway/htmlform"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Form is a function with what has been typed for its parameters.
+type Form struct {
+	shape.Function
+	Contract string
+	Inputs   []Input
+	ID       string // names this showing of the form, so that it calls once; empty if it only tries
+}
+
+// Input is a parameter in a form.
+type Input struct {
+	shape.Typed
+	Text string
+}
+
+// ErrArguments says that a form does not have one text for each parameter.
+var ErrArguments = errors.New("the form is incomplete")
+
+// NewForm returns the empty form of a function.
+func NewForm(contract string, f shape.Function) Form {
+	out := Form{Function: f, Contract: contract}
+	for _, p := range f.Parameters {
+		out.Inputs = append(out.Inputs, Input{Typed: p})
+	}
+	return out
+}
+
+// Help says how a value of the parameter's type is written, where the type does not.
+func (in Input) Help() string {
+	return map[string]string{"list": `as JSON: [1, "a"]`, "bytes": "in lower-case hexadecimal digits", "file": "HASH/SIZE of a stored one"}[in.Type]
+}
+
+// Fill puts texts into the form, and returns the call that they stand for. An empty one is NULL, except for a
+// text.
+func (f *Form) Fill(texts []string) (table.Call, error) {
+	call := table.Call{Contract: f.Contract, Function: f.Name, Digest: f.Digest}
+	if len(texts) != len(f.Inputs) {
+		return call, ErrArguments
+	}
+	for i, text := range texts {
+		f.Inputs[i].Text = htmlform.Posted(text)
+	}
+
+	for _, in := range f.Inputs {
+		arg, err := in.value()
+		if err != nil {
+			return call, fmt.Errorf("%s: %w", in.Name, err)
+		}
+		call.Args = append(call.Args, arg)
+	}
+	return call, nil
+}
+
+func (in Input) value() ([]byte, error) {
+	typ, err := value.ParseType(in.Type)
+	if err != nil {
+		return nil, err
+	}
+	if typ != value.TypeText && (in.Text == "" || in.Text == "null") {
+		return value.AppendNull(nil), nil
+	}
+	return value.ParsePlain(nil, typ, []byte(in.Text))
+}
+
+// Line returns a call as aergo apply and aergo submit read it. Characters that a page would not show are
+// escaped.
+func Line(c table.Call) string {
+	args := make([]json.RawMessage, len(c.Args))
+	for i, arg := range c.Args {
+		args[i] = shape.Value(arg)
+	}
+	text, _ := json.Marshal(struct { // texts, and JSON that has been made here
+		Call   string            `json:"call"`
+		Digest string            `json:"digest"`
+		Args   []json.RawMessage `json:"args"`
+	}{c.Contract + "." + c.Function, c.Digest, args})
+
+	var line strings.Builder
+	for _, r := range string(text) {
+		if words.Clean(string(r)) == string(r) {
+			line.WriteRune(r)
+			continue
+		}
+		for _, unit := range utf16.AppendRune(nil, r) {
+			fmt.Fprintf(&line, `\u%04x`, unit)
+		}
+	}
+	return line.String()
+}
+
+// Command returns the command that makes a call, quoted for a shell; nothing if a page could not show it as
+// it is.
+func Command(c table.Call) string {
+	parts, separator := []string{c.Contract + "." + c.Function}, ""
+	for _, arg := range c.Args {
+		parts = append(parts, string(value.AppendPlain(nil, arg)))
+	}
+
+	bare := regexp.MustCompile(`^[\pL\pN_./:%+,-]+$`)
+	for i, part := range parts {
+		if words.Clean(part) != part {
+			return ""
+		}
+		if strings.HasPrefix(part, "-") {
+			separator = "-- "
+		}
+		if !bare.MatchString(part) {
+			parts[i] = "'" + strings.ReplaceAll(part, "'", `'\''`) + "'"
+		}
+	}
+	return "aergo call " + separator + strings.Join(parts, " ")
+}

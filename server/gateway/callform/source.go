@@ -1,0 +1,39 @@
+package callform
+
+import (
+	"errors"
+	"strings"
+
+	"aergo/server/gateway/cells"
+)
+
+// SourceLine is a line of a contract's source.
+type SourceLine struct {
+	Contract string
+	Number   int // from 1
+	Text     string
+}
+
+// Source returns the lines of a source as pages show them.
+func Source(contract string, source []byte) []SourceLine {
+	var lines []SourceLine
+	for text := range strings.Lines(string(source)) {
+		lines = append(lines, SourceLine{contract, len(lines) + 1, cells.Lines(text)})
+	}
+	return lines
+}
+
+// Refusing returns the line whose statement has refused a call; nil if the error names none. source returns
+// the source of a contract, or nil.
+func Refusing(err error, source func(contract string) []byte) *SourceLine {
+	var refusal interface{ Statement() (string, int) }
+	if !errors.As(err, &refusal) {
+		return nil
+	}
+
+	contract, number := refusal.Statement()
+	if lines := Source(contract, source(contract)); number > 0 && number <= len(lines) {
+		return &lines[number-1]
+	}
+	return nil
+}

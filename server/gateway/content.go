@@ -1,0 +1,143 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"aergo/ops/filetable"
+	"aergo/repo/object"
+)
+
+// This file sends the contents of files to browsers and programs, whole or in ranges, and with media
+// types that no browser executes.
+//
+// It checks no rights.
+
+// SafeType returns the media type with which a file is sent, and whether a browser may display it. Files that
+// can hold executable content are downloads.
+func SafeType(kind string) (shown string, inline bool) {
+	kind, _, _ = strings.Cut(strings.ToLower(kind), ";")
+	switch {
+	case slices.Contains([]string{"image/png", "image/jpeg", "image/gif", "image/webp", "image/avif", "image/bmp", "image/vnd.microsoft.icon"}, kind):
+		return kind, true
+	case strings.HasPrefix(kind, "audio/"), kind == "video/mp4", kind == "video/webm":
+		return kind, true
+	case slices.Contains([]string{"text/plain", "text/csv", "text/markdown", "text/css", "text/javascript", "application/json"}, kind):
+		return "text/plain; charset=utf-8", true
+	case kind == "application/pdf", kind == "application/zip":
+		return kind, false
+	}
+	return "application/octet-stream", false
+}
+
+// readBytes is how much of a file is read at a time.
+const readBytes = 1 << 20
+
+// Files reads what files hold, as a repository does.
+type Files interface {
+	ReadFile(ctx context.Context, req filetable.ReadRequest, fn func(part []byte) error) error
+}
+
+// Reader reads a file as http.ServeContent does.
+type Reader struct {
+	ctx  context.Context
+	repo Files
+	ref  object.FileRef
+	at   uint64
+	from uint64 // of buf
+	buf  []byte
+	more func() // called before more is read; may be nil
+}
+
+// NewReader returns a reader of a file.
+func NewReader(ctx context.Context, from Files, ref object.FileRef) *Reader {
+	return &Reader{ctx: ctx, repo: from, ref: ref}
+}
+
+// Begin reads the beginning, and fails if what the file holds is not here.
+func (c *Reader) Begin() error {
+	_, err := c.fill(0)
+	return err
+}
+
+// fill reads what stands from an offset on.
+func (c *Reader) fill(from uint64) (int, error) {
+	c.from, c.buf = from, c.buf[:0]
+	err := c.repo.ReadFile(c.ctx, filetable.ReadRequest{SizeBytes: c.ref.SizeBytes, Hash: c.ref.Hash, From: from, Count: readBytes}, func(part []byte) error {
+		c.buf = append(c.buf, part...)
+		return nil
+	})
+	return len(c.buf), err
+}
+
+// Read implements io.Reader.
+func (c *Reader) Read(p []byte) (int, error) {
+	if c.at >= c.ref.SizeBytes {
+		return 0, io.EOF
+	}
+	if c.at < c.from || c.at >= c.from+uint64(len(c.buf)) {
+		if c.more != nil {
+			c.more()
+		}
+		if n, err := c.fill(c.at); err != nil || n == 0 {
+			return 0, errors.Join(err, io.ErrUnexpectedEOF)
+		}
+	}
+	n := copy(p, c.buf[c.at-c.from:])
+	c.at += uint64(n)
+	return n, nil
+}
+
+// Seek implements io.Seeker.
+func (c *Reader) Seek(offset int64, whence int) (int64, error) {
+	switch whence {
+	case io.SeekCurrent:
+		offset += int64(c.at)
+	case io.SeekEnd:
+		offset += int64(c.ref.SizeBytes)
+	}
+	if offset < 0 {
+		return 0, errors.New("seek before the beginning of a file")
+	}
+	c.at = uint64(offset)
+	return offset, nil
+}
+
+// Serve sends the file, or the range that is asked for. There is no limit on the total time, but each part
+// must be sent within each.
+func (c *Reader) Serve(w http.ResponseWriter, control *http.ResponseController, req *http.Request, each time.Duration) {
+	c.more = func() { _ = control.SetWriteDeadline(time.Now().Add(each)) } // a writer that knows none has none
+	http.ServeContent(w, req, "", time.Time{}, c)
+}
+
+// Join returns a reader of several files, one after the other.
+func Join(ctx context.Context, from Files, refs []object.FileRef) io.Reader {
+	all := make([]io.Reader, len(refs))
+	for i, ref := range refs {
+		all[i] = NewReader(ctx, from, ref)
+	}
+	return io.MultiReader(all...)
+}
+
+// Text returns the beginning of a text, of so many bytes at most, and whether there is more.
+func Text(ctx context.Context, from Files, ref object.FileRef, most uint64) (text string, cut bool, err error) {
+	var b []byte
+	err = from.ReadFile(ctx, filetable.ReadRequest{SizeBytes: ref.SizeBytes, Hash: ref.Hash, Count: most}, func(part []byte) error {
+		b = append(b, part...)
+		return nil
+	})
+	if cut = uint64(len(b)) < ref.SizeBytes; cut { // perhaps within a character
+		for range utf8.UTFMax - 1 {
+			if r, size := utf8.DecodeLastRune(b); r == utf8.RuneError && size == 1 {
+				b = b[:len(b)-1]
+			}
+		}
+	}
+	return strings.ToValidUTF8(string(b), "\uFFFD"), cut, err
+}

@@ -1,0 +1,183 @@
+package gateway
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"aergo/format"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/shape"
+	"aergo/server/gateway/htmlform"
+	"aergo/table/value"
+)
+
+// Editor opens a repository for a change made on its pages, signed by the repository's own user. It is safe
+// for concurrent use.
+type Editor func(ctx context.Context, repository string, fn func(r repo.Door) error) error
+
+// editRoutes are the addresses to which the forms on pages are sent.
+func editRoutes() []route {
+	form := func(name string, handle handler) route {
+		return route{name: name, page: true, repository: true, post: true, edit: true, handle: handle}
+	}
+	return []route{form("edit", (*visit).edit), form("settle", (*visit).settle)}
+}
+
+// mayEdit says whether the caller is shown forms.
+func (v *visit) mayEdit() bool {
+	return v.g.opts.Edit != nil && v.who != (object.Identity{}) && v.g.opts.Access.Allow(v.ctx, v.who, v.name, Edit, "") == nil
+}
+
+// form reads what was sent by a page of ours, and by no other site's.
+func (v *visit) form() error {
+	if err := v.checkOrigin(); err != nil {
+		return err
+	}
+	if !v.mayEdit() {
+		return v.mayNot("change anything here")
+	}
+	return v.readForm()
+}
+
+func (v *visit) checkOrigin() error {
+	if v.bearer && v.g.opts.Origins.Has(v.req) { // no browser adds such a token by itself
+		return nil
+	}
+	if err := http.NewCrossOriginProtection().Check(v.req); err != nil {
+		return &requestError{http.StatusForbidden, "cross-origin", "another site has sent this", "open the page again, and send it from there"}
+	}
+	return nil
+}
+
+func (v *visit) readForm() error {
+	if err := v.req.ParseForm(); err != nil {
+		var tooLarge *http.MaxBytesError
+		if errors.As(err, &tooLarge) {
+			return err
+		}
+		return usage("the form cannot be read")
+	}
+	return nil
+}
+
+// edit sets the fields of a row that were changed in a form. They are signed and in a block at once, and what
+// is pending stays pending.
+func (v *visit) edit() (answer, error) {
+	if err := v.form(); err != nil {
+		return answer{}, err
+	}
+	f := v.req.PostForm
+	name, key, branch := f.Get("table"), f.Get("key"), ref.Name(f.Get("branch"))
+	at, known := v.branchNamed(branch)
+	if !known {
+		return answer{}, usage("there is no branch " + quoted(string(branch)))
+	}
+	if n := len(f["field"]); name == "" || key == "" || n != len(f["was"]) || n != len(f["value"]) {
+		return answer{}, usage("the form is incomplete")
+	}
+	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.Door) error {
+		row, err := r.Get(v.ctx, name, key, at.Head.String())
+		if err != nil {
+			return err
+		}
+		schema, err := r.Schema(v.ctx, name, at.Head.String())
+		if err != nil {
+			return err
+		}
+		fields, saw, err := htmlform.Edits(f, schema, row.Data)
+		switch {
+		case errors.Is(err, htmlform.ErrChanged):
+			return &requestError{http.StatusConflict, "changed", err.Error(), "go back, open the page again, and look at the new value"}
+		case err != nil:
+			return &requestError{http.StatusBadRequest, "usage", err.Error(), "go back, and type another value"}
+		case len(fields) == 0:
+			return nil
+		case len(saw) > 0 && !v.g.sent.Take(f.Get("form")):
+			return &requestError{http.StatusConflict, "changed", "this form has been saved already, and would count twice", "open the page again, and look at the new value"}
+		}
+		line := fmt.Appendf(nil, `{"op":"put","table":%s,"key":`, value.AppendJSON(nil, value.AppendText(nil, name)))
+		line = append(format.AppendKeyJSON(line, row.Key), `,"fields":`...)
+		line = append(value.AppendJSONObject(line, fields), `,"saw":`...)
+		line = append(value.AppendJSONObject(line, saw), "}\n"...)
+		out, err := r.SubmitLines(v.ctx, bytes.NewReader(line), repo.SubmitRequest{Branch: branch, Message: htmlform.Posted(f.Get("message")), Wait: repo.UntilBlock})
+		if errors.Is(err, repo.ErrRefused) {
+			v.g.sent.Forget(f.Get("form"))
+		}
+		if list := out.Exclusions(); err == nil && len(list) > 0 {
+			err = &requestError{http.StatusConflict, "excluded", "the row has been changed in the meantime: " + list[0].Reason.String(), "the change is kept aside, among what is excluded"}
+		}
+		return err
+	})
+	return v.led(err, Link(v.name, "row", "table", name, "key", key, "at", f.Get("at")))
+}
+
+// led redirects the browser after a form has been processed.
+func (v *visit) led(err error, to string) (answer, error) {
+	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, err
+}
+
+// settle decides about an excluded transaction: to leave it out, to try it again, or to do it with the values
+// in the form.
+func (v *visit) settle() (answer, error) {
+	if err := v.form(); err != nil {
+		return answer{}, err
+	}
+	f := v.req.PostForm
+	tx, message := f.Get("tx"), htmlform.Posted(f.Get("message"))
+	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.Door) error {
+		switch f.Get("how") {
+		case "drop":
+			_, err := r.DropExcluded(v.ctx, tx, message)
+			return err
+		case "replay":
+			out, err := r.ReplayExcluded(v.ctx, tx, message)
+			if err == nil && len(out.Excluded) > 0 {
+				err = &requestError{http.StatusConflict, "excluded", "it still conflicts: " + out.Excluded[0].Reason.String(), "go back, and choose the values"}
+			}
+			return err
+		case "set":
+			story, err := r.Transaction(v.ctx, tx)
+			if err != nil {
+				return err
+			}
+			set, err := v.repairs(r, story, f["cell"], f["value"])
+			if err == nil {
+				_, err = r.Repair(v.ctx, repo.RepairRequest{Transaction: shape.TxID(story.Transaction), Set: set, Message: message})
+			}
+			return err
+		}
+		return usage("the form is incomplete")
+	})
+	return v.led(err, Link(v.name, "excluded"))
+}
+
+// repairs returns the changes of rows that the cells of a form stand for.
+func (v *visit) repairs(r repo.Door, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
+	if len(cells) != len(values) || len(cells) == 0 {
+		return nil, usage("the form is incomplete")
+	}
+	var out []repo.RowChange
+	for i, cell := range cells {
+		var op, at int
+		if n, err := fmt.Sscanf(cell, "%d.%d", &op, &at); n != 2 || err != nil || op < 0 || at < 0 || op >= len(story.Operations) || at >= len(story.Operations[op].Fields) {
+			return nil, usage("the form is about another transaction")
+		}
+		o := story.Operations[op]
+		field := o.Fields[at]
+		schema, err := r.Schema(v.ctx, o.Table, "")
+		if err != nil {
+			return nil, err
+		}
+		enc, err := htmlform.Typed(schema, field.Name, field.Enc, htmlform.Posted(values[i]))
+		if err != nil {
+			return nil, &requestError{http.StatusBadRequest, "usage", fmt.Sprintf("field %s: %v", quoted(field.Name), err), "go back, and type another value"}
+		}
+		out = append(out, repo.RowChange{Table: o.Table, Key: o.Key, Fields: []value.Field{{Name: field.Name, Enc: enc}}})
+	}
+	return out, nil
+}

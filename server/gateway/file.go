@@ -1,0 +1,96 @@
+package gateway
+
+import (
+	"encoding/hex"
+	"errors"
+	"mime"
+	"path"
+	"strings"
+
+	"aergo/ops/filetable"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// files lists files.
+func (v *visit) files() (answer, error) {
+	a, l, at, place, err := v.listAbout("at")
+	if err != nil {
+		return a, err
+	}
+	after, err := hex.DecodeString(place)
+	if err != nil {
+		return answer{}, errBadCursor
+	}
+	req := filetable.ListRequest{Table: v.query["table"], Path: strings.TrimSuffix(v.query["path"], "/"), At: at, After: string(after)}
+	err = v.repo.ListFiles(v.ctx, req, func(f filetable.File) error {
+		return l.add(line(shape.OfFile(&f)), hex.EncodeToString([]byte(f.Path)))
+	})
+	return v.answerList(a, l, err)
+}
+
+// file answers with what a file holds, or a part of it.
+func (v *visit) file() (answer, error) {
+	name := v.query["path"]
+	a, at, err := v.about("at")
+	if err != nil {
+		return a, err
+	}
+	f, err := v.fileAt(v.query["table"], name, at)
+	if err != nil {
+		return answer{}, err
+	}
+	return v.content(a, f.Ref(), name, f.Type)
+}
+
+// fileAt returns one file.
+func (v *visit) fileAt(tableName, name, at string) (filetable.File, error) {
+	var out filetable.File
+	if err := filetable.CheckPath(name); err != nil {
+		return out, err
+	}
+	err := v.repo.ListFiles(v.ctx, filetable.ListRequest{Table: tableName, Path: name, At: at, Here: true}, func(f filetable.File) error {
+		out = f
+		return errFull
+	})
+	if err == nil || errors.Is(err, errFull) && out.Path != name {
+		err = filetable.ErrNoFile
+	} else if errors.Is(err, errFull) {
+		err = nil
+	}
+	return out, err
+}
+
+// fileIn answers with a file that a field names.
+func (v *visit) fileIn(a answer, row repo.Row, enc []byte) (answer, error) {
+	ref, _ := value.AsFile(enc)
+	kind, _ := table.Lookup(row.Data, "type")
+	text, _ := value.AsText(kind)
+	return v.content(a, ref, v.query["key"], string(text))
+}
+
+// content answers with what a file holds. Its tag is that of the content, so a cached copy stays valid across
+// new blocks.
+func (v *visit) content(a answer, ref object.FileRef, name, kind string) (answer, error) {
+	a.etag = `"` + ref.Hash.String() + `"`
+	if err := v.fresh(a.etag); err != nil {
+		return a, err
+	}
+	if kind == "" {
+		kind = filetable.TypeOf(name)
+	}
+	shown, inline := SafeType(kind)
+	a.contentType = shown
+	if !inline {
+		a.header = append(a.header, [2]string{"Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)})})
+	}
+	c := NewReader(v.sending, v.repo, ref)
+	if err := c.Begin(); err != nil { // what is not here has an answer of its own
+		return answer{}, err
+	}
+	a.content = c
+	return a, nil
+}

@@ -1,0 +1,243 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"aergo/repo/object"
+	"aergo/server/gateway/cors"
+	"aergo/server/gateway/htmlform"
+	"aergo/server/gateway/render"
+	"aergo/server/throttle"
+)
+
+// Options configure a gateway.
+type Options struct {
+	Repositories Repositories
+	Access       Access
+	// Parts are the routes and pages that other packages bring.
+	Parts []Part
+	// Aside sees each request for one of Hosts first, and returns whether it has answered it. Such requests
+	// bypass the limits, Timeout and Report. It may be nil.
+	Aside func(w http.ResponseWriter, r *http.Request) bool
+	// Session identifies the sender of a request without a token, for example by a cookie. If it is nil or
+	// returns the zero identity, the sender is anonymous.
+	Session func(r *http.Request) (object.Identity, error)
+	// Submissions lets identities submit to repositories. Otherwise there is no such address.
+	Submissions bool
+	// Lines signs and submits operations for identities whose keys it has. It may be nil.
+	Lines LineSubmitter
+	// Edit, unless it is nil, lets callers with the verb Edit change rows and settle exclusions on the pages.
+	Edit Editor
+	// Hosts are the host names that requests may be addressed to, without ports; if it is empty, any name is
+	// accepted. A gateway on a loopback address must list its names, to prevent DNS rebinding.
+	Hosts []string
+	// Origins are the sites whose pages may use the API.
+	Origins cors.Origins
+	// MaxRequests bounds how many requests are answered at a time: 64 if it is 0.
+	MaxRequests int
+	// MaxPerClient bounds how many of them come from one address: 16 if it is 0.
+	MaxPerClient int
+	// MaxSubmitBytes bounds what is submitted at once: 16 MiB if it is 0.
+	MaxSubmitBytes int64
+	// Timeout bounds how long an answer may take, its way to the client not included: 30
+	// seconds if it is 0.
+	Timeout time.Duration
+	// Report, unless it is nil, is called after each request. It must be safe
+	// for concurrent use.
+	Report func(Report)
+	// Proxies are the addresses whose X-Forwarded-For is trusted.
+	Proxies []netip.Prefix
+
+	limits limits
+}
+
+// Report describes an answered request.
+type Report struct {
+	Who        object.Identity // zero for anybody
+	Client     string          // the address
+	Method     string
+	Route      string // "log", "page log", "object": one of few words; empty if there is none
+	Repository string // empty if none was named, or it may not be known of
+	Status     int
+	SizeBytes  int64 // of the answer
+	Elapsed    time.Duration
+	Err        error // why Status is not a success; nil if it is
+}
+
+func (o Options) withDefaults() Options {
+	o.MaxRequests = cmp.Or(o.MaxRequests, 64)
+	o.MaxPerClient = cmp.Or(o.MaxPerClient, 16)
+	o.MaxSubmitBytes = cmp.Or(o.MaxSubmitBytes, 16<<20)
+	o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
+	if o.Report == nil {
+		o.Report = func(Report) {}
+	}
+	o.limits = o.limits.withDefaults()
+	return o
+}
+
+// Gateway is an http.Handler over repositories. It is safe for concurrent use.
+type Gateway struct {
+	opts   Options
+	pages  *render.Pages
+	routes map[address]route
+	gate   *throttle.Gate
+	asking *throttle.Gate // queries in SQL
+	reach  *reaches
+	sent   htmlform.Sent // forms that have added to counters, or called a contract
+}
+
+// New returns a gateway.
+func New(opts Options) (*Gateway, error) {
+	if opts.Repositories == nil || opts.Access == nil {
+		return nil, errors.New("gateway: it needs repositories and access")
+	}
+	opts = opts.withDefaults()
+	pages, err := newPages(opts.Parts)
+	if err != nil {
+		return nil, err
+	}
+	g := &Gateway{opts: opts, pages: pages, routes: map[address]route{}, gate: throttle.New(opts.MaxRequests, opts.MaxPerClient), asking: throttle.New(opts.limits.queries, opts.limits.queryOne), reach: newReaches(opts.limits.reaches)}
+	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), editRoutes(), partRoutes(opts.Parts)) {
+		if rt.submission && !opts.Submissions || rt.edit && opts.Edit == nil {
+			continue
+		}
+		g.routes[rt.key()] = rt
+	}
+	return g, nil
+}
+
+// Server limits, of one connection.
+const (
+	maxHeaderBytes    = 16 << 10
+	readHeaderTimeout = 10 * time.Second
+	idleTimeout       = time.Minute
+	writeTimeout      = time.Minute // on top of Options.Timeout
+	bodyTimeout       = time.Minute
+)
+
+// Server returns a server that answers with the gateway, with limits for headers and times. The
+// caller gives it a listener.
+func (g *Gateway) Server() *http.Server {
+	return &http.Server{
+		Handler: g, MaxHeaderBytes: maxHeaderBytes, ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: bodyTimeout,
+		WriteTimeout: g.opts.Timeout + writeTimeout, IdleTimeout: idleTimeout,
+	}
+}
+
+// ServeHTTP implements http.Handler.
+func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if g.opts.Aside != nil && g.isMeant(r) && g.opts.Aside(w, r) {
+		return
+	}
+	if strings.HasPrefix(r.URL.Path, apiPrefix) && g.opts.Origins.Admit(w, r) {
+		return
+	}
+
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(r.Context(), g.opts.Timeout)
+	defer cancel()
+	v := &visit{g: g, ctx: ctx, sending: r.Context(), req: r.WithContext(ctx)}
+	defer v.close()
+	var a answer
+	leave, err := g.gate.Enter(ctx, g.clientOf(r))
+	if err == nil {
+		defer leave()
+		a, err = v.answer(w)
+	}
+	switch {
+	case errors.Is(err, errNotModified):
+		a.status = http.StatusNotModified
+	case err != nil:
+		a = v.failed(err)
+	case a.status == 0:
+		a.status = http.StatusOK
+	}
+	if len(g.opts.Origins) > 0 {
+		a.header = append(a.header, [2]string{"Vary", "Accept, Authorization, Origin"})
+	}
+	status, size, broken := v.write(w, a)
+	report := Report{
+		Who: v.who, Client: g.clientOf(r), Method: r.Method, Route: v.route.name, Repository: v.known, Status: status, SizeBytes: size,
+		Elapsed: time.Since(began),
+	}
+	if v.route.page {
+		report.Route = "page " + report.Route
+	}
+	if status >= http.StatusBadRequest {
+		report.Err = err
+	}
+	if broken != nil {
+		report.Err = broken
+	}
+	g.opts.Report(report)
+	if broken != nil {
+		panic(http.ErrAbortHandler) // so that the client does not take a partial answer for a whole one
+	}
+}
+
+// answer finds out what is asked, and by whom, and answers it.
+func (v *visit) answer(w http.ResponseWriter) (answer, error) {
+	r := v.req
+	if !v.g.isMeant(r) {
+		return answer{}, &requestError{http.StatusMisdirectedRequest, "misdirected", "this gateway does not answer to that host name", ""}
+	}
+	// Pages are for browsers, whatever goes wrong on the way to them.
+	v.route.page = !strings.HasPrefix(r.URL.Path, apiPrefix)
+	rt, name, rest, ok := v.g.find(r.URL.Path, r.Method == http.MethodPost || r.Method == http.MethodPut)
+	if !ok {
+		return answer{}, errNoPage
+	}
+	v.route, v.rest = rt, rest
+	switch {
+	case rt.post && r.Method != v.methods():
+		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes " + v.methods() + " only", ""}
+	case !rt.post && r.Method != http.MethodGet && r.Method != http.MethodHead:
+		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes GET and HEAD only", ""}
+	}
+	if err := v.readQuery(); err != nil {
+		return answer{}, err
+	}
+	who, bearer, err := v.g.identify(r)
+	if err != nil {
+		return answer{}, err
+	}
+	v.who, v.bearer = who, bearer
+	if rt.repository {
+		if err := v.open(name); err != nil {
+			return answer{}, err
+		}
+	}
+	for _, name := range rt.required {
+		if _, err := v.mandatory(name); err != nil {
+			return answer{}, err
+		}
+	}
+	if rt.post {
+		r.Body = http.MaxBytesReader(w, r.Body, v.g.opts.MaxSubmitBytes)
+	}
+	return rt.handle(v)
+}
+
+// clientOf returns the address that a request comes from.
+func (g *Gateway) clientOf(r *http.Request) string { return throttle.Client(r, g.opts.Proxies) }
+
+// isMeant says whether a request is addressed to a name of the gateway.
+func (g *Gateway) isMeant(r *http.Request) bool {
+	return len(g.opts.Hosts) == 0 || slices.Contains(g.opts.Hosts, hostName(r.Host))
+}
+
+// hostName is the host of a request without its port.
+func hostName(host string) string {
+	if at := strings.LastIndexByte(host, ':'); at >= 0 && !strings.HasSuffix(host, "]") {
+		host = host[:at]
+	}
+	return strings.ToLower(strings.Trim(host, "[]"))
+}

@@ -1,0 +1,246 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/server/gateway/cells"
+	"aergo/server/gateway/txview"
+	"aergo/server/throttle"
+)
+
+// TestPagesShowSoMuch asks for pages of which each thing has more than may be shown, and counts.
+func TestPagesShowSoMuch(t *testing.T) {
+	w := newWorld(t)
+	s := &story{t: t, r: w.repos["codecs"]}
+	for i := range 3 {
+		name := "tag-" + strconv.Itoa(i)
+		_, err := s.r.CreateTag(t.Context(), ref.Name(name), "", "")
+		must.Do(t, err)
+		_, err = s.r.SetContract(t.Context(), name, []byte("on t.n: ours;\n"))
+		must.Do(t, err)
+	}
+	s.commit("ada", "More rules")
+	g := w.gateway(func(o *Options) {
+		o.limits = limits{
+			items: 3, repositories: 1, blocks: 2, heads: 2, excluded: 1, rows: 2, changes: 2, columns: 2, diffColumns: 1, overview: 2, choices: 2, found: 3, foundTables: 1, foundRows: 1,
+		}
+	})
+	for _, c := range []struct {
+		target, item string
+		want         int
+		more         string // what else the page says
+	}{
+		{"/", `<h2><a href="/r/`, 1, "More repositories"},
+		{"/r/codecs", `<li><a href="/r/codecs/-/history\?rev=`, 2, "and 3 more"},
+		{"/r/codecs", `<li><a href="/r/codecs/-/block\?rev=`, 2, ""},
+		{"/r/codecs", `<li><a href="/r/codecs/-/contract\?name=`, 2, ""},
+		{"/r/codecs/-/history", `<svg class="lanes"`, 2, "Older blocks"},
+		{"/r/codecs/-/history", `<option value="[^"]`, 2, "3 more lines of history are not drawn"},
+		{"/r/codecs/-/excluded", `<article class="conflict">`, 1, ">More<"},
+		{"/r/codecs/-/table?table=codecs", `<tr><th scope="row"`, 2, "More rows"},
+		{"/r/codecs/-/table?table=codecs", `<th class="`, 2, "More columns"},
+		{"/r/codecs/-/table?table=codecs&columns=1", `<th class="`, 2, "Earlier columns"},
+		{"/r/codecs/-/table?table=codecs&columns=99", `<th class="`, 2, "Earlier columns"},
+		{"/r/codecs/-/diff?from=june-2019&table=codecs", `<td class="sign"`, 2, "More changes"},
+		{"/r/codecs/-/diff?from=june-2019&table=codecs", `<th>key</th><th>[^<]*</th></tr>`, 1, "more columns than are shown"},
+		{"/r/codecs/-/search?q=tag", `<li><span class="code">`, 3, "There is more"},
+		{"/r/codecs/-/search?q=c", `<span class="code">table`, 1, "There is more"},
+		{"/r/codecs/-/search?q=k1", `<span class="code">row`, 1, ""},
+	} {
+		body := get(t, g, "ada", c.target).Body.String()
+		if got := len(regexp.MustCompile(c.item).FindAllString(body, -1)); got != c.want || !strings.Contains(body, c.more) {
+			t.Errorf("%s has %d of %s, want %d, and %q", c.target, got, c.item, c.want, c.more)
+		}
+	}
+	const rows = "/api/v1/repositories/codecs/-/rows?table=codecs"
+	if l := getList(t, g, rows); len(l.Items) != 3 || l.Next == nil {
+		t.Errorf("a list has %d items", len(l.Items))
+	}
+	if out := ask(t, g, "", rows+"&limit=4"); out.Code != http.StatusBadRequest {
+		t.Errorf("more than a list may have: %d", out.Code)
+	}
+	g = w.gateway(func(o *Options) { o.limits.listBytes = 1000 })
+	if out := get(t, g, "", rows); out.Body.Len() < 500 || out.Body.Len() > 1200 {
+		t.Errorf("a list of 1,000 bytes has %d", out.Body.Len())
+	}
+}
+
+// Texts and lists of strangers are cut where they stand among others.
+func TestLongThingsAreCut(t *testing.T) {
+	if got, want := cells.Line(strings.Repeat("é", 5000)), strings.Repeat("é", cells.MaxRunes)+"…"; got != want {
+		t.Errorf("a text of %d bytes", len(got))
+	}
+	if got := cells.Lines(strings.Repeat("x", 2*cells.MaxTextBytes)); len(got) != cells.MaxTextBytes+len("…") {
+		t.Errorf("a source of %d bytes", len(got))
+	}
+	if got := quoted(strings.Repeat("x", 5000)); len(got) > 210 {
+		t.Errorf("a name of %d bytes", len(got))
+	}
+	long := repo.Conflict{Operations: make([]repo.Operation, 60)}
+	long.Cells = slices.Grow(long.Cells, 30)[:30]
+	c := txview.ConflictOf(long)
+	if len(c.Operations) != txview.MaxOperations || len(c.Cells) != txview.MaxCells || c.MoreCells != 30-txview.MaxCells {
+		t.Errorf("%d operations, %d fields and %d more", len(c.Operations), len(c.Cells), c.MoreCells)
+	}
+}
+
+func TestLongAddresses(t *testing.T) {
+	w := newWorld(t)
+	g := w.gateway()
+	for target, want := range map[string]int{
+		"/r/" + strings.Repeat("a", maxPathBytes):                                http.StatusRequestURITooLong,
+		"/r/codecs/-/search?q=" + strings.Repeat("a", maxQueryBytes):             http.StatusRequestURITooLong,
+		"/r/codecs/-/search?q=" + strings.Repeat("a", maxSearchBytes+1):          http.StatusBadRequest,
+		"/r/codecs/-/tree?workers=100000":                                        http.StatusBadRequest,
+		"/r/codecs/-/search?q=" + strings.Repeat("a", maxSearchBytes):            http.StatusOK,
+		"/api/v1/repositories/codecs/-/log?rev=" + strings.Repeat("a", 9<<10):    http.StatusRequestURITooLong,
+		"/api/v1/repositories/" + strings.Repeat("a/", maxRepositoryParts) + "a": http.StatusNotFound,
+	} {
+		if out := ask(t, g, "", target); out.Code != want {
+			t.Errorf("%.60s...: %d, want %d", target, out.Code, want)
+		}
+	}
+}
+
+// TestWideHistoriesGoOn merges many branches that are gone, while many others wait: the next page has an
+// address that may be asked for, and says what it leaves out.
+func TestWideHistoriesGoOn(t *testing.T) {
+	w := newWorld(t)
+	s := w.empty("wide")
+	s.commit("ada", "first", repotest.PutLine("a", 1))
+	const merged, waiting = 50, 70
+	for i := range merged + waiting {
+		repotest.CheckoutNew(t, s.r, ref.Name(fmt.Sprint("b", i)))
+		s.commit("ada", "work", repotest.PutLine(strconv.Itoa(i), 1))
+		repotest.Checkout(t, s.r, "master")
+	}
+	for i := range merged {
+		s.merge(fmt.Sprint("b", i), "merge")
+		_, err := s.r.DeleteBranch(t.Context(), ref.Name(fmt.Sprint("b", i)), false)
+		must.Do(t, err)
+	}
+	next := regexp.MustCompile(`href="(/r/wide/-/history\?cursor=[^"]*)"`)
+	block := regexp.MustCompile(`<svg class="lanes"`)
+	for _, c := range []struct {
+		lines, blocks int
+		says          string
+	}{{0, 1 + 2*merged + 63, "7 more lines"}, {20, merged + 20 + 2, "100 more lines"}} {
+		g := w.gateway(func(o *Options) { o.limits.lines = c.lines })
+		blocks, all := 0, ""
+		for target := "/r/wide/-/history"; target != ""; {
+			body := get(t, g, "ada", target).Body.String()
+			blocks += len(block.FindAllString(body, -1))
+			all += body
+			target = ""
+			if m := next.FindStringSubmatch(body); m != nil {
+				target = unescape(m[1])
+			}
+		}
+		if blocks != c.blocks || !strings.Contains(all, c.says) {
+			t.Errorf("with %d lines at most %d blocks are drawn, want %d and %q", c.lines, blocks, c.blocks, c.says)
+		}
+	}
+}
+
+// What the heads of a reader's branches lead to is remembered for the latest readers alone.
+func TestReachesAreForgotten(t *testing.T) {
+	w := newWorld(t)
+	s := &story{t: t, r: w.repos["shared"]}
+	g := w.gateway(func(o *Options) { o.limits.reaches = 2 })
+	repotest.Checkout(t, s.r, "open")
+	for i := range 5 {
+		s.commit("ada", "more", repotest.PutLine(strconv.Itoa(i), 1))
+		get(t, g, "bob", "/api/v1/repositories/shared/-/log")
+		if n := len(g.reach.known); n == 0 || n > 2 {
+			t.Errorf("%d sets of heads are remembered", n)
+		}
+	}
+}
+
+// Whoever does not get a turn soon is told so.
+func TestTurnsAreWaitedForBriefly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := throttle.New(1, 5)
+		leave, err := g.Enter(t.Context(), "one")
+		must.Do(t, err)
+		began := time.Now()
+		if _, err := g.Enter(t.Context(), "two"); !errors.Is(err, throttle.ErrBusy) || time.Since(began) > 5*time.Second {
+			t.Errorf("after %v: %v", time.Since(began), err)
+		}
+		leave()
+	})
+}
+
+// one is a listener to which one connection comes.
+type one struct {
+	conn chan net.Conn
+	end  context.Context
+}
+
+func (l one) Accept() (net.Conn, error) {
+	select {
+	case conn := <-l.conn:
+		return conn, nil
+	case <-l.end.Done():
+		return nil, net.ErrClosed
+	}
+}
+func (one) Close() error   { return nil }
+func (one) Addr() net.Addr { return &net.TCPAddr{} }
+
+// Connections on which little is said end, and so do those on which too much is.
+func TestConnectionsHaveLimits(t *testing.T) {
+	const head = "GET /nowhere HTTP/1.1\r\nHost: x\r\n"
+	for name, c := range map[string]struct {
+		says   string
+		within time.Duration
+		answer string
+	}{
+		"silence":       {"", readHeaderTimeout, ""},
+		"half a header": {head, readHeaderTimeout, ""},
+		"half a body":   {"POST /api/v1/repositories/x/-/submit HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nx", bodyTimeout, "HTTP/1.1"},
+		"nothing more":  {head + "\r\n", idleTimeout, "HTTP/1.1 404"},
+		"a long header": {head + "X: " + strings.Repeat("x", 2*maxHeaderBytes), time.Second, "HTTP/1.1 431"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := &world{t: t}
+			g := w.gateway()
+			synctest.Test(t, func(t *testing.T) {
+				ctx, stop := context.WithCancel(t.Context())
+				here, there := net.Pipe()
+				l := one{make(chan net.Conn, 1), ctx}
+				l.conn <- there
+				served := make(chan struct{})
+				go func() {
+					defer close(served)
+					_ = g.Server().Serve(l)
+				}()
+				go func() { _, _ = io.WriteString(here, c.says) }()
+				began := time.Now()
+				answer, err := io.ReadAll(here)
+				if took := time.Since(began); err != nil || took > c.within+time.Second || !strings.HasPrefix(string(answer), c.answer) {
+					t.Errorf("after %v: %.40q, %v", took, answer, err)
+				}
+				here.Close()
+				stop()
+				<-served
+			})
+		})
+	}
+}

@@ -1,0 +1,82 @@
+// Package networkpage is the page Network of a repository that delegates run, and its route for programs.
+//
+// The verdict that it shows comes from ops/health.
+package networkpage
+
+import (
+	"embed"
+	"slices"
+	"time"
+
+	"aergo/ops/health"
+	"aergo/repo"
+	"aergo/repo/shape"
+	"aergo/server/gateway"
+)
+
+//go:embed network.html network.css network.js
+var files embed.FS
+
+// Ask returns where the network of the visited repository stands.
+type Ask func(v gateway.Visit) (repo.NetworkInfo, error)
+
+// Part returns the page, its tab and the route.
+func Part(ask Ask) gateway.Part {
+	return gateway.Part{
+		Routes: []gateway.Route{{Name: "network", Handle: ask.route}, {Name: "network", Page: true, Handle: ask.page}},
+		Tabs:   []gateway.Tab{{Title: "Network", Page: "network", Shown: isDelegated}},
+		Files:  files,
+	}
+}
+
+func isDelegated(v gateway.Visit) bool {
+	r := v.Repository()
+	return r != nil && r.Inside().Config().Network
+}
+
+// visible returns as much of the network as the caller may know.
+func (ask Ask) visible(v gateway.Visit) (repo.NetworkInfo, error) {
+	n, err := ask(v)
+
+	n.Branches = slices.DeleteFunc(n.Branches, func(b repo.NetworkBranch) bool {
+		_, may := v.Branch(string(b.Name))
+		return !may
+	})
+	if n.Failure != "" {
+		n.Failure = "its log says which" // the error may name files
+	}
+	return n, err
+}
+
+func (ask Ask) route(v gateway.Visit) (gateway.Answer, error) {
+	n, err := ask.visible(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	return gateway.JSON(shape.OfNetworkStatus(n)), nil
+}
+
+// view is what the template shows.
+type view struct {
+	repo.NetworkInfo
+	Verdict      health.Verdict
+	Nodes        []health.Node
+	Proposed     []string
+	Shown        []repo.NetworkBranch
+	MoreBranches uint64
+	SlotLength   time.Duration
+}
+
+func (ask Ask) page(v gateway.Visit) (gateway.Answer, error) {
+	n, err := ask.visible(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	shown := health.NotableBranches(n.Branches)
+	return v.Render(gateway.Page{Template: "network", Title: "Network", Fetches: true, Main: view{
+		NetworkInfo: n, Verdict: health.Of(n), Nodes: health.Nodes(n), Proposed: health.Changes(n),
+		Shown: shown, MoreBranches: uint64(len(n.Branches) - len(shown)),
+		SlotLength: time.Duration(n.Settings.SlotMillis) * time.Millisecond,
+	}})
+}

@@ -1,0 +1,163 @@
+package gateway
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/shape"
+	"aergo/server/gateway/callform"
+	"aergo/server/gateway/cells"
+	"aergo/table"
+)
+
+// triedMain is a form that was sent, with what its call would do.
+type triedMain struct {
+	Form          callform.Form
+	At            string
+	Problem       *explained
+	Refusing      *callform.SourceLine
+	Called        repo.Called
+	Changes       []cells.TableDiff
+	More          int // changed rows that are not shown
+	Command, Line string
+
+	call table.Call
+}
+
+// branchToCall returns the branch that a page's revision names, and whether the caller may call contracts on
+// it.
+func (v *visit) branchToCall(rev string) (ref.Name, bool) {
+	b, known := v.branchOrHome(rev)
+	if !known || v.who == (object.Identity{}) {
+		return "", false
+	}
+
+	o := v.g.opts
+	signs := o.Submissions && o.Lines != nil && o.Lines.HasKey(v.ctx, v.who, v.name)
+	return b.Name, v.mayEdit() || signs && o.Access.Allow(v.ctx, v.who, v.name, Propose, b.Name) == nil
+}
+
+// try shows what the call of a form would do. It changes nothing, so it is for all who may read.
+func (v *visit) try() (answer, error) {
+	m, err := v.tryForm()
+	if err != nil {
+		return answer{}, err
+	}
+	return v.triedPage(m)
+}
+
+// tryForm reads a form and runs its call. What is wrong with the arguments, or refuses them, is the Problem
+// of the result.
+func (v *visit) tryForm() (m triedMain, err error) {
+	if err := v.readForm(); err != nil {
+		return m, err
+	}
+	sent := v.req.PostForm
+	b, err := v.block(sent.Get("at"))
+	if err != nil {
+		return m, err
+	}
+	offers, err := v.interfaceOf(sent.Get("contract"), b.ID.String())
+	if err != nil {
+		return m, err
+	}
+	f, known := offers.Function(sent.Get("function"))
+	if !known || f.Digest != sent.Get("digest") {
+		return m, &requestError{http.StatusConflict, "other-version", "the contract no longer has the function of this form", "open the page of the contract again"}
+	}
+
+	_, mayCall := v.branchToCall(sent.Get("at"))
+	m = triedMain{Form: formOf(offers.Name, f, mayCall), At: sent.Get("at")}
+	if m.call, err = m.Form.Fill(sent["arg"]); err != nil {
+		m.Problem = &explained{Status: http.StatusBadRequest, Message: err.Error()}
+		return m, nil
+	}
+
+	m.Called, err = v.repo.Call(v.ctx, repo.CallRequest{Call: m.call, DryRun: true, At: b.ID.String(), Caller: &v.who.Key})
+	if err == nil {
+		return m, nil
+	}
+	p := v.problem(err)
+	if p.Status >= http.StatusInternalServerError {
+		return m, err
+	}
+	m.Problem, m.Refusing = &p, callform.Refusing(err, func(name string) []byte {
+		c, _ := v.repo.Contract(v.ctx, name, b.ID.String()) // the words of the refusal do without it
+		return c.Source
+	})
+	return m, nil
+}
+
+func (v *visit) triedPage(m triedMain) (answer, error) {
+	a, limits := answer{transient: true}, v.g.opts.limits
+	if m.Problem != nil {
+		a.status = m.Problem.Status
+	} else {
+		m.More = max(len(m.Called.Changes)-limits.changes, 0)
+		m.Changes = cells.Diffs(m.Called.Changes[:len(m.Called.Changes)-m.More], limits.diffColumns)
+		m.Command, m.Line = callform.Command(m.call), callform.Line(m.call)
+	}
+	return v.render(a, "tried", frame{Title: cells.Line(m.Form.Contract + "." + m.Form.Name), At: m.At, Page: "contracts", Main: m})
+}
+
+// call signs the call of a form, waits for its block, and redirects to its transaction. Pending transactions
+// stay pending.
+func (v *visit) call() (answer, error) {
+	if err := v.checkOrigin(); err != nil {
+		return answer{}, err
+	}
+	if err := v.readForm(); err != nil {
+		return answer{}, err
+	}
+	branch, mayCall := v.branchToCall(v.req.PostForm.Get("at"))
+	if !mayCall {
+		return answer{}, v.mayNot("have calls signed here")
+	}
+
+	id := v.req.PostForm.Get("form")
+	if !v.g.sent.Take(id) {
+		return answer{}, &requestError{http.StatusConflict, "changed", "this form has been sent already, and would call twice", "the history shows the first call"}
+	}
+	m, err := v.tryForm()
+	if err != nil {
+		v.g.sent.Forget(id)
+		return answer{}, err
+	}
+	if m.Problem != nil {
+		v.g.sent.Forget(id)
+		return v.triedPage(m)
+	}
+
+	batch, err := v.submitCall(branch, m.call)
+	if errors.Is(err, repo.ErrRefused) {
+		v.g.sent.Forget(id)
+	}
+	return v.led(err, Link(v.name, "tx", "tx", shape.TxID(repo.TxID{Batch: batch})))
+}
+
+// submitCall returns the batch of a call, once a block has decided it.
+func (v *visit) submitCall(branch ref.Name, call table.Call) (object.Hash, error) {
+	var out repo.SubmittedLines
+	line := strings.NewReader(callform.Line(call) + "\n")
+	if v.mayEdit() {
+		err := v.g.opts.Edit(v.ctx, v.name, func(r repo.Door) (err error) {
+			message := fmt.Sprintf("Call %s.%s", call.Contract, call.Function)
+			out, err = r.SubmitLines(v.ctx, line, repo.SubmitRequest{Branch: branch, Message: message, Wait: repo.UntilBlock})
+			return err
+		})
+		return out.Batch, err
+	}
+
+	out, err := v.g.opts.Lines.SubmitLines(v.ctx, v.who, v.name, branch, line)
+	if err == nil && !out.Reached(repo.UntilBlock, true) {
+		if _, err := v.repo.Submission(v.ctx, branch, out.Batch, repo.UntilBlock); err != nil {
+			return out.Batch, &requestError{http.StatusServiceUnavailable, "timeout", "the call is accepted, and no block has it yet", "do not send it again: the history will show it"}
+		}
+	}
+	return out.Batch, err
+}

@@ -1,0 +1,146 @@
+package gateway
+
+import (
+	"errors"
+	"strconv"
+
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+	"aergo/server/gateway/callform"
+	"aergo/server/gateway/cells"
+	"aergo/server/gateway/htmlform"
+)
+
+// How many events the page of a contract shows, and in how many blocks it looks for them.
+const (
+	latestEvents = 10
+	latestBlocks = 20
+)
+
+type contractMain struct {
+	repo.Contract
+	Offers shape.Interface // zero of a resolver
+	Forms  []callform.Form
+	Source []callform.SourceLine
+	Events eventsMain
+	At     string
+}
+
+type contractsMain struct {
+	Items    []contractMain
+	At, Next string
+}
+
+func (v *visit) contractsPage() (answer, error) {
+	_, at, err := v.at("at")
+	if err != nil {
+		return answer{}, err
+	}
+
+	m := contractsMain{At: v.query["at"]}
+	err = v.repo.Contracts(v.ctx, at, func(c repo.Contract) error {
+		switch {
+		case c.Name <= v.query["after"]:
+		case len(m.Items) == v.g.opts.limits.overview:
+			m.Next = m.Items[len(m.Items)-1].Name
+			return errFull
+		default:
+			offers, _ := shape.OfInterface(c) // a resolver offers nothing
+			m.Items = append(m.Items, contractMain{Contract: c, Offers: offers})
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, errFull) {
+		return answer{}, err
+	}
+	return v.render(answer{}, "contracts", frame{Title: "Contracts", At: m.At, Main: m})
+}
+
+func (v *visit) contractPage() (answer, error) {
+	name := v.query["name"]
+	id, at, err := v.at("at")
+	if err != nil {
+		return answer{}, err
+	}
+	_, mayCall := v.branchToCall(v.query["at"])
+	a := answer{transient: true} // forms that call are shown once
+	if !mayCall {
+		if a, err = v.beginPage(); err != nil {
+			return a, err
+		}
+	}
+	c, err := v.repo.Contract(v.ctx, name, at)
+	if err != nil {
+		return answer{}, err
+	}
+
+	m := contractMain{Contract: c, Source: callform.Source(name, []byte(c.Text())), At: v.query["at"]}
+	if m.Offers, _ = shape.OfInterface(c); len(m.Offers.Events) > 0 { // a resolver offers nothing
+		m.Events, err = v.newestEvents(callform.Request{Contract: m.Offers, From: callform.Place{Block: id}, Events: latestEvents, Blocks: latestBlocks})
+		if err != nil {
+			return answer{}, err
+		}
+	}
+	for _, f := range m.Offers.Functions {
+		m.Forms = append(m.Forms, formOf(name, f, mayCall))
+	}
+	return v.render(a, "contract", frame{Title: "Contract " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
+}
+
+func formOf(contract string, f shape.Function, mayCall bool) callform.Form {
+	out := callform.NewForm(contract, f)
+	if mayCall && !f.OnlyAnswers {
+		out.ID = htmlform.NewID()
+	}
+	return out
+}
+
+type eventsMain struct {
+	callform.Page
+	Contract, At, Cursor string
+}
+
+func (v *visit) eventsPage() (answer, error) {
+	name := v.query["contract"]
+	id, at, err := v.at("at")
+	if err != nil {
+		return answer{}, err
+	}
+
+	req := callform.Request{Events: v.g.opts.limits.events, Blocks: v.g.opts.limits.eventBlocks}
+	if req.Contract, err = v.interfaceOf(name, at); err != nil {
+		return answer{}, err
+	}
+	if req.From, err = v.eventsFrom(id); err != nil {
+		return answer{}, err
+	}
+	m, err := v.newestEvents(req)
+	if err != nil {
+		return answer{}, err
+	}
+	return v.render(answer{}, "events", frame{Title: "Events of " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
+}
+
+// eventsFrom returns the place of the cursor, or else the end of a block.
+func (v *visit) eventsFrom(head object.Hash) (callform.Place, error) {
+	c, goesOn, err := v.readCursor(1)
+	if err != nil || !goesOn {
+		return callform.Place{Block: head}, err
+	}
+	b, err := v.block(c.Blocks[0])
+	if err != nil {
+		return callform.Place{}, err
+	}
+	left, err := counted(c.Place)
+	return callform.Place{Block: b.ID, Left: left}, err
+}
+
+func (v *visit) newestEvents(req callform.Request) (eventsMain, error) {
+	page, err := callform.Newest(v.ctx, v.repo, req)
+	m := eventsMain{Page: page, Contract: req.Contract.Name, At: v.query["at"]}
+	if next := page.Next; next != nil {
+		m.Cursor = cursor{[]string{next.Block.String()}, strconv.Itoa(next.Left)}.String()
+	}
+	return m, err
+}

@@ -1,0 +1,121 @@
+package gateway
+
+import (
+	"cmp"
+	"errors"
+	"path"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/ops/filetable"
+	"aergo/repo/object"
+)
+
+// filesMain is a folder, or a file.
+type filesMain struct {
+	Table   string // empty for that of files
+	At      string // as asked
+	Block   object.Hash
+	Path    string
+	Parents []folderItem // the folders above, and this one
+	Folders []folderItem
+	Files   []fileItem
+	File    *fileItem // if the path is one
+	Text    string    // of the file, or its beginning
+	Cut     bool      // there is more text
+	Next    string
+}
+
+type folderItem struct{ Name, Path string }
+
+type fileItem struct {
+	filetable.File
+	Name  string
+	Image bool // a browser may show it
+}
+
+func itemOf(f filetable.File) fileItem {
+	kind, inline := SafeType(f.Type)
+	return fileItem{f, path.Base(f.Path), inline && strings.HasPrefix(kind, "image/")}
+}
+
+// previewBytes is how much of a text a page shows.
+const previewBytes = 32 << 10
+
+func (v *visit) filesPage() (answer, error) {
+	id, at, err := v.at("at")
+	if err != nil {
+		return answer{}, err
+	}
+	m := filesMain{Table: v.query["table"], At: v.query["at"], Block: id, Path: strings.Trim(v.query["path"], "/")}
+	above := ""
+	for part := range strings.SplitSeq(m.Path, "/") {
+		if part != "" {
+			above = path.Join(above, part)
+			m.Parents = append(m.Parents, folderItem{part, above})
+		}
+	}
+	if m.Path != "" {
+		f, err := v.fileAt(m.Table, m.Path, at)
+		if err == nil {
+			if err := v.showFile(&m, f); err != nil {
+				return answer{}, err
+			}
+			return v.render(answer{}, "files", frame{Title: f.Path, At: m.At, Page: "files", Main: m})
+		}
+		if !errors.Is(err, filetable.ErrNoFile) {
+			return answer{}, err
+		}
+	}
+	if err := v.folder(&m, at); err != nil {
+		return answer{}, err
+	}
+	return v.render(answer{}, "files", frame{Title: cmp.Or(m.Path, "Files"), At: m.At, Page: "files", Main: m})
+}
+
+// showFile fills in one file, with the beginning of what is a text by its type, or else reads like one.
+func (v *visit) showFile(m *filesMain, f filetable.File) error {
+	item := itemOf(f)
+	m.File = &item
+	if item.Image || !item.Here {
+		return nil
+	}
+	text, cut, err := Text(v.ctx, v.repo, f.Ref(), previewBytes)
+	if kind, _ := SafeType(f.Type); kind == textType || !strings.ContainsAny(text, "\x00\uFFFD") {
+		m.Text, m.Cut = text, cut
+	}
+	return err
+}
+
+// folder fills in what stands in a folder. It passes over what is in those below.
+func (v *visit) folder(m *filesMain, at string) error {
+	prefix := ""
+	if m.Path != "" {
+		prefix = m.Path + "/"
+	}
+	req := filetable.ListRequest{Table: m.Table, Path: m.Path, At: at, After: v.query["after"]}
+	for len(m.Folders)+len(m.Files) < v.g.opts.limits.rows {
+		last := ""
+		err := v.repo.ListFiles(v.ctx, req, func(f filetable.File) error {
+			last = f.Path
+			if name, _, below := strings.Cut(strings.TrimPrefix(f.Path, prefix), "/"); below {
+				m.Folders = append(m.Folders, folderItem{name, prefix + name})
+				last = prefix + name + "/" + string(utf8.MaxRune)
+				return errFull
+			}
+			if m.Files = append(m.Files, itemOf(f)); len(m.Folders)+len(m.Files) == v.g.opts.limits.rows {
+				return errFull
+			}
+			return nil
+		})
+		if errors.Is(err, filetable.ErrNoFile) && req.After != "" || err == nil {
+			m.Next = ""
+			return nil
+		}
+		if !errors.Is(err, errFull) {
+			return err
+		}
+		req.After, m.Next = last, last
+	}
+	return nil
+}

@@ -1,0 +1,75 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"net/url"
+
+	"aergo/repo"
+	"aergo/repo/shape"
+	"aergo/server/gateway/cells"
+)
+
+type queryMain struct {
+	SQL     string
+	At      string
+	Tables  []repo.Table
+	Problem *explained // what is wrong with the query
+	Columns []columnItem
+	Rows    [][]cells.Cell
+	More    bool
+	Wide    bool
+	LeftOut []shape.Exceptions
+	CSV     string // the address of the whole answer
+}
+
+// queryPage has a field for a query, and its answer as a table.
+func (v *visit) queryPage() (answer, error) {
+	b, err := v.block(v.query["at"])
+	if err != nil {
+		return answer{}, err
+	}
+	m := queryMain{SQL: v.query["sql"], At: v.query["at"]}
+	if m.Tables, err = v.repo.Tables(v.ctx, b.ID.String()); err != nil {
+		return answer{}, err
+	}
+	m.Tables = m.Tables[:min(len(m.Tables), v.g.opts.limits.overview)]
+	a := answer{transient: true}
+	if m.SQL != "" {
+		if err := v.answerQuery(&m); err != nil {
+			p := v.problem(err)
+			if p.Status >= 500 && !errors.Is(err, context.DeadlineExceeded) {
+				return answer{}, err
+			}
+			m.Problem, a.status = &p, p.Status
+		}
+	}
+	return v.render(a, "query", frame{Title: "Query", At: m.At, Main: m})
+}
+
+func (v *visit) answerQuery(m *queryMain) error {
+	limits := v.g.opts.limits
+	q, err := v.beginQuery(m.SQL, limits.rows)
+	if err != nil {
+		return err
+	}
+	for _, c := range q.Columns[:min(len(q.Columns), limits.columns)] {
+		m.Columns = append(m.Columns, columnItem{Name: c.Name, Type: c.Type.String()})
+	}
+	m.Wide = len(q.Columns) > limits.columns
+	m.More, err = q.Each(func(row [][]byte) error {
+		line := make([]cells.Cell, len(m.Columns))
+		for i := range line {
+			line[i] = cells.Of(row[i])
+		}
+		m.Rows = append(m.Rows, line)
+		return nil
+	})
+	m.LeftOut = shape.OfExceptions(q.LeftOut)
+	values := url.Values{"sql": {m.SQL}, "format": {"csv"}}
+	if m.At != "" {
+		values.Set("at", m.At)
+	}
+	m.CSV = apiPrefix + "repositories/" + v.known + "/-/query?" + values.Encode()
+	return err
+}

@@ -1,0 +1,230 @@
+package gateway
+
+import (
+	"embed"
+	"encoding/hex"
+	"fmt"
+	"html/template"
+	"io/fs"
+	"mime"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/server/gateway/commitgraph"
+	"aergo/server/gateway/render"
+)
+
+// webFiles are the pages: templates, which stay here, and what browsers get as it is.
+//
+//go:embed web
+var webFiles embed.FS
+
+// newPages reads the gateway's own files, and those of its parts.
+func newPages(parts []Part) (*render.Pages, error) {
+	trees := []fs.FS{webFiles}
+	for _, p := range parts {
+		if p.Files != nil {
+			trees = append(trees, p.Files)
+		}
+	}
+	return render.New(trees, staticPrefix, template.FuncMap{"link": Link, "subject": messageOf, "author": authorOf})
+}
+
+// Link returns the address of a page of a repository. pairs are names and values of parameters. Empty values
+// are omitted, except for the key of a row.
+func Link(repository, page string, pairs ...any) string {
+	var address strings.Builder
+	address.WriteString(pagePrefix + repository)
+	if page != "" {
+		address.WriteString("/-/" + page)
+	}
+	mark := "?"
+	for i := 0; i+1 < len(pairs); i += 2 {
+		value := fmt.Sprint(pairs[i+1])
+		if value == "" && pairs[i] != "key" {
+			continue
+		}
+		address.WriteString(mark + fmt.Sprint(pairs[i]) + "=" + url.QueryEscape(value))
+		mark = "&"
+	}
+	return address.String()
+}
+
+// frame is what every page has.
+type frame struct {
+	Title      string
+	Repository string
+	Page       string // which of the tabs is open
+	Who        string // signed in; empty for anybody
+	At         string // the revision that is looked at, if one was named
+	Names      []named
+	Query      string
+	Edit       bool   // there are forms
+	TablePage  string // the page on which a table opens
+	Tabs, Menu []Tab  // that parts bring: of the repository, and of the host
+	Main       any
+}
+
+// named is a branch or tag to choose.
+type named struct {
+	Name   string
+	Tag    bool
+	Chosen bool
+}
+
+// pageRoutes are the addresses of pages.
+func pageRoutes() []route {
+	page := func(name string, handle handler, params ...string) route {
+		return route{name: name, page: true, repository: true, handle: handle, params: params}
+	}
+	static := route{name: "static", page: true, rest: true, handle: (*visit).static}
+	return []route{
+		static,
+		{name: "home", page: true, handle: (*visit).homePage, params: []string{"after"}},
+		{name: "signin", page: true, handle: (*visit).signIn},
+		page("overview", cached((*visit).overviewPage)),
+		page("history", cached((*visit).historyPage), "rev", "cursor"),
+		page("block", cached((*visit).blockPage), "rev"),
+		page("diff", cached((*visit).diffPage), "from", "to", "table", "cursor"),
+		page("tree", cached((*visit).treePage), "rev", "workers"),
+		page("table", cached((*visit).tablePage), "table", "at", "from", "columns", "cursor").needs("table"),
+		page("row", cached((*visit).rowPage), "table", "key", "at").needs("table", "key"),
+		page("value", (*visit).value, "table", "key", "field", "at").needs("field", "table", "key"),
+		page("files", cached((*visit).filesPage), "path", "table", "at", "after"),
+		page("file", (*visit).file, "path", "table", "at").needs("path"),
+		page("excluded", cached((*visit).excludedPage), "rev", "cursor"),
+		page("tx", cached((*visit).txPage), "tx").needs("tx"),
+		page("contracts", cached((*visit).contractsPage), "at", "after"),
+		page("contract", (*visit).contractPage, "name", "at").needs("name"),
+		page("events", cached((*visit).eventsPage), "contract", "at", "cursor").needs("contract"),
+		{name: "try", page: true, repository: true, post: true, handle: (*visit).try},
+		{name: "call", page: true, repository: true, post: true, handle: (*visit).call},
+		page("search", cached((*visit).searchPage), "q"),
+		page("query", (*visit).queryPage, "sql", "at"),
+	}
+}
+
+// beginPage begins a page about a repository, which changes when a branch, a tag or the
+// gateway does.
+func (v *visit) beginPage() (answer, error) {
+	version := fmt.Sprintf("page-%s-%s", v.g.pages.Digest, v.refs)
+	if v.who != (object.Identity{}) {
+		version += "-" + hex.EncodeToString(v.who.Key[:4])
+	}
+	if v.mayEdit() {
+		version += "-edit"
+	}
+	return v.begin(false, version)
+}
+
+// cached wraps the handler of a page that depends on nothing but what beginPage covers. The handler is not
+// called if the browser's copy is current. It may still mark its answer as transient.
+func cached(page handler) handler {
+	return func(v *visit) (answer, error) {
+		begun, err := v.beginPage()
+		if err != nil {
+			return begun, err
+		}
+
+		a, err := page(v)
+		if !a.transient {
+			a.etag = begun.etag
+		}
+		return a, err
+	}
+}
+
+// render fills a page in.
+func (v *visit) render(a answer, name string, f frame) (answer, error) {
+	f.Repository, f.Who = v.known, v.who.Name
+	f.Edit = v.known != "" && v.mayEdit()
+	if f.Page == "" {
+		f.Page = name
+	}
+	f.Names = v.choices(f.At)
+	f.Tabs, f.Menu = v.tabs()
+	f.TablePage = "table"
+	if _, has := v.g.routes[address{name: "sheet", page: true, repository: true}]; has {
+		f.TablePage = "sheet"
+	}
+
+	body, err := v.g.pages.Render(name, f)
+	a.contentType, a.body = pageType, body
+	return a, err
+}
+
+func (v *visit) choices(at string) []named {
+	var out []named
+	for _, b := range v.branches {
+		out = append(out, named{Name: string(b.Name), Chosen: string(b.Name) == at})
+	}
+	for _, t := range v.tags {
+		out = append(out, named{Name: string(t.Name), Tag: true, Chosen: string(t.Name) == at})
+	}
+	out = out[:min(len(out), v.g.opts.limits.choices)]
+	if at != "" && !slices.ContainsFunc(out, func(n named) bool { return n.Chosen }) {
+		out = append([]named{{Name: at, Chosen: true}}, out...)
+	}
+	return out
+}
+
+// errorPage is a problem for people.
+func (v *visit) errorPage(p explained) ([]byte, error) {
+	f := frame{Title: http.StatusText(p.Status), Main: p, Page: "error"}
+	a, err := v.render(answer{}, "error", f)
+	return a.body, err
+}
+
+func (v *visit) static() (answer, error) {
+	digest, name, _ := strings.Cut(v.rest, "/")
+	data, known := v.g.pages.Static[name]
+	if !known || digest != v.g.pages.Digest {
+		return answer{}, errNoPage
+	}
+	a := answer{contentType: mime.TypeByExtension(path.Ext(name)), body: data, etag: `"` + digest + `"`, immutable: true}
+	if a.contentType == "" {
+		a.contentType = bytesType
+	}
+	return a, v.fresh(a.etag)
+}
+
+// signIn asks a browser for a token. It does not redirect, since the browser would not send the token there.
+func (v *visit) signIn() (answer, error) {
+	if v.who == (object.Identity{}) {
+		return answer{}, errNoToken
+	}
+	return v.render(answer{transient: true}, "signin", frame{Title: "Signed in"})
+}
+
+// labels are the names of blocks.
+func (v *visit) labels() map[object.Hash][]commitgraph.Label {
+	out := map[object.Hash][]commitgraph.Label{}
+	for _, b := range v.branches {
+		out[b.Head] = append(out[b.Head], commitgraph.Label{Name: string(b.Name)})
+	}
+	for _, t := range v.tags {
+		out[t.Block] = append(out[t.Block], commitgraph.Label{Name: string(t.Name), Tag: true})
+	}
+	return out
+}
+
+// homeBranch is the branch that the repository's pages begin with.
+func (v *visit) homeBranch() (ref.Branch, bool) {
+	if len(v.branches) == 0 {
+		return ref.Branch{}, false
+	}
+	return v.branches[max(slices.IndexFunc(v.branches, v.isHome), 0)], true
+}
+
+// branchOrHome returns the readable branch with a name, or the home branch if the name is empty.
+func (v *visit) branchOrHome(name string) (ref.Branch, bool) {
+	if name == "" {
+		return v.homeBranch()
+	}
+	return v.branchNamed(ref.Name(name))
+}

@@ -1,0 +1,215 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"net/http"
+
+	"aergo/branch"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Part is a set of routes and pages that another package adds to a gateway.
+type Part struct {
+	// Routes take the place of earlier ones with the same address, the gateway's own among them.
+	Routes []Route
+	Tabs   []Tab
+	// Files are templates, scripts and styles, as render.New takes them; nil is none. A page defines "main",
+	// and may define "head".
+	Files fs.FS
+}
+
+// Route is an address: /api/v1/repositories/REPOSITORY/-/NAME, or for a page /r/REPOSITORY/-/NAME. The caller
+// must be allowed to read at least one branch of the repository.
+type Route struct {
+	Name   string
+	Page   bool     // it is for people, and so are its errors
+	Host   bool     // it is about no repository: /api/v1/NAME or /NAME, which anybody reaches
+	Post   bool     // it takes POST, from no other site's page, rather than GET; a name can have a route for each
+	Rest   bool     // more of a path may follow the name
+	Params []string // no others are taken
+	Handle func(v Visit) (Answer, error)
+}
+
+// Tab is a link to a page in the navigation: of each repository, or of the host.
+type Tab struct {
+	Title, Page string
+	Host        bool
+	Shown       func(v Visit) bool // nil is always
+}
+
+// Answer is what a route sends. It is never cached.
+type Answer struct {
+	Status int    // 200 if it is 0
+	Type   string // of the content
+	Header [][2]string
+	Body   []byte
+	Stream func(w io.Writer) error // writes what comes behind the body; nil if that is all
+
+	fetches bool
+}
+
+// JSON answers with a shape.
+func JSON(shape any) Answer { return Answer{Type: jsonType, Body: encode(shape)} }
+
+// SeeOther redirects the browser after a form has been processed.
+func SeeOther(to string) Answer {
+	return Answer{Status: http.StatusSeeOther, Type: pageType, Header: [][2]string{{"Location", to}}}
+}
+
+// Refusal returns an error that is sent exactly as given. Other errors are classified by internal/problem.
+func Refusal(status int, code, message, hint string) error {
+	return &requestError{status, code, message, hint}
+}
+
+// IsDenial says whether an error means that the caller lacks a right, rather than that something has failed.
+func IsDenial(err error) bool {
+	var own *requestError
+	if errors.As(err, &own) {
+		return own.status == http.StatusUnauthorized || own.status == http.StatusForbidden
+	}
+	return errors.Is(err, repo.ErrNotPermitted)
+}
+
+// Visit is a request as the route of a part sees it. It ends with its answer.
+type Visit struct{ v *visit }
+
+// Context ends when the answer has taken too long, or the caller has gone.
+func (v Visit) Context() context.Context { return v.v.ctx }
+
+// Request is the request. Its body is bounded, and the form that was posted to a page is in PostForm.
+func (v Visit) Request() *http.Request { return v.v.req }
+
+// Who returns the caller. The zero identity is anonymous.
+func (v Visit) Who() object.Identity { return v.v.who }
+
+// Param returns a parameter of the address, which is empty if it is not there.
+func (v Visit) Param(name string) string { return v.v.query[name] }
+
+// Need returns a parameter that must be there.
+func (v Visit) Need(name string) (string, error) { return v.v.mandatory(name) }
+
+// Rest is the path behind the route's name.
+func (v Visit) Rest() string { return v.v.rest }
+
+// Name returns the repository's name.
+func (v Visit) Name() string { return v.v.known }
+
+// Repository returns the whole repository, regardless of the caller's rights. Use Block and Branch to look up
+// what the caller may read.
+func (v Visit) Repository() Repository { return v.v.repo }
+
+// Block finds the block of a revision, the empty one too, among those that the caller may read.
+func (v Visit) Block(rev string) (branch.Block, error) { return v.v.block(rev) }
+
+// Branch returns a branch that the caller may read. Without a name it is the one that the pages begin with.
+func (v Visit) Branch(name string) (ref.Branch, bool) { return v.v.branchOrHome(name) }
+
+// Branches returns the branches that the caller may read.
+func (v Visit) Branches() []ref.Branch { return v.v.branches }
+
+// SignedIn returns an error for an anonymous caller, which makes a browser ask for a token.
+func (v Visit) SignedIn() error {
+	if v.v.who == (object.Identity{}) {
+		return errNoToken
+	}
+	return nil
+}
+
+// Allow returns an error unless the caller may do something with a branch, or with all branches if name is
+// empty.
+func (v Visit) Allow(verb Verb, name ref.Name) error {
+	err := v.v.g.opts.Access.Allow(v.v.ctx, v.v.who, v.v.name, verb, name)
+	if errors.Is(err, ErrDenied) {
+		return cmp.Or(v.SignedIn(), v.v.mayNot(string(verb)+" here"))
+	}
+	return err
+}
+
+// MayEdit says whether the caller may use Edit.
+func (v Visit) MayEdit() bool { return v.v.mayEdit() }
+
+// Edit opens the repository for a change in the name of its own user, which only aergo web offers.
+func (v Visit) Edit(fn func(r repo.Door) error) error {
+	if !v.MayEdit() {
+		return v.v.mayNot("change anything here")
+	}
+	return v.v.g.opts.Edit(v.v.ctx, v.v.name, fn)
+}
+
+// Decode reads a body of JSON into a shape, and refuses fields that it does not have.
+func (v Visit) Decode(shape any) error {
+	dec := json.NewDecoder(v.v.req.Body)
+	dec.DisallowUnknownFields()
+
+	err := dec.Decode(shape)
+	if tooLarge := new(http.MaxBytesError); err != nil && !errors.As(err, &tooLarge) {
+		return Refusal(http.StatusBadRequest, "usage", "the body cannot be read: "+err.Error(), "send one JSON object")
+	}
+	return err
+}
+
+// Page is a page of a part.
+type Page struct {
+	Template string // the name of its file, without .html
+	Title    string
+	Tab      string // the page whose tab is open, if that is not Template
+	At       string // the revision that is looked at, if one was named
+	Fetches  bool   // its scripts ask the gateway, which the policy of other pages forbids
+	Main     any    // the template has it as .Main, beside .Repository and .Who
+}
+
+// Render fills a page in, within the layout.
+func (v Visit) Render(p Page) (Answer, error) {
+	a, err := v.v.render(answer{}, p.Template, frame{Title: p.Title, Page: p.Tab, At: p.At, Main: p.Main})
+	return Answer{Type: a.contentType, Body: a.body, fetches: p.Fetches}, err
+}
+
+// partRoutes are the routes of parts, as the gateway has its own.
+func partRoutes(parts []Part) []route {
+	var out []route
+	for _, p := range parts {
+		for _, r := range p.Routes {
+			out = append(out, route{name: r.Name, page: r.Page, repository: !r.Host, post: r.Post, rest: r.Rest, params: r.Params, handle: r.answer})
+		}
+	}
+	return out
+}
+
+func (r Route) answer(v *visit) (answer, error) {
+	if r.Post {
+		if err := v.checkOrigin(); err != nil {
+			return answer{}, err
+		}
+	}
+	if r.Post && r.Page {
+		if err := v.readForm(); err != nil {
+			return answer{}, err
+		}
+	}
+
+	a, err := r.Handle(Visit{v})
+	return answer{status: a.Status, contentType: a.Type, header: a.Header, body: a.Body, stream: a.Stream, transient: true, fetches: a.fetches}, err
+}
+
+// tabs returns the links of parts that the caller is shown.
+func (v *visit) tabs() (ofRepository, ofHost []Tab) {
+	for _, p := range v.g.opts.Parts {
+		for _, t := range p.Tabs {
+			switch {
+			case !t.Host && v.known == "", t.Shown != nil && !t.Shown(Visit{v}):
+			case t.Host:
+				ofHost = append(ofHost, t)
+			default:
+				ofRepository = append(ofRepository, t)
+			}
+		}
+	}
+	return ofRepository, ofHost
+}

@@ -1,0 +1,176 @@
+package gateway
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"math"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"aergo/branch"
+	"aergo/internal/problem"
+	"aergo/ops/mempool"
+	"aergo/repo"
+	"aergo/server/throttle"
+)
+
+// requestError is a request that makes no sense here, or that cannot be answered now.
+type requestError struct {
+	status              int
+	code, message, hint string
+}
+
+func (e *requestError) Error() string { return e.message }
+
+// usage returns an error about what was asked. The hint is the address's: see visit.takes.
+func usage(message string) error {
+	return &requestError{http.StatusBadRequest, "usage", message, ""}
+}
+
+// takes says which parameters the address has.
+func (v *visit) takes() string {
+	if len(v.route.params) == 0 {
+		return "this address takes no parameters"
+	}
+	return "this address takes " + strings.Join(v.route.params, ", ")
+}
+
+// lists are the addresses that have what was not found, or does not fit, by the code of the error.
+var lists = map[string]string{
+	"no-table": "tables", "no-row": "rows?table=TABLE", "no-revision": "branches", "no-contract": "contracts", "no-function": "contract?name=NAME", "type": "schema?table=TABLE",
+}
+
+// lookAt returns a hint for programs, who have no command line.
+func (v *visit) lookAt(k problem.Kind) string {
+	if to := lists[k.Code]; to != "" && !v.route.page && v.name != "" {
+		return apiPrefix + "repositories/" + v.name + "/-/" + to + " shows what there is"
+	}
+	return k.Hint
+}
+
+var (
+	errNoPage   = &requestError{http.StatusNotFound, "not-found", "there is nothing at this address", "/ lists the repositories for people, /api/v1/repositories for programs"}
+	errBadToken = &requestError{http.StatusUnauthorized, "unauthenticated", "the token is not known here", "send it as Authorization: Bearer TOKEN"}
+	errNoToken  = &requestError{http.StatusUnauthorized, "unauthenticated", "this needs a token", "send it as Authorization: Bearer TOKEN"}
+	errTimeout  = &requestError{http.StatusServiceUnavailable, "timeout", "the answer takes too long", "ask for less: another table, a smaller limit"}
+)
+
+// explained is an error as it is answered.
+type explained struct {
+	Status  int // of HTTP
+	Code    string
+	Message string
+	Hint    string
+}
+
+// problem turns an error into what is answered.
+func (v *visit) problem(err error) explained {
+	var own *requestError
+	var tooLarge *http.MaxBytesError
+	switch {
+	case errors.As(err, &own):
+	case errors.As(err, &tooLarge):
+		own = &requestError{http.StatusRequestEntityTooLarge, "too-large", "the request is too large", "send it in parts"}
+	case errors.Is(err, throttle.ErrBusy):
+		own = &requestError{http.StatusServiceUnavailable, "busy", err.Error(), "try again in a moment"}
+	case errors.Is(err, context.DeadlineExceeded):
+		own = errTimeout
+	case errors.Is(err, repo.ErrNoRepository):
+		own = errNoRepository("")
+	default:
+		k := problem.Of(v.ctx, err)
+		p := explained{k.HTTP(), k.Code, err.Error(), v.lookAt(k)}
+		if p.Status >= http.StatusInternalServerError && p.Status != http.StatusServiceUnavailable {
+			// What went wrong inside is for the log; it may name files.
+			p.Message, p.Hint = "this could not be answered", "the log of the daemon says why"
+		}
+		return p
+	}
+	if own.code == "usage" && own.hint == "" {
+		return explained{own.status, own.code, own.message, v.takes()}
+	}
+	return explained{own.status, own.code, own.message, own.hint}
+}
+
+// errNoRepository is the answer both for a repository that does not exist and for one that the caller may not
+// see.
+func errNoRepository(name string) *requestError {
+	message := "there is no such repository"
+	if name != "" {
+		message = "there is no repository " + quoted(name)
+	}
+	return &requestError{http.StatusNotFound, "no-repository", message, "/api/v1/repositories lists them; a private one needs a token"}
+}
+
+// problemJSON is the shape of an error.
+type problemJSON struct {
+	Error struct {
+		Code    string `json:"code"`
+		Fault   string `json:"fault,omitempty"` // branch.FaultOf
+		Message string `json:"message"`
+		Hint    string `json:"hint"`
+
+		RetryAfterMillis int64 `json:"retry_after_millis,omitempty"` // mempool.RetryAfter
+	} `json:"error"`
+}
+
+// failed answers an error: with a page to people, with JSON to programs.
+func (v *visit) failed(err error) answer {
+	p := v.problem(err)
+	a := answer{status: p.Status, contentType: jsonType, transient: true}
+	var own *requestError
+	if errors.As(err, &own) {
+		switch own.status {
+		case http.StatusUnauthorized:
+			a.header = [][2]string{{"WWW-Authenticate", `Bearer realm="aergo"`}}
+			if v.route.page {
+				a.header = [][2]string{{"WWW-Authenticate", `Basic realm="aergo: any name, and a token as password", charset="UTF-8"`}}
+			}
+		case http.StatusMethodNotAllowed:
+			a.header = [][2]string{{"Allow", v.methods()}}
+		}
+	}
+	if p.Status == http.StatusServiceUnavailable && (own != nil || errors.Is(err, throttle.ErrBusy)) {
+		a.header = [][2]string{{"Retry-After", "2"}}
+	}
+	wait := mempool.RetryAfter(err)
+	if wait > 0 {
+		a.header = [][2]string{{"Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds())))}}
+	}
+	if v.route.page {
+		if body, err := v.errorPage(p); err == nil {
+			a.contentType, a.body = pageType, body
+			return a
+		}
+	}
+	var shape problemJSON
+	shape.Error.Code, shape.Error.Fault, shape.Error.Message, shape.Error.Hint = p.Code, string(branch.FaultOf(err)), p.Message, p.Hint
+	shape.Error.RetryAfterMillis = wait.Milliseconds()
+	a.body = encode(shape)
+	return a
+}
+
+func (v *visit) methods() string {
+	switch {
+	case v.route.put:
+		return "PUT"
+	case v.route.post:
+		return "POST"
+	}
+	return "GET, HEAD"
+}
+
+// encode writes a shape as the command line does: on one line, nothing escaped for HTML.
+func encode(shape any) []byte {
+	var out bytes.Buffer
+	enc := json.NewEncoder(&out)
+	enc.SetEscapeHTML(false)
+	if err := enc.Encode(shape); err != nil {
+		// Shapes are made of strings, numbers and JSON that has been made here.
+		return []byte(`{"error":{"code":"bug","message":"the answer cannot be written","hint":""}}` + "\n")
+	}
+	return out.Bytes()
+}

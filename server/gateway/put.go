@@ -1,0 +1,84 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"mime"
+	"net/http"
+
+	"aergo/ops/filetable"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/shape"
+	"aergo/table"
+)
+
+// FileSubmitter is a LineSubmitter that puts files, too.
+type FileSubmitter interface {
+	// SubmitFile submits the row of a file whose content is stored, and returns when a block has decided it.
+	// Access has allowed Propose. The error wraps repo.ErrNothing if the row says so already.
+	SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.Submitted, error)
+}
+
+// putFile stores the body as the file of a path, in the name of the caller.
+func (v *visit) putFile() (answer, error) {
+	_, branch, err := v.submitter()
+	if err != nil {
+		return answer{}, err
+	}
+	signer, ok := v.g.opts.Lines.(FileSubmitter)
+	if !ok || !v.g.opts.Lines.HasKey(v.ctx, v.who, v.name) {
+		return answer{}, v.mayNot("have operations signed here")
+	}
+	p, err := v.placement()
+	if err != nil {
+		return answer{}, err
+	}
+
+	stored, err := v.storeFile(v.req.Body)
+	if err != nil {
+		return answer{}, err
+	}
+	p.File.Hash, p.File.SizeBytes = stored.Hash, stored.SizeBytes
+
+	ctx, cancel := context.WithTimeout(v.sending, v.g.opts.Timeout) // the body has had its own time
+	defer cancel()
+	out, err := signer.SubmitFile(ctx, v.who, v.name, branch, p)
+	switch {
+	case errors.Is(err, table.ErrRowExists):
+		return answer{}, &requestError{http.StatusPreconditionFailed, "exists", "there is a file " + quoted(p.File.Path) + " already", "without If-None-Match it is replaced"}
+	case errors.Is(err, repo.ErrNothing):
+	case err != nil:
+		return answer{}, err
+	case !out.Held() || len(out.Excluded) > 0:
+		return answer{}, &requestError{http.StatusConflict, "conflict", "the branch has not taken the file", "somebody may have changed it at the same time: look, and send it again"}
+	}
+	return answer{contentType: jsonType, body: encode(shape.OfFile(&p.File)), etag: `"` + stored.Hash.String() + `"`, transient: true}, nil
+}
+
+// placement reads where a file is to go. It refuses conditional and partial requests, which would otherwise
+// be silently ignored.
+func (v *visit) placement() (filetable.Placement, error) {
+	path, err := v.mandatory("path")
+	if err == nil {
+		err = filetable.CheckPath(path)
+	}
+	if err != nil {
+		return filetable.Placement{}, err
+	}
+
+	h := v.req.Header
+	unless := h.Get("If-None-Match")
+	if cmp.Or(h.Get("If-Match"), h.Get("If-Unmodified-Since"), h.Get("Content-Range"), h.Get("Content-Encoding")) != "" || unless != "" && unless != "*" {
+		return filetable.Placement{}, usage("a file must be sent whole and unencoded, and the only supported condition is If-None-Match: *")
+	}
+
+	kind, _, _ := mime.ParseMediaType(h.Get("Content-Type"))
+	if kind == bytesType || kind == "application/x-www-form-urlencoded" { // which curl says of whatever it is given
+		kind = ""
+	}
+	file := filetable.File{Path: path, Type: cmp.Or(filetable.TypeOf(path), kind)}
+	return filetable.Placement{File: file, Table: v.query["table"], IsNew: unless == "*"}, nil
+}

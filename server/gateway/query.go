@@ -1,0 +1,104 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"io"
+	"iter"
+	"strconv"
+
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/server/gateway/results"
+	"aergo/sql/param"
+)
+
+// csvType is what tables are sent as if nobody wants JSON.
+const csvType = "text/csv; charset=utf-8"
+
+// beginQuery asks, as far as the caller may read, and waits for the first row: an error up to there has an
+// answer of its own. A query waits for its turn, and has a time limit.
+func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
+	params, err := param.ParseJSON(v.query["params"])
+	if err != nil {
+		return nil, usage(err.Error())
+	}
+	leave, err := v.g.asking.Enter(v.ctx, v.g.clientOf(v.req))
+	if err != nil {
+		return nil, err
+	}
+	v.after = append(v.after, leave)
+	ctx, cancel := context.WithTimeout(v.ctx, v.g.opts.limits.queryTime)
+	v.after = append(v.after, cancel)
+	view := repo.QueryView{
+		Resolve: func(_ context.Context, rev string) (string, error) {
+			if rev == "" {
+				rev = v.query["at"]
+			}
+			b, err := v.block(rev)
+			return b.ID.String(), err
+		},
+		Branches: v.branches, Tags: v.tags, Current: v.currentBranch(), MemoryBytes: v.g.opts.limits.queryMemory,
+	}
+	next, stop := iter.Pull2(func(yield func(repo.QueryRow, error) bool) {
+		err := v.repo.QueryWithin(ctx, view, repo.QueryRequest{SQL: sql, Params: params, LeftOut: true}, func(row repo.QueryRow) error {
+			if !yield(row, nil) {
+				return errFull
+			}
+			return nil
+		})
+		if err != nil && !errors.Is(err, errFull) {
+			yield(repo.QueryRow{}, err)
+		}
+	})
+	v.after = append(v.after, stop)
+	return results.Begin(next, most)
+}
+
+func (v *visit) currentBranch() ref.Name {
+	b, _ := v.homeBranch()
+	return b.Name
+}
+
+// ask answers a query in SQL, row by row.
+func (v *visit) ask() (answer, error) {
+	sql := v.query["sql"]
+	limits := v.g.opts.limits
+	most, err := v.number("limit", min(limits.queryUsual, limits.queryRows), limits.queryRows)
+	if err != nil {
+		return answer{}, err
+	}
+	format := v.query["format"]
+	if format == "" && v.wantsLines() {
+		format = "jsonl"
+	}
+	write := map[string]func(io.Writer, *results.Answer) error{
+		"": results.WriteJSON, "json": results.WriteJSON, "jsonl": results.WriteLines, "csv": results.WriteCSV,
+	}[format]
+	if write == nil {
+		return answer{}, usage("format is json, jsonl or csv")
+	}
+	q, err := v.beginQuery(sql, most)
+	if err != nil {
+		return answer{}, err
+	}
+	a := answer{transient: true, contentType: jsonType, stream: func(w io.Writer) error { return write(w, q) }}
+	switch format {
+	case "jsonl":
+		a.contentType = linesType
+	case "csv":
+		a.contentType = csvType
+		a.header = [][2]string{{"Content-Disposition", `attachment; filename="query.csv"`}}
+	}
+	if a.contentType == jsonType {
+		return a, nil
+	}
+	var count uint64
+	for _, column := range q.ReadAhead() {
+		count += column.Count
+	}
+	if count > 0 {
+		a.header = append(a.header, [2]string{"Aergo-Left-Out", strconv.FormatUint(count, 10)})
+	}
+	return a, nil
+}

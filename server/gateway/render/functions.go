@@ -1,0 +1,56 @@
+package render
+
+import (
+	"fmt"
+	"html/template"
+	"time"
+
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+	"aergo/repo/words"
+	"aergo/server/gateway/cells"
+	"aergo/server/gateway/txview"
+)
+
+// functions are what templates may call.
+func functions() template.FuncMap {
+	return template.FuncMap{
+		"short":   func(h object.Hash) string { return h.Short() },
+		"number":  func(n uint64) string { return words.Number(int64(min(n, 1<<62))) },
+		"count":   func(n uint64, one, many string) string { return words.Count(int64(min(n, 1<<62)), one, many) },
+		"clean":   words.Clean,
+		"first":   func(message string) string { return words.Clean(words.FirstLine(message)) },
+		"lines":   cells.Lines,
+		"cell":    cells.Of,
+		"txid":    shape.TxID,
+		"keyText": txview.KeyText,
+		"args":    arguments,
+		"rowAt":   rowAt,
+		"uint":    func(n int) uint64 { return uint64(max(n, 0)) },
+		"stamp":   func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
+		"when":    func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04") },
+	}
+}
+
+// arguments are what a part of a page is given, by name.
+func arguments(pairs ...any) (map[string]any, error) {
+	out := map[string]any{"Table": ""}
+	for i := 0; i+1 < len(pairs); i += 2 {
+		name, ok := pairs[i].(string)
+		if !ok {
+			return nil, fmt.Errorf("argument %d of a part is no name", i)
+		}
+		out[name] = pairs[i+1]
+	}
+	return out, nil
+}
+
+// rowAt is the block at which a row of a difference can be looked at: one that was removed,
+// before.
+func rowAt(part map[string]any, kind repo.DifferenceKind) any {
+	if kind == repo.Removed {
+		return part["Before"]
+	}
+	return part["At"]
+}

@@ -1,0 +1,197 @@
+// Package results writes the answer to a query as JSON, lines of JSON or CSV, row by row while it is
+// computed. It knows neither HTTP nor who may read what.
+package results
+
+import (
+	"bytes"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"aergo/repo"
+	"aergo/repo/shape"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Answer is the answer to a query on its way: its columns and first row, and what follows.
+type Answer struct {
+	Columns []repo.QueryColumn
+	row     [][]byte           // nil if there is none
+	left    int                // rows that are still to be given, the present one among them
+	LeftOut []table.Exceptions // known once the last row was given
+	next    func() (repo.QueryRow, error, bool)
+}
+
+// Begin reads the columns and the first row of an answer, of which at most so many rows are given. next
+// returns the rows of one statement, and false behind the last.
+func Begin(next func() (repo.QueryRow, error, bool), most int) (*Answer, error) {
+	q := &Answer{next: next, left: most + 1}
+	head, err, _ := next()
+	if err != nil {
+		return nil, err
+	}
+	q.Columns = head.Columns
+	return q, q.advance()
+}
+
+// aheadBytes bounds what ReadAhead keeps.
+const aheadBytes = 256 << 10
+
+// ReadAhead computes the beginning of an answer before any of it is written. If that is all of it, it returns
+// what the query has left out.
+func (q *Answer) ReadAhead() []table.Exceptions {
+	type result struct {
+		row repo.QueryRow
+		err error
+		ok  bool
+	}
+	var ahead []result
+	next, leftOut, size := q.next, q.LeftOut, 0
+	keep := func(values [][]byte) (own [][]byte) { // the next row may take their place
+		for _, enc := range values {
+			own, size = append(own, bytes.Clone(enc)), size+len(enc)+24
+		}
+		return own
+	}
+	q.row = keep(q.row)
+	for more := q.row != nil; more && size < aheadBytes && len(ahead) < q.left; {
+		row, err, ok := next()
+		row.Values = keep(row.Values)
+		ahead, leftOut, more = append(ahead, result{row, err, ok}), row.LeftOut, ok && err == nil && row.Values != nil
+	}
+	q.next = func() (repo.QueryRow, error, bool) {
+		if len(ahead) == 0 {
+			return next()
+		}
+		first := ahead[0]
+		ahead = ahead[1:]
+		return first.row, first.err, first.ok
+	}
+	return leftOut
+}
+
+// advance moves to the next row.
+func (q *Answer) advance() error {
+	row, err, ok := q.next()
+	if q.row, q.LeftOut = row.Values, row.LeftOut; !ok || err != nil {
+		q.row = nil
+	}
+	q.left--
+	return err
+}
+
+// Each calls fn for the rows, and says whether there are more than may be given.
+func (q *Answer) Each(fn func(row [][]byte) error) (more bool, err error) {
+	for q.row != nil && q.left > 0 {
+		if err := fn(q.row); err != nil {
+			return false, err
+		}
+		if err := q.advance(); err != nil {
+			return false, err
+		}
+	}
+	return q.row != nil, nil
+}
+
+// columnJSON is a column of an answer.
+type columnJSON struct {
+	Name string `json:"name"`
+	Type string `json:"type"`
+}
+
+// WriteJSON writes an object with columns and rows. Whether there are more rows stands at its end.
+func WriteJSON(w io.Writer, q *Answer) error {
+	columns := make([]columnJSON, len(q.Columns))
+	for i, c := range q.Columns {
+		columns[i] = columnJSON{c.Name, c.Type.String()}
+	}
+	if _, err := fmt.Fprintf(w, `{"columns":%s,"rows":[`, line(columns)); err != nil {
+		return err
+	}
+	var buf []byte
+	more, err := q.Each(func(row [][]byte) error {
+		if buf != nil {
+			buf = append(buf[:0], ',')
+		}
+		mark := byte('[')
+		for _, enc := range row {
+			buf = value.AppendJSON(append(buf, mark), enc)
+			mark = ','
+		}
+		buf = append(buf, ']')
+		_, err := w.Write(buf)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	leftOut := ""
+	if q.LeftOut != nil {
+		leftOut = `,"left_out":` + string(line(shape.OfExceptions(q.LeftOut)))
+	}
+	_, err = fmt.Fprintf(w, `],"more":%t%s}`+"\n", more, leftOut)
+	return err
+}
+
+// WriteLines writes an object for each row, as aergo sql --json does.
+func WriteLines(w io.Writer, q *Answer) error {
+	names := make([][]byte, len(q.Columns))
+	seen := map[string]int{}
+	for i, c := range q.Columns {
+		name := c.Name
+		if seen[c.Name]++; seen[c.Name] > 1 {
+			name = fmt.Sprintf("%s:%d", c.Name, seen[c.Name])
+		}
+		names[i] = line(name)
+	}
+	var buf []byte
+	_, err := q.Each(func(row [][]byte) error {
+		buf = buf[:0]
+		mark := byte('{')
+		for i, enc := range row {
+			buf = append(append(append(buf, mark), names[i]...), ':')
+			buf = value.AppendJSON(buf, enc)
+			mark = ','
+		}
+		buf = append(buf, '}', '\n')
+		_, err := w.Write(buf)
+		return err
+	})
+	return err
+}
+
+// WriteCSV writes a line for each row. What is NULL is empty.
+func WriteCSV(w io.Writer, q *Answer) error {
+	out := csv.NewWriter(w)
+	cells := make([]string, len(q.Columns))
+	for i, c := range q.Columns {
+		cells[i] = c.Name
+	}
+	if err := out.Write(cells); err != nil {
+		return err
+	}
+	_, err := q.Each(func(row [][]byte) error {
+		for i, enc := range row {
+			if cells[i] = ""; value.KindOf(enc) != value.KindNull {
+				cells[i] = string(value.AppendPlain(nil, enc))
+			}
+		}
+		return out.Write(cells)
+	})
+	if err != nil {
+		return err
+	}
+	out.Flush()
+	return out.Error()
+}
+
+// line returns JSON without a line end, and with <, > and & as they are.
+func line(v any) []byte {
+	var out bytes.Buffer
+	enc := json.NewEncoder(&out)
+	enc.SetEscapeHTML(false)
+	_ = enc.Encode(v) // texts and numbers have no errors
+	return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
+}

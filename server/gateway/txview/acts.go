@@ -1,0 +1,193 @@
+// Package txview prepares a transaction for display: its operations, and the cells in which it disagrees with a
+// branch. It reads no repository and decides nothing.
+package txview
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"aergo/format"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+	rowkey "aergo/repo/state/key"
+	"aergo/server/gateway/cells"
+	"aergo/server/gateway/htmlform"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// How much pages show of conflicts.
+const (
+	MaxCells      = 20
+	MaxOperations = 50
+)
+
+// Conflict is a conflict on a page.
+type Conflict struct {
+	Transaction string // its whole id
+	Short       string
+	Author      string
+	Written     time.Time
+	Message     string
+	Block       object.Hash
+	Height      uint64
+	Decided     time.Time
+	Reason      string
+	Rule        string
+	Words       string // of the resolver
+	Operations  []Operation
+	Cells       []Dispute
+	MoreCells   int
+	Choices     []Choice // in a form
+	IsListed    bool     // its values are there to be chosen
+}
+
+// Dispute is a field, or a row, in which a transaction and a branch disagree.
+type Dispute struct {
+	Table, Key, Field string
+	Rule              string
+	Sides             []Side // base, ours, theirs
+}
+
+// Side is what one side has in a cell, and who wrote it.
+type Side struct {
+	Name, Means string
+	Cell        cells.Cell
+	Author      string
+	Time        time.Time
+	Transaction string
+	Block       object.Hash
+}
+
+// Operation is an operation of a transaction, or its call.
+type Operation struct {
+	Code, Table, Key string
+	Fields           []Field
+	Flags            string
+}
+
+// Field is a field that an operation sets.
+type Field struct {
+	Name string
+	Cell cells.Cell
+}
+
+// ConflictOf returns a conflict as pages show it, without choices.
+func ConflictOf(c repo.Conflict) Conflict {
+	item := Conflict{
+		Transaction: shape.TxID(c.Transaction), Short: c.Transaction.String(), Author: c.Author.Name, Written: c.Written, Message: c.Message,
+		Block: c.Block, Height: c.Height, Decided: c.Decided, Reason: c.Reason.String(), Rule: shape.Rule(c.Reason), Words: cells.Line(c.Words),
+		Operations: Operations(c.Operations), MoreCells: max(len(c.Cells)-MaxCells, 0), IsListed: c.IsListed,
+	}
+	for _, x := range c.Cells[:min(len(c.Cells), MaxCells)] {
+		item.Cells = append(item.Cells, Dispute{
+			Table: x.Table, Key: KeyText(x.Key), Field: x.Field, Rule: shape.Rule(x.Reason), Sides: []Side{
+				sideOf("base", "what the author saw", x.Base, x.Field),
+				sideOf("ours", "what the branch held", x.Ours, x.Field),
+				sideOf("theirs", "what the transaction wants", x.Theirs, x.Field),
+			},
+		})
+	}
+	return item
+}
+
+// KeyText returns a key as people write it, and nothing for none.
+func KeyText(comps []rowkey.Component) string {
+	if len(comps) == 0 {
+		return ""
+	}
+	return format.FormatKey(comps)
+}
+
+func sideOf(name, means string, side repo.Version, field string) Side {
+	item := Side{Name: name, Means: means}
+	switch {
+	case !side.Known:
+		item.Cell = cells.Cell{Text: "a value that is not here", Kind: "unknown"}
+	case !side.Exists && field == "":
+		item.Cell = cells.Cell{Text: "no row", Kind: "absent"}
+	case !side.Exists:
+		item.Cell = cells.Cell{Text: "no value", Kind: "absent"}
+	case field == "":
+		item.Cell = cells.Cell{Text: cells.Line(string(value.AppendJSONObject(nil, side.Fields))), Kind: "record"}
+	default:
+		item.Cell = cells.Of(side.Value)
+	}
+	if side.Known && side.Exists && side.Delta != table.Put {
+		item.Cell.Text = side.Delta.String() + " " + item.Cell.Text
+	}
+	if w := side.By; w != nil {
+		item.Author, item.Time, item.Block = w.Author.Name, w.Time, w.Block
+		if w.Transaction != (repo.TxID{}) {
+			item.Transaction = shape.TxID(w.Transaction)
+		}
+	}
+	return item
+}
+
+// Operations returns the first MaxOperations of a transaction as pages show them.
+func Operations(ops []repo.Operation) []Operation {
+	var out []Operation
+	for _, o := range ops[:min(len(ops), MaxOperations)] {
+		if o.Call != nil {
+			out = append(out, Operation{Code: o.CallText()})
+			continue
+		}
+		item := Operation{Code: o.Code.String(), Table: o.Table, Key: KeyText(o.Key)}
+		for _, f := range o.Fields {
+			c := cells.Of(f.Enc)
+			if c.Kind == "none" {
+				c = cells.Cell{Text: "taken away", Kind: "absent"}
+			}
+			item.Fields = append(item.Fields, Field{f.Name, c})
+		}
+		var flags []string
+		for _, flag := range []struct {
+			is   table.Flags
+			word string
+		}{{table.Create, "create"}, {table.Exact, "exact"}, {table.Force, "force"}} {
+			if o.Flags&flag.is != 0 {
+				flags = append(flags, flag.word)
+			}
+		}
+		item.Flags = strings.Join(flags, ", ")
+		out = append(out, item)
+	}
+	return out
+}
+
+// Choice is a cell of an excluded transaction in a form.
+type Choice struct {
+	Cell string
+	Row  string
+	htmlform.Field
+}
+
+// Choices returns the cells of a conflict for which a value can be typed.
+func Choices(c repo.Conflict) []Choice {
+	var out []Choice
+	for _, x := range c.Cells[:min(len(c.Cells), MaxCells)] {
+		for i, o := range c.Operations {
+			if o.Table != x.Table || KeyText(o.Key) != KeyText(x.Key) {
+				continue
+			}
+			for j, f := range o.Fields {
+				if f.Name != x.Field {
+					continue
+				}
+				if c.IsListed && !o.Code.IsDelta() && x.Theirs.Exists {
+					f.Enc = x.Theirs.Value // with what has been added to it since
+				}
+				if in, ok := htmlform.Input(f.Name, f.Enc); ok {
+					out = append(out, Choice{cellName(i, j), o.Table + "/" + KeyText(o.Key), in})
+				}
+			}
+		}
+	}
+	return out
+}
+
+// cellName names a cell in a form: the place of its operation in the transaction, and of its field there.
+func cellName(op, field int) string { return fmt.Sprintf("%d.%d", op, field) }

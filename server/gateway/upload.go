@@ -1,0 +1,46 @@
+package gateway
+
+import (
+	"encoding/json"
+	"io"
+
+	"aergo/repo/object"
+)
+
+// uploadedJSON names what was uploaded, as a field of type file has it.
+type uploadedJSON struct {
+	Hash object.Hash `json:"hash"`
+	Size uint64      `json:"size"`
+}
+
+// upload stores what one file holds, or a part of it. A row that is submitted can name it then.
+func (v *visit) upload() (answer, error) { return v.store(v.req.Body) }
+
+// join stores a file of parts that were uploaded.
+func (v *visit) join() (answer, error) {
+	var parts []uploadedJSON
+	if err := json.NewDecoder(v.req.Body).Decode(&parts); err != nil || len(parts) == 0 {
+		return answer{}, usage("the body must be a JSON array of the answers from upload")
+	}
+	refs := make([]object.FileRef, len(parts))
+	for i, p := range parts {
+		refs[i] = object.FileRef{SizeBytes: p.Size, Hash: p.Hash}
+	}
+	return v.store(Join(v.sending, v.repo, refs))
+}
+
+func (v *visit) store(from io.Reader) (answer, error) {
+	if _, _, err := v.submitter(); err != nil {
+		return answer{}, err
+	}
+	ref, err := v.storeFile(from)
+	return answer{contentType: jsonType, body: encode(uploadedJSON{ref.Hash, ref.SizeBytes}), transient: true}, err
+}
+
+// storeFile stores what a file holds. A body that is known to be too much for the quota is not read.
+func (v *visit) storeFile(from io.Reader) (object.FileRef, error) {
+	if err := v.repo.Inside().Room(max(v.req.ContentLength, 0)); err != nil {
+		return object.FileRef{}, err
+	}
+	return v.repo.StoreFile(v.sending, from)
+}

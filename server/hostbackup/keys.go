@@ -1,0 +1,178 @@
+package hostbackup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/memfs"
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/internal/problem"
+	"aergo/net/peer"
+	"aergo/ops/admin"
+	"aergo/ops/archive"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/server/people"
+)
+
+// peerKeyFile, among the daemon's files, has the key by which clones know the host.
+const peerKeyFile = "identity"
+
+// requiredKey is a key in the home without which a restored host cannot do what the host does.
+type requiredKey struct {
+	name    string // in the keyring
+	purpose string // completes "the key NAME, which"
+	accepts func(key.Public) bool
+}
+
+func requireExactly(name string, public key.Public, purpose string) requiredKey {
+	return requiredKey{name, purpose, func(found key.Public) bool { return found == public }}
+}
+
+// findSigningKey returns the key that signs the blocks of a repository: its owner's, or in a network its
+// delegate's.
+func findSigningKey(ctx context.Context, name string, r *repo.Repo) (requiredKey, error) {
+	d, err := admin.DirectoryNow(ctx, r.Inside())
+	if err != nil {
+		return requiredKey{}, err
+	}
+	required := requireExactly(r.Inside().Config().Owner, d.Owner.Key, "signs the blocks of "+name)
+	if d.Network() != nil {
+		now := r.Inside().Now()
+		required.accepts = func(found key.Public) bool { return found == d.Owner.Key || d.Holder(found, now) != nil }
+	}
+	return required, nil
+}
+
+// checkPeopleKeys checks the keys that the host keeps for people, and adds the keys that people have in the
+// home to the required ones.
+func (c *copying) checkPeopleKeys(ctx context.Context, book *people.Book) error {
+	roll, err := book.Roll()
+	if err != nil {
+		return err
+	}
+	for _, person := range roll.People {
+		switch {
+		case person.Left:
+		case !person.Kept:
+			c.required = append(c.required, requireExactly(person.Name, person.Key, "the daemon signs with for that person"))
+		default:
+			if _, err := book.PrivateKey(ctx, person); err != nil {
+				return problem.WithHint("restore an earlier backup into empty folders, and copy the key from its root",
+					fmt.Errorf("no backup was made: the key that the host keeps for %s: %w", person.Name, err))
+			}
+		}
+	}
+	return nil
+}
+
+// keySet is the keys in a backup.
+type keySet struct {
+	home    map[string]key.Public // by name, without those that cannot be read
+	peerErr error                 // of reading the daemon's key
+}
+
+// readKeys checks the files in a host's archive, and returns the keys that a restored host would find.
+func readKeys(ctx context.Context, held *archive.Folder) (keySet, error) {
+	ofDaemon, ofHome, err := unpack(held)
+	if err != nil {
+		return keySet{}, err
+	}
+	daemonKeys, err := inMemory(ofDaemon, ".")
+	if err != nil {
+		return keySet{}, err
+	}
+	homeKeys, err := inMemory(ofHome, keysFolder)
+	if err != nil {
+		return keySet{}, err
+	}
+
+	set := keySet{home: map[string]key.Public{}}
+	_, set.peerErr = peer.ReadIdentity(daemonKeys, peerKeyFile)
+	ring := key.NewKeyring(homeKeys)
+	names, err := ring.List(ctx)
+	for _, name := range names {
+		private, err := ring.Load(ctx, name)
+		if err == nil {
+			set.home[name] = private.Public()
+		}
+	}
+	return set, errors.Join(err, ctx.Err())
+}
+
+// inMemory returns a file system with the files of one folder.
+func inMemory(all files, folder string) (billy.Filesystem, error) {
+	fs := memfs.New()
+	for name, data := range all {
+		if path.Dir(name) != folder {
+			continue
+		}
+		if err := util.WriteFile(fs, path.Base(name), data, 0o600); err != nil {
+			return nil, err
+		}
+	}
+	return fs, nil
+}
+
+func (s keySet) has(required requiredKey) bool {
+	public, exists := s.home[required.name]
+	return exists && required.accepts(public)
+}
+
+// checkKeys fails unless a host that is restored from the new backup has the keys of this host. earlier are
+// the keys of the backup before.
+//
+// A daemon can serve a repository whose key it has never had. That is no fault of the backup, but only if the
+// backup has certainly read the daemon's home, and the key has not vanished from there.
+func (c *copying) checkKeys(keys, earlier keySet) error {
+	isAbsent := errors.Is(keys.peerErr, peer.ErrNoIdentity) // until the daemon starts for the first time
+	if keys.peerErr != nil && (!isAbsent || earlier.peerErr == nil || c.daemon.Home != "") {
+		return problem.WithHint("restore an earlier backup into empty folders, and copy .daemon/identity from its root",
+			fmt.Errorf("no backup was made: the daemon's own key: %w", keys.peerErr))
+	}
+
+	isDaemonHome := c.daemon.hasHome(c.Home)
+	for _, required := range c.required {
+		public, hadKey := c.daemon.Keys[required.name]
+		hadKey = hadKey && required.accepts(public) || earlier.has(required)
+		switch {
+		case keys.has(required):
+		case isDaemonHome && !hadKey:
+			c.note("the daemon lacks the key %s, which %s, and so does the backup", required.name, required.purpose)
+		default:
+			return c.refuseMissingKey(keys, required)
+		}
+	}
+
+	if isDaemonHome { // its other keys are the operator's to remove
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.daemon.Keys)) {
+		required := requireExactly(name, c.daemon.Keys[name], "the daemon was started with")
+		if !keys.has(required) {
+			return c.refuseMissingKey(keys, required)
+		}
+	}
+	return nil
+}
+
+func (c *copying) refuseMissingKey(keys keySet, required requiredKey) error {
+	err := fmt.Errorf("no backup was made: %s lacks the key %s, which %s: %w", c.Home, required.name, required.purpose, key.ErrNoKey)
+	if _, exists := keys.home[required.name]; exists {
+		err = fmt.Errorf("%w (the key of that name is a different one)", err)
+	}
+
+	switch {
+	case c.daemon.Home == "":
+		return problem.WithHint("set AERGO_HOME to the daemon's home; if the daemon lacks the key too, restart aergo daemon first", err)
+	case c.daemon.hasHome(c.Home):
+		return problem.WithHint("restore an earlier backup into empty folders with aergo daemon restore, and copy the key from there", err)
+	}
+	return problem.WithHint("use the daemon's home: AERGO_HOME="+c.daemon.Home+" aergo daemon backup "+c.into, err)
+}

@@ -1,0 +1,346 @@
+package hostbackup
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"aergo/net/peer"
+	"aergo/ops/archive"
+	"aergo/ops/backup"
+	"aergo/repo"
+	"aergo/repo/durable"
+	"aergo/repo/lock"
+	"aergo/repo/store/backend"
+	"aergo/server/daemon/service"
+	"aergo/server/people"
+)
+
+// Host is what is copied. Its paths are absolute.
+type Host struct {
+	Root, Home   string
+	Identity     string   // the daemon's own
+	Settings     []string // the file of settings, and those that it names
+	Repositories service.Repositories
+	Note         func(string) // gets warnings; may be nil
+}
+
+// Made describes a backup.
+type Made struct {
+	Path         string `json:"path"` // of the host's archive; empty if none was made
+	Repositories int    `json:"repositories"`
+	Bytes        int64  `json:"bytes"`        // of the repositories
+	CopiedBytes  int64  `json:"copied_bytes"` // that earlier backups did not have
+	Removed      int    `json:"removed"`      // older backups
+}
+
+// Make adds a backup to a folder, which it creates if needed, and removes the backups before the newest keep
+// restorable ones; 0 keeps all. It makes no backup from which the host could not be restored with its keys.
+//
+// If a repository cannot be copied, the others still are. The backup then refers to that repository's last
+// copy, if there is one, nothing is removed, and the error names the repository.
+func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Made, error) {
+	if err := os.MkdirAll(into, 0o700); err != nil {
+		return Made{}, err
+	}
+	unlock, err := lock.NewFile(filepath.Join(into, "lock"), "aergo daemon backup").Acquire(ctx, nil)
+	if err != nil {
+		return Made{}, err
+	}
+	defer unlock()
+
+	name, err := nextName(into)
+	if err != nil {
+		return Made{}, err
+	}
+	c := copying{Host: h, into: into}
+	if c.daemon, err = readRecord(h.Root); err != nil {
+		return Made{}, err
+	}
+	c.index = index{Identity: cmp.Or(c.daemon.Identity, h.Identity), Settings: map[string]string{}, KeysChecked: true}
+	earlier, err := readNewestKeys(ctx, into)
+	if err != nil {
+		return Made{}, err
+	}
+
+	// Until it is checked the archive has a name that is not part of the series, so that no restore takes it.
+	disk := durable.Disk(into)
+	if c.to, err = archive.Create(disk, uncheckedFile, Kind, now); err != nil {
+		return Made{}, err
+	}
+	if err := c.run(ctx); err != nil {
+		return Made{}, errors.Join(err, c.to.Abandon())
+	}
+	if err := c.to.Close(); err != nil {
+		return Made{}, err
+	}
+	if err := durable.Install(disk, uncheckedFile, name, c.check(ctx, earlier)); err != nil {
+		return Made{}, err
+	}
+
+	c.out.Path = filepath.Join(into, name)
+	if c.failed != nil {
+		return c.out, c.failed
+	}
+	if c.out.Removed, err = c.prune(ctx, keep); err != nil {
+		return c.out, err
+	}
+	return c.out, durable.Replace(durable.Disk(filepath.Join(h.Root, daemonFolder)), doneFile, []byte(now.UTC().Format(doneLayout)), 0o600)
+}
+
+// uncheckedFile, in the folder of backups, is the host's archive until it is checked.
+const uncheckedFile = "unchecked"
+
+// check reads the new archive back, and checks its keys.
+func (c *copying) check(ctx context.Context, earlier keySet) error {
+	held, _, err := open(c.into, uncheckedFile)
+	if err != nil {
+		return err
+	}
+	if c.keys, err = readKeys(ctx, held); err != nil {
+		return err
+	}
+	return c.checkKeys(c.keys, earlier)
+}
+
+// readNewestKeys returns the keys of the newest backup in a folder that can be read, and none if there is no
+// such backup.
+func readNewestKeys(ctx context.Context, folder string) (keySet, error) {
+	numbers, err := archive.Numbers(durable.Disk(folder))
+	if err != nil {
+		return keySet{}, err
+	}
+	for _, n := range slices.Backward(numbers) {
+		var keys keySet
+		held, _, err := open(folder, archive.Numbered(n))
+		if err == nil {
+			keys, err = readKeys(ctx, held)
+		}
+		if !archive.IsBroken(err) {
+			return keys, err
+		}
+	}
+	return keySet{peerErr: peer.ErrNoIdentity}, nil
+}
+
+// nextName returns the name of the next archive in a folder, which has no backups of another kind.
+func nextName(into string) (string, error) {
+	numbers, err := archive.Numbers(durable.Disk(into))
+	if err != nil || len(numbers) == 0 {
+		return archive.Numbered(1), err
+	}
+
+	last := numbers[len(numbers)-1]
+	newest, err := archive.Open(durable.Disk(into), archive.Numbered(last))
+	if err == nil && newest.Manifest.Kind != Kind {
+		err = fmt.Errorf("%s has the backups of one repository: %w", into, archive.ErrTaken)
+	}
+	return archive.Numbered(last + 1), ignoreBroken(err)
+}
+
+// copying is a backup that is being made.
+type copying struct {
+	Host
+	into   string
+	to     *archive.Writer
+	index  index
+	out    Made
+	failed error // of repositories
+
+	daemon   daemonRecord
+	required []requiredKey
+	keys     keySet // of the new archive
+}
+
+func (c *copying) note(format string, args ...any) {
+	if c.Note != nil {
+		c.Note(fmt.Sprintf(format, args...))
+	}
+}
+
+// run copies in an order in which a restored daemon catches up by itself. What services have noted of the
+// repositories comes before those, so work is repeated rather than missed. People and keys come after them,
+// so each key that a repository knows is there, and anyone revoked meanwhile stays revoked.
+func (c *copying) run(ctx context.Context) error {
+	own, book := filepath.Join(c.Root, daemonFolder), people.Open(c.Root, people.Options{})
+	skipped := []string{book.Folder(), filepath.Join(own, "unfinished"), filepath.Join(own, "ethereum")} // the last one is derived
+	err := c.tree(daemonPart, own, func(at string) bool { return slices.Contains(skipped, at) })
+	if err != nil {
+		return err
+	}
+	if err := c.repositories(ctx); err != nil {
+		return err
+	}
+
+	err = book.Still(ctx, func() error {
+		if err := c.checkPeopleKeys(ctx, book); err != nil {
+			return err
+		}
+		return c.tree(path.Join(daemonPart, filepath.Base(book.Folder())), book.Folder(), nil)
+	})
+	if err != nil {
+		return err
+	}
+	if err := c.tree(homePart, c.Home, func(string) bool { return true }); err != nil {
+		return err
+	}
+	// The keys are walked by themselves, because their folder can be a symbolic link.
+	if err := c.tree(path.Join(homePart, keysFolder), filepath.Join(c.Home, keysFolder), nil); err != nil {
+		return err
+	}
+	if err := c.settings(); err != nil {
+		return err
+	}
+
+	c.index.Incomplete = c.failed != nil
+	text, err := json.Marshal(c.index)
+	if err != nil {
+		return err
+	}
+	return c.add(indexFile, text)
+}
+
+func (c *copying) add(name string, data []byte) error {
+	return c.to.Add(name, bytes.NewReader(data), int64(len(data)))
+}
+
+// tree copies the files below a folder, which need not be there, but for locks and the folders that skip
+// names.
+func (c *copying) tree(part, top string, skip func(folder string) bool) error {
+	return fs.WalkDir(os.DirFS(top), ".", func(name string, d fs.DirEntry, err error) error {
+		at := filepath.Join(top, filepath.FromSlash(name))
+		if err == nil && d.IsDir() && name != "." && skip != nil && skip(at) {
+			return fs.SkipDir
+		}
+		if err == nil && path.Base(name) != "lock" {
+			err = c.file(path.Join(part, name), at)
+		}
+		if errors.Is(err, fs.ErrNotExist) { // it has gone meanwhile
+			return nil
+		}
+		return err
+	})
+}
+
+// file copies what lies at a path, or where a link there leads, if that is a plain file.
+func (c *copying) file(name, at string) error {
+	if info, err := os.Stat(at); err != nil || !info.Mode().IsRegular() {
+		return err
+	}
+	data, err := os.ReadFile(at)
+	if err != nil {
+		return err
+	}
+	return c.add(name, data)
+}
+
+// settings copies the files of settings that the caller names, and those that the daemon was started with.
+func (c *copying) settings() error {
+	all := slices.Clone(c.Settings)
+	for _, at := range c.daemon.Settings {
+		if _, err := os.Stat(at); !errors.Is(err, fs.ErrNotExist) && !slices.Contains(all, at) {
+			all = append(all, at)
+		}
+	}
+
+	for i, at := range all {
+		if filepath.Dir(at) == c.Home {
+			continue
+		}
+
+		name := filepath.Base(at)
+		if earlier, taken := c.index.Settings[name]; taken && earlier == at {
+			continue
+		} else if taken {
+			name = fmt.Sprintf("%s.%d", name, i)
+		}
+		if err := c.file(path.Join(settingsPart, name), at); err != nil {
+			return err
+		}
+		c.index.Settings[name] = at
+	}
+	return nil
+}
+
+func (c *copying) repositories(ctx context.Context) error {
+	names, err := c.Repositories.Names()
+	if err != nil {
+		return err
+	}
+
+	for _, name := range names {
+		held, err := c.repository(ctx, name)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+
+		if err != nil {
+			c.failed = errors.Join(c.failed, fmt.Errorf("%s is not copied: %w", name, err))
+			earlier, _ := archive.Numbers(durable.Disk(seriesOf(c.into, name)))
+			if len(earlier) == 0 {
+				continue
+			}
+			held.Archive = archive.Numbered(earlier[len(earlier)-1])
+		} else {
+			c.out.Repositories++
+		}
+		c.index.Repositories = append(c.index.Repositories, held)
+	}
+	return nil
+}
+
+func (c *copying) repository(ctx context.Context, name string) (held Repository, err error) {
+	held.Name = name
+	if held.Store, err = backend.StoreOf(filepath.Join(c.Root, filepath.FromSlash(name), repositoryFolder)); err != nil {
+		return held, err
+	}
+	requireKey := func(r *repo.Repo) error {
+		required, err := findSigningKey(ctx, name, r)
+		if err == nil {
+			c.required = append(c.required, required)
+		}
+		return err
+	}
+	if held.Store != nil {
+		// Only the address is copied, so the backup does not depend on the store being there.
+		if err := c.Repositories.Peek(ctx, name, requireKey); err != nil {
+			c.note("the key of %s is not checked: %v", name, err)
+		}
+		return held, nil
+	}
+
+	series := seriesOf(c.into, name)
+	if err := os.MkdirAll(series, 0o700); err != nil {
+		return held, err
+	}
+	err = c.Repositories.Peek(ctx, name, func(r *repo.Repo) error {
+		if err := requireKey(r); err != nil {
+			return err
+		}
+		made, err := backup.ToFolder(ctx, r.Inside(), durable.Disk(series), 0)
+		held.Archive = made.Archive
+		c.out.Bytes += made.Bytes
+		c.out.CopiedBytes += made.CopiedBytes
+		return err
+	})
+	return held, errors.Join(err, syncUpTo(c.into, series))
+}
+
+// syncUpTo makes the names durable that lead from a folder to one below it.
+func syncUpTo(top, below string) error {
+	var err error
+	for at := below; at != top && at != filepath.Dir(at); {
+		at = filepath.Dir(at)
+		err = errors.Join(err, durable.Folder(durable.Disk(at), "."))
+	}
+	return err
+}

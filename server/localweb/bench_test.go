@@ -1,0 +1,71 @@
+package localweb
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/sheet"
+	"aergo/repo"
+	"aergo/repo/durable"
+	rowkey "aergo/repo/state/key"
+)
+
+// BenchmarkSheet asks about a million rows on the disk. As in aergo web, each request opens the repository.
+func BenchmarkSheet(b *testing.B) {
+	file := []byte("id,name,price,left\n")
+	for i := range 1_000_000 {
+		file = fmt.Appendf(file, "%d,Item %d,%d.%02d,%d\n", i, i*7919%99991, i*31%997, i%100, i%500)
+	}
+	disk := durable.Disk(b.TempDir())
+	r := repotest.Init(b, disk, repotest.Options(b))
+	_, err := r.Import(b.Context(), bytes.NewReader(file), repo.ImportRequest{Table: "prices", Format: "csv", Key: []string{"id"}})
+	must.Do(b, err)
+	repotest.Commit(b, r, "A million")
+
+	opts := repotest.Options(b)
+	s, err := Listen(Options{
+		Name: "shop", Owner: repotest.Identity("ada"), Open: func(context.Context) (*repo.Repo, error) { return repo.Open(disk, opts) },
+	})
+	must.Do(b, err)
+	defer s.listener.Close()
+
+	const rows = "sheet?table=prices"
+	const one = `{"edits":[{"do":"set","row":"new-1","column":"price","text":"#"}]}`
+	edits := make([]string, sheet.MaxCells-1)
+	for i := range edits {
+		edits[i] = fmt.Sprintf(`{"do":"set","row":"%x","column":"name","text":"New #"}`, rowkey.Append(nil, rowkey.Int(int64(i))))
+	}
+	full := `{"edits":[` + strings.Join(edits, ",") + "]}"
+
+	n := 0 // makes each request another one
+	for _, c := range []struct{ name, method, route, body string }{
+		{"first rows", http.MethodGet, rows, ""},
+		{"rows anywhere", http.MethodGet, rows + "&from=#777", ""},
+		{"store a cell", http.MethodPost, "draft?table=prices", one},
+		{"sort", http.MethodGet, rows + `&sort=price&filter=[{"column":"left","is":"!=","text":"-#"}]`, ""},
+		{"search", http.MethodGet, rows + "&search=item+#", ""},
+		{"fill a draft", http.MethodPost, "draft?table=prices", full},
+		{"store a cell in a full draft", http.MethodPost, "draft?table=prices", one},
+		{"rows with a full draft", http.MethodGet, rows + "&from=#777", ""},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			for b.Loop() {
+				n = n%999 + 1
+				numbered := strings.NewReplacer("#", fmt.Sprint(n)).Replace
+				asked := httptest.NewRequest(c.method, "/api/v1/repositories/shop/-/"+numbered(c.route), strings.NewReader(numbered(c.body)))
+				asked.Header.Set("Authorization", "Bearer "+s.session)
+				out := httptest.NewRecorder()
+				if s.pages.ServeHTTP(out, asked); out.Code != http.StatusOK {
+					b.Fatal(out.Body)
+				}
+			}
+		})
+	}
+}

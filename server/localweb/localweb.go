@@ -1,0 +1,267 @@
+// Package localweb shows one repository in a browser: to its owner on the same machine, and to the guests
+// whom the owner names.
+//
+// The address that it gives out signs in the first browser that opens it, and no later one, so it is useless
+// to somebody who finds it in a list of processes. The server listens on a loopback address, answers to no
+// other host name, and accepts forms only from its own pages. Other users of the machine see nothing.
+//
+// Guests use another address, each with a secret of their own. They can read, and edit sheets; the owner's
+// key signs their commits, under their names. The owner's secrets are refused at that address.
+//
+// The pages are those of server/gateway. The package opens no repository itself.
+package localweb
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/server/gateway"
+	"aergo/server/sheets"
+)
+
+// Options configure a Server.
+type Options struct {
+	// Name is what pages call the repository. It keeps the rules of ref.ParseName.
+	Name string
+	// Owner is the identity that signs changes.
+	Owner object.Identity
+	// Open opens the repository for one answer. The server closes it.
+	Open func(ctx context.Context) (*repo.Repo, error)
+	// Edit opens it for a change. It is called for one change after the other.
+	Edit func(ctx context.Context, fn func(r repo.Door) error) error
+	// Committed is called within Edit when a sheet has moved a branch. It may be nil.
+	Committed func(ctx context.Context, r repo.Door)
+	// Guests are the names of others who may read, and edit sheets. They come at GuestsAt, IP or IP:PORT.
+	Guests   []string
+	GuestsAt string
+}
+
+// Server serves a repository until it is closed.
+type Server struct {
+	opts     Options
+	listener net.Listener
+	outside  net.Listener // for guests; nil if there are none
+	guests   []guest
+	pages    *gateway.Gateway
+	cookie   string // its name; browsers send one to all ports of a host
+
+	editing sync.Mutex // held during a change
+
+	mu      sync.Mutex
+	once    string // the token that signs in; empty once it has
+	session string // what the browser has shown since
+}
+
+// Listen starts to listen, on any free port.
+func Listen(opts Options) (*Server, error) {
+	if err := ref.Name(opts.Name).CheckPart(); err != nil {
+		return nil, err
+	}
+	guests, err := guestsOf(opts.Guests, opts.Owner.Name)
+	if err != nil {
+		return nil, err
+	}
+
+	s := &Server{opts: opts, guests: guests, once: secret(), session: secret()}
+	s.pages, err = gateway.New(gateway.Options{
+		Repositories: repositories{opts}, Access: access{s}, Parts: s.parts(), Edit: s.edit,
+		MaxPerClient: 64, // guests may all come through one tunnel
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	if s.listener, err = listen(); err != nil {
+		return nil, err
+	}
+	s.cookie = fmt.Sprintf("aergo-%d", s.listener.Addr().(*net.TCPAddr).Port)
+	if len(guests) > 0 {
+		if s.outside, err = listenForGuests(opts.GuestsAt); err != nil {
+			return nil, errors.Join(err, s.listener.Close())
+		}
+	}
+	return s, nil
+}
+
+// edit is a gateway.Editor.
+func (s *Server) edit(ctx context.Context, _ string, fn func(r repo.Door) error) error {
+	s.editing.Lock()
+	defer s.editing.Unlock()
+	return s.opts.Edit(ctx, fn)
+}
+
+// listen listens on a loopback address. Where all of 127.0.0.0/8 is one, it takes any of them: browsers send
+// the cookies of a host to all its ports, and on 127.0.0.1 other programs listen.
+func listen() (net.Listener, error) {
+	if runtime.GOOS == "linux" {
+		var b [3]byte
+		_, _ = rand.Read(b[:]) // it never fails
+		if l, err := net.Listen("tcp4", net.JoinHostPort(net.IPv4(127, 1+b[0]%254, b[1], 1+b[2]%254).String(), "0")); err == nil {
+			return l, nil
+		}
+	}
+	return net.Listen("tcp4", "127.0.0.1:0")
+}
+
+func secret() string {
+	var b [32]byte
+	_, _ = rand.Read(b[:])
+	return base64.RawURLEncoding.EncodeToString(b[:])
+}
+
+func (s *Server) host() string { return s.listener.Addr().String() }
+
+// openPath, with the token behind it, signs in.
+const openPath = "/open/"
+
+// URL returns the address that signs in the first browser to open it.
+func (s *Server) URL() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return "http://" + s.host() + openPath + s.once
+}
+
+// stopWait is how long answers under way may take when the server stops.
+const stopWait = 5 * time.Second
+
+// Serve answers until ctx ends.
+func (s *Server) Serve(ctx context.Context) error {
+	server := s.pages.Server()
+	server.Handler = s
+	served := make(chan error, 2)
+	go func() { served <- server.Serve(s.listener) }()
+	if s.outside != nil {
+		go func() { served <- server.Serve(s.outside) }()
+	}
+	select {
+	case err := <-served:
+		return errors.Join(err, server.Close())
+	case <-ctx.Done():
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopWait)
+	defer cancel()
+	if server.Shutdown(ctx) != nil {
+		return server.Close()
+	}
+	return nil
+}
+
+// ServeHTTP implements http.Handler.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	// The listener tells the owner from guests, since anybody can forge the Host header.
+	at, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
+	isOwner := at != nil && at.String() == s.host()
+	if isOwner && r.Host != s.host() || !isOwner && r.Host != s.guestHost() {
+		refuse(w, http.StatusMisdirectedRequest, "This address has another name.")
+		return
+	}
+
+	token, opens := strings.CutPrefix(r.URL.Path, openPath)
+	if shown, err := r.Cookie(s.cookie); err == nil && !opens {
+		token = shown.Value
+	}
+	_, isGuest := s.guestWith(token)
+
+	switch {
+	case isOwner && opens:
+		s.open(w, token)
+	case isOwner && !same(token, s.session):
+		refuse(w, http.StatusUnauthorized, "Open the address that aergo web has printed. It works once: to open another browser, run aergo web again.")
+	case !isOwner && !isGuest:
+		refuse(w, http.StatusUnauthorized, "Ask the owner of this table for your address. It is a new one each time that aergo web starts.")
+	case opens:
+		s.signIn(w, token, http.SameSiteLaxMode, gateway.Link(s.opts.Name, "sheet")) // a guest follows a link in a mail
+	default:
+		r.Header.Set("Authorization", "Bearer "+token)
+		s.pages.ServeHTTP(w, r)
+	}
+}
+
+func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
+
+// open signs in the first browser that comes.
+func (s *Server) open(w http.ResponseWriter, token string) {
+	s.mu.Lock()
+	first := s.once != "" && same(token, s.once)
+	if first {
+		s.once = ""
+	}
+	s.mu.Unlock()
+	if !first {
+		refuse(w, http.StatusForbidden, "This address has been opened before, or is not valid. Run aergo web again. If it was not you who opened it, end the other aergo web first.")
+		return
+	}
+	s.signIn(w, s.session, http.SameSiteStrictMode, gateway.Link(s.opts.Name, ""))
+}
+
+// signIn gives a browser its cookie, and redirects it.
+func (s *Server) signIn(w http.ResponseWriter, session string, sameSite http.SameSite, to string) {
+	http.SetCookie(w, &http.Cookie{Name: s.cookie, Value: session, Path: "/", HttpOnly: true, SameSite: sameSite})
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("Referrer-Policy", "no-referrer")
+	w.Header().Set("Location", to)
+	w.WriteHeader(http.StatusSeeOther)
+}
+
+// refuse answers with words, and nothing of the repository.
+func refuse(w http.ResponseWriter, status int, words string) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.WriteHeader(status)
+	fmt.Fprintln(w, words)
+}
+
+// access lets the owner do everything, and guests read and edit sheets. It implements gateway.Access.
+type access struct{ s *Server }
+
+func (a access) Authenticate(_ context.Context, token string) (object.Identity, error) {
+	if who, isGuest := a.s.guestWith(token); isGuest {
+		return who, nil
+	}
+	if !same(token, a.s.session) {
+		return object.Identity{}, gateway.ErrBadToken
+	}
+	return a.s.opts.Owner, nil
+}
+
+func (a access) Allow(_ context.Context, who object.Identity, _ string, verb gateway.Verb, _ ref.Name) error {
+	isGuest := slices.ContainsFunc(a.s.guests, func(g guest) bool { return g.who == who })
+	if isGuest && (verb == gateway.Read || verb == sheets.Edit || verb == sheets.Decide) {
+		return nil
+	}
+	if who != a.s.opts.Owner {
+		return gateway.ErrDenied
+	}
+	return nil
+}
+
+// repositories has one. It implements gateway.Repositories.
+type repositories struct{ opts Options }
+
+func (r repositories) Names(context.Context) ([]string, error) { return []string{r.opts.Name}, nil }
+
+func (r repositories) Open(ctx context.Context, name string) (gateway.Repository, func(), error) {
+	if name != r.opts.Name {
+		return nil, nil, fmt.Errorf("%s: %w", name, repo.ErrNoRepository)
+	}
+	open, err := r.opts.Open(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	return open, func() { _ = open.Close() }, nil
+}

@@ -1,0 +1,42 @@
+package localweb
+
+import (
+	"context"
+
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/server/gateway"
+	"aergo/server/gateway/networkpage"
+	"aergo/server/review"
+	"aergo/server/sheets"
+)
+
+// parts are the pages that other packages bring, one on each line.
+func (s *Server) parts() []gateway.Part {
+	return []gateway.Part{
+		sheets.Part(sheets.Options{As: s.asOwner, Local: true}),
+		review.Part(gateway.Visit.Edit), // no guest signs as the owner
+		networkpage.Part(s.network),
+	}
+}
+
+// network asks through the door of commands, which reaches the daemon of a node. It changes nothing, so
+// guests may.
+func (s *Server) network(v gateway.Visit) (n repo.NetworkInfo, err error) {
+	err = s.edit(v.Context(), v.Name(), func(r repo.Door) error {
+		n, err = r.Network(v.Context())
+		return err
+	})
+	return n, err
+}
+
+// asOwner signs with the owner's key, also for a guest.
+func (s *Server) asOwner(v gateway.Visit, _ string, fn func(*plumbing.Repository, repo.Door) error) error {
+	return s.edit(v.Context(), v.Name(), func(door repo.Door) error {
+		err := fn(v.Repository().Inside(), door)
+		if err == nil && s.opts.Committed != nil {
+			s.opts.Committed(context.WithoutCancel(v.Context()), door)
+		}
+		return err
+	})
+}

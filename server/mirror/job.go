@@ -1,0 +1,100 @@
+package mirror
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"aergo/net/peer"
+	"aergo/net/transfer"
+	"aergo/net/tunnel"
+	"aergo/repo/ref"
+	"aergo/repo/store/backend"
+)
+
+// minEvery is the shortest time between two runs.
+const minEvery = time.Second
+
+// job is what a line of the settings asks for.
+type job struct {
+	repository string
+	into       ref.Name // empty for a mirror, which has all branches
+	remote     string   // a remote's name, an address or a path; empty for a branch of the repository itself
+	source     ref.Name // the branch that is merged; empty for a mirror
+	every      time.Duration
+}
+
+func (j job) isMirror() bool { return j.into == "" }
+
+// from returns where the job takes from, as the settings have it.
+func (j job) from() string {
+	if j.remote == "" || j.source == "" {
+		return j.remote + string(j.source)
+	}
+	return j.remote + ":" + string(j.source)
+}
+
+// split reads TARGET from SOURCE every DURATION.
+func split(line string) (target, source string, every time.Duration, err error) {
+	words := strings.Fields(line)
+	if len(words) != 5 || words[1] != "from" || words[3] != "every" {
+		return "", "", 0, errors.New("it is not TARGET from SOURCE every DURATION")
+	}
+	if every, err = time.ParseDuration(words[4]); err != nil || every < minEvery {
+		return "", "", 0, fmt.Errorf("%q is not a duration of %v or more, such as 10m or 24h", words[4], minEvery)
+	}
+	return words[0], words[2], every, nil
+}
+
+// parseMirror reads NAME from ADDRESS every DURATION.
+func parseMirror(line string) (job, error) {
+	name, address, every, err := split(line)
+	if err != nil {
+		return job{}, err
+	}
+	if err := transfer.CheckRepository(name); err != nil {
+		return job{}, err
+	}
+	return job{repository: name, remote: address, every: every}, checkAddress(address)
+}
+
+// parseMerge reads NAME:BRANCH from [REMOTE:]BRANCH every DURATION.
+func parseMerge(line string) (job, error) {
+	target, source, every, err := split(line)
+	if err != nil {
+		return job{}, err
+	}
+	name, into, named := strings.Cut(target, ":")
+	j := job{repository: name, into: ref.Name(into), source: ref.Name(source), every: every}
+	if at := strings.LastIndexByte(source, ':'); at >= 0 {
+		j.remote, j.source = source[:at], ref.Name(source[at+1:])
+	}
+
+	switch {
+	case !named:
+		return job{}, fmt.Errorf("%s names no branch to merge into, as in %s:master", target, target)
+	case j.source.Check() != nil, strings.Contains(source, "://") && strings.Count(j.remote, "/") < 3:
+		return job{}, errors.New("its source does not end in the name of a branch, as in origin:master")
+	case j.remote == "" && j.source == j.into:
+		return job{}, errors.New("it merges a branch into itself")
+	case j.remote != "" && ref.Name(j.remote).CheckPart() != nil:
+		err = checkAddress(j.remote)
+	}
+	return j, cmp.Or(err, transfer.CheckRepository(name), j.into.Check())
+}
+
+// checkAddress refuses what cannot be where a repository is.
+func checkAddress(typed string) (err error) {
+	switch {
+	case tunnel.IsAddress(typed):
+		_, err = tunnel.ParseAddress(typed)
+	case strings.HasPrefix(typed, peer.Scheme):
+		_, err = peer.ParseAddress(typed)
+	case !strings.HasPrefix(typed, backend.StoreScheme) && !filepath.IsAbs(typed):
+		err = fmt.Errorf("%q is neither an address nor an absolute path", typed)
+	}
+	return err
+}

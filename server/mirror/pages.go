@@ -1,0 +1,61 @@
+package mirror
+
+import (
+	"embed"
+	"slices"
+
+	"aergo/server/gateway"
+)
+
+//go:embed web
+var files embed.FS
+
+// listJSON is what the route answers.
+type listJSON struct {
+	Items []State `json:"items"`
+	Next  *string `json:"next"` // as in all lists; this one is never cut
+}
+
+func (s *Service) part() gateway.Part {
+	list := func(v gateway.Visit) (gateway.Answer, error) { return gateway.JSON(listJSON{Items: s.shownTo(v)}), nil }
+	page := func(v gateway.Visit) (gateway.Answer, error) {
+		return v.Render(gateway.Page{Template: "schedules", Title: "Schedules", Main: s.shownTo(v)})
+	}
+
+	return gateway.Part{
+		Routes: []gateway.Route{{Name: "schedules", Handle: list}, {Name: "schedules", Page: true, Handle: page}},
+		Tabs:   []gateway.Tab{{Title: "Schedules", Page: "schedules", Shown: func(v gateway.Visit) bool { return len(s.readable(v)) > 0 }}},
+		Files:  files,
+	}
+}
+
+// readable returns the schedules of a visit's repository, as far as the caller may read their branches.
+func (s *Service) readable(v gateway.Visit) []State {
+	hidden := func(b Branch) bool {
+		_, ok := v.Branch(string(b.Name))
+		return !ok
+	}
+
+	out := []State{}
+	for _, state := range s.States() {
+		// Only callers who may read all branches learn that a schedule's branch is missing.
+		if state.Repository != v.Name() || hidden(Branch{Name: state.Into}) && v.Allow(gateway.Read, "") != nil {
+			continue
+		}
+		state.Branches = slices.DeleteFunc(slices.Clone(state.Branches), hidden)
+		out = append(out, state)
+	}
+	return out
+}
+
+// shownTo is like readable, but hides sources and errors from callers who may not write: those reveal other
+// hosts and branches.
+func (s *Service) shownTo(v gateway.Visit) []State {
+	out := s.readable(v)
+	for i, state := range out {
+		if v.SignedIn() != nil || v.Allow(gateway.Propose, state.Into) != nil {
+			out[i].From, out[i].Error, out[i].Hint = "", "", ""
+		}
+	}
+	return out
+}

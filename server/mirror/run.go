@@ -1,0 +1,138 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// run runs a job once, and returns the branches that it has reached, which it may have in spite of an error.
+func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error) {
+	err = s.host.Use(ctx, j.repository, func(*repo.Repo) error { return nil })
+	if j.isMirror() && errors.Is(err, repo.ErrNoRepository) {
+		err = s.clone(ctx, j)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	err = s.use(ctx, j.repository, func(r *repo.Repo) error {
+		fetched, err := sources(ctx, r, j)
+		if err != nil {
+			return err
+		}
+
+		// One branch that cannot be merged does not hold the others up.
+		for _, from := range fetched.Branches {
+			if j.isMirror() && from.Name == proposal.Branch {
+				continue
+			}
+			into := cmp.Or(j.into, from.Name)
+			b, failed := bring(ctx, r, j, from, into)
+			if failed != nil && j.isMirror() {
+				failed = fmt.Errorf("branch %s: %w", into, failed)
+			}
+			err = cmp.Or(err, failed)
+			if !b.Block.IsZero() {
+				branches = append(branches, b)
+			}
+		}
+		if err == nil && j.isMirror() && len(fetched.Conflicts) > 0 {
+			name := string(fetched.Conflicts[0].Name)
+			return problem.WithHint("to follow it, remove the one here: aergo tag -d "+name, fmt.Errorf("tag %s names another block there than here", name))
+		}
+		return err
+	})
+	return branches, err
+}
+
+// use runs fn with a repository whose log of operations says that a schedule is at work. A daemon whose own
+// identity has no key works as the repository's owner, under its command line.
+func (s *Service) use(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
+	own, err := s.host.Owner(ctx)
+	if err != nil {
+		return s.host.Use(ctx, repository, fn)
+	}
+	return s.host.UseAs(ctx, own, repository, "schedule", fn)
+}
+
+// clone makes the repository of a mirror.
+func (s *Service) clone(ctx context.Context, j job) error {
+	return s.host.Create(ctx, j.repository, func(folder billy.Filesystem, opts repo.Options) error {
+		opts.Args = []string{"mirror", j.remote}
+		r, _, err := repo.Clone(ctx, folder, opts, repo.CloneRequest{From: j.remote})
+		if err != nil {
+			return err
+		}
+		return r.Close()
+	})
+}
+
+// sources returns the branches that a job takes from, and fetches them if they are elsewhere.
+func sources(ctx context.Context, r *repo.Repo, j job) (repo.Fetched, error) {
+	if j.remote == "" {
+		head, err := r.Resolve(ctx, string(j.source))
+		return repo.Fetched{Branches: []repo.FetchedBranch{{Name: j.source, Head: head.ID}}}, err
+	}
+	return r.Fetch(ctx, j.remote, j.source)
+}
+
+// bring merges one branch into another, and returns the target's state afterwards, even if that fails. A
+// mirror makes the branches that it lacks.
+func bring(ctx context.Context, r *repo.Repo, j job, from repo.FetchedBranch, into ref.Name) (Branch, error) {
+	in := r.Inside()
+	target, err := in.Refs.Branch(ctx, into)
+	if j.isMirror() && errors.Is(err, ref.ErrNotFound) {
+		target, err = r.CreateBranch(ctx, into, from.Head.String())
+	}
+	if err != nil {
+		return Branch{}, err
+	}
+
+	stands := repo.Merged{Block: target.Head}
+	if target.Head != from.Head {
+		var head object.Hash
+		if head, err = merge(ctx, in, j, from, into); err == nil {
+			stands.Block = head
+		}
+	}
+	explain.CountOpen(ctx, in, &stands, nil)
+	return Branch{Name: into, Block: stands.Block, Open: stands.Open}, err
+}
+
+// merge is the merge of a pull, into any branch. It returns that branch's head.
+func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.FetchedBranch, into ref.Name) (head object.Hash, err error) {
+	err = r.Update(ctx, "merge", func(c *plumbing.Change) error {
+		l, _, err := c.Begin(ctx)
+		if err != nil {
+			return err
+		}
+		source, err := l.Block(ctx, from.Head)
+		if err != nil {
+			return err
+		}
+		target, err := r.Refs.Branch(ctx, into) // which may have moved before the lock was had
+		if err != nil {
+			return err
+		}
+
+		// Everybody who reads the branch reads the message, so it names no address.
+		req := edit.MergeRequest{Message: fmt.Sprintf("Merge %s into %s, as scheduled", from.Name, into)}
+		merged, err := edit.MergeBlock(ctx, c, target, source, req, j.remote != "")
+		head = merged.Block
+		return err
+	})
+	return head, err
+}

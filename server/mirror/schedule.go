@@ -1,0 +1,182 @@
+// Package mirror makes a daemon fetch and merge periodically: a mirror follows all branches of another
+// repository, and a merge brings one branch into another. The state of each is kept in a file, and shown by a
+// route and a page.
+//
+// It decides no conflict, and removes no branch: a conflict is recorded in the branch, as by every merge, and
+// counted here until somebody settles it. Only the operator's settings make schedules, since they fetch with
+// the daemon's key.
+package mirror
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"aergo/internal/problem"
+	"aergo/server/daemon/service"
+	"aergo/server/daemon/setting"
+)
+
+// maxRunning bounds how many schedules run at a time.
+const maxRunning = 4
+
+// Service runs schedules. It is a service.Service.
+type Service struct {
+	Mirrors, Merges []string // as the settings have them
+
+	host    service.Host
+	folder  string
+	running chan struct{}
+
+	mu     sync.Mutex
+	states []State // in the order of the jobs
+	runs   map[Outcome]int
+}
+
+// Settings implements service.Configurable.
+func (s *Service) Settings() []setting.Setting {
+	return []setting.Setting{
+		{Name: "mirror", Help: "keep a copy of another repository, by a `RULE` such as 'prices from https://HOST/prices every 10m'; may be repeated", Into: &s.Mirrors},
+		{Name: "merge", Help: "merge periodically, by a `RULE` such as 'prices:ours from origin:master every 1h'; may be repeated", Into: &s.Merges},
+	}
+}
+
+// Check implements service.Configurable.
+func (s *Service) Check() error {
+	_, err := s.jobs()
+	return err
+}
+
+func (s *Service) jobs() ([]job, error) {
+	var all []job
+	for _, kind := range []struct {
+		name  string
+		lines []string
+		parse func(string) (job, error)
+	}{{"mirror", s.Mirrors, parseMirror}, {"merge", s.Merges, parseMerge}} {
+		for i, line := range kind.lines {
+			j, err := kind.parse(line)
+			if err != nil {
+				return nil, setting.Bad(kind.name, "rule %d: %v", i+1, err)
+			}
+			if slices.ContainsFunc(all, func(other job) bool { return newState(other).isOf(newState(j)) }) {
+				return nil, setting.Bad(kind.name, "rule %d repeats an earlier one", i+1)
+			}
+			all = append(all, j)
+		}
+	}
+	return all, nil
+}
+
+// Start implements service.Service.
+func (s *Service) Start(host service.Host) error {
+	jobs, err := s.jobs()
+	if err != nil {
+		return err
+	}
+	s.host, s.running, s.runs = host, make(chan struct{}, maxRunning), map[Outcome]int{}
+	host.Show(s.part())
+	if s.folder, err = host.Folder(Folder); err != nil {
+		return err
+	}
+
+	kept, err := Read(s.folder)
+	if err != nil { // the conflicts are in the repositories, and the next runs count them again
+		host.Log().Warn("schedules begin anew", "error", err.Error())
+	}
+	if len(jobs) == 0 && len(kept) == 0 && err == nil {
+		return nil
+	}
+
+	s.states = resume(jobs, kept, time.Now().UTC())
+	for i, j := range jobs {
+		host.Go(func(ctx context.Context) { s.keep(ctx, i, j) })
+	}
+	return write(s.folder, s.states)
+}
+
+// resume returns the states of jobs, with what was kept of them.
+func resume(jobs []job, kept []State, now time.Time) []State {
+	states := make([]State, len(jobs))
+	for i, j := range jobs {
+		states[i] = newState(j)
+		if at := slices.IndexFunc(kept, states[i].isOf); at >= 0 {
+			states[i] = kept[at]
+			states[i].Every = j.every.String()
+		}
+		states[i].plan(j.every, now)
+	}
+	return states
+}
+
+// States returns how all schedules stand. The caller must not modify their Branches.
+func (s *Service) States() []State {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.states)
+}
+
+// keep runs the job with an index whenever it is due, until ctx ends.
+func (s *Service) keep(ctx context.Context, i int, j job) {
+	for {
+		select {
+		case <-time.After(time.Until(s.States()[i].Next)):
+		case <-ctx.Done():
+			return
+		}
+
+		branches, err := s.runInTurn(ctx, j)
+		if ctx.Err() != nil {
+			return // it is still due when the daemon starts again
+		}
+		s.record(ctx, i, j, branches, err)
+	}
+}
+
+func (s *Service) runInTurn(ctx context.Context, j job) ([]Branch, error) {
+	select {
+	case s.running <- struct{}{}:
+		defer func() { <-s.running }()
+		return s.run(ctx, j)
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// record notes what has become of a run, and logs what somebody should know.
+func (s *Service) record(ctx context.Context, i int, j job, branches []Branch, failed error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	state, before := &s.states[i], s.states[i]
+	log := s.host.Log().With("kind", state.Kind, "repository", j.repository, "branch", string(j.into), "from", state.From)
+
+	state.Tried = time.Now().UTC()
+	if len(branches) > 0 {
+		state.Branches = branches
+	}
+	if failed != nil {
+		state.Outcome, state.Failures, state.Error, state.Hint = Failed, state.Failures+1, failed.Error(), problem.Of(ctx, failed).Hint
+		log.Error("schedule failed", "failures", state.Failures, "error", state.Error)
+	} else {
+		state.Outcome, state.Succeeded, state.Failures, state.Error, state.Hint = Current, state.Tried, 0, "", ""
+	}
+	if failed == nil && state.Open() > 0 {
+		state.Outcome = Conflicts
+	}
+	state.plan(j.every, state.Tried)
+
+	if s.runs[state.Outcome]++; state.Failures == 1 {
+		service.Report(s.host, service.Trouble{Kind: service.ScheduleFailed, Repository: j.repository, Branch: j.into, Err: failed})
+	}
+
+	switch {
+	case state.Open() > before.Open():
+		log.Warn("schedule has conflicts", "open", state.Open())
+	case !slices.Equal(state.Branches, before.Branches):
+		log.Info("schedule has run", "open", state.Open())
+	}
+	if err := write(s.folder, s.states); err != nil {
+		log.Error("schedule not noted", "error", err.Error())
+	}
+}

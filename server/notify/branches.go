@@ -1,0 +1,159 @@
+package notify
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"aergo/format"
+	"aergo/ops/explain"
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/words"
+)
+
+// Heads are the newest blocks of a repository's branches.
+type Heads map[ref.Name]object.Hash
+
+// HeadsOf returns the present heads.
+func HeadsOf(ctx context.Context, r repo.Branching) (Heads, error) {
+	all, _, err := r.Branches(ctx)
+	heads := Heads{}
+	for _, b := range all {
+		heads[b.Name] = b.Head
+	}
+	return heads, err
+}
+
+// ButProposals returns a copy of h in which the branch of proposals is taken from later.
+func (h Heads) ButProposals(later Heads) Heads {
+	out := maps.Clone(h)
+	if head, has := later[proposal.Branch]; has {
+		out[proposal.Branch] = head
+	}
+	return out
+}
+
+// Between returns the events that lead from earlier heads to later ones, without ID, repository and URL:
+// those of branches by their names, then those of proposals by their times. A branch that has moved several
+// times has moved once. The cost follows the blocks in between.
+func Between(ctx context.Context, r *repo.Repo, before, after Heads, now time.Time) ([]Event, error) {
+	all := maps.Clone(after)
+	maps.Copy(all, before)
+
+	var events []Event
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		d := Data{Branch: name, Before: before[name], After: after[name]}
+		switch {
+		case d.Before == d.After || name == proposal.Branch:
+		case d.Before.IsZero():
+			d.Summary = fmt.Sprintf("Branch %s is new, at %s", name, d.After.Short())
+			events = append(events, Event{Type: BranchCreated, Time: now, Data: d})
+		case d.After.IsZero():
+			d.Summary = fmt.Sprintf("Branch %s is deleted", name)
+			events = append(events, Event{Type: BranchDeleted, Time: now, Data: d})
+		default:
+			m := move{Data: d}
+			if err := m.read(ctx, r); err != nil {
+				return nil, fmt.Errorf("branch %s: %w", name, err)
+			}
+			events = append(events, m.events(now)...)
+		}
+	}
+
+	acts, err := ofProposals(ctx, r, before[proposal.Branch], after[proposal.Branch])
+	return append(events, acts...), err
+}
+
+// move is what the blocks between two heads of a branch have brought.
+type move struct {
+	Data
+	broken, conflicts Data // Count and LeftOut of each
+}
+
+// errReached ends a walk through the log.
+var errReached = errors.New("the earlier head is reached")
+
+func (m *move) read(ctx context.Context, r *repo.Repo) error {
+	descends, err := r.Inside().IsAncestor(ctx, m.Before, m.After)
+	if m.Rewound = !descends; err != nil || m.Rewound {
+		return err
+	}
+
+	// The chain may pass the earlier head by, if the branch has moved forward to a merge of it.
+	err = r.Log(ctx, m.After.String(), 0, func(b repo.Block) error {
+		known, err := r.Inside().IsAncestor(ctx, b.ID, m.Before)
+		if err != nil || known {
+			return cmp.Or(err, errReached)
+		}
+		m.add(b)
+		return nil
+	})
+	if err != nil && !errors.Is(err, errReached) {
+		return err
+	}
+
+	// A conflict that a side has won leaves nothing to decide, and one of the branch that was merged is in no
+	// block here.
+	was, is := open(ctx, r, m.Before), open(ctx, r, m.After)
+	m.conflicts.Count = min(is, max(m.conflicts.Count, is-min(is, was+m.broken.Count)))
+	return nil
+}
+
+// open returns how many transactions wait for a decision at a block.
+func open(ctx context.Context, r *repo.Repo, at object.Hash) uint64 {
+	counted := repo.Merged{Block: at}
+	explain.CountOpen(ctx, r.Inside(), &counted, nil)
+	return counted.Open
+}
+
+func (m *move) add(b repo.Block) {
+	m.Blocks++
+	for _, batch := range slices.Backward(b.Batches) {
+		if len(m.Commits) < maxListed {
+			m.Commits = append(m.Commits, Commit{b.ID, batch.Author.Name, cut(words.FirstLine(batch.Message))})
+		}
+	}
+
+	for _, x := range b.Excluded {
+		list := &m.conflicts
+		switch {
+		case x.Reason.HasWords():
+			list = &m.broken
+		case x.Reason == object.ReasonOurs, x.Reason == object.ReasonSuperseded, x.Reason == object.ReasonInherited:
+			continue
+		}
+		if list.Count++; len(list.LeftOut) < maxListed {
+			cell := Cell{x.Table, cut(format.FormatKey(x.Key)), x.Field}
+			list.LeftOut = append(list.LeftOut, LeftOut{x.Transaction.String(), x.Reason.String(), cut(x.Words), cell})
+		}
+	}
+}
+
+func (m *move) events(now time.Time) []Event {
+	m.Summary = fmt.Sprintf("Branch %s has moved to %s", m.Branch, m.After.Short())
+	if m.Rewound {
+		m.Summary = fmt.Sprintf("Branch %s is reset to %s", m.Branch, m.After.Short())
+	}
+	if len(m.Commits) > 0 {
+		m.Summary = words.Clean(fmt.Sprintf("%s: %s (%s)", m.Summary, m.Commits[0].Message, m.Commits[0].Author))
+	}
+	events := []Event{{Type: BranchMoved, Time: now, Data: m.Data}}
+
+	also := func(t Type, d Data, summary string) {
+		if d.Count > 0 {
+			d.Branch, d.Before, d.After = m.Branch, m.Before, m.After
+			d.Summary = fmt.Sprintf(summary, words.Count(int64(d.Count), "transaction", "transactions"), m.Branch)
+			events = append(events, Event{Type: t, Time: now, Data: d})
+		}
+	}
+	also(RuleBroken, m.broken, "Rules have left %s out of %s")
+	also(MergeConflicts, m.conflicts, "Somebody has to decide the conflicts of %s on %s")
+	return events
+}

@@ -1,0 +1,158 @@
+package dispatcher
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net/http"
+	"slices"
+	"time"
+
+	"aergo/repo/object"
+	"aergo/repo/words"
+	"aergo/server/notify"
+	"aergo/server/notify/outbox"
+)
+
+// afterError is how long a courier waits whose outbox cannot be read or written.
+const afterError = 30 * time.Second
+
+// route is what one courier delivers: a webhook of a repository, or its mail.
+type route struct {
+	repository string
+	hook       int // 0 for mail
+}
+
+// dispatch wakes or starts a courier for each queue of a state that is not empty.
+func (s *Service) dispatch(state *outbox.State) {
+	for _, h := range state.Hooks {
+		if len(h.Waiting) > 0 {
+			s.wake(route{state.Repository, h.ID})
+		}
+	}
+	if s.mails() && slices.ContainsFunc(state.Readers, func(r outbox.Reader) bool { return len(r.Waiting) > 0 }) {
+		s.wake(route{repository: state.Repository})
+	}
+}
+
+func (s *Service) wake(r route) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	woken, isAtWork := s.couriers[r]
+	if !isAtWork {
+		woken = make(chan struct{}, 1)
+		s.couriers[r] = woken
+		s.host.Go(func(ctx context.Context) { s.carry(ctx, r, woken) })
+		return
+	}
+	select {
+	case woken <- struct{}{}:
+	default:
+	}
+}
+
+// carry delivers until nothing waits, or ctx ends.
+func (s *Service) carry(ctx context.Context, r route, woken chan struct{}) {
+	step := s.post
+	if r.hook == 0 {
+		step = s.mail
+	}
+
+	for ctx.Err() == nil {
+		pause, waits, err := step(ctx, r)
+		wake := woken
+		if err != nil { // what it could not note it will send again, so not at each new event
+			s.complain(ctx, r.repository, err)
+			pause, waits, wake = afterError, true, nil
+		}
+		if !waits && s.retire(r, woken) {
+			return
+		}
+
+		select {
+		case <-time.After(pause):
+		case <-wake:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// retire ends the work of a courier, unless something has come since it has last looked.
+func (s *Service) retire(r route, woken chan struct{}) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(woken) > 0 {
+		return false
+	}
+	delete(s.couriers, r)
+	return true
+}
+
+// post tries the first event of a webhook, if that is due. It returns when to look again, and false if
+// nothing waits.
+func (s *Service) post(ctx context.Context, r route) (pause time.Duration, waits bool, err error) {
+	state, err := s.box.Read(r.repository)
+	if err != nil {
+		return 0, false, err
+	}
+	h, err := state.Hook(r.hook)
+	if err != nil {
+		return 0, false, nil // it was removed
+	}
+	if pause, waits = h.Due(time.Now()); pause > 0 || !waits {
+		return pause, waits, nil
+	}
+
+	a := s.attempt(r.repository, h.Waiting[0], func(e notify.Event, a *outbox.Attempt) (isFinal bool, err error) {
+		body, err := e.Body()
+		if err == nil {
+			a.Status, err = s.poster.Post(ctx, h.URL, h.Secret, e.ID, body)
+		}
+		return a.Status == http.StatusGone, err
+	})
+	if a.Outcome == outbox.Failed && ctx.Err() != nil {
+		return 0, true, nil // the receiver is not to blame
+	}
+
+	return 0, true, s.change(context.WithoutCancel(ctx), r.repository, func(state *outbox.State) error {
+		if h, err := state.Hook(r.hook); err == nil {
+			a.Outcome = h.Note(a)
+			s.report(byWebhook, a, "repository", r.repository, "hook", r.hook)
+		}
+		return nil
+	})
+}
+
+// attempt reads an event and sends it once. If send fails, isFinal says that retrying is pointless.
+func (s *Service) attempt(repository string, number uint64, send func(notify.Event, *outbox.Attempt) (isFinal bool, err error)) outbox.Attempt {
+	e, err := s.box.Event(repository, number)
+	a := outbox.Attempt{Event: number, ID: e.ID, Type: e.Type, Outcome: outbox.Delivered}
+
+	isFinal := errors.Is(err, fs.ErrNotExist) || errors.Is(err, object.ErrMalformed)
+	if err == nil {
+		isFinal, err = send(e, &a)
+	}
+	if a.Time = time.Now().UTC(); err == nil {
+		return a
+	}
+
+	const maxErrorBytes = 300 // a part of it is the receiver's
+	said := err.Error()
+	if a.Outcome, a.Error = outbox.Failed, words.Clean(said[:min(len(said), maxErrorBytes)]); isFinal {
+		a.Outcome = outbox.GivenUp
+	}
+	return a
+}
+
+// report counts and logs an attempt.
+func (s *Service) report(channel string, a outbox.Attempt, about ...any) {
+	s.metrics.note(channel, a.Outcome, 1)
+
+	log := s.host.Log().With(about...).With("id", a.ID, "type", string(a.Type))
+	if a.Outcome == outbox.Delivered {
+		log.Debug(channel + " delivered")
+	} else {
+		log.Warn(channel+" not delivered", "outcome", string(a.Outcome), "error", a.Error)
+	}
+}

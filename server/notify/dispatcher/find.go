@@ -1,0 +1,200 @@
+package dispatcher
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/consensus/directory"
+	"aergo/ops/admin"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/server/daemon/service"
+	"aergo/server/gateway"
+	"aergo/server/notify"
+	"aergo/server/notify/outbox"
+	"aergo/server/people"
+)
+
+const (
+	// maxTroubles bounds those that wait to be queued.
+	maxTroubles = 256
+	// refusalEvery is how often the refusals of one person in one repository are told.
+	refusalEvery = time.Minute
+)
+
+// errOvertaken says that somebody else has changed the heads of a state meanwhile.
+var errOvertaken = errors.New("the heads have changed")
+
+// opener is Host.Use or Host.Peek.
+type opener func(ctx context.Context, repository string, fn func(*repo.Repo) error) error
+
+// look queues what has happened in a repository since the last look. What it fails to queue, the next one
+// finds.
+func (s *Service) look(ctx context.Context, repository string, open opener) {
+	err := errOvertaken
+	for errors.Is(err, errOvertaken) {
+		var known *outbox.State
+		if known, err = s.box.Read(repository); err == nil && (known.HasAudience() || s.mails()) {
+			err = open(ctx, repository, func(r *repo.Repo) error { return s.advance(ctx, r, known) })
+		}
+	}
+	if !errors.Is(err, repo.ErrNoRepository) {
+		s.complain(ctx, repository, err)
+	}
+}
+
+// advance brings a state up to its repository.
+func (s *Service) advance(ctx context.Context, r *repo.Repo, known *outbox.State) error {
+	genesis, heads, err := standing(ctx, r)
+	if err != nil {
+		return err
+	}
+	if genesis != known.Genesis {
+		return s.change(ctx, known.Repository, func(state *outbox.State) error {
+			state.Follow(genesis, heads)
+			return nil
+		})
+	}
+
+	if !known.HasAudience() { // then a commit costs no write here
+		heads = known.Heads.ButProposals(heads)
+	}
+	if maps.Equal(heads, known.Heads) {
+		return nil
+	}
+	events, err := notify.Between(ctx, r, known.Heads, heads, time.Now().UTC())
+	if err != nil {
+		return err
+	}
+
+	return s.queue(ctx, known.Repository, events, func(state *outbox.State) error {
+		if !maps.Equal(state.Heads, known.Heads) {
+			return errOvertaken
+		}
+		state.Heads = heads
+		return nil
+	})
+}
+
+// standing returns the arguments of State.Follow.
+func standing(ctx context.Context, r *repo.Repo) (genesis object.Hash, heads notify.Heads, err error) {
+	d, err := admin.DirectoryNow(ctx, r.Inside())
+	if err != nil {
+		return object.Hash{}, nil, err
+	}
+	heads, err = notify.HeadsOf(ctx, r)
+	return d.Genesis, heads, err
+}
+
+// queue queues events for all who ask for them, in one change with what first does.
+func (s *Service) queue(ctx context.Context, repository string, events []notify.Event, first func(*outbox.State) error) error {
+	var roll people.Roll
+	if s.mails() {
+		var err error
+		if roll, err = s.people.Book().Roll(); err != nil {
+			return err
+		}
+	}
+
+	var dropped outbox.Dropped
+	err := s.change(ctx, repository, func(state *outbox.State) error {
+		if err := first(state); err != nil {
+			return err
+		}
+		for _, e := range events {
+			e.Data.URL = s.pageOf(repository, e)
+			d := state.Add(e, readersOf(e, state, roll))
+			dropped.Hooks, dropped.Readers = dropped.Hooks+d.Hooks, dropped.Readers+d.Readers
+		}
+		return nil
+	})
+
+	if err == nil && dropped != (outbox.Dropped{}) {
+		s.metrics.note(byWebhook, outbox.GivenUp, dropped.Hooks)
+		s.metrics.note(byMail, outbox.GivenUp, dropped.Readers)
+		s.host.Log().Warn("queues are full", "repository", repository, "webhooks_dropped", dropped.Hooks, "mails_dropped", dropped.Readers)
+	}
+	return err
+}
+
+// readersOf returns who is to get mail about an event. Whether they may read is asked when it is sent.
+func readersOf(e notify.Event, state *outbox.State, roll people.Roll) (names []string) {
+	for _, p := range roll.People {
+		isConcerned := slices.ContainsFunc(e.Concerned, func(subject string) bool {
+			team, isTeam := strings.CutPrefix(subject, directory.RolePrefix)
+			return subject == p.Name || isTeam && p.In(team)
+		})
+		if !p.Left && p.Email != "" && p.Name != e.Data.By && state.LevelOf(p.Name).Has(e.Type, isConcerned) {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// pageOf returns the address of the page that shows an event.
+func (s *Service) pageOf(repository string, e notify.Event) string {
+	switch d := e.Data; {
+	case s.url == "":
+		return ""
+	case d.Proposal != nil:
+		return s.url + gateway.Link(repository, "proposals/"+strconv.FormatUint(d.Proposal.Number, 10))
+	case e.Type == notify.ScheduleFailed:
+		return s.url + gateway.Link(repository, "schedules")
+	case e.Type == notify.RuleBroken, e.Type == notify.MergeConflicts:
+		return s.url + gateway.Link(repository, "excluded", "rev", d.Branch)
+	case !d.After.IsZero():
+		return s.url + gateway.Link(repository, "block", "rev", d.After)
+	}
+	return s.url + gateway.Link(repository, "")
+}
+
+// Hear implements service.Hearer.
+func (s *Service) Hear(t service.Trouble) {
+	select {
+	case s.troubles <- t:
+	default:
+		s.host.Log().Warn("too many troubles to tell", "repository", t.Repository)
+	}
+}
+
+// tellTroubles queues the events that no ledger has, until ctx ends.
+func (s *Service) tellTroubles(ctx context.Context) {
+	type refused struct{ repository, who string }
+	told := map[refused]time.Time{}
+
+	for {
+		var t service.Trouble
+		select {
+		case t = <-s.troubles:
+		case <-ctx.Done():
+			return
+		}
+
+		now := time.Now()
+		e := notify.Failed(now.UTC(), t.Branch, t.Err.Error())
+		if t.Kind == service.Refused {
+			maps.DeleteFunc(told, func(_ refused, at time.Time) bool { return now.Sub(at) >= refusalEvery })
+			if _, has := told[refused{t.Repository, t.Who}]; has {
+				continue
+			}
+			told[refused{t.Repository, t.Who}] = now
+			e = notify.Refused(now.UTC(), t.Who, t.Branch, t.Err.Error())
+		}
+		s.complain(ctx, t.Repository, s.tell(ctx, t.Repository, e))
+	}
+}
+
+// tell queues an event behind all that has happened before it.
+func (s *Service) tell(ctx context.Context, repository string, e notify.Event) error {
+	s.look(ctx, repository, s.host.Use)
+	known, err := s.box.Read(repository)
+	if err != nil || !known.HasAudience() {
+		return err
+	}
+	return s.queue(ctx, repository, []notify.Event{e}, func(*outbox.State) error { return nil })
+}

@@ -1,0 +1,198 @@
+// Package dispatcher is the service that sends a daemon's notifications: it finds the events of its repositories,
+// and delivers them by webhooks and by mail, at least once and in order. It also has the routes and pages
+// that manage both.
+//
+// It never delays a change of a repository, and no receiver delays another. It writes nothing to a ledger,
+// and logs neither secrets nor the addresses of webhooks.
+package dispatcher
+
+import (
+	"context"
+	"net/mail"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"aergo/server/daemon/service"
+	"aergo/server/daemon/setting"
+	"aergo/server/notify/mailer"
+	"aergo/server/notify/outbox"
+	"aergo/server/notify/webhook"
+	"aergo/server/people/signin"
+)
+
+const (
+	// knockEvery is how often the service looks whether a command has changed something.
+	knockEvery = 250 * time.Millisecond
+	// maxSessions bounds the connections to the mail server.
+	maxSessions = 4
+)
+
+// Service implements service.Service. Once it has started it is safe for concurrent use.
+type Service struct {
+	Allowed      []string // addresses and ranges that are not public, and may get webhooks
+	Redirects    bool
+	SMTP         mailer.Server
+	From         string
+	PasswordFile string
+
+	host     service.Host
+	box      *outbox.Box
+	people   *signin.Service
+	url      string // at which browsers reach the gateway; empty if that is not known
+	poster   *webhook.Poster
+	from     mail.Address
+	sessions chan struct{}
+	troubles chan service.Trouble
+	metrics  metrics
+
+	mu       sync.Mutex
+	couriers map[route]chan struct{} // wake those that are at work
+}
+
+// Settings implements service.Configurable.
+func (s *Service) Settings() []setting.Setting {
+	return []setting.Setting{
+		{Name: "hook_allow", Help: "let webhooks reach a `RANGE` of addresses that are not public, such as 10.1.0.0/16; may be repeated", Into: &s.Allowed},
+		{Name: "hook_redirects", Help: "let webhooks follow the redirects 307 and 308", Into: &s.Redirects},
+		{Name: "smtp_url", Help: "send mail by the server at `URL`: smtps://HOST, or smtp://HOST for STARTTLS", Into: &s.SMTP.URL},
+		{Name: "smtp_from", Help: "send mail from `ADDRESS`", Into: &s.From},
+		{Name: "smtp_user", Help: "log in to the mail server as `NAME`", Into: &s.SMTP.User},
+		{Name: "smtp_password", Help: "log in to the mail server with the password in `FILE`", Into: &s.PasswordFile, IsPath: true},
+		{Name: "smtp_clear", Help: "do without STARTTLS, for a mail server on this machine or in a trusted network", Into: &s.SMTP.Clear},
+	}
+}
+
+// Check implements service.Configurable.
+func (s *Service) Check() error {
+	if _, err := webhook.ParseRanges(s.Allowed); err != nil {
+		return setting.Bad("hook_allow", "%v", err)
+	}
+	if !s.mails() {
+		if s.From != "" || s.SMTP.User != "" || s.PasswordFile != "" || s.SMTP.Clear {
+			return setting.Bad("smtp_url", "the other settings of mail need it")
+		}
+		return nil
+	}
+
+	if err := s.SMTP.Check(); err != nil {
+		return setting.Bad("smtp_url", "%v", err)
+	}
+	switch from, err := mail.ParseAddress(s.From); {
+	case err != nil || mailer.CheckAddress(from.Address) != nil:
+		return setting.Bad("smtp_from", "%q is not an address such as aergo@example.org", s.From)
+	case (s.SMTP.User == "") != (s.PasswordFile == ""):
+		return setting.Bad("smtp_user", "it goes together with smtp_password")
+	case s.SMTP.Clear && (s.SMTP.User != "" || strings.HasPrefix(s.SMTP.URL, "smtps:")):
+		return setting.Bad("smtp_clear", "it cannot be combined with a password or with smtps://")
+	}
+	return nil
+}
+
+func (s *Service) mails() bool { return s.SMTP.URL != "" }
+
+// Start implements service.Service.
+func (s *Service) Start(host service.Host) error {
+	allowed, err := webhook.ParseRanges(s.Allowed)
+	if err != nil {
+		return err
+	}
+	folder, err := host.Folder(outbox.Folder)
+	if err != nil {
+		return err
+	}
+	if err := s.readMailSettings(); err != nil {
+		return err
+	}
+
+	s.people = service.Find[*signin.Service](host.Services())
+	s.host, s.box, s.url = host, outbox.Open(folder), strings.TrimSuffix(s.people.URL, "/")
+	s.poster = webhook.NewPoster(allowed, s.Redirects)
+	s.sessions, s.troubles = make(chan struct{}, maxSessions), make(chan service.Trouble, maxTroubles)
+	s.couriers = map[route]chan struct{}{}
+
+	host.Show(s.part())
+	host.OnChange(func(ctx context.Context, repository string) { s.look(ctx, repository, host.Use) })
+	host.Go(s.catchUp)
+	host.Go(s.tellTroubles)
+	host.Go(s.answerKnocks)
+	return nil
+}
+
+func (s *Service) readMailSettings() error {
+	if !s.mails() {
+		return nil
+	}
+	from, err := mail.ParseAddress(s.From)
+	if err != nil {
+		return err
+	}
+	if s.from = *from; s.PasswordFile == "" {
+		return nil
+	}
+
+	text, err := os.ReadFile(s.PasswordFile)
+	if err != nil {
+		return setting.Bad("smtp_password", "%v", err)
+	}
+	s.SMTP.Password = strings.TrimRight(string(text), "\r\n")
+	return nil
+}
+
+// catchUp takes up what waited when the daemon stopped, and finds what has happened since.
+func (s *Service) catchUp(ctx context.Context) {
+	names, err := s.host.Names()
+	s.complain(ctx, "", err)
+
+	for _, name := range names {
+		if ctx.Err() == nil {
+			s.resume(ctx, name)
+			s.look(ctx, name, s.host.Peek)
+		}
+	}
+}
+
+// answerKnocks takes up what commands have queued, until ctx ends.
+func (s *Service) answerKnocks(ctx context.Context) {
+	defer s.poster.Close()
+	service.Every(ctx, knockEvery, func() {
+		names, err := s.box.Knocked()
+		s.complain(ctx, "", err)
+		for _, name := range names {
+			s.resume(ctx, name)
+			s.look(ctx, name, s.host.Use) // a branch may have moved between the command's look and its change
+		}
+	})
+}
+
+// resume starts to deliver all that waits in a repository's outbox.
+func (s *Service) resume(ctx context.Context, repository string) {
+	state, err := s.box.Read(repository)
+	if s.complain(ctx, repository, err); err == nil {
+		s.metrics.count(state)
+		s.dispatch(state)
+	}
+}
+
+// change changes the state of a repository, and starts to deliver what then waits.
+func (s *Service) change(ctx context.Context, repository string, fn func(*outbox.State) error) error {
+	state, err := s.box.Change(ctx, repository, func(state *outbox.State) error {
+		err := fn(state)
+		if err == nil {
+			s.metrics.count(state) // under the lock, so that no older count overtakes it
+		}
+		return err
+	})
+	if err == nil {
+		s.dispatch(state)
+	}
+	return err
+}
+
+// complain logs an error, if there is one and the daemon does not stop.
+func (s *Service) complain(ctx context.Context, repository string, err error) {
+	if err != nil && ctx.Err() == nil {
+		s.host.Log().Error("notifications", "repository", repository, "error", err.Error())
+	}
+}

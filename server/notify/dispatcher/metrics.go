@@ -1,0 +1,79 @@
+package dispatcher
+
+import (
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"aergo/server/notify/outbox"
+)
+
+// The channels.
+const (
+	byWebhook = "webhook"
+	byMail    = "mail"
+)
+
+// metrics are what the service counts. The zero value has counted nothing.
+type metrics struct {
+	mu       sync.Mutex
+	attempts map[attemptKind]int
+	waiting  map[string]map[string]int // by repository and channel
+}
+
+type attemptKind struct {
+	channel string
+	outcome outbox.Outcome
+}
+
+func (m *metrics) note(channel string, outcome outbox.Outcome, n int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.attempts == nil {
+		m.attempts = map[attemptKind]int{}
+	}
+	m.attempts[attemptKind{channel, outcome}] += n
+}
+
+// count takes in what waits in a repository now.
+func (m *metrics) count(state *outbox.State) {
+	now := map[string]int{}
+	for _, h := range state.Hooks {
+		now[byWebhook] += len(h.Waiting)
+	}
+	for _, r := range state.Readers {
+		now[byMail] += len(r.Waiting)
+	}
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.waiting == nil {
+		m.waiting = map[string]map[string]int{}
+	}
+	m.waiting[state.Repository] = now
+}
+
+// Describe implements prometheus.Collector.
+func (s *Service) Describe(to chan<- *prometheus.Desc) { prometheus.DescribeByCollect(s, to) }
+
+// Collect implements prometheus.Collector. Each series is always there, so that a rule sees the first
+// failure.
+func (s *Service) Collect(to chan<- prometheus.Metric) {
+	attempts := prometheus.NewDesc("aergo_deliveries_total", "Attempts to deliver an event, by channel and outcome.", []string{"channel", "outcome"}, nil)
+	waiting := prometheus.NewDesc("aergo_deliveries_waiting", "Events that receivers have yet to get, by channel.", []string{"channel"}, nil)
+
+	m := &s.metrics
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, channel := range []string{byWebhook, byMail} {
+		sum := 0
+		for _, ofRepository := range m.waiting {
+			sum += ofRepository[channel]
+		}
+		to <- prometheus.MustNewConstMetric(waiting, prometheus.GaugeValue, float64(sum), channel)
+
+		for _, o := range []outbox.Outcome{outbox.Delivered, outbox.Failed, outbox.GivenUp} {
+			to <- prometheus.MustNewConstMetric(attempts, prometheus.CounterValue, float64(m.attempts[attemptKind{channel, o}]), channel, string(o))
+		}
+	}
+}

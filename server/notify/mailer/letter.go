@@ -1,0 +1,102 @@
+// Package mailer writes a message of plain text, and hands it to a mail server by SMTP.
+//
+// No text that it is given can add a header or be read as an encoded word. It sends no password in the clear
+// to another machine, and it does not try again.
+package mailer
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"mime/quotedprintable"
+	"net/mail"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+const (
+	maxSubjectRunes = 200
+	maxAddressBytes = 254
+	// wordBytes is how much of a text an encoded word holds, so that its line has at most 76 characters.
+	wordBytes = 39
+)
+
+// Letter is a message to one person.
+type Letter struct {
+	From    mail.Address
+	To      string
+	ID      string // of letters, digits and _ . -; the sender's domain is added
+	Thread  string // like ID, and the same in letters that belong together; may be empty
+	Time    time.Time
+	Subject string
+	Text    string
+}
+
+// CheckAddress returns an error unless a text is one address of ASCII, without a name or brackets.
+func CheckAddress(typed string) error {
+	a, err := mail.ParseAddress(typed)
+	if err != nil || a.Address != typed || len(typed) > maxAddressBytes || !isPlain(typed) {
+		return fmt.Errorf("%.80q is not an address such as ben@example.org", typed)
+	}
+	return nil
+}
+
+// Bytes returns the message as it is sent. The error is that of CheckAddress.
+func (l *Letter) Bytes() ([]byte, error) {
+	if err := CheckAddress(l.To); err != nil {
+		return nil, err
+	}
+
+	var b bytes.Buffer
+	header := func(name, value string) { fmt.Fprintf(&b, "%s: %s\r\n", name, value) }
+	domain := l.From.Address[strings.LastIndexByte(l.From.Address, '@')+1:]
+
+	header("From", l.From.String())
+	header("To", "<"+l.To+">")
+	header("Subject", encode(l.Subject))
+	header("Date", l.Time.Format(time.RFC1123Z))
+	header("Message-Id", "<"+l.ID+"@"+domain+">")
+	if l.Thread != "" {
+		header("References", "<"+l.Thread+"@"+domain+">")
+	}
+	header("Auto-Submitted", "auto-generated")
+	header("MIME-Version", "1.0")
+	header("Content-Type", "text/plain; charset=utf-8")
+	header("Content-Transfer-Encoding", "quoted-printable")
+	b.WriteString("\r\n")
+
+	body := quotedprintable.NewWriter(&b)
+	if _, err := body.Write([]byte(strings.ToValidUTF8(l.Text, "\ufffd"))); err != nil {
+		return nil, err
+	}
+	err := body.Close()
+	return b.Bytes(), err
+}
+
+// encode returns the beginning of a text as the value of a header. Package mime would leave a text as it is
+// that looks like an encoded word, and would not fold a long one.
+func encode(text string) string {
+	if runes := []rune(text); len(runes) > maxSubjectRunes {
+		text = string(runes[:maxSubjectRunes]) + "..."
+	}
+	text = strings.TrimSpace(strings.ToValidUTF8(text, "\ufffd"))
+	if isPlain(text) && !strings.Contains(text, "=?") {
+		return text
+	}
+
+	var words []string
+	for text != "" {
+		end := min(len(text), wordBytes)
+		for end < len(text) && !utf8.RuneStart(text[end]) {
+			end--
+		}
+		words = append(words, "=?utf-8?b?"+base64.StdEncoding.EncodeToString([]byte(text[:end]))+"?=")
+		text = text[end:]
+	}
+	return strings.Join(words, "\r\n ")
+}
+
+func isPlain(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' })
+}

@@ -1,0 +1,181 @@
+package mailer
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/smtp"
+	"net/textproto"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// timeout bounds the making of a connection, and the sending of each letter.
+const timeout = time.Minute
+
+var (
+	// ErrRejected says that a letter will never be taken.
+	ErrRejected = errors.New("the letter is rejected")
+	// ErrClear says that a server could only be spoken to in the clear.
+	ErrClear = errors.New("the server offers no STARTTLS, and the daemon's setting smtp_clear is off")
+)
+
+// Server is a mail server that takes letters.
+type Server struct {
+	URL            string // smtps://HOST[:465] for TLS, smtp://HOST[:587] for STARTTLS
+	Clear          bool   // smtp:// does without STARTTLS
+	User, Password string
+	Roots          *x509.CertPool // nil for the system's
+}
+
+// Check returns an error unless the URL is that of a mail server.
+func (s *Server) Check() error {
+	_, err := s.address()
+	return err
+}
+
+func (s *Server) address() (*url.URL, error) {
+	u, err := url.Parse(s.URL)
+	if err != nil || u.Scheme != "smtp" && u.Scheme != "smtps" || u.Hostname() == "" || strings.TrimSuffix(s.URL, "/") != u.Scheme+"://"+u.Host {
+		return nil, errors.New("it is not smtp://HOST[:PORT] or smtps://HOST[:PORT]")
+	}
+	u.Host = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), map[string]string{"smtp": "587", "smtps": "465"}[u.Scheme]))
+	return u, nil
+}
+
+// Session is a connection to a server. It is for one goroutine.
+type Session struct {
+	conn   net.Conn
+	client *smtp.Client
+	forget func() bool // the end of the context
+}
+
+// Dial connects and logs in. The session is cut when ctx ends.
+func (s *Server) Dial(ctx context.Context) (*Session, error) {
+	u, err := s.address()
+	if err != nil {
+		return nil, err
+	}
+	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", u.Host)
+	if err != nil {
+		return nil, err
+	}
+
+	session := &Session{conn: conn, forget: context.AfterFunc(ctx, func() { _ = conn.Close() })}
+	if session.client, err = s.greet(conn, u); err != nil {
+		session.forget()
+		_ = conn.Close()
+		return nil, fmt.Errorf("%s: %w", u.Host, err)
+	}
+	return session, nil
+}
+
+func (s *Server) greet(conn net.Conn, u *url.URL) (*smtp.Client, error) {
+	if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
+		return nil, err
+	}
+	secure := &tls.Config{ServerName: u.Hostname(), RootCAs: s.Roots, MinVersion: tls.VersionTLS12}
+	if u.Scheme == "smtps" {
+		conn = tls.Client(conn, secure)
+	}
+	c, err := smtp.NewClient(conn, u.Hostname())
+	if err != nil {
+		return nil, err
+	}
+	name, _ := os.Hostname()
+	if err := c.Hello(cmp.Or(name, "localhost")); err != nil {
+		return nil, err
+	}
+
+	if u.Scheme == "smtp" && !s.Clear {
+		if offers, _ := c.Extension("STARTTLS"); !offers {
+			return nil, ErrClear
+		}
+		if err := c.StartTLS(secure); err != nil {
+			return nil, err
+		}
+	}
+	if s.User == "" {
+		return c, nil
+	}
+
+	auth := smtp.PlainAuth("", s.User, s.Password, u.Hostname())
+	if _, offered := c.Extension("AUTH"); !slices.Contains(strings.Fields(strings.ToUpper(offered)), "PLAIN") {
+		auth = &login{[]string{s.User, s.Password}}
+	}
+	return c, c.Auth(auth)
+}
+
+// login is the mechanism LOGIN, which some servers have in the place of PLAIN.
+type login struct{ answers []string }
+
+// Start implements smtp.Auth.
+func (*login) Start(server *smtp.ServerInfo) (string, []byte, error) {
+	if !server.TLS {
+		return "", nil, errors.New("the connection is not encrypted")
+	}
+	return "LOGIN", nil, nil
+}
+
+// Next implements smtp.Auth.
+func (l *login) Next(_ []byte, more bool) ([]byte, error) {
+	if !more {
+		return nil, nil
+	}
+	if len(l.answers) == 0 {
+		return nil, errors.New("the server asks for more than a user and a password")
+	}
+	answer := l.answers[0]
+	l.answers = l.answers[1:]
+	return []byte(answer), nil
+}
+
+// Send hands a letter over. The error wraps ErrRejected if trying again is of no use. After an error the
+// session is only to be closed.
+func (s *Session) Send(l *Letter) error {
+	message, err := l.Bytes()
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrRejected, err)
+	}
+	if err := s.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
+		return err
+	}
+	if err := s.client.Mail(l.From.Address); err != nil {
+		return err // it is about the settings, which the operator can mend
+	}
+
+	err = s.transmit(l.To, message)
+	const notLoggedIn = 530
+	if said := new(textproto.Error); errors.As(err, &said) && said.Code >= 500 && said.Code != notLoggedIn {
+		return fmt.Errorf("%w: %w", ErrRejected, err)
+	}
+	return err
+}
+
+func (s *Session) transmit(to string, message []byte) error {
+	if err := s.client.Rcpt(to); err != nil {
+		return err
+	}
+	w, err := s.client.Data()
+	if err != nil {
+		return err
+	}
+	if _, err := w.Write(message); err != nil {
+		return err
+	}
+	return w.Close()
+}
+
+// Close ends the session.
+func (s *Session) Close() {
+	_ = s.client.Quit() // what was sent has been acknowledged
+	s.forget()
+	_ = s.conn.Close()
+}

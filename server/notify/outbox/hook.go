@@ -1,0 +1,179 @@
+package outbox
+
+import (
+	"fmt"
+	"io/fs"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/internal/problem"
+	"aergo/repo/ref"
+	"aergo/server/notify"
+	"aergo/server/notify/webhook"
+)
+
+// Wish is the configuration of a webhook.
+type Wish struct {
+	URL    string   `json:"url"`
+	Events []string `json:"events"`           // types and topics; empty for all
+	Branch ref.Name `json:"branch,omitempty"` // events of other branches are left out; empty for all
+}
+
+// Hook is a webhook.
+type Hook struct {
+	ID int `json:"id"` // no later one of the repository has it
+	Wish
+	By     string    `json:"by"`
+	Added  time.Time `json:"added"`
+	Secret string    `json:"secret"`
+	Queue
+}
+
+func (h *Hook) wants(e notify.Event) bool {
+	ofBranch := h.Branch == "" || e.Data.Branch == "" || h.Branch == e.Data.Branch
+	return ofBranch && (len(h.Events) == 0 || slices.ContainsFunc(h.Events, e.Type.Is))
+}
+
+// Note records an attempt of the first event that waits, and returns what has become of it.
+func (h *Hook) Note(a Attempt) Outcome { return h.note(a, maxRecent) }
+
+// HookJSON is a webhook as commands, routes and pages show it.
+type HookJSON struct {
+	ID int `json:"id"`
+	Wish
+	By     string    `json:"by"`
+	Added  time.Time `json:"added"`
+	Secret string    `json:"secret,omitempty"` // only when it is new
+
+	State      string    `json:"state"` // "new", "ok" or "failing", by the last attempt
+	Waiting    int       `json:"waiting"`
+	Next       time.Time `json:"next,omitzero"`
+	Dropped    uint64    `json:"dropped"`
+	Deliveries []Attempt `json:"deliveries"`
+}
+
+// JSON returns the webhook without its secret.
+func (h *Hook) JSON() HookJSON {
+	out := HookJSON{
+		ID: h.ID, Wish: h.Wish, By: h.By, Added: h.Added,
+		State: "new", Waiting: len(h.Waiting), Next: h.Next, Dropped: h.Dropped, Deliveries: append([]Attempt{}, h.Recent...),
+	}
+	if len(h.Recent) > 0 {
+		out.State = "failing"
+		if h.Recent[0].Outcome == Delivered {
+			out.State = "ok"
+		}
+	}
+	return out
+}
+
+// Verb is something that is done with webhooks.
+type Verb string
+
+// The verbs.
+const (
+	Add       Verb = "add"
+	Remove    Verb = "remove"
+	Test      Verb = "test"
+	Redeliver Verb = "redeliver"
+)
+
+// Request asks for something to be done with webhooks.
+type Request struct {
+	Verb  Verb   `json:"-"`
+	Wish         // with Add
+	Hook  int    `json:"id"`    // with the others
+	Event string `json:"event"` // with Redeliver: the ID of one of the last deliveries
+}
+
+// Do does what somebody asks for, and returns the webhook; a new one with its secret. The error wraps
+// problem.ErrUsage, or fs.ErrNotExist if the webhook or the event is not there.
+func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
+	if req.Verb == Add {
+		return s.addHook(req.Wish, by, now)
+	}
+	h, err := s.Hook(req.Hook)
+	if err != nil {
+		return HookJSON{}, err
+	}
+
+	var number uint64
+	switch req.Verb {
+	case Remove:
+		gone := h.JSON()
+		s.Hooks = slices.DeleteFunc(s.Hooks, func(h Hook) bool { return h.ID == gone.ID })
+		return gone, nil
+	case Test:
+		number = s.store(notify.Event{Type: notify.Test, Time: now, Data: notify.Data{Summary: by + " tests this webhook", By: by}})
+	case Redeliver:
+		at := slices.IndexFunc(h.Recent, func(a Attempt) bool { return a.ID == req.Event })
+		if at < 0 {
+			return HookJSON{}, s.missing(fmt.Sprintf("%.80q is not among the last deliveries of webhook %d", req.Event, h.ID))
+		}
+		number = h.Recent[at].Event
+	default:
+		return HookJSON{}, problem.Usagef("the verbs are add, remove, test and redeliver", "%.40q cannot be done with a webhook", req.Verb)
+	}
+
+	if !slices.Contains(h.Waiting, number) {
+		h.push(number, MaxHookWaiting)
+	}
+	h.Next = time.Time{} // the caller has probably fixed the receiver
+	return h.JSON(), nil
+}
+
+func (s *State) addHook(w Wish, by string, now time.Time) (HookJSON, error) {
+	if err := webhook.CheckURL(w.URL); err != nil {
+		return HookJSON{}, problem.Usagef("write it as in https://example.org/aergo", "%v", err)
+	}
+	for _, name := range w.Events {
+		if !slices.ContainsFunc(notify.Types(), func(t notify.Type) bool { return t.Is(name) }) {
+			hint := "name a type such as proposal.merged, or a topic: " + strings.Join(notify.Topics(), ", ")
+			return HookJSON{}, problem.Usagef(hint, "%.40q is not a kind of event", name)
+		}
+	}
+	if err := w.Branch.Check(); w.Branch != "" && err != nil {
+		return HookJSON{}, err
+	}
+	if len(s.Hooks) >= MaxHooks {
+		return HookJSON{}, problem.Usagef("remove one: aergo hooks remove "+s.Repository+" ID", "a repository has at most %d webhooks", MaxHooks)
+	}
+
+	s.LastHook++
+	w.Events = append([]string{}, slices.Compact(slices.Sorted(slices.Values(w.Events)))...)
+	h := Hook{ID: s.LastHook, Wish: w, By: by, Added: now, Secret: webhook.NewSecret()}
+	s.Hooks = append(s.Hooks, h)
+
+	out := h.JSON()
+	out.Secret = h.Secret
+	return out, nil
+}
+
+// ParseID reads the ID of a webhook. The error wraps problem.ErrUsage.
+func ParseID(typed string) (int, error) {
+	id, err := strconv.Atoi(typed)
+	if err != nil {
+		return 0, problem.Usagef("aergo hooks REPOSITORY lists them", "%.40q is not the number of a webhook", typed)
+	}
+	return id, nil
+}
+
+// Hook returns the webhook with an ID, until one is added or removed. The error wraps fs.ErrNotExist.
+func (s *State) Hook(id int) (*Hook, error) {
+	if at := slices.IndexFunc(s.Hooks, func(h Hook) bool { return h.ID == id }); at >= 0 {
+		return &s.Hooks[at], nil
+	}
+	return nil, s.missing(fmt.Sprintf("%s has no webhook %d", s.Repository, id))
+}
+
+func (s *State) missing(what string) error {
+	return problem.WithHint("aergo hooks "+s.Repository+" lists webhooks and their deliveries", missingError(what))
+}
+
+// missingError is an fs.ErrNotExist in other words.
+type missingError string
+
+func (e missingError) Error() string { return string(e) }
+func (missingError) Unwrap() error   { return fs.ErrNotExist }

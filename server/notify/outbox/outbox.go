@@ -1,0 +1,164 @@
+// Package outbox stores, for each repository of a host, who subscribes to its events, and what each
+// subscriber has yet to receive.
+//
+// A repository has a folder with a file for each event, and one state file, which is replaced as a whole
+// under a lock. The state holds both the heads up to which events were found and the queues of those events,
+// so a crash neither loses an event nor gives it a second ID. Commands and the daemon may change it at the
+// same time.
+//
+// The package sends nothing and checks no rights.
+package outbox
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"aergo/repo/durable"
+	"aergo/repo/lock"
+	"aergo/repo/object"
+	"aergo/server/notify"
+)
+
+// Folder is the name of the box's folder among the daemon's own.
+const Folder = "news"
+
+const (
+	version     = 1
+	stateFile   = "state.json"
+	knockFolder = "knocks" // has an empty file for each repository whose state a command has changed
+)
+
+// Box is the states of all repositories. It is safe for concurrent use.
+type Box struct{ folder string }
+
+// Open returns the box in a folder, which need not be there.
+func Open(folder string) *Box { return &Box{folder} }
+
+// placeOf returns the name of a repository's folder. Its own name may be too long for that.
+func placeOf(repository string) string { return object.Sum([]byte(repository)).String()[:32] }
+
+func eventFile(number uint64) string { return strconv.FormatUint(number, 10) + ".json" }
+
+// Read returns the state of a repository, which is empty if it has none.
+func (b *Box) Read(repository string) (*State, error) {
+	s, err := b.read(placeOf(repository))
+	if errors.Is(err, fs.ErrNotExist) {
+		return &State{Version: version, Repository: repository}, nil
+	}
+	return s, err
+}
+
+func (b *Box) read(place string) (*State, error) {
+	s, path := new(State), filepath.Join(b.folder, place, stateFile)
+	if err := readJSON(path, s); err != nil {
+		return nil, err
+	}
+	if s.Version != version {
+		return nil, fmt.Errorf("%s: %w: it is of version %d", path, object.ErrLater, s.Version)
+	}
+	return s, nil
+}
+
+// Event returns the event with a number, as long as a queue names it.
+func (b *Box) Event(repository string, number uint64) (e notify.Event, err error) {
+	err = readJSON(filepath.Join(b.folder, placeOf(repository), eventFile(number)), &e)
+	return e, err
+}
+
+func readJSON(path string, into any) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(text, into); err != nil {
+		return fmt.Errorf("%s: %w: %w", path, object.ErrMalformed, err)
+	}
+	return nil
+}
+
+// Change calls fn to change the state of a repository, and returns the new state once it is durable. If it
+// fails, nothing has changed.
+func (b *Box) Change(ctx context.Context, repository string, fn func(*State) error) (*State, error) {
+	folder := filepath.Join(b.folder, placeOf(repository))
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return nil, err
+	}
+	unlock, err := lock.NewFile(filepath.Join(folder, "lock"), "aergo hooks").Acquire(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+
+	s, err := b.Read(repository)
+	if err != nil {
+		return nil, err
+	}
+	isNew, before := s.Heads == nil, s.named()
+	if err := fn(s); err != nil {
+		return nil, err
+	}
+
+	// Until the state names them, the files of events count for nothing, and are written over.
+	after := s.named()
+	for number, e := range s.fresh {
+		if after[number] {
+			err = errors.Join(err, writeJSON(folder, eventFile(number), e))
+		}
+	}
+	if err == nil && isNew {
+		err = durable.Folder(durable.Disk(b.folder), ".")
+	}
+	if err == nil {
+		err = writeJSON(folder, stateFile, s)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	for number := range before {
+		if !after[number] {
+			_ = os.Remove(filepath.Join(folder, eventFile(number))) // one that stays only takes room
+		}
+	}
+	return s, nil
+}
+
+func writeJSON(folder, name string, what any) error {
+	text, err := json.Marshal(what)
+	if err != nil {
+		return err
+	}
+	return durable.Replace(durable.Disk(folder), name, text, 0o600)
+}
+
+// Knock notes for the daemon that another process has changed the state of a repository.
+func (b *Box) Knock(repository string) error {
+	folder := filepath.Join(b.folder, knockFolder)
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(folder, placeOf(repository)), nil, 0o600)
+}
+
+// Knocked returns the repositories of the knocks since its last call, in spite of an error about others.
+func (b *Box) Knocked() (repositories []string, err error) {
+	knocks, err := os.ReadDir(filepath.Join(b.folder, knockFolder))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+
+	for _, knock := range knocks {
+		removed := os.Remove(filepath.Join(b.folder, knockFolder, knock.Name()))
+		s, read := b.read(knock.Name())
+		if err = errors.Join(err, removed, read); read == nil {
+			repositories = append(repositories, s.Repository)
+		}
+	}
+	return repositories, err
+}

@@ -1,0 +1,83 @@
+package notify
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/words"
+)
+
+// ofProposals returns an event for each act between two heads of the branch of proposals.
+func ofProposals(ctx context.Context, r *repo.Repo, before, after object.Hash) ([]Event, error) {
+	if before == after || after.IsZero() {
+		return nil, nil
+	}
+	if !before.IsZero() { // a repository that is brought back from a backup has no news
+		if descends, err := r.Inside().IsAncestor(ctx, before, after); err != nil || !descends {
+			return nil, err
+		}
+	}
+	acts, err := proposal.Between(ctx, r.Inside(), before, after)
+	if err != nil {
+		return nil, err
+	}
+
+	var events []Event
+	var p proposal.Details
+	var concerned []string
+	for _, act := range acts {
+		if p.Number != act.Number {
+			if p, err = r.Proposal(ctx, "", act.Number); err != nil {
+				return nil, err
+			}
+			if concerned, err = concernedBy(ctx, r, p); err != nil {
+				return nil, err
+			}
+		}
+		events = append(events, ofAct(act, p.Proposal, concerned))
+	}
+
+	slices.SortStableFunc(events, func(a, b Event) int { return a.Time.Compare(b.Time) })
+	return events, nil
+}
+
+// concernedBy returns who has had a part in a proposal, and those whose approval its branch asks for.
+func concernedBy(ctx context.Context, r *repo.Repo, p proposal.Details) (subjects []string, err error) {
+	for _, e := range p.Events {
+		subjects = append(subjects, e.Name)
+	}
+
+	rules, err := r.Rules(ctx, "")
+	for _, rule := range rules {
+		if rule.Branch == string(p.Into) {
+			subjects = append(subjects, rule.From...)
+		}
+	}
+	slices.Sort(subjects)
+	return slices.Compact(subjects), err
+}
+
+func ofAct(act proposal.Event, p proposal.Proposal, concerned []string) Event {
+	kind := map[proposal.Kind]struct {
+		Type
+		deed string
+	}{
+		proposal.Open: {ProposalOpened, "opened"}, proposal.Comment: {ProposalCommented, "commented on"},
+		proposal.Approve: {ProposalApproved, "approved"}, proposal.RequestChanges: {ProposalObjected, "requested changes of"},
+		proposal.Close: {ProposalClosed, "closed"}, proposal.Reopen: {ProposalReopened, "reopened"}, proposal.Merge: {ProposalMerged, "merged"},
+	}[act.Kind]
+
+	d := Data{
+		Summary: words.Clean(fmt.Sprintf("%s has %s proposal %d: %s", act.Name, kind.deed, p.Number, p.Title)),
+		Branch:  p.Into, By: act.Name, After: act.Block, Text: act.Text,
+		Proposal: &Proposal{Number: p.Number, Title: p.Title, Author: p.Author, From: p.From, Head: act.Head},
+	}
+	if c := act.Cell; c.Table != "" {
+		d.Cell = &Cell{c.Table, c.Row, c.Field}
+	}
+	return Event{Type: kind.Type, Time: act.Time, Data: d, Concerned: concerned}
+}

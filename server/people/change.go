@@ -1,0 +1,296 @@
+package people
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"aergo/consensus/directory"
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/server/notify/mailer"
+)
+
+const (
+	maxLabelBytes = 200
+	maxTokenDays  = 3660
+)
+
+// Request asks for a change.
+type Request struct {
+	Verb   Verb     `json:"-"`
+	Person string   `json:"person"`
+	Teams  []string `json:"teams"`  // with Add, Join and Leave; each may begin with @
+	Invite bool     `json:"invite"` // with Add
+	Key    string   `json:"key"`    // with AddKey as Prove writes it; with RemoveKey a public key, or its first digits
+	Token  string   `json:"token"`  // with RemoveToken: its id
+	Email  string   `json:"email"`  // with SetMail
+	Days   int      `json:"days"`   // with AddToken: for how long it counts; 0 is for good
+	Label  string   `json:"label"`  // of a key or token; else why the change is made
+
+	// ByOperator says that the request comes from the daemon's operator. Nobody else can add a key without
+	// its proof, or hand out one of the daemon's own.
+	ByOperator bool `json:"-"`
+}
+
+// Done is a change that was made.
+type Done struct {
+	Entry
+	Secret string `json:"secret,omitempty"` // the token that was made, which cannot be shown again
+}
+
+// Do makes a change, and records who asked for it. The error wraps directory.ErrUnknown for a person who is
+// not there, directory.ErrNameTaken or ErrKeyTaken, repo.ErrNothing if the book says so already, or
+// problem.ErrUsage.
+func (b *Book) Do(ctx context.Context, by string, req Request) (Done, error) {
+	if len(req.Label) > maxLabelBytes || !utf8.ValidString(req.Label) || strings.ContainsFunc(req.Label, unicode.IsControl) {
+		return Done{}, problem.Usagef("make it shorter", "a label or reason is one line of at most %d bytes", maxLabelBytes)
+	}
+
+	var secret string
+	var before *Person
+	e, err := b.write(ctx, by, func() (e Entry, err error) {
+		if before, err = b.Named(req.Person); err != nil {
+			return e, err
+		}
+		if err := mayChange(before, req); err != nil {
+			return e, err
+		}
+
+		e = Entry{Verb: req.Verb, Person: req.Person, Label: req.Label}
+		if before != nil {
+			e.Person = before.Name
+		}
+		secret, err = b.complete(ctx, &e, before, req)
+		return e, err
+	})
+	if err == nil && e.Verb == Revoke && before.Kept { // what is not there cannot be stolen
+		_ = os.Remove(filepath.Join(b.folder, "keys", before.Key.String()+".key"))
+	}
+
+	e.Hash = ""
+	return Done{e, secret}, err
+}
+
+// mayChange returns an error if a request does not fit whether its person is there.
+func mayChange(p *Person, req Request) error {
+	switch {
+	case req.Verb == Add && p != nil:
+		return problem.WithHint("aergo people show "+p.Name+" tells whose it is", fmt.Errorf("%s: %w", req.Person, directory.ErrNameTaken))
+	case req.Verb == Add:
+		return checkName(req.Person)
+	case p == nil:
+		return Unknown(req.Person)
+	case req.Verb == Restore && !p.Left:
+		return nothing("%s has not left", p.Name)
+	case req.Verb != Restore && p.Left:
+		return problem.WithHint("if the same person is back: aergo people restore "+p.Name, fmt.Errorf("%w: %s has left", repo.ErrNothing, p.Name))
+	}
+	return nil
+}
+
+// Unknown returns the error for a name that nobody has.
+func Unknown(name string) error {
+	return problem.WithHint("aergo people lists who is known", fmt.Errorf("%.80q: %w", name, directory.ErrUnknown))
+}
+
+func nothing(format string, args ...any) error {
+	return problem.WithHint("aergo people shows the present state", fmt.Errorf("%w: %s", repo.ErrNothing, fmt.Sprintf(format, args...)))
+}
+
+// checkName returns an error that wraps key.ErrBadName if no person or team can have a name.
+func checkName(name string) error {
+	const hint = "use letters, digits and . _ - in names of people and teams"
+	if strings.HasPrefix(name, "@") {
+		return problem.WithHint(hint, fmt.Errorf("%.80q: %w: it begins with @, which marks a team", name, key.ErrBadName))
+	}
+	if err := directory.CheckIdentity(name); err != nil {
+		return problem.WithHint(hint, err)
+	}
+	return nil
+}
+
+// IsTeamName says whether people can be put into a team of this name.
+func IsTeamName(name string) bool { return name != Everyone && checkName(name) == nil }
+
+// complete checks what is particular to a verb, and writes it into the entry. It returns the token, if it
+// makes one.
+func (b *Book) complete(ctx context.Context, e *Entry, p *Person, req Request) (secret string, err error) {
+	switch req.Verb {
+	case Add:
+		if e.Teams, err = newTeams(&Person{Name: req.Person}, req.Teams); err != nil {
+			return "", err
+		}
+		e.Invited = req.Invite
+		return "", b.giveKey(ctx, e, req.ByOperator)
+	case Restore:
+		return "", b.giveKey(ctx, e, req.ByOperator)
+	case Join:
+		if e.Teams, err = newTeams(p, req.Teams); err == nil && len(e.Teams) == 0 {
+			err = nothing("%s is in these teams already", p.Name)
+		}
+	case Leave:
+		e.Teams, err = ownTeams(p, req.Teams)
+	case AddKey:
+		e.Key, err = b.newMachine(p, req)
+	case RemoveKey:
+		e.Key, err = ownMachine(p, req.Key)
+	case AddToken:
+		return b.newToken(e, p, req.Days)
+	case RemoveToken:
+		if e.Token = req.Token; p.token(req.Token) < 0 {
+			err = nothing("%s has no token with the id %.20q", p.Name, req.Token)
+		}
+	case Invite:
+		if !p.Kept && !req.ByOperator {
+			err = operatorsOwn(e)
+		}
+	case SetMail:
+		if e.Email = req.Email; mailer.CheckAddress(req.Email) != nil {
+			err = problem.Usagef("write it as in ben@example.org", "%.80q is not a mail address", req.Email)
+		}
+	case SignOut, Revoke:
+	default:
+		err = problem.Usagef("docs/people.md lists the changes", "there is no change %.40q", req.Verb)
+	}
+	return "", err
+}
+
+// giveKey finds the key with which the daemon is to sign for a person: the one that its user has under this
+// name, else a new one.
+func (b *Book) giveKey(ctx context.Context, e *Entry, byOperator bool) error {
+	if b.opts.Own != nil {
+		private, err := b.opts.Own.Load(ctx, e.Person)
+		switch {
+		case err == nil && !byOperator:
+			return operatorsOwn(e)
+		case err == nil:
+			e.Key, e.Own = private.Public(), true
+			return b.freeKey(e.Key, e.Person)
+		case !errors.Is(err, key.ErrNoKey):
+			return err
+		}
+	}
+
+	private, err := key.Generate(nil)
+	if err != nil {
+		return err
+	}
+	e.Key = private.Public()
+	return b.kept.Add(ctx, e.Key.String(), private)
+}
+
+func operatorsOwn(e *Entry) error {
+	err := fmt.Errorf("%s: %w: that is an identity of the daemon's user", e.Person, repo.ErrNotPermitted)
+	return problem.WithHint(fmt.Sprintf("the operator can do it: aergo people %s %s", e.Verb, e.Person), err)
+}
+
+// freeKey returns an error if a key is or was anybody's but the one who is named.
+func (b *Book) freeKey(k key.Public, but string) error {
+	holder, err := b.WithKey(k)
+	if err != nil || holder == nil || holder.Name == but {
+		return err
+	}
+	err = fmt.Errorf("key %s: %w: it is or was registered here", k.Short(), directory.ErrKeyTaken)
+	return problem.WithHint("a key counts for one person, and never again once it is removed: aergo directory key NEWNAME makes another one", err)
+}
+
+// teamNames returns names of teams as they were typed, without the @.
+func teamNames(typed []string) []string {
+	names := make([]string, len(typed))
+	for i, team := range typed {
+		names[i] = strings.TrimPrefix(team, "@")
+	}
+	return set(names)
+}
+
+// newTeams returns those of the teams that the person has not been given yet.
+func newTeams(p *Person, typed []string) ([]string, error) {
+	teams := slices.DeleteFunc(teamNames(typed), func(team string) bool { return slices.Contains(p.Joined, team) })
+	if slices.Contains(teams, Everyone) {
+		return nil, problem.Usagef("name another team", "all people are in @%s by themselves", Everyone)
+	}
+	for _, team := range teams {
+		if err := checkName(team); err != nil {
+			return nil, err
+		}
+	}
+
+	if len(set(with(p.Teams(), teams...))) > MaxTeams {
+		return nil, tooMany(p.Name, "teams", MaxTeams, "aergo people leave "+p.Name+" TEAM")
+	}
+	return teams, nil
+}
+
+// ownTeams returns the teams, if an administrator has given the person all of them.
+func ownTeams(p *Person, typed []string) ([]string, error) {
+	teams := teamNames(typed)
+	if len(teams) == 0 {
+		return nil, problem.Usagef("name one", "no team is named")
+	}
+
+	for _, team := range teams {
+		switch {
+		case slices.Contains(p.Joined, team):
+		case slices.Contains(p.Groups, team):
+			hint := "change the group where " + p.Name + " signs in; it counts from the next sign-in"
+			return nil, problem.Usagef(hint, "%s is in @%s by a group", p.Name, team)
+		default:
+			return nil, nothing("%s has not been put into %.80q", p.Name, team)
+		}
+	}
+	return teams, nil
+}
+
+func tooMany(name, what string, most int, hint string) error {
+	return problem.WithHint(hint, fmt.Errorf("%s: %w: a person has at most %d %s", name, repo.ErrTooLarge, most, what))
+}
+
+func (b *Book) newMachine(p *Person, req Request) (key.Public, error) {
+	if len(p.Machines) >= MaxMachines {
+		return key.Public{}, tooMany(p.Name, "keys", MaxMachines, "aergo people key "+p.Name+" --remove KEY")
+	}
+	k, err := readProof(p.Name, req.Key, req.ByOperator)
+	if err != nil {
+		return k, err
+	}
+	return k, b.freeKey(k, "")
+}
+
+// ownMachine returns the one key of a person's machines that begins with some digits.
+func ownMachine(p *Person, digits string) (key.Public, error) {
+	found := without(p.Machines, func(m Machine) bool { return !strings.HasPrefix(m.Key.String(), digits) })
+	if len(digits) < 8 || len(found) != 1 {
+		return key.Public{}, nothing("no machine of %s has the key %.70q", p.Name, digits)
+	}
+	return found[0].Key, nil
+}
+
+func (b *Book) newToken(e *Entry, p *Person, days int) (string, error) {
+	switch {
+	case days < 0 || days > maxTokenDays:
+		return "", problem.Usagef("leave the days out for a token that does not end", "a token counts for 1 to %d days", maxTokenDays)
+	case len(p.Tokens) >= MaxTokens:
+		return "", tooMany(p.Name, "tokens", MaxTokens, "aergo people token "+p.Name+" --remove ID")
+	case days > 0:
+		e.Until = b.now().AddDate(0, 0, days)
+	}
+
+	token := NewToken()
+	e.Hash = HashToken(token)
+	e.Token = e.Hash[:12]
+	return token, nil
+}
+
+// Record notes a change of permissions that was made outside the book. words follow the name in a sentence.
+func (b *Book) Record(ctx context.Context, by, name, words string) error {
+	_, err := b.write(ctx, by, func() (Entry, error) { return Entry{Verb: Note, Person: name, Label: words}, nil })
+	return err
+}

@@ -1,0 +1,174 @@
+// Package dirsync keeps the Directories of a host's repositories in step with its people, so that a clone can
+// be verified without the host. A team is a role there. A Directory lists those who are in a team that it
+// grants something, with their keys and teams, and revokes those who have left.
+//
+// It grants nothing, and leaves alone the owner, servers, roles that are no teams, and an identity that
+// shares no more than its name with one of the host's people.
+package dirsync
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/consensus/directory"
+	"aergo/repo/key"
+	"aergo/server/people"
+)
+
+// planner finds what a Directory lacks.
+type planner struct {
+	*directory.Directory
+	edition uint64 // of its next block
+	granted []string
+	isTeam  func(role string) bool
+}
+
+// step is what is to be done next for one person. Some steps make another one possible.
+type step struct {
+	person  string
+	changes []directory.Change
+	trouble string // what cannot be done; empty for nothing
+}
+
+// grantedTeams returns the roles that a Directory grants anything.
+func grantedTeams(d *directory.Directory) []string {
+	var teams []string
+	for _, g := range d.Grants() {
+		if team, ok := strings.CutPrefix(g.Subject, directory.RolePrefix); ok {
+			teams = append(teams, team)
+		}
+	}
+	return teams
+}
+
+// next returns the step for a person, which has no changes if the Directory says all that it can.
+func (d *planner) next(p *people.Person) step {
+	s := step{person: p.Name}
+	if c, found := d.retire(p); found {
+		return d.allowed(s, c)
+	}
+
+	known := d.Identity(p.Name)
+	switch {
+	case p.Name == d.Owner.Name && (p.Has(d.Owner.Key) || slices.Contains(p.Former, d.Owner.Key)):
+		if p.Left {
+			s.trouble = p.Name + " has left, and still owns it"
+		}
+	case p.Left:
+		if known != nil && known.Key != (directory.Key{}) {
+			s.trouble = fmt.Sprintf("%s has left, but its Directory knows this name by another key: aergo directory revoke %[1]s", p.Name)
+		}
+	case known != nil && d.isSame(p):
+		return d.update(s, p, *known)
+	case known != nil && known.Key == (directory.Key{}):
+		return d.bringBack(s, p)
+	case !slices.ContainsFunc(d.granted, p.In):
+	case known != nil:
+		s.trouble = fmt.Sprintf("its Directory knows another %s; if that is the same person: aergo people key %[1]s %x", p.Name, known.Key)
+	default:
+		return d.allowed(s, admission(p))
+	}
+	return s
+}
+
+// admission returns the change that makes a person known to a Directory.
+func admission(p *people.Person) directory.Change {
+	roles := append(p.Teams(), people.Everyone)
+	return directory.Change{Add: &directory.Identity{Name: p.Name, Kind: directory.Client, Key: p.Key, Roles: roles}, Kept: p.Kept}
+}
+
+// allowed adds a change to a step, or why the Directory does not take it.
+func (d *planner) allowed(s step, c directory.Change) step {
+	if err := d.Allows(d.edition, c); err != nil {
+		s.trouble = fmt.Sprintf("%s: %v", s.person, err)
+	} else {
+		s.changes = append(s.changes, c)
+	}
+	return s
+}
+
+// retire returns the change that ends one of a person's former keys, under whatever name the Directory has
+// it.
+func (d *planner) retire(p *people.Person) (directory.Change, bool) {
+	for _, k := range p.Former {
+		record, known := d.Record(k)
+		if !known || record.Identity == d.Owner.Name {
+			continue
+		}
+		// If an administrator of the repository has replaced a kept key, the name is still this person's.
+		if record.State != directory.Current && !(p.Left && record.Kept && record.State == directory.Rotated) {
+			continue
+		}
+
+		stays := func(other directory.KeyRecord) bool {
+			return other.State == directory.Current && !slices.Contains(p.Former, other.Key)
+		}
+		if p.Left || !slices.ContainsFunc(d.Keys(record.Identity), stays) {
+			return directory.Change{Revoke: record.Identity}, true
+		}
+		return directory.Change{Detach: &directory.KeyOf{Name: record.Identity, Key: k}}, true
+	}
+	return directory.Change{}, false
+}
+
+// isSame says whether the identity with a person's name is that person: one key counts for both.
+func (d *planner) isSame(p *people.Person) bool {
+	return slices.ContainsFunc(p.Keys(), func(k key.Public) bool {
+		record, _ := d.Record(k)
+		return record.Identity == p.Name && record.State == directory.Current
+	})
+}
+
+// update gives an identity the teams and keys of its person.
+func (d *planner) update(s step, p *people.Person, known directory.Identity) step {
+	if known.Kind != directory.Client {
+		return s
+	}
+
+	roles := slices.Concat(slices.DeleteFunc(slices.Clone(known.Roles), d.isTeam), p.Teams(), []string{people.Everyone})
+	if slices.Sort(roles); !slices.Equal(roles, known.Roles) {
+		known.Roles = roles
+		return d.allowed(s, directory.Change{Add: &known}) // by itself, so that no key which is refused holds it up
+	}
+
+	for _, k := range p.Keys() {
+		switch record, taken := d.Record(k); {
+		case !taken && k != d.Founder.Key:
+			s = d.allowed(s, directory.Change{Attach: &directory.KeyOf{Name: p.Name, Key: k}, Kept: p.Kept && k == p.Key})
+		case record.Identity != p.Name:
+			s.trouble = fmt.Sprintf("its Directory knows the key %s of %s under another name", k.Short(), p.Name)
+		}
+	}
+	return s
+}
+
+// bringBack gives a revoked identity the new key of a person who was restored. Anybody whom the repository's
+// administrators have revoked stays out, as does somebody else of that name.
+func (d *planner) bringBack(s step, p *people.Person) step {
+	wasKept := func(k key.Public) bool {
+		record, _ := d.Record(k)
+		return record.Identity == p.Name && record.Kept
+	}
+
+	switch _, known := d.Record(p.Key); {
+	case !slices.ContainsFunc(d.granted, p.In):
+	case !known && slices.ContainsFunc(p.Former, wasKept):
+		return d.allowed(s, directory.Change{Rotate: &directory.Rotation{Name: p.Name, Key: p.Key}, Kept: p.Kept})
+	default:
+		s.trouble = "its Directory has revoked " + p.Name
+	}
+	return s
+}
+
+// grantsMore says whether the Directory has a person's key in a team that the person is not in.
+func (d *planner) grantsMore(p *people.Person, k key.Public) bool {
+	record, _ := d.Record(k)
+	known := d.Identity(record.Identity)
+	if known == nil || known.Name != p.Name || k == d.Owner.Key {
+		return false
+	}
+	return slices.ContainsFunc(known.Roles, func(role string) bool {
+		return slices.Contains(d.granted, role) && d.isTeam(role) && !p.In(role)
+	})
+}

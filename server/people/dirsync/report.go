@@ -1,0 +1,122 @@
+package dirsync
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"aergo/repo/durable"
+	"aergo/repo/lock"
+	"aergo/server/people"
+)
+
+// Files in the folder of the book.
+const (
+	reportFile  = "ledgers.json"
+	runningFile = "following" // locked while a daemon follows the book
+)
+
+// Report says how far the repositories have followed the book.
+type Report struct {
+	Followed uint64    `json:"followed"` // the last change that all have taken, but for the troubles
+	Troubles []Trouble `json:"troubles"`
+}
+
+// Trouble is something that a repository does not follow.
+type Trouble struct {
+	Repository string `json:"repository"`
+	What       string `json:"what"`
+}
+
+func runningLock(book *people.Book) *lock.File {
+	return lock.NewFile(filepath.Join(book.Folder(), runningFile), "aergo daemon")
+}
+
+// announce tells other processes that the book is followed.
+func (s *sweeper) announce(ctx context.Context) (err error) {
+	if s.release == nil {
+		s.release, err = runningLock(s.book).Acquire(ctx, nil)
+	}
+	return err
+}
+
+func (s *sweeper) resign() {
+	if s.release != nil {
+		s.release()
+	}
+}
+
+// publish writes the report, if it has changed.
+func (s *sweeper) publish() error {
+	report := Report{Followed: s.roll.Last, Troubles: []Trouble{}}
+	s.mu.Lock()
+	for name, known := range s.known {
+		for _, what := range known.troubles {
+			report.Troubles = append(report.Troubles, Trouble{name, what})
+		}
+	}
+	s.mu.Unlock()
+
+	slices.SortFunc(report.Troubles, func(a, b Trouble) int {
+		return cmp.Or(cmp.Compare(a.Repository, b.Repository), cmp.Compare(a.What, b.What))
+	})
+	if report.Followed == s.report.Followed && slices.Equal(report.Troubles, s.report.Troubles) {
+		return nil
+	}
+
+	text, err := json.Marshal(report)
+	if err != nil {
+		return err
+	}
+	if err := durable.Replace(durable.Disk(s.book.Folder()), reportFile, text, 0o600); err != nil {
+		return err
+	}
+	s.report = report
+	return nil
+}
+
+// ReadReport returns what the daemon of a book has reported last, and an empty report if none has.
+func ReadReport(book *people.Book) (Report, error) {
+	report := Report{Troubles: []Trouble{}}
+	text, err := os.ReadFile(filepath.Join(book.Folder(), reportFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return report, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &report)
+	}
+	return report, err
+}
+
+// Await returns the report as soon as it includes a change, or an earlier one as soon as no daemon follows
+// the book.
+func Await(ctx context.Context, book *people.Book, entry uint64) (Report, error) {
+	tick := time.NewTicker(lookEvery / 10)
+	defer tick.Stop()
+
+	// A daemon takes the lock when it finds the book's first entry, which may be this very moment.
+	for absent := 0; ; {
+		report, err := ReadReport(book)
+		if err != nil || report.Followed >= entry || absent > 20 {
+			return report, err
+		}
+		if release, _, err := runningLock(book).Try(); err == nil {
+			release()
+			absent++
+		} else if !errors.Is(err, lock.ErrBusy) {
+			return report, err
+		}
+
+		select {
+		case <-ctx.Done():
+			return report, ctx.Err()
+		case <-tick.C:
+		}
+	}
+}

@@ -1,0 +1,157 @@
+package dirsync
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"aergo/repo"
+	"aergo/server/daemon/service"
+	"aergo/server/people"
+)
+
+// lookEvery is how often the book is looked at. No request waits for that: see Admit.
+const lookEvery = 200 * time.Millisecond
+
+// Run follows the book until ctx ends, one repository after the other, and keeps the report.
+func (f *Follower) Run(ctx context.Context) {
+	s := sweeper{Follower: f}
+	defer s.resign()
+	complaint := ""
+	sweep := func() {
+		if err := s.sweep(ctx); err != nil && ctx.Err() == nil && err.Error() != complaint {
+			complaint = err.Error()
+			f.host.Log().Error("people", "error", complaint)
+		}
+	}
+	sweep()
+	service.Every(ctx, lookEvery, sweep)
+}
+
+// Changed follows the book in a repository that has changed: its Directory may grant a team something now.
+func (f *Follower) Changed(ctx context.Context, name string) {
+	if _, err := f.book.Last(); err == nil && !f.book.IsEmpty() {
+		f.visit(ctx, name)
+	}
+}
+
+// visit follows the book in one repository, and notes if that fails.
+func (f *Follower) visit(ctx context.Context, name string) {
+	err := f.host.Peek(ctx, name, func(r *repo.Repo) error {
+		_, err := f.follow(ctx, name, r)
+		return err
+	})
+	if err != nil && ctx.Err() == nil && !errors.Is(err, repo.ErrNoRepository) {
+		f.of(name)
+		f.note(name, outcome{failed: time.Now(), troubles: []string{err.Error()}})
+		f.host.Log().Error("a repository does not follow the people", "repository", name, "reason", err.Error())
+	}
+}
+
+// sweeper is the work in the background.
+type sweeper struct {
+	*Follower
+	roll    people.Roll // that was followed last
+	report  Report      // that was written last
+	release func()      // of the lock that says that it runs
+}
+
+// sweep visits the repositories that the book's news may be about, and those that are due for another try.
+func (s *sweeper) sweep(ctx context.Context) error {
+	last, err := s.book.Last()
+	if err != nil || s.book.IsEmpty() {
+		return err
+	}
+	if err := s.announce(ctx); err != nil {
+		return err
+	}
+
+	names := s.due()
+	roll := s.roll
+	if last != roll.Last {
+		if roll, err = s.book.Roll(); err != nil {
+			return err
+		}
+		if names, err = s.concerned(roll); err != nil {
+			return err
+		}
+	}
+
+	for _, name := range names {
+		if s.visit(ctx, name); ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	s.roll = roll
+	return s.publish()
+}
+
+func (s *sweeper) due() (names []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for name, known := range s.known {
+		if known.isDue() {
+			names = append(names, name)
+			known.failed = time.Time{} // its visit says anew, unless it is gone
+			known.entry = 0
+		}
+	}
+	return names
+}
+
+// concerned returns the repositories that grant something to a team of somebody who has changed, or that are
+// not known yet. If a key has ended, all others follow: they may know it by itself.
+func (s *sweeper) concerned(now people.Roll) ([]string, error) {
+	names, err := s.host.Names()
+	if err != nil {
+		return nil, err
+	}
+	teams, ended := news(s.roll, now)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.known, func(name string, _ *followed) bool {
+		_, there := slices.BinarySearch(names, name)
+		return !there
+	})
+
+	var first, others []string
+	for _, name := range names {
+		known := s.known[name]
+		switch {
+		case known == nil, known.entry == 0, slices.ContainsFunc(known.granted, func(team string) bool { return teams[team] }):
+			first = append(first, name)
+		case ended, len(known.troubles) > 0:
+			others = append(others, name)
+		}
+	}
+	return append(first, others...), nil
+}
+
+// news returns the teams, before and after, of those whose teams or keys have changed, and whether a key has
+// ended.
+func news(before, now people.Roll) (teams map[string]bool, ended bool) {
+	earlier := map[string]*people.Person{}
+	for _, p := range before.People {
+		earlier[p.Name] = p
+	}
+
+	teams = map[string]bool{}
+	for _, p := range now.People {
+		was := earlier[p.Name]
+		if was == nil {
+			was = &people.Person{Left: true}
+		}
+		if was == p || slices.Equal(was.Teams(), p.Teams()) && slices.Equal(was.Keys(), p.Keys()) && len(was.Former) == len(p.Former) {
+			continue
+		}
+
+		ended = ended || len(was.Former) != len(p.Former)
+		for _, team := range slices.Concat(was.Teams(), p.Teams(), []string{people.Everyone}) {
+			teams[team] = true
+		}
+	}
+	return teams, ended
+}

@@ -1,0 +1,164 @@
+package people
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/repo/durable"
+)
+
+// The journal is a file with one entry in each line, as JSON. It only grows. A last line without its end is
+// what a crash has left: it does not count, and the next change takes its place.
+
+// entries calls fn with each entry from an offset on, and with the offset behind it.
+func (b *Book) entries(offset int64, fn func(e Entry, end int64) error) error {
+	f, err := os.Open(b.journal)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if _, err := f.Seek(offset, io.SeekStart); err != nil {
+		return err
+	}
+
+	lines := bufio.NewReader(f)
+	for {
+		line, err := lines.ReadBytes('\n')
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+
+		var e Entry
+		if err := json.Unmarshal(line, &e); err != nil {
+			return b.damaged(offset, err)
+		}
+		offset += int64(len(line))
+		if err := fn(e, offset); err != nil {
+			return err
+		}
+	}
+}
+
+func (b *Book) damaged(offset int64, err error) error {
+	// What is wrong with the line is not wrapped: it would be taken for a mistake in the request.
+	err = fmt.Errorf("%s: %w: the entry at byte %d cannot be read: %s", b.journal, repo.ErrFormat, offset, err.Error())
+	return problem.WithHint("bring the file back from a backup, or use the aergo that has written it", err)
+}
+
+// refresh reads what has been written since the last time, by any process. If nothing has, that takes one
+// system call.
+func (b *Book) refresh() error {
+	info, err := os.Stat(b.journal)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	b.mu.RLock()
+	fresh := info == nil && b.file == nil || info != nil && info.Size() == b.read && os.SameFile(info, b.file)
+	b.mu.RUnlock()
+	if fresh {
+		return nil
+	}
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.roll.Store(nil)
+	if info, err = os.Stat(b.journal); err != nil { // an error: a lost journal must not readmit people who have left
+		return err
+	}
+	if !os.SameFile(info, b.file) || info.Size() < b.read { // a backup has taken its place
+		b.state, b.read, b.file = newState(), 0, info
+	}
+
+	return b.entries(b.read, func(e Entry, end int64) error {
+		if err := b.state.apply(e); err != nil {
+			return b.damaged(b.read, err)
+		}
+		b.read = end
+		return nil
+	})
+}
+
+// write adds the entry that compose makes, unless that has no verb. Nobody else changes the book meanwhile.
+func (b *Book) write(ctx context.Context, by string, compose func() (Entry, error)) (written Entry, err error) {
+	err = b.Still(ctx, func() error {
+		if err := b.refresh(); err != nil {
+			return err
+		}
+		e, err := compose()
+		if err != nil || e.Verb == "" {
+			return err
+		}
+
+		b.mu.RLock()
+		end := b.read
+		e.N, e.Time, e.By = b.state.last+1, b.now(), by
+		b.mu.RUnlock()
+
+		if err := b.append(e, end); err != nil {
+			return err
+		}
+		written = e
+		return b.refresh()
+	})
+	return written, err
+}
+
+// Still runs fn while nobody changes the book, so that a copy of its folder is of one moment.
+func (b *Book) Still(ctx context.Context, fn func() error) error {
+	if err := os.MkdirAll(b.folder, 0o700); err != nil {
+		return err
+	}
+	unlock, err := b.lock.Acquire(ctx, nil)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return fn()
+}
+
+// append writes an entry behind the last whole one, and returns when it is durable.
+func (b *Book) append(e Entry, end int64) error {
+	line, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+	f, err := os.OpenFile(b.journal, os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+
+	if err = f.Truncate(end); err == nil {
+		_, err = f.WriteAt(append(line, '\n'), end)
+	}
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil || end > 0 {
+		return err
+	}
+
+	_ = durable.Folder(durable.Disk(b.folder), ".") // the file is new; not every system can sync a folder
+	return nil
+}
+
+// History calls fn with each change whose number is above after, the oldest first.
+func (b *Book) History(after uint64, fn func(Entry) error) error {
+	return b.entries(0, func(e Entry, _ int64) error {
+		if e.N <= after {
+			return nil
+		}
+		e.Hash = ""
+		return fn(e)
+	})
+}

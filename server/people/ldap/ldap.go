@@ -1,0 +1,203 @@
+// Package ldap checks a name and a password against a directory server, and looks up groups and entries.
+//
+// It keeps no password and no connection, follows no referral, and uses an unencrypted connection only to
+// this machine.
+package ldap
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+	"strings"
+	"time"
+
+	client "github.com/go-ldap/ldap/v3"
+
+	"aergo/server/people"
+)
+
+const (
+	timeout       = 10 * time.Second // of a whole sign-in
+	maxTypedBytes = 256
+)
+
+var (
+	// ErrPassword says that there is no such name, or that the password is not its own.
+	ErrPassword = errors.New("the name or the password is wrong")
+	// ErrServer says that the server does not answer, or not as the settings expect.
+	ErrServer = errors.New("the LDAP server cannot be asked")
+)
+
+// Server says where people are, and how to find them.
+type Server struct {
+	URL            string // ldaps://, or ldap:// for StartTLS
+	Bind, Password string // of the account that searches; empty to search as anybody
+	Base           string // people and groups are below it
+	Filter         string // finds a person; {name} is what was typed
+	NameAttribute  string
+	GroupFilter    string      // finds the groups of a person, with {dn} and {name}; empty for none
+	TLS            *tls.Config // nil is the system's, and none for ldap:// on this machine
+}
+
+// CheckURL returns an error unless a text is the address of a server.
+func CheckURL(typed string) error {
+	u, err := url.Parse(typed)
+	if err != nil || u.Scheme != "ldap" && u.Scheme != "ldaps" || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" {
+		return errors.New("it must be ldaps://HOST[:PORT] or ldap://HOST[:PORT]")
+	}
+	return nil
+}
+
+// CheckFilter returns an error if a filter is invalid, or has no placeholder.
+func CheckFilter(filter string) error {
+	filled := fill(filter, "name", "dn")
+	if _, err := client.CompileFilter(filled); err != nil || filled == filter {
+		return errors.New("it must be an LDAP filter that contains {name} or {dn}, such as (uid={name})")
+	}
+	return nil
+}
+
+// fill writes values into a filter, so that nothing in them is read as a part of it.
+func fill(filter, name, dn string) string {
+	return strings.NewReplacer("{name}", client.EscapeFilter(name), "{dn}", client.EscapeFilter(dn)).Replace(filter)
+}
+
+// SignIn returns the account with a name, if the password is right. The error wraps ErrPassword or ErrServer.
+func (s Server) SignIn(ctx context.Context, name, password string) (people.Account, error) {
+	// Many servers treat a bind without a password as anonymous, and report success.
+	if name == "" || password == "" || len(name) > maxTypedBytes || len(password) > maxTypedBytes {
+		return people.Account{}, ErrPassword
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	a, err := s.ask(ctx, name, password)
+	if err != nil && !errors.Is(err, ErrPassword) {
+		err = fmt.Errorf("%w: %w", ErrServer, err)
+	}
+	return a, err
+}
+
+func (s Server) ask(ctx context.Context, name, password string) (people.Account, error) {
+	conn, err := s.connect(ctx)
+	if err != nil {
+		return people.Account{}, err
+	}
+	defer func() { _ = conn.Close() }()
+	if err := s.bindSearcher(conn); err != nil {
+		return people.Account{}, err
+	}
+
+	found, err := s.search(conn, fill(s.Filter, name, ""), s.NameAttribute, "mail", "entryUUID", "objectGUID")
+	if err != nil {
+		return people.Account{}, err
+	}
+	if len(found) != 1 { // of two, nobody knows who is meant
+		return people.Account{}, ErrPassword
+	}
+	person := found[0]
+
+	err = conn.Bind(person.DN, password)
+	if client.IsErrorAnyOf(err, client.LDAPResultInvalidCredentials, client.LDAPResultInappropriateAuthentication) {
+		return people.Account{}, ErrPassword
+	}
+	if err != nil {
+		return people.Account{}, err
+	}
+
+	// A DN is given again to the next one of that name, so it is the last choice.
+	id := cmp.Or(person.GetEqualFoldAttributeValue("entryUUID"), hex.EncodeToString(person.GetEqualFoldRawAttributeValue("objectGUID")), person.DN)
+	a := people.Account{ID: "ldap " + id, Name: person.GetEqualFoldAttributeValue(s.NameAttribute), Email: person.GetEqualFoldAttributeValue("mail")}
+	a.Groups, err = s.groups(conn, a.Name, person.DN)
+	return a, err
+}
+
+// connect returns a connection that ends with ctx.
+func (s Server) connect(ctx context.Context) (*client.Conn, error) {
+	u, err := url.Parse(s.URL)
+	if err != nil {
+		return nil, err
+	}
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if s.TLS != nil {
+		config = s.TLS.Clone()
+	}
+	config.ServerName = u.Hostname()
+
+	secure, port := u.Scheme == "ldaps", "389"
+	if secure {
+		port = "636"
+	}
+	raw, err := new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port)))
+	if err != nil {
+		return nil, err
+	}
+	context.AfterFunc(ctx, func() { _ = raw.Close() })
+
+	stream := raw
+	if secure {
+		secured := tls.Client(raw, config)
+		if err := secured.HandshakeContext(ctx); err != nil {
+			return nil, err
+		}
+		stream = secured
+	}
+	conn := client.NewConn(stream, secure)
+	conn.Start()
+
+	if !secure && (s.TLS != nil || !isHere(raw.RemoteAddr())) {
+		if err := conn.StartTLS(config); err != nil {
+			_ = conn.Close()
+			return nil, fmt.Errorf("no TLS: %w", err)
+		}
+	}
+	return conn, nil
+}
+
+func isHere(at net.Addr) bool {
+	parsed, err := netip.ParseAddrPort(at.String())
+	return err == nil && parsed.Addr().Unmap().IsLoopback()
+}
+
+func (s Server) bindSearcher(conn *client.Conn) error {
+	if s.Bind == "" {
+		return nil
+	}
+	if err := conn.Bind(s.Bind, s.Password); err != nil {
+		return fmt.Errorf("bind as %s: %w", s.Bind, err)
+	}
+	return nil
+}
+
+func (s Server) search(conn *client.Conn, filter string, attributes ...string) ([]*client.Entry, error) {
+	found, err := conn.Search(&client.SearchRequest{
+		BaseDN: s.Base, Scope: client.ScopeWholeSubtree, TimeLimit: int(timeout.Seconds()), Filter: filter, Attributes: attributes,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("search below %s: %w", s.Base, err)
+	}
+	return found.Entries, nil
+}
+
+// groups returns the names of a person's groups. Without an account that searches, the person asks.
+func (s Server) groups(conn *client.Conn, name, dn string) ([]string, error) {
+	if s.GroupFilter == "" {
+		return nil, nil
+	}
+	if err := s.bindSearcher(conn); err != nil {
+		return nil, err
+	}
+
+	found, err := s.search(conn, fill(s.GroupFilter, name, dn), "cn")
+	var names []string
+	for _, group := range found {
+		names = append(names, group.GetEqualFoldAttributeValue("cn"))
+	}
+	return names, err
+}

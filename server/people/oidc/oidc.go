@@ -1,0 +1,217 @@
+// Package oidc asks a provider of OpenID Connect who somebody is, by the code flow with PKCE, state and
+// nonce.
+//
+// It keeps nothing between the two halves of a sign-in, and no token of the provider's afterwards. It uses an
+// unencrypted connection only to this machine.
+package oidc
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	openid "github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
+	"aergo/server/people"
+)
+
+const timeout = 10 * time.Second // of one request to the provider
+
+var (
+	// ErrRefused means that the provider's answer, as the browser has relayed it, does not prove a sign-in.
+	ErrRefused = errors.New("the sign-in is refused")
+	// ErrProvider means that the provider is unreachable, or does not follow the protocol.
+	ErrProvider = errors.New("the provider cannot be asked")
+)
+
+// Config says where the provider is, and what it knows the host by.
+type Config struct {
+	Issuer         string
+	Client, Secret string
+	NameClaim      string
+	GroupsClaim    string
+	TLS            *tls.Config // nil is the system's
+}
+
+// Provider is one that people sign in at. It is safe for concurrent use.
+type Provider struct {
+	config Config
+	client *http.Client
+	found  atomic.Pointer[openid.Provider] // at the first sign-in, so that the daemon starts without it
+}
+
+// New returns a provider, which is not asked yet.
+func New(c Config) *Provider {
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: c.TLS, IdleConnTimeout: time.Minute}
+	return &Provider{config: c, client: &http.Client{Transport: guarded{transport}, Timeout: timeout}}
+}
+
+// IsSafe says whether secrets can be sent to an address: by HTTPS, or to this machine.
+func IsSafe(u *url.URL) bool {
+	at, err := netip.ParseAddr(u.Hostname())
+	return u.Scheme == "https" && u.Host != "" || u.Scheme == "http" && (u.Hostname() == "localhost" || err == nil && at.IsLoopback())
+}
+
+// guarded sends nothing to an address that is not safe, even if the provider has named it.
+type guarded struct{ next http.RoundTripper }
+
+// RoundTrip implements http.RoundTripper.
+func (g guarded) RoundTrip(r *http.Request) (*http.Response, error) {
+	if !IsSafe(r.URL) {
+		return nil, errors.New("the address is not one of HTTPS")
+	}
+	return g.next.RoundTrip(r)
+}
+
+// Attempt is what ties the end of a sign-in to its beginning. It is a secret of the browser that began it.
+type Attempt struct {
+	State, Nonce, Verifier string
+	Callback               string // where the provider sends the browser back to
+}
+
+// Begin returns where to send a browser, and what to keep for when it is back at callback.
+func (p *Provider) Begin(ctx context.Context, callback string) (to string, a Attempt, err error) {
+	_, flow, err := p.flow(ctx, callback)
+	if err != nil {
+		return "", a, err
+	}
+
+	a = Attempt{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Callback: callback}
+	return flow.AuthCodeURL(a.State, openid.Nonce(a.Nonce), oauth2.S256ChallengeOption(a.Verifier)), a, nil
+}
+
+// flow finds the provider's addresses, once.
+func (p *Provider) flow(ctx context.Context, callback string) (*openid.Provider, *oauth2.Config, error) {
+	found := p.found.Load()
+	if found == nil {
+		var err error
+		if found, err = openid.NewProvider(openid.ClientContext(ctx, p.client), p.config.Issuer); err != nil {
+			return nil, nil, fmt.Errorf("%w: %w", ErrProvider, err)
+		}
+		p.found.Store(found)
+	}
+
+	// Some providers tell groups only when asked, and others refuse a scope that they do not know.
+	scopes := []string{openid.ScopeOpenID, "profile", "email"}
+	var offers struct {
+		Scopes []string `json:"scopes_supported"`
+	}
+	if found.Claims(&offers) == nil && slices.Contains(offers.Scopes, "groups") {
+		scopes = append(scopes, "groups")
+	}
+
+	flow := &oauth2.Config{ClientID: p.config.Client, ClientSecret: p.config.Secret, Endpoint: found.Endpoint(), RedirectURL: callback, Scopes: scopes}
+	return found, flow, nil
+}
+
+// Finish returns who has signed in, by the parameters with which the browser has come back. The error wraps
+// ErrRefused or ErrProvider.
+func (p *Provider) Finish(ctx context.Context, a Attempt, answer url.Values) (people.Account, error) {
+	switch {
+	case a.State == "" || !same(answer.Get("state"), a.State):
+		return people.Account{}, fmt.Errorf("%w: it was not begun in this browser", ErrRefused)
+	case answer.Has("iss") && answer.Get("iss") != p.config.Issuer:
+		return people.Account{}, fmt.Errorf("%w: another provider has answered", ErrRefused)
+	case answer.Has("error"):
+		return people.Account{}, fmt.Errorf("%w: the provider says %.200q", ErrRefused, cmp.Or(answer.Get("error_description"), answer.Get("error")))
+	}
+
+	ctx = openid.ClientContext(ctx, p.client)
+	found, flow, err := p.flow(ctx, a.Callback)
+	if err != nil {
+		return people.Account{}, err
+	}
+	tokens, err := flow.Exchange(ctx, answer.Get("code"), oauth2.VerifierOption(a.Verifier))
+	if refusal := new(oauth2.RetrieveError); errors.As(err, &refusal) && refusal.ErrorCode == "invalid_grant" {
+		return people.Account{}, fmt.Errorf("%w: the provider does not take its code", ErrRefused)
+	}
+	if err != nil {
+		return people.Account{}, fmt.Errorf("%w: %w", ErrProvider, err)
+	}
+
+	signed, _ := tokens.Extra("id_token").(string)
+	id, err := found.Verifier(&openid.Config{ClientID: p.config.Client}).Verify(ctx, signed)
+	switch {
+	case err != nil:
+		return people.Account{}, fmt.Errorf("%w: %w", ErrRefused, err)
+	case !same(id.Nonce, a.Nonce) || id.Subject == "":
+		return people.Account{}, fmt.Errorf("%w: the provider's token is for another sign-in", ErrRefused)
+	}
+
+	said, err := p.claims(ctx, found, id, tokens)
+	if err != nil {
+		return people.Account{}, err
+	}
+	return p.account(id.Subject, said)
+}
+
+func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
+
+// claims returns what the token says of a person. If that is not all, the provider is asked for the rest.
+func (p *Provider) claims(ctx context.Context, found *openid.Provider, id *openid.IDToken, tokens *oauth2.Token) (map[string]any, error) {
+	var said map[string]any
+	if err := id.Claims(&said); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrProvider, err)
+	}
+	if party, named := said["azp"]; named && party != any(p.config.Client) {
+		return nil, fmt.Errorf("%w: the provider's token is for another program", ErrRefused)
+	}
+	if said[p.config.NameClaim] != nil && said[p.config.GroupsClaim] != nil || found.UserInfoEndpoint() == "" {
+		return said, nil
+	}
+
+	var more map[string]any
+	info, err := found.UserInfo(ctx, oauth2.StaticTokenSource(tokens))
+	if err == nil {
+		err = info.Claims(&more)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrProvider, err)
+	}
+	if info.Subject != id.Subject {
+		return nil, fmt.Errorf("%w: the provider tells of somebody else", ErrRefused)
+	}
+
+	for claim, v := range more {
+		if said[claim] == nil {
+			said[claim] = v
+		}
+	}
+	return said, nil
+}
+
+// account reads claims.
+func (p *Provider) account(subject string, said map[string]any) (people.Account, error) {
+	if verified := said["email_verified"]; verified == any(false) || verified == any("false") {
+		delete(said, "email") // anybody can type another's address
+	}
+
+	a := people.Account{ID: "oidc " + p.config.Issuer + " " + subject}
+	a.Email, _ = said["email"].(string)
+	if a.Name, _ = said[p.config.NameClaim].(string); a.Name == "" {
+		return a, fmt.Errorf("%w: the provider sends no %s, which oidc_name takes names from", ErrRefused, p.config.NameClaim)
+	}
+
+	switch groups := said[p.config.GroupsClaim].(type) {
+	case string:
+		a.Groups = []string{groups}
+	case []any:
+		for _, g := range groups {
+			if name, ok := g.(string); ok {
+				a.Groups = append(a.Groups, name)
+			}
+		}
+	}
+	return a, nil
+}

@@ -1,0 +1,154 @@
+package signin
+
+import (
+	"cmp"
+	"net/http"
+	"strings"
+
+	"aergo/consensus/directory"
+	govern "aergo/ops/admin"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/server/gateway"
+	"aergo/server/people"
+)
+
+// grantJSON is a grant of a repository's Directory.
+type grantJSON struct {
+	Who      string `json:"who"` // a name, anyone, or @ and a team
+	May      string `json:"may"`
+	Branches string `json:"branches"`
+}
+
+// grantsJSON is who may do what in a repository.
+type grantsJSON struct {
+	Owner  string      `json:"owner"`
+	Grants []grantJSON `json:"grants"`
+	Admin  bool        `json:"admin"` // the caller may change them
+}
+
+func (s *Service) grantRoutes() []gateway.Route {
+	return []gateway.Route{
+		{Name: "grants", Handle: s.grants},
+		{Name: "grants", Post: true, Handle: s.grant},
+		{Name: "access", Page: true, Handle: s.signedIn(s.accessPage)},
+		{Name: "access", Page: true, Post: true, Handle: s.grantByForm},
+	}
+}
+
+// directoryOf returns the Directory of a visit's repository, if the caller is signed in.
+func (s *Service) directoryOf(v gateway.Visit) (d *directory.Directory, admin bool, err error) {
+	if err := v.SignedIn(); err != nil {
+		return nil, false, err
+	}
+	err = s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
+		if d, err = govern.DirectoryNow(v.Context(), r.Inside()); err == nil {
+			admin = d.Permission(v.Who().Key, directory.AnyBranch, r.Inside().Now()) >= directory.Admin
+		}
+		return err
+	})
+	return d, admin, err
+}
+
+// CheckRepositoryAdmin returns a refusal unless the caller administers the visited repository.
+func (s *Service) CheckRepositoryAdmin(v gateway.Visit) error {
+	_, admin, err := s.directoryOf(v)
+	if err == nil && !admin {
+		return notRepositoryAdmin(v.Who().Name)
+	}
+	return err
+}
+
+func notRepositoryAdmin(name string) error {
+	hint := "an administrator can change that: aergo directory grant " + name + " admin"
+	return forbidden(name+" does not administer this repository", hint)
+}
+
+func (s *Service) grantsOf(v gateway.Visit) (grantsJSON, error) {
+	d, admin, err := s.directoryOf(v)
+	if err != nil {
+		return grantsJSON{}, err
+	}
+
+	out := grantsJSON{Owner: d.Owner.Name, Grants: []grantJSON{}, Admin: admin}
+	for _, g := range d.Grants() {
+		who := g.Subject
+		if team, isTeam := strings.CutPrefix(who, directory.RolePrefix); isTeam {
+			who = "@" + team
+		}
+		out.Grants = append(out.Grants, grantJSON{who, g.May.String(), g.Pattern})
+	}
+	return out, nil
+}
+
+func (s *Service) grants(v gateway.Visit) (gateway.Answer, error) {
+	out, err := s.grantsOf(v)
+	return gateway.JSON(out), err
+}
+
+func (s *Service) accessPage(v gateway.Visit) (gateway.Answer, error) {
+	var view struct {
+		grantsJSON
+		Teams []people.TeamJSON // to choose from
+	}
+	var err error
+	if view.grantsJSON, err = s.grantsOf(v); err != nil {
+		return gateway.Answer{}, err
+	}
+
+	if _, refused := s.Asker(v); refused == nil && view.Admin {
+		roll, err := s.book.Roll()
+		if err != nil {
+			return gateway.Answer{}, err
+		}
+		view.Teams = roll.TeamsJSON()
+	}
+	return v.Render(gateway.Page{Template: "access", Title: "Access", Main: view})
+}
+
+func (s *Service) grant(v gateway.Visit) (gateway.Answer, error) {
+	var g grantJSON
+	if err := v.Decode(&g); err != nil {
+		return gateway.Answer{}, err
+	}
+	block, err := s.govern(v, g)
+	return gateway.JSON(map[string]any{"block": block}), err
+}
+
+func (s *Service) grantByForm(v gateway.Visit) (gateway.Answer, error) {
+	form := v.Request().PostForm
+	_, err := s.govern(v, grantJSON{strings.TrimSpace(form.Get("who")), form.Get("may"), strings.TrimSpace(form.Get("branches"))})
+	return gateway.SeeOther(gateway.Link(v.Name(), "access")), err
+}
+
+// govern makes a grant, signed by the caller, and returns the block of the Directory that has it.
+func (s *Service) govern(v gateway.Visit, asked grantJSON) (object.Hash, error) {
+	d, admin, err := s.directoryOf(v)
+	if err != nil {
+		return object.Hash{}, err
+	}
+	if !admin {
+		return object.Hash{}, notRepositoryAdmin(v.Who().Name)
+	}
+	may, ok := directory.ParsePermission(asked.May)
+	if !ok && asked.May != directory.None.String() {
+		return object.Hash{}, gateway.Refusal(http.StatusBadRequest, "usage", "there is no such permission", "use read, propose, write, admin or none")
+	}
+
+	g := directory.Grant{Subject: asked.Who, Pattern: cmp.Or(asked.Branches, "*"), May: may}
+	if team, isTeam := strings.CutPrefix(asked.Who, "@"); isTeam && d.Identity(asked.Who) == nil {
+		g.Subject = directory.RolePrefix + team
+	}
+
+	changes := []directory.Change{{Grant: &g}}
+	err = s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
+		changes, err = s.Follower().Introduce(v.Context(), r, changes)
+		return err
+	})
+	if err != nil {
+		return object.Hash{}, err
+	}
+
+	done, err := s.host.Govern(v.Context(), v.Who(), v.Name(), repo.DirectoryChange{Changes: changes})
+	return done.Block, err
+}

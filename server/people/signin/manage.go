@@ -1,0 +1,177 @@
+package signin
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/repo/object"
+	"aergo/server/gateway"
+	"aergo/server/people"
+	"aergo/server/people/dirsync"
+)
+
+// maxHistory is how many changes one answer has.
+const maxHistory = 1000
+
+func (s *Service) peopleRoutes() []gateway.Route {
+	return []gateway.Route{
+		{Name: "account", Host: true, Handle: s.account, Params: []string{"name"}},
+		{Name: "people", Host: true, Handle: s.list},
+		{Name: "people", Host: true, Post: true, Rest: true, Handle: s.change},
+		{Name: "people-log", Host: true, Handle: s.history, Params: []string{"after"}},
+		{Name: "teams", Host: true, Handle: s.teams},
+
+		{Name: "account", Host: true, Page: true, Handle: s.signedIn(s.accountPage), Params: []string{"name"}},
+		{Name: "people", Host: true, Page: true, Handle: s.signedIn(s.listPage), Params: []string{"team"}},
+		{Name: "people", Host: true, Page: true, Post: true, Rest: true, Handle: s.changeByForm},
+	}
+}
+
+// signedIn wraps a page so that an anonymous browser signs in first, and then returns to it.
+func (s *Service) signedIn(page func(gateway.Visit) (gateway.Answer, error)) func(gateway.Visit) (gateway.Answer, error) {
+	return func(v gateway.Visit) (gateway.Answer, error) {
+		if s.cookies != nil && v.Who() == (object.Identity{}) {
+			return gateway.SeeOther("/signin?next=" + url.QueryEscape(v.Request().URL.RequestURI())), nil
+		}
+		return page(v)
+	}
+}
+
+// meant returns the caller, and the person who is named: the caller, if none is. Only administrators name
+// others.
+func (s *Service) meant(v gateway.Visit, name string) (asker, p *people.Person, err error) {
+	if asker, err = s.Asker(v); err != nil || name == "" || strings.EqualFold(name, asker.Name) {
+		return asker, asker, err
+	}
+	if !asker.In(people.Admins) {
+		return nil, nil, notAdmin(asker)
+	}
+
+	if p, err = s.book.Named(name); err == nil && p == nil {
+		err = people.Unknown(name)
+	}
+	return asker, p, err
+}
+
+func (s *Service) account(v gateway.Visit) (gateway.Answer, error) {
+	_, p, err := s.meant(v, v.Param("name"))
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	return gateway.JSON(p.JSON()), nil
+}
+
+// listJSON is everybody, and how far the repositories have followed.
+type listJSON struct {
+	People  []people.PersonJSON `json:"people"`
+	Teams   []people.TeamJSON   `json:"teams"`
+	Last    uint64              `json:"last"`
+	Ledgers dirsync.Report      `json:"ledgers"`
+}
+
+func (s *Service) everybody(v gateway.Visit) (listJSON, error) {
+	if err := s.checkAdmin(v); err != nil {
+		return listJSON{}, err
+	}
+	roll, err := s.book.Roll()
+	if err != nil {
+		return listJSON{}, err
+	}
+
+	out := listJSON{Teams: roll.TeamsJSON(), Last: roll.Last}
+	for _, p := range roll.People {
+		out.People = append(out.People, p.JSON())
+	}
+	out.Ledgers, err = dirsync.ReadReport(s.book)
+	return out, err
+}
+
+func (s *Service) list(v gateway.Visit) (gateway.Answer, error) {
+	all, err := s.everybody(v)
+	return gateway.JSON(all), err
+}
+
+// teams is for all people: they grant to teams.
+func (s *Service) teams(v gateway.Visit) (gateway.Answer, error) {
+	if _, err := s.Asker(v); err != nil {
+		return gateway.Answer{}, err
+	}
+	roll, err := s.book.Roll()
+	return gateway.JSON(map[string]any{"teams": roll.TeamsJSON()}), err
+}
+
+func (s *Service) history(v gateway.Visit) (gateway.Answer, error) {
+	if err := s.checkAdmin(v); err != nil {
+		return gateway.Answer{}, err
+	}
+	after, err := number("after", v.Param("after"))
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	changes := []people.Entry{}
+	err = s.book.History(uint64(after), func(e people.Entry) error {
+		if len(changes) < maxHistory {
+			changes = append(changes, e)
+		}
+		return nil
+	})
+	return gateway.JSON(map[string]any{"changes": changes}), err
+}
+
+// number reads a number that is not negative; nothing is 0.
+func number(name, typed string) (int, error) {
+	n, err := strconv.ParseUint(typed, 10, 31)
+	if err != nil && typed != "" {
+		return 0, gateway.Refusal(http.StatusBadRequest, "usage", name+" is not a number", "write it in digits, or leave it out")
+	}
+	return int(n), nil
+}
+
+// do makes a change, if the caller may: everybody looks after their own keys, tokens and sessions, and
+// administrators after all else. Administrators cannot make a token for a person with an account, since they
+// could then sign as that person.
+func (s *Service) do(v gateway.Visit, req people.Request) (people.Done, error) {
+	req.Verb = people.Verb(v.Rest())
+	asker, err := s.Asker(v)
+	if err != nil {
+		return people.Done{}, err
+	}
+
+	isOwn := []people.Verb{people.AddKey, people.RemoveKey, people.AddToken, people.RemoveToken, people.SignOut}
+	if !slices.Contains(isOwn, req.Verb) {
+		if !asker.In(people.Admins) {
+			return people.Done{}, notAdmin(asker)
+		}
+		return s.book.Do(v.Context(), asker.Name, req)
+	}
+
+	_, p, err := s.meant(v, req.Person)
+	if err != nil {
+		return people.Done{}, err
+	}
+	if gives := req.Verb == people.AddToken || req.Verb == people.AddKey; gives && p.Name != asker.Name && !isProgram(p) {
+		return people.Done{}, forbidden("only "+p.Name+" can add tokens and keys of "+p.Name, "the operator can: aergo people token "+p.Name)
+	}
+	req.Person = p.Name
+	return s.book.Do(v.Context(), asker.Name, req)
+}
+
+// isProgram says whether somebody has no way in but the tokens that administrators make.
+func isProgram(p *people.Person) bool { return len(p.Accounts) == 0 && !p.Invited && p.Kept }
+
+func (s *Service) change(v gateway.Visit) (gateway.Answer, error) {
+	var req people.Request
+	if err := v.SignedIn(); err != nil {
+		return gateway.Answer{}, err
+	}
+	if err := v.Decode(&req); err != nil {
+		return gateway.Answer{}, err
+	}
+
+	done, err := s.do(v, req)
+	return gateway.JSON(done), err
+}

@@ -1,0 +1,147 @@
+// Package signin is the service through which people enter a daemon. It signs them in, recognises their
+// sessions, has the routes and pages that manage people, teams and grants, and keeps the repositories in step
+// with the book.
+//
+// It stores no passwords, and for sessions only the key that signs their cookies. What a person may do in a
+// repository is decided by that repository's Directory.
+package signin
+
+import (
+	"context"
+	"embed"
+	"net/http"
+
+	"aergo/repo/key"
+	"aergo/server/daemon/service"
+	"aergo/server/gateway"
+	"aergo/server/people"
+	"aergo/server/people/dirsync"
+	"aergo/server/people/ldap"
+	"aergo/server/people/oidc"
+)
+
+//go:embed web
+var files embed.FS
+
+// Service implements service.Service. Once it has started it is safe for concurrent use.
+type Service struct {
+	Config
+
+	host     service.Host
+	book     *people.Book
+	follower *dirsync.Follower
+	provider *oidc.Provider // nil for none
+	cookies  *cookies       // nil if nobody can sign in
+	guesses  ldap.Guesses
+}
+
+// New returns the service with its default settings.
+func New() *Service { return &Service{Config: defaults()} }
+
+// Start implements service.Service.
+func (s *Service) Start(host service.Host) error {
+	own, err := host.Keys()
+	if err != nil {
+		return err
+	}
+	s.host, s.book = host, people.Open(host.Root(), people.Options{Own: own})
+	if _, err := s.book.Last(); err != nil {
+		return err
+	}
+
+	if s.OIDC.Issuer != "" || s.LDAP.URL != "" {
+		if err := s.startSignIn(); err != nil {
+			return err
+		}
+	}
+	host.Show(gateway.Part{Routes: append(s.peopleRoutes(), s.grantRoutes()...), Tabs: s.tabs(), Files: files})
+
+	s.follower = dirsync.New(s.book, host)
+	host.Go(s.follower.Run)
+	host.OnChange(s.follower.Changed)
+	return nil
+}
+
+func (s *Service) startSignIn() (err error) {
+	if err := s.readFiles(); err != nil {
+		return err
+	}
+	if s.OIDC.Issuer != "" {
+		s.provider = oidc.New(s.OIDC)
+	}
+
+	if s.cookies, err = openCookies(s.book.Folder(), s.URL); err != nil {
+		return err
+	}
+	s.host.Show(gateway.Part{Routes: s.signInRoutes()})
+	return nil
+}
+
+func (s *Service) tabs() []gateway.Tab {
+	is := func(team string) func(v gateway.Visit) bool {
+		return func(v gateway.Visit) bool {
+			p, _ := s.Asker(v)
+			return p != nil && p.In(team)
+		}
+	}
+	return []gateway.Tab{
+		{Title: "People", Page: "people", Host: true, Shown: is(people.Admins)},
+		{Title: "Account", Page: "account", Host: true, Shown: is(people.Everyone)},
+		{Title: "Access", Page: "access", Shown: is(people.Everyone)},
+	}
+}
+
+// Book returns the people of the host.
+func (s *Service) Book() *people.Book { return s.book }
+
+// Follower returns what keeps the repositories up to the book.
+func (s *Service) Follower() *dirsync.Follower { return s.follower }
+
+// Creator returns the name of a key's holder, and whether they may make repositories, as all may who have not
+// left. The name is empty if the book does not know the key.
+func (s *Service) Creator(_ context.Context, k key.Public) (name string, may bool) {
+	p, err := s.book.WithKey(k)
+	if err != nil || p == nil {
+		return "", false
+	}
+	return p.Name, p.Has(k)
+}
+
+// Keeps says whether a key is one that the host keeps for a person.
+func (s *Service) Keeps(k key.Public) bool {
+	p, _ := s.book.WithKey(k)
+	return p != nil && p.Kept && p.Key == k
+}
+
+// Asker returns the person who sends a request, and refuses everybody else.
+func (s *Service) Asker(v gateway.Visit) (*people.Person, error) {
+	if err := v.SignedIn(); err != nil {
+		return nil, err
+	}
+	p, err := s.book.WithKey(v.Who().Key)
+	if err != nil {
+		return nil, err
+	}
+
+	if p == nil || !p.Has(v.Who().Key) {
+		return nil, forbidden(v.Who().Name+" is not one of the people of this host", "the operator can change that: aergo people add "+v.Who().Name)
+	}
+	return p, nil
+}
+
+// checkAdmin returns an error unless the caller manages people and teams.
+func (s *Service) checkAdmin(v gateway.Visit) error {
+	p, err := s.Asker(v)
+	if err == nil && !p.In(people.Admins) {
+		return notAdmin(p)
+	}
+	return err
+}
+
+func notAdmin(p *people.Person) error {
+	return forbidden(p.Name+" does not manage the people of this host", "the operator can change that: aergo people join "+p.Name+" "+people.Admins)
+}
+
+func forbidden(message, hint string) error {
+	return gateway.Refusal(http.StatusForbidden, "not-permitted", message, hint)
+}

@@ -1,0 +1,191 @@
+package signin
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"net/url"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"aergo/server/daemon/setting"
+	"aergo/server/people"
+	"aergo/server/people/ldap"
+	"aergo/server/people/oidc"
+)
+
+// Config says how people sign in. Settings describes each field.
+type Config struct {
+	URL     string
+	Lasts   time.Duration
+	Groups  []string
+	Require string
+	CA      string
+
+	OIDC           oidc.Config
+	OIDCSecretFile string
+
+	LDAP             ldap.Server
+	LDAPPasswordFile string
+}
+
+func defaults() Config {
+	return Config{
+		Lasts: 12 * time.Hour,
+		OIDC:  oidc.Config{NameClaim: "preferred_username", GroupsClaim: "groups"},
+		LDAP:  ldap.Server{Filter: "(uid={name})", NameAttribute: "uid", GroupFilter: "(|(member={dn})(uniqueMember={dn})(memberUid={name}))"},
+	}
+}
+
+// Settings implements service.Configurable.
+func (c *Config) Settings() []setting.Setting {
+	return []setting.Setting{
+		{Name: "signin_url", Help: "browsers reach the gateway at `URL`, as in https://ledger.example.org (default: people sign in from this machine alone)", Into: &c.URL},
+		{Name: "signin_lasts", Help: "a session ends `DURATION` after its sign-in", Into: &c.Lasts},
+		{Name: "signin_groups", Help: "make teams of the groups that match `PATTERN`, or of one by GROUP=TEAM; may be repeated (default: of all)", Into: &c.Groups},
+		{Name: "signin_require", Help: "let only members of `GROUP` sign in", Into: &c.Require},
+		{Name: "signin_ca", Help: "trust the certificates in `FILE`, not the system's, for OpenID Connect and LDAP", Into: &c.CA, IsPath: true},
+
+		{Name: "oidc_issuer", Help: "let people sign in at the OpenID provider with `URL`", Into: &c.OIDC.Issuer},
+		{Name: "oidc_client", Help: "the client `ID` of this host at that provider", Into: &c.OIDC.Client},
+		{Name: "oidc_secret", Help: "read the client secret from `FILE`", Into: &c.OIDCSecretFile, IsPath: true},
+		{Name: "oidc_name", Help: "take the name of a new person from `CLAIM`", Into: &c.OIDC.NameClaim},
+		{Name: "oidc_groups", Help: "the groups of a person are in `CLAIM`", Into: &c.OIDC.GroupsClaim},
+
+		{Name: "ldap_url", Help: "let people sign in at the LDAP server with `URL`: ldaps://HOST, or ldap://HOST for StartTLS", Into: &c.LDAP.URL},
+		{Name: "ldap_base", Help: "people and groups are below `DN`", Into: &c.LDAP.Base},
+		{Name: "ldap_bind", Help: "search as `DN` (default: anonymously)", Into: &c.LDAP.Bind},
+		{Name: "ldap_password", Help: "read the password for searching from `FILE`", Into: &c.LDAPPasswordFile, IsPath: true},
+		{Name: "ldap_filter", Help: "find a person by `FILTER`, in which {name} is what was typed", Into: &c.LDAP.Filter},
+		{Name: "ldap_name", Help: "take the name of a new person from `ATTRIBUTE`", Into: &c.LDAP.NameAttribute},
+		{Name: "ldap_groups", Help: "find the groups of a person by `FILTER`, with {dn} and {name}; empty for none", Into: &c.LDAP.GroupFilter},
+	}
+}
+
+// Check implements service.Configurable.
+func (c *Config) Check() error {
+	at, isSafe := safeURL(c.URL)
+	_, isSafeIssuer := safeURL(c.OIDC.Issuer)
+	switch {
+	case c.URL != "" && (!isSafe || strings.Trim(at.Path, "/") != ""):
+		return setting.Bad("signin_url", "it must be https://HOST or https://HOST:PORT, without a path")
+	case c.Lasts < time.Second:
+		return setting.Bad("signin_lasts", "it must be at least a second")
+	case c.OIDC.Issuer != "" && !isSafeIssuer:
+		return setting.Bad("oidc_issuer", "it must begin with https://")
+	case (c.OIDC.Issuer == "") != (c.OIDC.Client == ""):
+		return setting.Bad("oidc_issuer", "it goes together with oidc_client")
+	case (c.LDAP.URL == "") != (c.LDAP.Base == ""):
+		return setting.Bad("ldap_url", "it goes together with ldap_base")
+	case (c.LDAP.Bind == "") != (c.LDAPPasswordFile == ""):
+		return setting.Bad("ldap_bind", "it goes together with ldap_password")
+	}
+
+	for _, rule := range c.Groups {
+		if _, team, maps := cutRule(rule); maps && !people.IsTeamName(team) {
+			return setting.Bad("signin_groups", "%q is not a valid team name", team)
+		} else if _, err := path.Match(rule, ""); !maps && err != nil {
+			return setting.Bad("signin_groups", "%q is not a valid pattern", rule)
+		}
+	}
+	return c.checkLDAP()
+}
+
+func (c *Config) checkLDAP() error {
+	if c.LDAP.URL == "" {
+		return nil
+	}
+	if err := ldap.CheckURL(c.LDAP.URL); err != nil {
+		return setting.Bad("ldap_url", "%v", err)
+	}
+	if err := ldap.CheckFilter(c.LDAP.Filter); err != nil {
+		return setting.Bad("ldap_filter", "%v", err)
+	}
+	if err := ldap.CheckFilter(c.LDAP.GroupFilter); err != nil && c.LDAP.GroupFilter != "" {
+		return setting.Bad("ldap_groups", "%v", err)
+	}
+	return nil
+}
+
+func safeURL(typed string) (*url.URL, bool) {
+	u, err := url.Parse(typed)
+	return u, err == nil && oidc.IsSafe(u) && u.User == nil && u.RawQuery == "" && u.Fragment == ""
+}
+
+// readFiles reads the secrets and certificates that the settings name.
+func (c *Config) readFiles() (err error) {
+	if c.OIDC.Secret, err = readSecret("oidc_secret", c.OIDCSecretFile); err != nil {
+		return err
+	}
+	if c.LDAP.Password, err = readSecret("ldap_password", c.LDAPPasswordFile); err != nil {
+		return err
+	}
+
+	certificates, err := readSecret("signin_ca", c.CA)
+	if err != nil || certificates == "" {
+		return err
+	}
+	trusted := x509.NewCertPool()
+	if !trusted.AppendCertsFromPEM([]byte(certificates)) {
+		return setting.Bad("signin_ca", "%s has no certificate in PEM", c.CA)
+	}
+	c.OIDC.TLS = &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS12}
+	c.LDAP.TLS = c.OIDC.TLS
+	return nil
+}
+
+// readSecret returns the text of a file without the end of its line, and nothing if no file is named.
+func readSecret(name, file string) (string, error) {
+	if file == "" {
+		return "", nil
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return "", setting.Bad(name, "%v", err)
+	}
+
+	secret := strings.TrimRight(string(text), "\r\n")
+	if secret == "" {
+		return "", setting.Bad(name, "%s is empty", file)
+	}
+	return secret, nil
+}
+
+// cutRule reads GROUP=TEAM. The name of a group may have = in it, that of a team not.
+func cutRule(rule string) (group, team string, maps bool) {
+	at := strings.LastIndexByte(rule, '=')
+	if at < 0 {
+		return "", "", false
+	}
+	return rule[:at], rule[at+1:], true
+}
+
+// teamsOf returns the teams that groups stand for. A name that cannot be a team's is passed over, not mended:
+// two groups would come to one team.
+func (c *Config) teamsOf(groups []string) (teams []string) {
+	for _, g := range groups {
+		plain := strings.TrimPrefix(g, "/") // as Keycloak writes a group at the top
+		if len(c.Groups) == 0 && people.IsTeamName(plain) {
+			teams = append(teams, plain)
+		}
+
+		for _, rule := range c.Groups {
+			group, team, maps := cutRule(rule)
+			matches, _ := path.Match(rule, plain)
+			switch {
+			case maps && (group == g || group == plain):
+				teams = append(teams, team)
+			case !maps && matches && people.IsTeamName(plain):
+				teams = append(teams, plain)
+			}
+		}
+	}
+	return teams
+}
+
+// lets says whether somebody with groups may sign in.
+func (c *Config) lets(groups []string) bool {
+	return c.Require == "" || slices.Contains(groups, c.Require) || slices.Contains(groups, "/"+c.Require)
+}

@@ -1,0 +1,184 @@
+package signin
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"aergo/server/gateway"
+	"aergo/server/people"
+	"aergo/server/people/ldap"
+	"aergo/server/people/oidc"
+)
+
+const (
+	attemptLasts  = 15 * time.Minute // from the host to the provider and back
+	maxNextBytes  = 1 << 10
+	maxTypedBytes = 256
+)
+
+// attempt is a sign-in that is under way at the provider.
+type attempt struct {
+	oidc.Attempt
+	Next string
+}
+
+// signInPage is what the page to sign in shows.
+type signInPage struct {
+	Provider string // its host; empty for none
+	LDAP     bool
+	Next     string
+	Name     string // as it was typed
+	Problem  string
+}
+
+func (s *Service) signInRoutes() []gateway.Route {
+	page := func(name string, handle func(gateway.Visit) (gateway.Answer, error), params ...string) gateway.Route {
+		return gateway.Route{Name: name, Page: true, Host: true, Handle: handle, Params: params}
+	}
+	routes := []gateway.Route{page("signin", s.showSignIn, "next"), page("signin-token", askForToken)}
+
+	if s.provider != nil {
+		// Beside the standard's own, these are what well-known providers send along.
+		answer := []string{"code", "state", "iss", "error", "error_description", "error_uri", "scope", "session_state", "authuser", "hd", "prompt"}
+		routes = append(routes, page("signin-oidc", s.toProvider, "next"), page("signin-callback", s.fromProvider, answer...))
+	}
+	if s.LDAP.URL != "" {
+		routes = append(routes, gateway.Route{Name: "signin", Page: true, Host: true, Post: true, Handle: s.checkPassword})
+	}
+	return routes
+}
+
+// here returns a path of this host that a browser is to go on to: the one that was asked for, if it is one.
+func here(next string) string {
+	u, err := url.Parse(next)
+	if err != nil || len(next) > maxNextBytes || !strings.HasPrefix(next, "/") || strings.HasPrefix(u.Path, "//") || u.Host != "" ||
+		strings.HasPrefix(next, "//") || strings.Contains(next, `\`) {
+		return "/"
+	}
+	return next
+}
+
+// origin returns how the browser of a request reaches the host. Without signin_url that has to be on this
+// machine, since nothing says that passwords and cookies are safe on their way.
+func (s *Service) origin(v gateway.Visit) (string, error) {
+	if s.URL != "" {
+		return strings.TrimRight(s.URL, "/"), nil
+	}
+
+	r := v.Request()
+	at := &url.URL{Scheme: "http", Host: r.Host}
+	if !oidc.IsSafe(at) || r.Header.Get("X-Forwarded-For") != "" {
+		return "", forbidden("people cannot sign in from other machines yet", "the operator has to set signin_url")
+	}
+	return at.String(), nil
+}
+
+func (s *Service) showSignIn(v gateway.Visit) (gateway.Answer, error) {
+	return s.renderSignIn(v, http.StatusOK, signInPage{Next: here(v.Param("next"))})
+}
+
+func (s *Service) renderSignIn(v gateway.Visit, status int, page signInPage) (gateway.Answer, error) {
+	if _, err := s.origin(v); err != nil {
+		return gateway.Answer{}, err
+	}
+	if issuer, ok := safeURL(s.OIDC.Issuer); ok {
+		page.Provider = issuer.Hostname()
+	}
+	page.LDAP = s.LDAP.URL != ""
+
+	a, err := v.Render(gateway.Page{Template: "reception", Title: "Sign in", Main: page})
+	a.Status = status
+	return a, err
+}
+
+// askForToken makes a browser ask for a token, as /signin does on a host without a provider.
+func askForToken(v gateway.Visit) (gateway.Answer, error) {
+	if err := v.SignedIn(); err != nil {
+		return gateway.Answer{}, err
+	}
+	return v.Render(gateway.Page{Template: "signin", Title: "Signed in"})
+}
+
+func (s *Service) toProvider(v gateway.Visit) (gateway.Answer, error) {
+	origin, err := s.origin(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	to, begun, err := s.provider.Begin(v.Context(), origin+"/signin-callback")
+	if err != nil {
+		return gateway.Answer{}, s.failed(err)
+	}
+
+	a := gateway.SeeOther(to)
+	a.Header = append(a.Header, s.cookies.set(attemptCookie, attempt{begun, here(v.Param("next"))}, attemptLasts))
+	return a, nil
+}
+
+func (s *Service) fromProvider(v gateway.Visit) (gateway.Answer, error) {
+	begun, _ := read[attempt](s.cookies, v.Request(), attemptCookie) // without one, no state is right
+	account, err := s.provider.Finish(v.Context(), begun.Attempt, v.Request().URL.Query())
+	if err != nil {
+		return gateway.Answer{}, s.failed(err)
+	}
+	return s.admit(v, account, begun.Next)
+}
+
+func (s *Service) checkPassword(v gateway.Visit) (gateway.Answer, error) {
+	if _, err := s.origin(v); err != nil {
+		return gateway.Answer{}, err
+	}
+	form := v.Request().PostForm
+	page := signInPage{Next: here(form.Get("next")), Name: strings.TrimSpace(form.Get("name")), Problem: "The name or the password is wrong."}
+	if len(page.Name) > maxTypedBytes {
+		page.Name = ""
+	}
+	if !s.guesses.Try(page.Name, s.cookies.now()) {
+		page.Problem = "Too many passwords were tried. Try again in five minutes."
+		return s.renderSignIn(v, http.StatusTooManyRequests, page)
+	}
+
+	account, err := s.LDAP.SignIn(v.Context(), page.Name, form.Get("password"))
+	if errors.Is(err, ldap.ErrPassword) {
+		s.host.Log().Warn("sign-in refused", "reason", err.Error()) // without the name, for which people type their passwords
+		return s.renderSignIn(v, http.StatusForbidden, page)
+	}
+	if err != nil {
+		return gateway.Answer{}, s.failed(err)
+	}
+
+	s.guesses.Forget(page.Name)
+	return s.admit(v, account, page.Next)
+}
+
+// failed logs why a provider has let nobody in, and returns what the browser is told of it.
+func (s *Service) failed(err error) error {
+	if errors.Is(err, oidc.ErrRefused) {
+		s.host.Log().Warn("sign-in refused", "reason", err.Error())
+		return forbidden(err.Error(), "sign in again")
+	}
+	s.host.Log().Error("sign-in", "error", err.Error())
+	return gateway.Refusal(http.StatusBadGateway, "unreachable", "the server that knows the accounts cannot be asked", "the log of the daemon says why")
+}
+
+// admit begins the session of an account that a provider has vouched for.
+func (s *Service) admit(v gateway.Visit, account people.Account, next string) (gateway.Answer, error) {
+	var p *people.Person
+	err := forbidden(fmt.Sprintf("%.80q is not in the group %s", account.Name, s.Require), "ask the administrator of the accounts")
+	if s.lets(account.Groups) {
+		account.Groups = s.teamsOf(account.Groups)
+		p, err = s.book.Admit(v.Context(), account)
+	}
+	if err != nil {
+		s.host.Log().Warn("sign-in refused", "account", account.ID, "reason", err.Error())
+		return gateway.Answer{}, err
+	}
+
+	s.host.Log().Info("signed in", "identity", p.Name, "account", account.ID)
+	a := gateway.SeeOther(next)
+	a.Header = append(a.Header, s.cookies.set(sessionCookie, session{p.Key.String(), p.Name, p.Sessions}, s.Lasts))
+	return a, nil
+}

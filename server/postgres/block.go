@@ -1,0 +1,204 @@
+package postgres
+
+import (
+	"context"
+	"slices"
+
+	"aergo/repo/shape"
+	"aergo/server/postgres/command"
+	"aergo/server/postgres/database"
+	"aergo/sql/sqledit"
+)
+
+const (
+	verbCommit    = "COMMIT"
+	verbRollback  = "ROLLBACK"
+	maxSavepoints = 1000
+
+	maxSavepointNameBytes = 1 << 10
+)
+
+// block is the transaction of a session, as its client sees it. An implicit one, without BEGIN, ends with
+// its script or at Sync.
+type block struct {
+	tx         *database.Transaction // nil until something is read
+	isExplicit bool
+	hasFailed  bool
+	isAllowed  bool // the user's right to read has been checked for the message at hand
+	savepoints []savepoint
+}
+
+type savepoint struct {
+	name     string
+	at       sqledit.Savepoint
+	settings values
+	portals  uint64 // that had been opened
+}
+
+// admits refuses all commands but those that end or roll back a transaction, once that has failed.
+func (b *block) admits(c command.Command) error {
+	switch c.(type) {
+	case command.End, command.Return:
+		return nil
+	}
+	if b.hasFailed {
+		return errorf(codeFailed, "write ROLLBACK", "the transaction has failed, and statements are ignored until it ends")
+	}
+	return nil
+}
+
+// transaction returns the block's transaction, and begins one if necessary. It fails if the user may no
+// longer read: a client can keep a transaction open indefinitely, and name later revisions in it.
+func (s *session) transaction() (*database.Transaction, error) {
+	var err error
+	switch b := &s.block; {
+	case b.tx == nil:
+		b.tx, err = s.db.Begin(s.ctx)
+	case !b.isAllowed:
+		err = b.tx.MayRead(s.ctx)
+	}
+	s.block.isAllowed = err == nil
+	return s.block.tx, err
+}
+
+func (s *session) begin(modes command.Modes) error {
+	if s.block.isExplicit {
+		s.notice(levelWarning, errorf(codeInTransaction, "", "a transaction has begun already"))
+	}
+	s.block.isExplicit = true
+	return s.setModes(command.SetModes{Modes: modes})
+}
+
+// end does COMMIT or ROLLBACK, and returns which of the two has happened.
+func (s *session) end(ctx context.Context, c command.End) (tag string, err error) {
+	if !s.block.isExplicit {
+		s.notice(levelWarning, errorf(codeNoTransaction, "a transaction begins with BEGIN", "there is no transaction to end"))
+	}
+	modes := s.settings.modes()
+
+	if tag = verbRollback; c.Commits && !s.block.hasFailed {
+		tag, err = verbCommit, s.commit(ctx)
+	} else {
+		s.rollback()
+	}
+	if c.Chains && err == nil {
+		err = s.begin(modes)
+	}
+	return tag, err
+}
+
+// endImplicit commits a transaction that has no BEGIN.
+func (s *session) endImplicit() error {
+	switch {
+	case s.block.isExplicit:
+		return nil
+	case s.block.tx == nil || !s.block.tx.HasChanges():
+		return s.commit(s.ctx)
+	}
+	return s.work(verbCommit, s.commit)
+}
+
+// commit ends the block, whether its changes can be written or not.
+func (s *session) commit(ctx context.Context) error {
+	defer s.rollback()
+	s.closePortals()
+	if tx := s.block.tx; tx != nil {
+		message, _ := s.settings.get(messageSetting)
+		done, err := tx.Commit(ctx, sqledit.Ending{AsOne: s.block.isExplicit, Serializable: s.settings.modes().Isolation == "serializable"}, message)
+		if err != nil {
+			return err
+		}
+		s.tellCommitted(done)
+	}
+	s.settings.keep()
+	return nil
+}
+
+func (s *session) tellCommitted(done database.Committed) {
+	for _, g := range done.Grown {
+		s.notice(levelNotice, errorf(codeDone, "", "column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From))
+	}
+	for _, e := range done.Exceptions {
+		s.notice(levelNotice, errorf(codeDone, "", "column %s of %s stays %s, and takes as exceptions: %s", e.Column, e.Table, e.Type,
+			shape.ExceptionWords(e, namedExceptions)))
+	}
+	if done.Split {
+		s.notice(levelNotice, errorf(codeDone, "", "the changes do not fit in one transaction of the ledger: all are written, and merges decide them row by row"))
+	}
+}
+
+// rollback ends the block, and takes back what it has not committed.
+func (s *session) rollback() {
+	s.closePortals()
+	if s.block.tx != nil {
+		s.block.tx.Close()
+	}
+	s.block = block{}
+	s.settings.takeBack()
+}
+
+func (s *session) savepoint(name string) error {
+	b := &s.block
+	if !b.isExplicit {
+		return errorf(codeNoTransaction, "write BEGIN before it", "a savepoint needs a transaction")
+	}
+	if len(b.savepoints) == maxSavepoints {
+		return errorf(codeLimit, "RELEASE frees them", "a transaction has at most %d savepoints", maxSavepoints)
+	}
+	if len(name) > maxSavepointNameBytes {
+		return errorf(codeLimit, "", "the name of a savepoint has at most %d bytes", maxSavepointNameBytes)
+	}
+
+	p := savepoint{name: name, settings: s.settings.values, portals: s.opened}
+	if b.tx != nil {
+		p.at = b.tx.Save()
+	}
+	b.savepoints = append(b.savepoints, p)
+	return nil
+}
+
+// find returns the index of the last savepoint of a name.
+func (b *block) find(name string) (int, error) {
+	for i, p := range slices.Backward(b.savepoints) {
+		if p.name == name {
+			return i, nil
+		}
+	}
+	return 0, errorf(codeNoSavepoint, "", "there is no savepoint %.40q", name)
+}
+
+func (b *block) release(name string) error {
+	i, err := b.find(name)
+	if err != nil {
+		return err
+	}
+
+	var last sqledit.Savepoint
+	if b.savepoints = b.savepoints[:i]; i > 0 {
+		last = b.savepoints[i-1].at
+	}
+	if b.tx != nil {
+		b.tx.Release(last)
+	}
+	return nil
+}
+
+func (s *session) returnTo(name string) error {
+	b := &s.block
+	i, err := b.find(name)
+	if err != nil {
+		return err
+	}
+
+	b.savepoints, b.hasFailed = b.savepoints[:i+1], false
+	s.settings.values = b.savepoints[i].settings
+	for name, p := range s.portals {
+		if p.number > b.savepoints[i].portals {
+			s.closePortal(name)
+		}
+	}
+	if b.tx != nil {
+		b.tx.Return(b.savepoints[i].at)
+	}
+	return nil
+}

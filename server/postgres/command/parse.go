@@ -1,0 +1,364 @@
+package command
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/server/postgres/pgparse"
+	"aergo/sql/lexer"
+)
+
+// Cut returns the first statement of a script at or after an offset, and where it begins. It skips empty
+// statements, and returns "" at the end. It accepts any text, since the statements may be in aergo's SQL too.
+// A statement that is a small part of the script is a copy, so that keeping it does not keep the script.
+func Cut(script string, from int) (sql string, at int) {
+	for from < len(script) {
+		o := lexer.Postgres.Outline(script, from)
+		if o.Tokens == 0 {
+			from = o.Next
+			continue
+		}
+		sql = script[o.From:o.To]
+		if len(sql) < len(script)/2 {
+			sql = strings.Clone(sql)
+		}
+		return sql, o.From
+	}
+	return "", len(script)
+}
+
+// verbs are the words that commands begin with.
+var verbs = [...]string{
+	"begin", "start", "commit", "end", "rollback", "abort", "savepoint", "release", "set", "reset", "show", "discard",
+	"deallocate", "unlisten", "listen", "notify", "prepare", "execute", "declare", "fetch", "move", "close", "copy",
+}
+
+// Parse parses one statement. It returns nil, without reading further, if the first word is not that of a
+// command. Errors are of type *pgparse.Error.
+func Parse(sql string) (_ Command, err error) {
+	defer pgparse.Catch(&err)
+	if !slices.Contains(verbs[:], lexer.Postgres.Scan(sql, 0).Word) {
+		return nil, nil
+	}
+
+	p := &parser{pgparse.Scan(sql)}
+	c := p.command()
+	if p.Next().Kind != lexer.End {
+		p.unexpected()
+	}
+	return c, nil
+}
+
+// parser reads tokens. At the first error it panics, for pgparse.Catch.
+type parser struct{ lexer.Cursor }
+
+// oneOf takes one of the words and returns it, or returns "" if none comes next.
+func (p *parser) oneOf(words ...string) string {
+	if !p.Is(words...) {
+		return ""
+	}
+	return p.Take().Word
+}
+
+func (p *parser) expect(words ...string) {
+	if !p.Accept(words...) {
+		p.unexpected()
+	}
+}
+
+func (p *parser) unexpected() {
+	if p.Next().Kind == lexer.End {
+		panic(pgparse.Errorf(pgparse.CodeSyntax, "the statement ends too early"))
+	}
+	panic(pgparse.Errorf(pgparse.CodeSyntax, "%.40s is not expected here", p.Next().Text))
+}
+
+func (p *parser) unsupported(what, hint string) {
+	panic(pgparse.Unsupported("%s", what).WithHint(hint))
+}
+
+// name reads a name or a number, in lower case unless it is quoted. Like value it returns a copy, since
+// sessions keep names for longer than their statements.
+func (p *parser) name() string {
+	switch t := p.Next(); {
+	case t.Kind == lexer.Word, t.Kind == lexer.Number:
+		return strings.Clone(strings.ToLower(p.Take().Text))
+	case t.Kind != lexer.Name || t.Unquoted() == "":
+		p.unexpected()
+	}
+	return strings.Clone(p.Take().Unquoted())
+}
+
+// nameOrAll reads a name, or ALL, for which it returns nothing.
+func (p *parser) nameOrAll() string {
+	if p.Accept("all") {
+		return ""
+	}
+	return p.name()
+}
+
+func (p *parser) command() Command {
+	switch verb := p.Take().Word; verb {
+	case "begin", "start":
+		p.oneOf("work", "transaction")
+		return Begin{p.modes()}
+	case "commit", "end", "rollback", "abort":
+		return p.end(verb == "commit" || verb == "end")
+	case "savepoint":
+		return Savepoint{p.name()}
+	case "release":
+		p.Accept("savepoint")
+		return Release{p.name()}
+	case "set":
+		return p.set()
+	case "reset":
+		return Set{Name: p.setting(), IsDefault: true, Tag: "RESET"}
+	case "show":
+		return Show{p.setting()}
+	case "discard":
+		what := p.oneOf("all", "plans", "sequences", "temp", "temporary")
+		if what == "" {
+			p.unexpected()
+		}
+		return Discard{strings.ToUpper(strings.TrimSuffix(what, "orary"))}
+	case "deallocate":
+		p.Accept("prepare")
+		return Deallocate{p.nameOrAll()}
+	case "unlisten":
+		p.Take()
+		return Nothing{"UNLISTEN"}
+	case "listen", "notify":
+		p.unsupported(strings.ToUpper(verb), "SELECT * FROM aergo_log shows what has happened")
+	case "prepare", "execute":
+		p.unsupported(strings.ToUpper(verb)+" as a statement", `let the driver prepare statements; psql has \bind`)
+	case "declare":
+		return p.declare()
+	case "fetch", "move":
+		return p.fetch(verb == "move")
+	case "close":
+		return Close{p.nameOrAll()}
+	case "copy":
+		return p.copy()
+	}
+	return nil
+}
+
+func (p *parser) modes() Modes {
+	var m Modes
+	for {
+		switch {
+		case p.Accept("isolation", "level"):
+			for _, level := range [...]string{"serializable", "repeatable read", "read committed", "read uncommitted"} {
+				if m.Isolation == "" && p.Accept(strings.Fields(level)...) {
+					m.Isolation = level
+				}
+			}
+			if m.Isolation == "" {
+				p.unexpected()
+			}
+		case p.Accept("read", "only"):
+			m.ReadOnly = "on"
+		case p.Accept("read", "write"):
+			m.ReadOnly = "off"
+		case p.Accept("deferrable"), p.Accept("not", "deferrable"), p.Accept(","):
+		default:
+			return m
+		}
+	}
+}
+
+func (p *parser) end(commits bool) Command {
+	p.oneOf("work", "transaction")
+	if !commits && p.Accept("to") {
+		p.Accept("savepoint")
+		return Return{p.name()}
+	}
+	p.Accept("and", "no", "chain")
+	return End{Commits: commits, Chains: p.Accept("and", "chain")}
+}
+
+// setting reads the name of a setting, or ALL, for which it returns nothing.
+func (p *parser) setting() string {
+	switch {
+	case p.Accept("time", "zone"):
+		return "timezone"
+	case p.Accept("transaction", "isolation", "level"):
+		return "transaction_isolation"
+	case p.Accept("session", "authorization"):
+		return "session_authorization"
+	case p.Accept("names"):
+		return "client_encoding"
+	case p.Accept("schema"):
+		return "search_path"
+	}
+	parts := []string{p.nameOrAll()}
+	for p.Accept(".") {
+		parts = append(parts, p.name())
+	}
+	return strings.ToLower(strings.Join(parts, "."))
+}
+
+func (p *parser) set() Command {
+	if p.Accept("session", "characteristics", "as", "transaction") {
+		return SetModes{Modes: p.modes(), ForSession: true}
+	}
+	c := Set{Tag: "SET"}
+	if !p.Has("session", "authorization") {
+		c.IsLocal = p.oneOf("session", "local") == "local"
+	}
+	if p.Accept("transaction") {
+		return SetModes{Modes: p.modes()}
+	}
+	if p.Accept("constraints") {
+		p.unsupported("SET CONSTRAINTS", "rules hold after each row: change rows in an order that keeps them")
+	}
+
+	if c.Name = p.setting(); c.Name == "" {
+		p.unexpected()
+	}
+	p.oneOf("to", "=")
+	if c.IsDefault = p.Accept("default") || c.Name == "timezone" && p.Accept("local"); c.IsDefault {
+		return c
+	}
+	c.Value = strings.Join(lexer.List(&p.Cursor, p.value), ", ")
+	return c
+}
+
+// value reads a string, a name or a number.
+func (p *parser) value() string {
+	if p.Next().Kind == lexer.String {
+		return strings.Clone(p.Take().Unquoted())
+	}
+	v := p.oneOf("-", "+") + p.name()
+	if p.Accept(".") {
+		v += "." + p.name()
+	}
+	return v
+}
+
+func (p *parser) declare() Command {
+	c := Declare{Name: p.name()}
+	if p.Accept("binary") {
+		p.unsupported("BINARY cursors", "leave BINARY out")
+	}
+	p.oneOf("insensitive", "asensitive")
+	p.Accept("no", "scroll")
+	if p.Accept("scroll") {
+		p.unsupported("cursors that go backwards", "leave SCROLL out")
+	}
+	p.expect("cursor")
+	p.Accept("without", "hold")
+	if p.Accept("with", "hold") {
+		p.unsupported("cursors that outlast their transaction", "leave WITH HOLD out, and write BEGIN first")
+	}
+	p.expect("for")
+	c.Query, p.Pos = strings.Clone(p.Source[p.Next().At:]), len(p.Tokens)-1
+	return c
+}
+
+func (p *parser) fetch(moves bool) Command {
+	c := Fetch{Count: 1, Moves: moves}
+	if p.Is("prior", "first", "last", "absolute", "relative", "backward", "-") || p.Next().Text == "0" {
+		p.unsupported("cursors that go anywhere but forwards", "write FETCH 100 FROM NAME")
+	}
+	p.oneOf("next", "forward")
+	if n, err := strconv.ParseUint(p.Next().Text, 10, 64); err == nil && n > 0 {
+		c.Count = n
+		p.Take()
+	} else if p.Accept("all") {
+		c.Count = 0
+	}
+	p.oneOf("from", "in")
+	c.Name = p.name()
+	return c
+}
+
+func (p *parser) copy() Command {
+	c := Copy{Options: map[string]string{}}
+	if p.Is("(") {
+		c.Query = p.brackets()
+	} else {
+		from := p.Pos
+		for more := true; more; more = p.Accept(".") {
+			p.name()
+		}
+		if c.Table = p.Since(from); p.Is("(") {
+			c.Columns = p.brackets()
+		}
+	}
+
+	switch {
+	case c.Query == "" && p.Accept("from", "stdin"):
+		c.IsFrom = true
+	case p.Accept("to", "stdout"):
+	case p.Is("from", "to"):
+		p.unsupported("COPY with files or programs of the server", `write FROM STDIN or TO STDOUT, as \copy of psql does`)
+	default:
+		p.unexpected()
+	}
+	p.Accept("with")
+	if p.Accept("(") {
+		p.options(c.Options)
+	} else {
+		p.oldOptions(c.Options)
+	}
+	return c
+}
+
+// brackets returns the text in brackets, as it is written.
+func (p *parser) brackets() string {
+	p.expect("(")
+	from := p.Pos
+	for depth := 0; p.Next().Kind != lexer.End && (depth > 0 || !p.Is(")")); p.Take() {
+		switch p.Next().Word {
+		case "(":
+			depth++
+		case ")":
+			depth--
+		}
+	}
+	inside := p.Since(from)
+	if inside == "" {
+		p.unexpected()
+	}
+	p.expect(")")
+	return inside
+}
+
+// options reads those of COPY up to their closing bracket.
+func (p *parser) options(into map[string]string) {
+	for more := true; more; more = p.Accept(",") {
+		switch name := p.name(); p.Next().Word {
+		case ",", ")":
+			into[name] = "true"
+		case "*":
+			into[name] = p.Take().Text
+		case "(":
+			into[name] = p.brackets()
+		default:
+			into[name] = p.value()
+		}
+	}
+	p.expect(")")
+}
+
+// oldOptions reads those of COPY without brackets.
+func (p *parser) oldOptions(into map[string]string) {
+	for {
+		switch word := p.oneOf("binary", "csv", "header", "delimiter", "null", "quote", "escape", "encoding"); word {
+		case "binary", "csv":
+			into["format"] = word
+		case "header":
+			into[word] = "true"
+		case "":
+			if !p.Accept("force", "quote", "*") {
+				return
+			}
+			into["force_quote"] = "*"
+		default:
+			p.Accept("as")
+			into[word] = p.value()
+		}
+	}
+}

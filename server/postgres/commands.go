@@ -1,0 +1,209 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/server/postgres/catalog"
+	"aergo/server/postgres/command"
+	"aergo/server/postgres/wiretype"
+	"aergo/table/value"
+)
+
+// describeCommand finds out the verb of a command, and the columns of those that answer with rows.
+func (s *session) describeCommand(st *statement) error {
+	st.verb = strings.ToUpper(strings.TrimPrefix(fmt.Sprintf("%T", st.command), "command."))
+	switch c := st.command.(type) {
+	case command.End:
+		if st.verb = verbRollback; c.Commits {
+			st.verb = verbCommit
+		}
+	case command.Return:
+		st.verb = verbRollback
+	case command.SetModes:
+		st.verb = "SET"
+	case command.Nothing:
+		st.verb = c.Tag
+	case command.Show:
+		names := []string{spelled(c.Name)}
+		if c.Name == "" {
+			names = []string{"name", "setting", "description"}
+		}
+		for _, name := range names {
+			st.columns = append(st.columns, catalog.Column{Name: name, Type: wiretype.Text})
+		}
+	case command.Fetch:
+		cursor, err := s.portal(c.Name)
+		if err == nil && !c.Moves {
+			st.columns = cursor.columns
+		}
+		return err
+	}
+	return nil
+}
+
+// runCommand runs a command, and returns its completion tag.
+func (s *session) runCommand(ctx context.Context, p *portal) (tag string, err error) {
+	switch c := p.command.(type) {
+	case command.Begin:
+		err = s.begin(c.Modes)
+	case command.End:
+		return s.end(ctx, c)
+	case command.Savepoint:
+		err = s.savepoint(c.Name)
+	case command.Release:
+		err = s.block.release(c.Name)
+	case command.Return:
+		err = s.returnTo(c.Name)
+	case command.Set:
+		return c.Tag, s.set(c)
+	case command.SetModes:
+		err = s.setModes(c)
+	case command.Show:
+		err = s.show(p, c.Name)
+	case command.Discard:
+		return "DISCARD " + c.What, s.discard(c.What)
+	case command.Deallocate:
+		return s.deallocateNamed(c.Name)
+	case command.Declare:
+		return "DECLARE CURSOR", s.declare(ctx, p, c)
+	case command.Fetch:
+		return s.fetchFrom(ctx, p, c)
+	case command.Close:
+		return s.closeCursor(c.Name)
+	case command.Copy:
+		return s.copy(ctx, c)
+	}
+	return p.verb, err
+}
+
+func (s *session) set(c command.Set) error {
+	warning, err := s.settings.set(c)
+	if warning != nil {
+		s.notice(levelWarning, warning)
+	}
+	return err
+}
+
+func (s *session) setModes(c command.SetModes) error {
+	prefix := ""
+	if c.ForSession {
+		prefix = "default_"
+	}
+	for name, given := range map[string]string{"transaction_isolation": c.Modes.Isolation, "transaction_read_only": c.Modes.ReadOnly} {
+		if given == "" {
+			continue
+		}
+		if err := s.set(command.Set{Name: prefix + name, Value: given}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *session) show(p *portal, name string) error {
+	out := s.newRows(p)
+	if name != "" {
+		setting, ok := s.settings.get(name)
+		if !ok {
+			return errorf(codeNoSetting, "SHOW ALL lists the settings; SELECT * FROM aergo_tables lists the tables", "there is no setting %.40s", name)
+		}
+		return out.send([][]byte{value.AppendText(nil, setting)})
+	}
+
+	all := s.settings.all()
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if err := out.send([][]byte{value.AppendText(nil, spelled(name)), value.AppendText(nil, all[name]), value.AppendText(nil, "")}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *session) discard(what string) error {
+	if what != "ALL" {
+		return nil
+	}
+	if s.block.isExplicit {
+		return errorf(codeInTransaction, "write COMMIT or ROLLBACK before it", "DISCARD ALL is not allowed in a transaction")
+	}
+	s.closePortals()
+	_, _ = s.deallocateNamed("")
+	return s.set(command.Set{IsDefault: true})
+}
+
+// deallocateNamed drops a prepared statement, or all named ones if name is empty.
+func (s *session) deallocateNamed(name string) (tag string, err error) {
+	if name != "" {
+		_, err := s.statement(name)
+		s.deallocate(name)
+		return "DEALLOCATE", err
+	}
+	for name := range s.statements {
+		if name != "" {
+			s.deallocate(name)
+		}
+	}
+	return "DEALLOCATE ALL", nil
+}
+
+// declare opens a cursor, whose parameters are those of the portal that declares it.
+func (s *session) declare(ctx context.Context, p *portal, c command.Declare) error {
+	if !s.block.isExplicit {
+		return errorf(codeNoTransaction, "write BEGIN before it", "a cursor needs a transaction")
+	}
+	st, err := s.prepareQuery(ctx, c.Query, p.params)
+	if err != nil {
+		return err
+	}
+	return s.openPortal(c.Name, &portal{statement: st, values: p.values})
+}
+
+// prepareQuery prepares the query inside a command, which may use only the command's parameters.
+func (s *session) prepareQuery(ctx context.Context, sql string, params []parameter) (*statement, error) {
+	st, err := s.prepareInner(ctx, sql, params)
+	switch {
+	case err != nil:
+		return nil, err
+	case st.verb != verbSelect:
+		return nil, errorf(codeUnsupported, "", "only a query is allowed here, not %s", st.verb)
+	case len(st.params) > len(params):
+		return nil, errorf(codeNoParameter, "", "parameter $%d has no value", len(st.params))
+	}
+	return st, nil
+}
+
+func (s *session) fetchFrom(ctx context.Context, p *portal, c command.Fetch) (tag string, err error) {
+	cursor, err := s.portal(c.Name)
+	if err != nil {
+		return "", err
+	}
+	if cursor.verb != verbSelect {
+		return "", errorf(codeNoCursor, "", "%.40q is not a query", c.Name)
+	}
+
+	out := s.newRows(p)
+	defer out.tellMisfits()
+	verb, take := "FETCH", out.send
+	if c.Moves {
+		verb, take = "MOVE", func([][]byte) error {
+			out.count++
+			return nil
+		}
+	}
+	err = s.fetch(ctx, cursor, c.Count, take)
+	return fmt.Sprintf("%s %d", verb, out.count), err
+}
+
+func (s *session) closeCursor(name string) (tag string, err error) {
+	if name == "" {
+		s.closePortals()
+		return "CLOSE CURSOR ALL", nil
+	}
+	_, err = s.portal(name)
+	s.closePortal(name)
+	return "CLOSE CURSOR", err
+}

@@ -1,0 +1,232 @@
+// Package database is a repository as a Postgres client sees it: what a database name means, what a
+// transaction sees, and where its changes go. It knows neither protocol messages nor rights; the code that
+// opens the repository checks those.
+package database
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/sql/sqledit"
+	"aergo/sql/sqlquery"
+	"aergo/table"
+)
+
+var (
+	// ErrReadOnly is wrapped by errors about changes where a connection only reads.
+	ErrReadOnly = errors.New("the connection only reads")
+	// ErrUnknown is wrapped when a transaction has been submitted, and nobody knows yet what becomes of it.
+	ErrUnknown = errors.New("the transaction is submitted, and may still be committed")
+)
+
+// Name is a repository, with the branch or revision that a database name selects.
+type Name struct {
+	Repository string
+	Branch     ref.Name // after a slash
+	Revision   string   // after an @
+}
+
+// Readings returns the possible meanings of a database name, longest repository name first. Both
+// repositories and branches may have slashes in their names.
+func Readings(name string) []Name {
+	if repository, revision, ok := strings.Cut(name, "@"); ok {
+		return []Name{{Repository: repository, Revision: revision}}
+	}
+
+	const mostParts = 16
+	parts := strings.SplitN(name, "/", mostParts)
+	all := make([]Name, 0, len(parts))
+	for n := len(parts); n > 0; n-- {
+		all = append(all, Name{Repository: strings.Join(parts[:n], "/"), Branch: ref.Name(strings.Join(parts[n:], "/"))})
+	}
+	return all
+}
+
+// Database is the repository that one connection uses.
+type Database struct {
+	Name
+	User string
+	// Open opens the repository for a transaction, as the user, and fails if the user may no longer read it.
+	Open func(ctx context.Context) (r *repo.Repo, release func(), err error)
+	// Allow fails if the user may no longer read a repository that Open has returned. It is nil if that
+	// cannot happen.
+	Allow func(ctx context.Context, r *repo.Repo) error
+	// Others returns the repositories that the user may read, this one among them.
+	Others func(ctx context.Context) ([]string, error)
+	Writer Writer
+	// Log is shared by all connections of a server. If it is nil, the connection has its own.
+	Log *WriteLog
+	// IsOwn says that the user owns the repository, and so also sees pending changes, earlier operations
+	// and remote branches.
+	IsOwn bool
+
+	MemoryBytes, WriteBytes int64         // see sqledit.Options
+	MaxTime                 time.Duration // of a statement; 0 for no limit
+
+	spare sqlquery.Spare
+}
+
+// Close frees what is kept between transactions.
+func (db *Database) Close() { db.spare.Close() }
+
+// Writer takes the changes of transactions. It is safe for concurrent use.
+type Writer interface {
+	// May says whether changes can go to a branch. If not, the error wraps ErrReadOnly.
+	May(ctx context.Context, r *repo.Repo, branch ref.Name) error
+	// Write calls fn with a script on the current state of the branch, and keeps all that fn writes or
+	// nothing.
+	Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(s *edit.Script) error) (repo.Prepared, error)
+}
+
+// Transaction is a transaction on a database. It keeps the repository open until Close.
+type Transaction struct {
+	*sqledit.Transaction
+	db      *Database
+	repo    *repo.Repo
+	release func()
+	branch  ref.Name // empty for a revision
+	began   uint64   // by the clock of the WriteLog
+}
+
+// Begin begins a transaction on the current state of the database. ctx bounds all of it.
+func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
+	r, release, err := db.Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	if db.Log == nil {
+		db.Log = new(WriteLog)
+	}
+	t := &Transaction{db: db, repo: r, release: release, began: db.Log.now()}
+	opts := sqledit.Options{Repo: r.Inside(), Spare: &db.spare, MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes}
+	at := &revisions{repo: r, isOwn: db.IsOwn, blocks: map[string]string{}}
+	if opts.Base, err = t.find(ctx, at); err == nil {
+		opts.Source = sqlquery.Resolving(source{r, t.branch}, at.resolve, at.state)
+		t.Transaction, err = sqledit.Begin(ctx, opts)
+	}
+	if err != nil {
+		release()
+		return nil, err
+	}
+	return t, nil
+}
+
+// find sets the branch of the transaction and the HEAD of its revisions, and returns what it begins on.
+func (t *Transaction) find(ctx context.Context, at *revisions) (on edit.Base, err error) {
+	in := t.repo.Inside()
+	if err := in.RefreshConfig(); err != nil {
+		return on, err
+	}
+	if on.Ledger, err = in.Ledger(ctx); err != nil {
+		return on, err
+	}
+	now, err := in.Present(ctx)
+	if err != nil {
+		return on, err
+	}
+
+	switch name := t.db.Name; {
+	case name.Revision != "" || name.Branch == "" && now.Head.Tag != "":
+		at.head, err = at.resolve(ctx, cmp.Or(name.Revision, "HEAD"))
+	case name.Branch == "" || name.Branch == now.Branch.Name:
+		t.branch, at.head = now.Branch.Name, now.Branch.Head.String()
+		if t.db.IsOwn {
+			on.Pending = now.Pending
+		}
+	default:
+		var b ref.Branch
+		if err = name.Branch.Check(); err == nil {
+			b, err = in.Refs.Branch(ctx, name.Branch)
+		}
+		t.branch, at.head = b.Name, b.Head.String()
+	}
+	if err != nil {
+		return on, err
+	}
+
+	on.Head, err = t.repo.Resolve(ctx, at.head)
+	return on, err
+}
+
+// MayRead fails if the user has lost the right to read since the transaction began.
+func (t *Transaction) MayRead(ctx context.Context) error {
+	if t.db.Allow == nil {
+		return nil
+	}
+	return t.db.Allow(ctx, t.repo)
+}
+
+// MayWrite says whether the transaction can change something. If not, the error wraps ErrReadOnly and says
+// why.
+func (t *Transaction) MayWrite(ctx context.Context) error {
+	if t.branch == "" {
+		return ReadOnly("connect to "+t.db.Repository+"/BRANCH", "a revision cannot be changed")
+	}
+	return t.db.Writer.May(ctx, t.repo, t.branch)
+}
+
+// Tables returns the tables as the transaction sees them.
+func (t *Transaction) Tables(ctx context.Context) ([]repo.Table, error) {
+	ctx, err := t.Seeing(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return t.repo.Tables(ctx, "")
+}
+
+// Schema returns the schema of a table as the transaction sees it, nil if there is none.
+func (t *Transaction) Schema(ctx context.Context, name string) (*table.Schema, error) {
+	ctx, err := t.Seeing(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return t.repo.Schema(ctx, name, "")
+}
+
+// Committed is the outcome of a commit.
+type Committed struct {
+	repo.Prepared
+	Split bool // they were too many for one transaction of aergo's
+}
+
+// Commit writes the changes, if there are any. The message is used if the Writer makes a block.
+func (t *Transaction) Commit(ctx context.Context, how sqledit.Ending, message string) (out Committed, err error) {
+	if !t.HasChanges() {
+		return out, nil
+	}
+	if err := t.MayWrite(ctx); err != nil {
+		return out, err
+	}
+
+	how.AsOne = how.AsOne || !t.db.IsOwn
+	how.Guarded = !t.db.IsOwn && t.repo.IsDelegated() // other nodes accept transactions at the same time
+
+	log, commit, branch := t.db.Log, new(loggedCommit), t.db.Repository+"@"+string(t.branch)
+	defer log.finish(commit)
+	out.Prepared, err = t.db.Writer.Write(ctx, t.repo, t.branch, message, func(s *edit.Script) (err error) {
+		how.Serializable = how.Serializable || log.isWrittenSince(t.began, branch, t.WrittenKeys())
+		if out.Split, err = t.WriteTo(ctx, s, how); err != nil {
+			return err
+		}
+		log.add(commit, branch, t.WrittenKeys())
+		return nil
+	})
+	return out, err
+}
+
+// Close ends the transaction. What was not committed is lost.
+func (t *Transaction) Close() { t.release() }
+
+// ReadOnly returns an error that wraps ErrReadOnly.
+func ReadOnly(hint, format string, args ...any) error {
+	return problem.WithHint(hint, fmt.Errorf("%w: %s", ErrReadOnly, fmt.Sprintf(format, args...)))
+}

@@ -1,0 +1,239 @@
+package database
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/edit"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/sql/sqledit"
+	"aergo/table/value"
+)
+
+// shop is a repository whose table has one row at the tag v1 and on the branch team/old, two on master, and a
+// third that is pending.
+type shop struct {
+	t    *testing.T
+	repo *repo.Repo
+	open int // how many transactions have it open
+}
+
+func newShop(t *testing.T) *shop {
+	s := &shop{t: t, repo: repotest.New(t)}
+	s.change("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)")
+	s.commit()
+	_, err := s.repo.CreateTag(t.Context(), "v1", "", "")
+	must.Do(t, err)
+	_, err = s.repo.CreateBranch(t.Context(), "team/old", "")
+	must.Do(t, err)
+
+	s.change("INSERT INTO t VALUES (2)")
+	s.commit()
+	s.change("INSERT INTO t VALUES (3)")
+	return s
+}
+
+func (s *shop) change(sql string) {
+	_, err := s.repo.Execute(s.t.Context(), repo.ExecuteRequest{SQL: sql}, nil)
+	must.Do(s.t, err)
+}
+
+func (s *shop) commit() {
+	_, err := s.repo.Commit(s.t.Context(), repo.CommitRequest{Message: "rows"})
+	must.Do(s.t, err)
+}
+
+func (s *shop) pending() uint64 {
+	status, err := s.repo.Status(s.t.Context())
+	must.Do(s.t, err)
+	return status.Pending
+}
+
+func (s *shop) database(name Name, isOwn bool) *Database {
+	db := &Database{Name: name, IsOwn: isOwn, Writer: Pending{}, MemoryBytes: 64 << 20, WriteBytes: 1 << 20}
+	db.Open = func(context.Context) (*repo.Repo, func(), error) {
+		s.open++
+		return s.repo, func() { s.open-- }, nil
+	}
+	s.t.Cleanup(db.Close)
+	return db
+}
+
+func (s *shop) begin(name Name, isOwn bool) *Transaction {
+	tx, err := s.database(name, isOwn).Begin(s.t.Context())
+	must.Do(s.t, err)
+	s.t.Cleanup(tx.Close)
+	return tx
+}
+
+// run returns the values of an answer with spaces between them.
+func (s *shop) run(tx *Transaction, sql string) (string, error) {
+	var all []string
+	_, err := tx.Run(s.t.Context(), sql, nil, func(row repo.QueryRow) error {
+		for _, enc := range row.Values {
+			all = append(all, string(value.AppendPlain(nil, enc)))
+		}
+		return nil
+	})
+	return strings.Join(all, " "), err
+}
+
+func (s *shop) want(tx *Transaction, sql, want string) {
+	s.t.Helper()
+	if got, err := s.run(tx, sql); err != nil || got != want {
+		s.t.Errorf("%+v: %s gives %q, %v; want %q", tx.db.Name, sql, got, err, want)
+	}
+}
+
+func TestReadings(t *testing.T) {
+	for name, want := range map[string]string{
+		"a": "[{a  }]", "a/b/c": "[{a/b/c  } {a/b c } {a b/c }]", "a/b@v1/x@{2}": "[{a/b  v1/x@{2}}]",
+	} {
+		if got := fmt.Sprint(Readings(name)); got != want {
+			t.Errorf("%s can mean %s", name, got)
+		}
+	}
+	if n := len(Readings(strings.Repeat("a/", 1000))); n > 16 {
+		t.Errorf("a long name makes %d repositories to look for", n)
+	}
+}
+
+func TestNameSaysWhatIsSeen(t *testing.T) {
+	s := newShop(t)
+	const sql = `SELECT (SELECT count(*) FROM t), (SELECT count(*) FROM t AS OF 'HEAD'), (SELECT count(*) FROM t AS OF '2999-01-01'),
+		(SELECT row_count FROM aergo_tables), (SELECT max(height) FROM aergo_log), (SELECT name FROM aergo_branches WHERE current)`
+	s.want(s.begin(Name{}, true), sql, "3 2 2 3 2 master")
+	s.want(s.begin(Name{}, false), sql, "2 2 2 2 2 master") // others do not see what is pending
+	s.want(s.begin(Name{Branch: "team/old"}, true), sql, "1 1 1 1 1 team/old")
+	s.want(s.begin(Name{Revision: "v1"}, true), sql, "1 1 1 1 1 null")
+
+	before := s.open
+	for _, name := range []Name{{Branch: "none"}, {Branch: "v1"}, {Revision: "none"}} {
+		if _, err := s.database(name, true).Begin(t.Context()); err == nil || s.open != before {
+			t.Errorf("%+v: %v, and the repository is open %d more times", name, err, s.open-before)
+		}
+	}
+}
+
+func TestOnlyTheOwnerReadsEarlierOperations(t *testing.T) {
+	s := newShop(t)
+	own, other := s.begin(Name{}, true), s.begin(Name{}, false)
+	for _, from := range []string{
+		"t AS OF 'master@{0}'", "aergo_tables('master@{0}')", "aergo_log('master@{0}')", "aergo_excluded('master@{0}')",
+		"aergo_diff('', 'master@{0}', 'v1')", "aergo_diff('', 'v1', 'master@{0}')",
+		"aergo_history('t', '1', 'master@{0}')", "aergo_blame('t', '1', 'master@{0}')",
+	} {
+		if _, err := s.run(own, "SELECT * FROM "+from); err != nil {
+			t.Errorf("the owner reads %s: %v", from, err)
+		}
+		if _, err := s.run(other, "SELECT * FROM "+from); !errors.Is(err, repo.ErrNoRevision) {
+			t.Errorf("somebody else reads %s: %v", from, err)
+		}
+	}
+	s.want(other, "SELECT count(*) FROM t AS OF 'team/old'", "1")
+}
+
+func TestRevisionsDoNotMoveDuringATransaction(t *testing.T) {
+	s := newShop(t)
+	tx := s.begin(Name{}, false)
+	s.want(tx, "SELECT count(*) FROM t AS OF 'master'", "2")
+	s.commit()
+	s.want(tx, "SELECT count(*) FROM t UNION ALL SELECT count(*) FROM t AS OF 'master' UNION ALL SELECT count(*) FROM t AS OF 'HEAD'", "2 2 2")
+}
+
+func TestChangesGoToTheBranchThatIsCheckedOut(t *testing.T) {
+	s := newShop(t)
+	for _, name := range []Name{{Revision: "master"}, {Branch: "team/old"}} {
+		if _, err := s.run(s.begin(name, true), "DELETE FROM t"); !errors.Is(err, ErrReadOnly) {
+			t.Errorf("%+v: %v", name, err)
+		}
+	}
+
+	// The owner gets a transaction for each row unless they ask for one; others always get one.
+	for i, c := range []struct {
+		isOwn, asOne bool
+		want         uint64
+	}{{true, false, 2}, {true, true, 1}, {false, false, 1}} {
+		tx, before := s.begin(Name{}, c.isOwn), s.pending()
+		s.want(tx, fmt.Sprintf("INSERT INTO t VALUES (1%d), (2%d)", i, i), "")
+		if s.pending() != before {
+			t.Fatal("changes are pending before the commit")
+		}
+		_, err := tx.Commit(t.Context(), sqledit.Ending{AsOne: c.asOne}, "")
+		if got := s.pending() - before; err != nil || got != c.want {
+			t.Errorf("%+v makes %d transactions: %v", c, got, err)
+		}
+	}
+}
+
+func TestSignMakesASubmissionAndChangesNothing(t *testing.T) {
+	s := newShop(t)
+	tx := s.begin(Name{Branch: "master"}, false)
+	s.want(tx, "INSERT INTO t VALUES (8), (9)", "")
+	write := func(script *edit.Script) error {
+		_, err := tx.WriteTo(t.Context(), script, sqledit.Ending{AsOne: true})
+		return err
+	}
+
+	signed, prepared, err := Sign(t.Context(), s.repo, "master", "two rows", write)
+	if err != nil || signed.Batch == nil || signed.Branch != "master" || prepared.Transactions != 1 || s.pending() != 1 {
+		t.Errorf("%+v, %v, with %d pending", prepared, err, s.pending())
+	}
+	if signed, _, err := Sign(t.Context(), s.repo, "master", "", func(*edit.Script) error { return nil }); err != nil || signed.Batch != nil {
+		t.Errorf("no changes make a batch: %v", err)
+	}
+	if _, _, err := Sign(t.Context(), s.repo, "master", strings.Repeat("m", object.MaxMessageBytes+1), write); !errors.Is(err, repo.ErrTooLarge) {
+		t.Errorf("a message that is too long: %v", err)
+	}
+}
+
+func TestSubmissionThatNoBlockHoldsCanBeTriedAgain(t *testing.T) {
+	if err := Outcome(repo.Submitted{}); !errors.Is(err, sqledit.ErrOvertaken) {
+		t.Error(err)
+	}
+}
+
+// TestGuardsStopAMixOfTwoTransactions signs two transactions on the same state, as two nodes of a network do.
+// Each sets both cells, and changes only one of them.
+func TestGuardsStopAMixOfTwoTransactions(t *testing.T) {
+	for _, c := range [][2]string{
+		{"UPDATE duty SET a = id % 2", "UPDATE duty SET a = 1 - id % 2"},
+		{"UPDATE duty SET a = 1, b = 0", "UPDATE duty SET a = 0, b = 1"},
+		{"UPDATE duty SET c = NULL, d = 1", "UPDATE duty SET c = 1, d = NULL"},
+	} {
+		s := newShop(t)
+		s.change("CREATE TABLE duty (id INT PRIMARY KEY, a INT, b INT, c INT, d INT); INSERT INTO duty (id, a, b) VALUES (1, 1, 1), (2, 1, 1)")
+		s.commit()
+
+		var signed [2]repo.Submission
+		for i, sql := range c {
+			tx := s.begin(Name{Branch: "master"}, false)
+			s.want(tx, sql, "")
+			var err error
+			signed[i], _, err = Sign(t.Context(), s.repo, "master", sql, func(script *edit.Script) error {
+				_, err := tx.WriteTo(t.Context(), script, sqledit.Ending{Guarded: true})
+				return err
+			})
+			must.Do(t, err)
+		}
+		const all = "SELECT * FROM duty"
+		first := s.begin(Name{Branch: "master"}, false)
+		s.want(first, c[0], "")
+		want, err := s.run(first, all)
+		must.Do(t, err)
+
+		for _, each := range signed {
+			_, err := s.repo.Submit(t.Context(), each)
+			must.Do(t, err)
+		}
+		_, err = s.repo.SealSubmissions(t.Context(), "master")
+		must.Do(t, err)
+		s.want(s.begin(Name{Branch: "master"}, false), all, want)
+	}
+}

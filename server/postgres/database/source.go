@@ -1,0 +1,99 @@
+package database
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"aergo/ops/query"
+	"aergo/repo"
+	"aergo/repo/ref"
+)
+
+// revisions resolves revisions for one transaction. Each stays the block that it was when first named, and
+// HEAD is the block of the database.
+type revisions struct {
+	repo   *repo.Repo
+	isOwn  bool
+	head   string            // empty until it is known
+	blocks map[string]string // by revision
+}
+
+// resolve returns the block of a revision. The empty revision is HEAD here.
+func (s *revisions) resolve(ctx context.Context, rev string) (string, error) {
+	if block, ok := s.blocks[rev]; ok {
+		return block, nil
+	}
+
+	name, rest := rev, ""
+	if end := strings.IndexAny(rev, "~^@"); end >= 0 {
+		name, rest = rev[:end], rev[end:]
+	}
+	isOperation := strings.Contains(rest, "@{")
+	switch {
+	case isOperation && !s.isOwn:
+		return "", fmt.Errorf("%q: %w", rev, repo.ErrNoRevision)
+	case (name == "" || name == "HEAD") && s.head != "" && !isOperation:
+		name = s.head
+	case beginsWithDate(name) && s.head != "" && !s.hasRef(ctx, ref.Name(name)): // on the branch of the database
+		name = s.head + "@" + name
+	case strings.Contains(name, "/") && !s.isOwn && !s.hasRef(ctx, ref.Name(name)): // it may be a branch of a remote
+		return "", fmt.Errorf("%q: %w", rev, repo.ErrNoRevision)
+	}
+
+	b, err := s.repo.Resolve(ctx, name+rest)
+	if err != nil {
+		return "", err
+	}
+	s.blocks[rev] = b.ID.String()
+	return s.blocks[rev], nil
+}
+
+func beginsWithDate(text string) bool {
+	const month = "2006-01"
+	_, err := time.Parse(month, text[:min(len(text), len(month))])
+	return err == nil
+}
+
+// hasRef says whether a name is that of a branch or a tag.
+func (s *revisions) hasRef(ctx context.Context, name ref.Name) bool {
+	if name.Check() != nil {
+		return false
+	}
+	refs := s.repo.Inside().Refs
+	if _, err := refs.Branch(ctx, name); err == nil {
+		return true
+	}
+	_, err := refs.Tag(ctx, name)
+	return err == nil
+}
+
+// state is resolve, but the empty revision stays: it is what the transaction sees.
+func (s *revisions) state(ctx context.Context, rev string) (string, error) {
+	if rev == "" {
+		return "", nil
+	}
+	return s.resolve(ctx, rev)
+}
+
+// source is a repository as a sqlquery.Source. Its current branch is that of the database, which need not be
+// the one that is checked out.
+type source struct {
+	*repo.Repo
+	branch ref.Name
+}
+
+// Reader implements sqlquery.Source.
+func (s source) Reader() *query.Reader { return query.NewReader(s.Inside()) }
+
+// History implements sqlquery.Source.
+func (s source) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {
+	return query.History(ctx, s.Inside(), tableName, key, at, fn)
+}
+
+// Branches implements sqlquery.Source.
+func (s source) Branches(ctx context.Context) ([]ref.Branch, ref.Name, error) {
+	all, _, err := s.Repo.Branches(ctx)
+	return all, s.branch, err
+}

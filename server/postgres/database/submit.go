@@ -1,0 +1,111 @@
+package database
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/state"
+	"aergo/repo/store"
+	"aergo/sql/sqledit"
+)
+
+// Sign calls fn with a script on a branch, including the submissions that the branch has accepted, and
+// signs what fn writes as the repository's user. The submission has no batch if nothing changes.
+func Sign(ctx context.Context, r *repo.Repo, name ref.Name, message string, fn func(s *edit.Script) error) (repo.Submission, repo.Prepared, error) {
+	in, s := r.Inside(), repo.Submission{Branch: name}
+	if len(message) > object.MaxMessageBytes {
+		return s, repo.Prepared{}, fmt.Errorf("%w: a message has at most %d bytes", repo.ErrTooLarge, object.MaxMessageBytes)
+	}
+	ground, err := mempool.GroundOf(ctx, in, name)
+	if err != nil {
+		return s, repo.Prepared{}, err
+	}
+	on, err := baseOf(ctx, in, ground)
+	if err != nil {
+		return s, repo.Prepared{}, err
+	}
+
+	draft, err := edit.NewDraft(ctx, in, on)
+	if err == nil {
+		err = fn(draft.Script)
+	}
+	if err != nil {
+		return s, repo.Prepared{}, err
+	}
+	p, chunks, out, err := draft.Close()
+	if err != nil || p.Count() == 0 {
+		return s, out, err
+	}
+	if p.Values {
+		err := fmt.Errorf("%w: a row has a file, or a value so long that it is stored by itself", repo.ErrTooLarge)
+		return s, out, problem.WithHint("write it in a clone, then aergo commit and aergo push", err)
+	}
+
+	signer, err := in.Signer(ctx, in.Opts.Identity)
+	if err != nil {
+		return s, out, err
+	}
+	_, record, seal, err := branch.SignBatch(&object.Batch{
+		Lineage: on.Ledger.Directory.Lineage, Message: message, TimeMillis: in.Now(), Count: p.Count(), Chunks: p.Closed,
+		Mark: object.Mark{Block: ground.Mark.ID, Height: ground.Mark.Height}, Extensions: p.Extensions(),
+	}, signer)
+	s.Batch, s.Seal, s.Chunks = record, seal[:], chunks
+	out.Branch, out.Transactions = name, p.Count()
+	return s, out, err
+}
+
+// baseOf returns the head of a ground with the state that the accepted batches lead to. That state is in
+// memory alone.
+func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.Ground) (edit.Base, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return edit.Base{}, err
+	}
+	var edits []state.Edit
+	for _, e := range ground.Changes.Below(nil, nil) {
+		edits = append(edits, state.Edit{Key: e.Key, Value: e.Data, Delete: !e.Exists})
+	}
+	if len(edits) == 0 {
+		return edit.Base{Ledger: l, Head: ground.Head}, nil
+	}
+
+	scratch, err := store.NewScratch(ctx, l.Objects)
+	if err != nil {
+		return edit.Base{}, err
+	}
+	own, head := *l, ground.Head
+	own.Objects = scratch
+	tree, err := state.New(scratch, head.Header.State).Update(ctx, scratch, edits, 1)
+	head.Header.State = tree.Root()
+	return edit.Base{Ledger: &own, Head: head}, err
+}
+
+// NotOne is the error for changes that need several transactions where only a single one is applied
+// atomically.
+func NotOne(transactions uint64) error {
+	const hint = "commit each change of columns by itself, and up to 512 KiB of rows at a time; or make the changes in a clone, and push them"
+	return problem.WithHint(hint, fmt.Errorf("%w: a network applies only one transaction of the ledger atomically, and these changes need %d", repo.ErrTooLarge, transactions))
+}
+
+// Outcome returns nil if a block has applied a submission, and otherwise an error that says what happened.
+// The submission must be a single transaction, or have been sealed as a whole.
+func Outcome(s repo.Submitted) error {
+	if !s.Held() {
+		return fmt.Errorf("%w: no block holds the transaction: %s", sqledit.ErrOvertaken, s.Refusal)
+	}
+	excluded := s.Exclusions()
+	if len(excluded) == 0 {
+		return nil
+	}
+
+	const hint = "aergo excluded shows what is left out, and aergo excluded drop TX settles it"
+	return problem.WithHint(hint, fmt.Errorf("%w: block %s has left the transaction out: %s", sqledit.ErrOvertaken, s.Block.Short(), excluded[0].Reason))
+}

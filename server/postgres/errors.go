@@ -1,0 +1,255 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"aergo/internal/problem"
+	"aergo/ops/edit"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/server/postgres/copyformat"
+	"aergo/server/postgres/database"
+	"aergo/server/postgres/pgparse"
+	"aergo/server/postgres/wiretype"
+	"aergo/sql/dialect"
+	"aergo/sql/sqledit"
+	"aergo/table"
+)
+
+// SQLSTATEs, as the manual of Postgres lists them.
+const (
+	codeDone               = "00000"
+	codeProtocol           = "08P01"
+	codeUnsupported        = pgparse.CodeUnsupported
+	codeOutOfRange         = "22003"
+	codeBadValue           = "22023"
+	codeBadCopy            = "22P04"
+	codeInTransaction      = "25001"
+	codeNoTransaction      = "25P01"
+	codeFailed             = "25P02"
+	codeIdle               = "25P03"
+	codeNoStatement        = "26000"
+	codeNoEntry            = "28000"
+	codeNoCursor           = "34000"
+	codeNoSavepoint        = "3B001"
+	codeNotPermitted       = "42501"
+	codeNoSetting          = "42704"
+	codeNoParameter        = "42P02"
+	codeTwoCursors         = "42P03"
+	codeTwoStatements      = "42P05"
+	codeResources          = "53000"
+	codeNoMemory           = "53200"
+	codeTooManyConnections = "53300"
+	codeLimit              = "54000"
+	codeFixed              = "55P02"
+	codeCanceled           = "57014"
+	codeInternal           = "XX000"
+)
+
+// The levels of notices.
+const (
+	levelNotice  = "NOTICE"
+	levelWarning = "WARNING"
+)
+
+var errBug = errors.New("a bug has ended the connection")
+
+func errorf(code, hint, format string, args ...any) error {
+	return pgparse.Errorf(code, format, args...).WithHint(hint)
+}
+
+// violation turns a failure to read a message into the error for the client.
+func violation(err error) error {
+	var coded *pgparse.Error
+	var tooLong *pgproto3.ExceededMaxBodyLenErr
+	switch {
+	case errors.As(err, &coded), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, problem.ErrStopping),
+		errors.Is(err, ErrPassword):
+		return err
+	case errors.As(err, &tooLong):
+		return errorf(codeLimit, "send less at a time", "a message has more than %d bytes", tooLong.MaxExpectedBodyLen)
+	}
+	return errorf(codeProtocol, "", "the message cannot be read: %v", err)
+}
+
+// codeOf returns the SQLSTATE of an error.
+func codeOf(ctx context.Context, err error) string {
+	var coded interface{ SQLState() string }
+	if errors.As(err, &coded) {
+		return coded.SQLState()
+	}
+
+	for _, k := range []struct {
+		is   error
+		code string
+	}{
+		{database.ErrUnknown, "08007"}, {sqledit.ErrOvertaken, "40001"}, {database.ErrReadOnly, "25006"}, {ErrPassword, "28P01"},
+		{errStale, codeUnsupported}, {problem.ErrStopping, "57P01"}, {errGone, "08006"}, {errBug, codeInternal},
+		{repo.ErrNoRepository, "3D000"}, {repo.ErrNoRevision, "3D000"}, {ref.ErrNotFound, "3D000"}, {repo.ErrNoTable, "42P01"},
+		{table.ErrRowExists, "23505"}, {edit.ErrClosed, codeNotPermitted}, {edit.ErrContractRefuses, "P0001"},
+		{wiretype.ErrMisfit, "22P02"}, {copyformat.ErrRow, codeBadCopy}, {copyformat.ErrOption, codeUnsupported},
+	} {
+		if errors.Is(err, k.is) {
+			return k.code
+		}
+	}
+
+	switch kind := problem.Of(ctx, err); {
+	case errors.Is(err, edit.ErrBreaksRule):
+		return codeByWords(err, "23514")
+	case errors.Is(err, repo.ErrStatement):
+		return codeByWords(err, pgparse.CodeSyntax)
+	case kind.Code == "quota":
+		return "53400" // configuration_limit_exceeded
+	case kind.Code == "too-large":
+		return codeLimit
+	default:
+		return codeOfExit(kind.Exit)
+	}
+}
+
+// codeByWords tells apart errors that are of one kind in aergo but have different SQLSTATEs.
+func codeByWords(err error, otherwise string) string {
+	for _, k := range [...][2]string{
+		{"there is a row with this", "23505"}, {"there is no row in", "23503"}, {"other rows refer to", "23503"},
+		{" is required", "23502"}, {"has no value for key column", "23502"},
+		{"no such column", "42703"}, {" has no column ", "42703"}, {"ambiguous column", "42702"}, {"no such function", "42883"},
+		{" has no function ", "42883"}, {"there is no contract ", "42883"}, {"there is a view ", "42P07"}, {"there is no view ", "42P01"},
+		{"there is a table ", "42P07"}, {" has values of type ", "22P02"}, {" is not a date", "22007"},
+		{" is not a number", "22P02"}, {" is no number", "22P02"}, // the second is how contracts say it
+		{" levels are nested", codeLimit}, {" operations are chained", codeLimit}, {"the script has more than ", codeLimit},
+		{"the pattern has more than ", codeLimit},
+	} {
+		if strings.Contains(err.Error(), k[0]) {
+			return k[1]
+		}
+	}
+	return otherwise
+}
+
+func codeOfExit(exit problem.Exit) string {
+	switch exit {
+	case problem.ExitNo, problem.ExitRejected:
+		return "23000"
+	case problem.ExitUsage:
+		return "22000"
+	case problem.ExitNotFound:
+		return codeNoSetting
+	case problem.ExitNotPermitted:
+		return codeNotPermitted
+	case problem.ExitBusy:
+		return "55P03"
+	case problem.ExitInterrupted:
+		return codeCanceled
+	case problem.ExitStorage, problem.ExitNetwork:
+		return "58000"
+	case problem.ExitIntegrity:
+		return "XX001"
+	}
+	return codeInternal
+}
+
+// IsServers says whether an SQLSTATE reports a failure of the server rather than a bad request.
+func IsServers(code string) bool {
+	return strings.HasPrefix(code, "XX") || strings.HasPrefix(code, "58")
+}
+
+// placedError is an error with the place that it is about.
+type placedError struct {
+	error
+	position int    // character of the statement, from 1; 0 if that is not known
+	where    string // in words
+}
+
+func (e *placedError) Unwrap() error { return e.error }
+
+// placed gives an error of aergo's SQL its position in a statement.
+func placed(err error, sql string) error {
+	var at *dialect.Error
+	if !errors.As(err, &at) {
+		return err
+	}
+	lines := strings.SplitAfterN(sql, "\n", at.Line)
+	before := strings.Join(lines[:max(len(lines)-1, 0)], "")
+	return &placedError{error: err, position: utf8.RuneCountInString(before) + at.Column}
+}
+
+// shifted moves the position of an error past the text that precedes its statement.
+func shifted(err error, before string) error {
+	if at := new(placedError); errors.As(err, &at) && at.position > 0 {
+		at.position += utf8.RuneCountInString(before)
+	}
+	return err
+}
+
+// hintOf returns what to try. Package problem does not know protocol errors, but they are not bugs.
+func hintOf(ctx context.Context, err error) string {
+	var own interface{ Hint() string }
+	switch kind := problem.Of(ctx, err); {
+	case errors.Is(err, sqledit.ErrOvertaken) && !errors.As(err, &own):
+		return "run the transaction again"
+	case kind.Exit != problem.ExitBug || IsServers(codeOf(ctx, err)):
+		return kind.Hint
+	case errors.As(err, &own):
+		return own.Hint()
+	}
+	return ""
+}
+
+// explain returns what a client is told of an error.
+func (s *session) explain(severity string, err error) *pgproto3.ErrorResponse {
+	out := &pgproto3.ErrorResponse{
+		Severity: severity, SeverityUnlocalized: severity, Code: codeOf(s.ctx, err), Message: err.Error(), Hint: hintOf(s.ctx, err),
+	}
+	if at := new(dialect.Error); errors.As(err, &at) {
+		out.Message = at.Detail // its line and column may be those of a translation
+	}
+	if at := new(placedError); errors.As(err, &at) {
+		out.Position, out.Where = int32(at.position), at.where
+	}
+	if errors.Is(err, errStale) {
+		out.Routine = "RevalidateCachedQuery" // by which pgjdbc knows to prepare it again
+	}
+	if IsServers(out.Code) && (s.db == nil || !s.db.IsOwn) {
+		out.Message, out.Hint = "the server has failed", "its log says why"
+	}
+
+	out.Message, out.Hint = forWire(out.Message), forWire(out.Hint)
+	return out
+}
+
+// forWire makes a text safe for a message, in which a zero byte would end it.
+func forWire(text string) string {
+	return strings.ToValidUTF8(strings.ReplaceAll(text, "\x00", `\0`), "\ufffd")
+}
+
+// fail tells the client of an error, if there is one, and lets the transaction fail.
+func (s *session) fail(err error) {
+	if err == nil {
+		return
+	}
+	s.send(s.explain("ERROR", err))
+	if s.block.hasFailed = s.block.isExplicit; !s.block.isExplicit {
+		s.rollback()
+	}
+}
+
+// abort tells the client why its connection ends.
+func (s *session) abort(err error) {
+	s.send(s.explain("FATAL", err))
+	_ = s.flush()
+}
+
+// notice sends the client a notice or a warning, unless client_min_messages suppresses it.
+func (s *session) notice(level string, about error) {
+	if least, _ := s.settings.get("client_min_messages"); strings.EqualFold(least, "error") || strings.EqualFold(least, "warning") && level == levelNotice {
+		return
+	}
+	s.send((*pgproto3.NoticeResponse)(s.explain(level, about)))
+}

@@ -1,0 +1,195 @@
+package postgres
+
+import (
+	"fmt"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"aergo/server/postgres/command"
+	"aergo/server/postgres/pgparse"
+)
+
+// What a connection may keep.
+const (
+	maxStatements     = 10_000
+	maxStatementBytes = 64 << 20
+	maxPortals        = 64
+)
+
+// parse prepares a statement under a name.
+func (s *session) parse(msg *pgproto3.Parse) error {
+	if msg.Name == "" {
+		s.deallocate("")
+	}
+	if s.statements[msg.Name] != nil {
+		return errorf(codeTwoStatements, "", "there is a prepared statement %.40q already", msg.Name)
+	}
+	if err := s.checkStatementFits(len(msg.Name) + len(msg.Query)); err != nil {
+		return err
+	}
+
+	sql, at := command.Cut(msg.Query, 0)
+	if next, _ := command.Cut(msg.Query, at+len(sql)); next != "" {
+		return errorf(pgparse.CodeSyntax, "prepare them one by one", "there are several statements")
+	}
+	st, err := s.prepare(sql, msg.ParameterOIDs)
+	if err != nil {
+		return err
+	}
+	if err := s.checkStatementFits(st.sizeBytes(msg.Name)); err != nil {
+		return err
+	}
+	if err := s.reserveKept(st.sizeBytes(msg.Name)); err != nil {
+		return err
+	}
+
+	s.statements[msg.Name] = st
+	s.statementBytes += st.sizeBytes(msg.Name)
+	s.send(&pgproto3.ParseComplete{})
+	return nil
+}
+
+// checkStatementFits fails unless the connection may prepare one more statement of a size.
+func (s *session) checkStatementFits(sizeBytes int) error {
+	if len(s.statements) >= maxStatements || s.statementBytes+sizeBytes > maxStatementBytes {
+		return errorf(codeLimit, "close some, or write DEALLOCATE ALL", "a connection has at most %d prepared statements of %d MiB together",
+			maxStatements, maxStatementBytes>>20)
+	}
+	return nil
+}
+
+// sizeBytes is about what a statement takes under a name.
+func (st *statement) sizeBytes(name string) int {
+	n := len(name) + len(st.sql) + 8*len(st.params)
+	if st.translated != nil {
+		n += len(st.translated.SQL)
+	}
+	for _, c := range st.columns {
+		n += 64 + len(c.Name)
+	}
+	return n
+}
+
+// deallocate forgets a statement, if there is one of the name.
+func (s *session) deallocate(name string) {
+	if st := s.statements[name]; st != nil {
+		s.statementBytes -= st.sizeBytes(name)
+		delete(s.statements, name)
+	}
+}
+
+func (s *session) statement(name string) (*statement, error) {
+	if st := s.statements[name]; st != nil {
+		return st, nil
+	}
+	return nil, errorf(codeNoStatement, "", "there is no prepared statement %.40q", name)
+}
+
+// bind makes a portal of a statement and the values of its parameters.
+func (s *session) bind(msg *pgproto3.Bind) error {
+	st, err := s.statement(msg.PreparedStatement)
+	if err != nil {
+		return err
+	}
+	if err := s.block.admits(st.command); err != nil {
+		return err
+	}
+	if len(msg.Parameters) != len(st.params) {
+		return errorf(codeProtocol, "", "there are %d values for %d parameters", len(msg.Parameters), len(st.params))
+	}
+	given, wanted := formats(msg.ParameterFormatCodes), formats(msg.ResultFormatCodes)
+	if !given.fit(len(st.params)) || st.columns != nil && !wanted.fit(len(st.columns)) {
+		return errorf(codeProtocol, "", "the formats do not fit %d parameters and %d columns", len(st.params), len(st.columns))
+	}
+
+	p := &portal{statement: st, formats: wanted}
+	for i, data := range msg.Parameters {
+		v, err := st.params[i].read(i, given.isBinary(i), data)
+		if err != nil {
+			return fmt.Errorf("parameter $%d: %w", i+1, err)
+		}
+		p.values = append(p.values, v)
+	}
+	if err := s.openPortal(msg.DestinationPortal, p); err != nil {
+		return err
+	}
+	s.send(&pgproto3.BindComplete{})
+	return nil
+}
+
+// describe tells the columns of a portal, or the parameters and columns of a statement.
+func (s *session) describe(msg *pgproto3.Describe) error {
+	var p *portal
+	var err error
+	if msg.ObjectType == 'P' {
+		p, err = s.portal(msg.Name)
+	} else {
+		p = &portal{}
+		p.statement, err = s.statement(msg.Name)
+	}
+	if err != nil {
+		return err
+	}
+
+	if msg.ObjectType != 'P' {
+		oids := make([]uint32, len(p.params))
+		for i, each := range p.params {
+			oids[i] = uint32(each.oid)
+		}
+		s.send(&pgproto3.ParameterDescription{ParameterOIDs: oids})
+	}
+	if p.columns == nil {
+		s.send(&pgproto3.NoData{})
+	} else {
+		s.send(p.description())
+	}
+	return nil
+}
+
+// execute runs a portal, or goes on with it.
+func (s *session) execute(msg *pgproto3.Execute) error {
+	p, err := s.portal(msg.Portal)
+	if err != nil {
+		return err
+	}
+	if p.sql == "" {
+		s.send(&pgproto3.EmptyQueryResponse{})
+		return nil
+	}
+
+	tag, err := s.run(p, uint64(max(int32(msg.MaxRows), 0)))
+	switch {
+	case err != nil:
+	case tag == "":
+		s.send(&pgproto3.PortalSuspended{})
+	default:
+		s.send(&pgproto3.CommandComplete{CommandTag: []byte(tag)})
+	}
+	return err
+}
+
+// forget closes a portal or a statement, which need not be there.
+func (s *session) forget(msg *pgproto3.Close) {
+	if msg.ObjectType == 'P' {
+		s.closePortal(msg.Name)
+	} else {
+		s.deallocate(msg.Name)
+	}
+	s.send(&pgproto3.CloseComplete{})
+}
+
+// formats say which values are binary: none, all by one code, or each by its own.
+type formats []int16
+
+func (f formats) fit(values int) bool {
+	for _, code := range f {
+		if code != pgproto3.TextFormat && code != pgproto3.BinaryFormat {
+			return false
+		}
+	}
+	return len(f) <= 1 || len(f) == values
+}
+
+func (f formats) isBinary(i int) bool {
+	return len(f) > 0 && f[min(i, len(f)-1)] == pgproto3.BinaryFormat
+}

@@ -1,0 +1,64 @@
+package postgres
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"fmt"
+	"net"
+	"net/url"
+
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/server/postgres/database"
+)
+
+// What the owner of a repository may take.
+const (
+	ownConnections = 256
+	ownMemoryBytes = 512 << 20
+	ownWriteBytes  = 64 << 20
+)
+
+// Own is a repository that is served to its owner.
+type Own struct {
+	Name, User string
+	Open       func(ctx context.Context) (r *repo.Repo, release func(), err error)
+	Report     func(Report)
+}
+
+// NewOwnServer returns a server of one repository for a local listener, and the URL for clients, which
+// contains a new random password. Changes become pending.
+func NewOwnServer(own Own, at net.Addr) (*Server, string, error) {
+	certificate, key, err := NewCertificate() // some drivers insist on TLS
+	if err != nil {
+		return nil, "", err
+	}
+	config, err := TLSOf(certificate, key)
+	if err != nil {
+		return nil, "", err
+	}
+
+	password := rand.Text()
+	connect := func(_ context.Context, login Login) (*database.Database, error) {
+		if subtle.ConstantTimeCompare([]byte(login.Password), []byte(password)) != 1 {
+			return nil, problem.WithHint("use the address that aergo sql --serve has printed", ErrPassword)
+		}
+		return own.database(login.Database)
+	}
+	address := url.URL{Scheme: "postgres", User: url.UserPassword("aergo", password), Host: at.String(), Path: "/" + own.Name}
+	return NewServer(Options{Connect: connect, TLS: config, Connections: ownConnections, Report: own.Report}), address.String(), nil
+}
+
+func (own Own) database(name string) (*database.Database, error) {
+	for _, reading := range database.Readings(name) {
+		if reading.Repository == own.Name {
+			return &database.Database{
+				Name: reading, User: own.User, Open: own.Open, Writer: database.Pending{}, IsOwn: true,
+				Others:      func(context.Context) ([]string, error) { return []string{own.Name}, nil },
+				MemoryBytes: ownMemoryBytes, WriteBytes: ownWriteBytes,
+			}, nil
+		}
+	}
+	return nil, problem.WithHint("connect to "+own.Name, fmt.Errorf("database %.80q: %w", name, repo.ErrNoRepository))
+}

@@ -1,0 +1,122 @@
+package postgres
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"aergo/internal/test/must"
+	"aergo/server/postgres/pgparse"
+	"aergo/sql/lexer"
+)
+
+func TestLargeStatementsAreRefused(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	ones := "1" + strings.Repeat(",1", lexer.MaxTokens/2)
+	array := "'{1" + strings.Repeat(",1", pgparse.MaxArrayElements) + "}'"
+	pattern := "'" + strings.Repeat("a", 300_000) + "'"
+	chain := strings.Repeat("+1", 800)
+	for _, sql := range []string{
+		"SELECT id FROM accounts WHERE id IN (" + ones + ")",
+		"SELECT oid FROM pg_class WHERE oid IN (" + ones + ")",
+		"SET a.b = " + ones,
+		"BEGIN; SAVEPOINT " + strings.Repeat("s", maxSavepointNameBytes+1),
+		"SELECT id FROM accounts WHERE id = ANY(" + array + ")",
+		"SELECT " + array + "::int[] FROM pg_class",
+		"SELECT string_to_array(" + array + ", ',') FROM pg_class",
+		"SELECT owner ~ " + pattern + " FROM accounts",
+		"SELECT regexp_replace(relname, " + pattern + ", '') FROM pg_class",
+		"SELECT " + strings.Repeat("(", 10) + "1" + strings.Repeat(chain+")", 10) + " FROM pg_class",
+		"SELECT [id] FROM accounts WHERE " + strings.Repeat("(", 300), // not in the syntax of Postgres
+	} {
+		c.check(sql, codeLimit, "ROLLBACK", "ROLLBACK")
+	}
+
+	values := [][]byte{[]byte(strings.Trim(array, "'"))}
+	result := c.PgConn().ExecParams(t.Context(), "SELECT id FROM accounts WHERE id = ANY($1)", values, nil, nil, nil)
+	if _, err := result.Close(); code(err) != codeLimit {
+		t.Errorf("a long array as a parameter: %v", err)
+	}
+}
+
+func TestLongInsertIsTranslatedInBatches(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	var rows []string
+	for i := range 6000 {
+		rows = append(rows, fmt.Sprintf("(%d, 't', E'a\\tb'::text, (SELECT count(*) FROM t))", i%5000))
+	}
+	c.check(
+		"CREATE TABLE t (id INT PRIMARY KEY, ok BOOL, note TEXT, n INT)", "CREATE TABLE",
+		"INSERT INTO public.t VALUES "+strings.Join(rows, ",")+" ON CONFLICT (id) DO UPDATE SET n = t.n + 1", "INSERT 0 6000",
+		"SELECT count(*), sum(n), max(length(note)) FROM t WHERE ok", "5000|1000|3",
+	)
+}
+
+func TestLargeInputWaitsForMemory(t *testing.T) {
+	w := newWorld(t)
+	limits := &w.server.limits
+	w.server.mu.Lock() // which sessions take before they read the limits
+	limits.wait = time.Millisecond
+	w.server.mu.Unlock()
+	c := w.connect("shop")
+	list := "SELECT id FROM accounts WHERE id IN (1" + strings.Repeat(",1", freeTokens) + ")"
+	padded := "SELECT 1 /*" + strings.Repeat(" ", freeMessageBytes) + "*/"
+
+	must.Do(t, limits.tokens.acquire(t.Context(), allTokens, time.Minute))
+	c.check("SELECT 1", "1", list, codeNoMemory)
+	limits.tokens.release(allTokens)
+	c.check(list, "1", padded, "1", "SELECT 1", "1")
+
+	must.Do(t, limits.messages.acquire(t.Context(), allMessageBytes, time.Minute))
+	c.check("SELECT 1", "1")
+	if got := c.sendHeader(2 * freeMessageBytes); got != codeNoMemory {
+		t.Errorf("a large message gets %s", got)
+	}
+}
+
+// sendHeader begins a query of a length, sends nothing of it, and returns the SQLSTATE of the answer.
+func (c *client) sendHeader(length uint32) string {
+	conn := c.PgConn().Conn()
+	_, err := conn.Write(binary.BigEndian.AppendUint32([]byte{'Q'}, length))
+	must.Do(c.t, err)
+	msg, err := pgproto3.NewFrontend(conn, nil).Receive()
+	must.Do(c.t, err)
+	return msg.(*pgproto3.ErrorResponse).Code
+}
+
+func TestStalledMessageReturnsItsMemory(t *testing.T) {
+	w := newWorld(t)
+	w.server.mu.Lock() // which sessions take before they read the limits
+	w.server.limits.stall = time.Millisecond
+	w.server.mu.Unlock()
+	if got := w.connect("shop").sendHeader(maxMessageBytes); got != codeProtocol {
+		t.Errorf("a stalled message gets %s", got)
+	}
+	must.Do(t, w.server.limits.messages.acquire(t.Context(), allMessageBytes, time.Minute))
+}
+
+func TestConnectionsShareMemoryForStatements(t *testing.T) {
+	w := newWorld(t)
+	kept := &w.server.limits.kept
+	must.Do(t, kept.acquire(t.Context(), allKeptBytes-2*freeKeptBytes, time.Minute))
+	prepare := func(c *client, name string) string {
+		_, err := c.PgConn().Prepare(t.Context(), name, "SELECT length('"+strings.Repeat("x", freeKeptBytes)+"')", nil)
+		return code(err)
+	}
+
+	a, b := w.connect("shop"), w.connect("shop")
+	if first, second := prepare(a, "s"), prepare(b, "s"); first != "" || second != codeNoMemory {
+		t.Errorf("two large statements get %q and %q", first, second)
+	}
+	a.check("DEALLOCATE ALL", "DEALLOCATE ALL", "SELECT 1", "1")
+	if got := prepare(b, "s"); got != "" {
+		t.Errorf("after the first statement is closed, the second gets %s", got)
+	}
+	must.Do(t, b.Close(context.Background()))
+	must.Do(t, kept.acquire(t.Context(), 2*freeKeptBytes, time.Minute))
+}

@@ -1,0 +1,55 @@
+package pgparse
+
+import (
+	"cmp"
+	"errors"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/sql/lexer"
+)
+
+// Scan returns a cursor at the first token of a statement. It panics, for Catch, if there are too many.
+func Scan(source string) lexer.Cursor {
+	c, ok := lexer.Postgres.Cursor(source)
+	if !ok {
+		const hint = "write several statements, or pass a long list as one parameter: WHERE id = ANY($1)"
+		panic(Errorf(CodeLimit, "the statement has more than %d tokens", lexer.MaxTokens).WithHint(hint))
+	}
+	return c
+}
+
+// lex scans a source, and refuses the tokens that Postgres would refuse.
+func lex(source string) lexer.Cursor {
+	c := Scan(source)
+	for _, t := range c.Tokens {
+		switch rest := source[t.After():]; {
+		case t.Kind == lexer.OpenComment:
+			panic(Errorf(CodeSyntax, "the comment is not closed"))
+		case t.Kind == lexer.OpenQuote:
+			panic(Errorf(CodeSyntax, "the closing quote is missing"))
+		case t.Text == "$":
+			panic(Errorf(CodeSyntax, "a parameter is written as $1"))
+		case t.Kind == lexer.Stray, t.Kind == lexer.Name && t.Text[0] != '"':
+			panic(Errorf(CodeSyntax, "%q has no meaning here", t.Text[0]))
+		case t.Kind == lexer.Number && !isDecimal(t.Text):
+			panic(Errorf(CodeSyntax, "%.40s is not a number", t.Text))
+		case t.Kind == lexer.String && strings.EqualFold(t.Text[:1], "e") && !isText(t.Unquoted()):
+			panic(Errorf(CodeInvalidText, "the escapes of a string do not produce valid UTF-8"))
+		case t.Word == "u" && (strings.HasPrefix(rest, "&'") || strings.HasPrefix(rest, `&"`)):
+			panic(Unsupported("U& before quotes"))
+		}
+	}
+	return c
+}
+
+func isDecimal(number string) bool {
+	_, err := strconv.ParseFloat(number, 64)
+	return !errors.Is(err, strconv.ErrSyntax) && !strings.ContainsAny(number, "xX_")
+}
+
+func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
+
+// meaning returns what a token stands for: a word in lower case, or a name or a string without its quotes.
+func meaning(t lexer.Token) string { return cmp.Or(t.Word, t.Unquoted()) }

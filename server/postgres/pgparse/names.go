@@ -1,0 +1,116 @@
+package pgparse
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/sql/lexer"
+)
+
+// reserved are the words, sorted, that Postgres accepts as names only in quotes, after AS or after a dot.
+var reserved = [...]string{
+	"all", "analyse", "analyze", "and", "any", "array", "as", "asc", "asymmetric", "authorization", "binary", "both",
+	"case", "cast", "check", "collate", "collation", "column", "concurrently", "constraint", "create", "cross",
+	"current_catalog", "current_date", "current_role", "current_schema", "current_time", "current_timestamp",
+	"current_user", "default", "deferrable", "desc", "distinct", "do", "else", "end", "except", "false", "fetch", "for",
+	"foreign", "freeze", "from", "full", "grant", "group", "having", "ilike", "in", "initially", "inner", "intersect",
+	"into", "is", "isnull", "join", "lateral", "leading", "left", "like", "limit", "localtime", "localtimestamp",
+	"natural", "not", "notnull", "null", "offset", "on", "only", "or", "order", "outer", "overlaps", "placing",
+	"primary", "references", "returning", "right", "select", "session_user", "similar", "some", "symmetric", "table",
+	"tablesample", "then", "to", "trailing", "true", "union", "unique", "user", "using", "variadic", "verbose", "when",
+	"where", "window", "with",
+}
+
+// Reserved returns the words that have to be quoted to be names.
+func Reserved() []string { return slices.Clone(reserved[:]) }
+
+func isReserved(word string) bool {
+	_, found := slices.BinarySearch(reserved[:], word)
+	return found
+}
+
+// Identifier returns a name as a statement has to write it: in quotes only if it needs them.
+func Identifier(name string) string {
+	isPlain := strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_0123456789") == ""
+	if isPlain && name != "" && name[0] > '9' && !isReserved(name) {
+		return name
+	}
+	return lexer.Quote(name)
+}
+
+// ParseName reads names with dots between them, such as public."Orders".
+func ParseName(text string) (names []string, err error) {
+	defer Catch(&err)
+
+	p := newParser(text)
+	for more := true; more; more = p.Accept(".") {
+		names = append(names, p.label())
+	}
+	p.finish()
+	return names, nil
+}
+
+// ParseType reads the name of a type, such as timestamp(3) with time zone.
+func ParseType(text string) (t *Type, err error) {
+	defer Catch(&err)
+
+	p := newParser(text)
+	t = p.typeName()
+	p.finish()
+	return t, nil
+}
+
+// typeName reads a type.
+func (p *parser) typeName() *Type {
+	t := &Type{}
+	isQuoted := p.Next().Kind == lexer.Name
+	for t.Name = p.name(); p.Accept("."); {
+		t.Name = p.label()
+	}
+	if !isQuoted {
+		t.Name = p.standardType(t.Name)
+	}
+
+	if p.Accept("(") {
+		t.Modifiers = lexer.List(&p.Cursor, p.integer)
+		p.expect(")")
+	}
+	if t.Name == "time" || t.Name == "timestamp" {
+		if p.Accept("with", "time", "zone") {
+			t.Name += "tz"
+		}
+		p.Accept("without", "time", "zone")
+	}
+	for p.Accept("[", "]") {
+		t.IsArray = true
+	}
+	return t
+}
+
+// standardType returns what Postgres calls a type of standard SQL that begins with a word, and reads its
+// other words.
+func (p *parser) standardType(word string) string {
+	switch word {
+	case "boolean":
+		return "bool"
+	case "smallint":
+		return "int2"
+	case "int", "integer":
+		return "int4"
+	case "bigint":
+		return "int8"
+	case "decimal", "dec":
+		return "numeric"
+	case "real":
+		return "float4"
+	case "float", "double":
+		p.Accept("precision")
+		return "float8"
+	case "char", "character":
+		if p.Accept("varying") {
+			return "varchar"
+		}
+		return "bpchar"
+	}
+	return word
+}

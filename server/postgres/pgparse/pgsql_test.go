@@ -1,0 +1,113 @@
+package pgparse
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/sql/lexer"
+)
+
+// shape writes an expression with all its brackets.
+func shape(e *Expr) string {
+	head := e.Text + strings.Join(e.Names, ".")
+	if e.Op == Cast {
+		head = fmt.Sprint("::", *e.Type)
+	}
+	if e.Args == nil {
+		return head
+	}
+	for _, a := range e.Args {
+		head += " " + shape(a)
+	}
+	return "(" + strings.TrimSpace(head) + ")"
+}
+
+func TestOperatorsBindAsInPostgres(t *testing.T) {
+	for text, want := range map[string]string{
+		"a OR NOT b = c AND d":                     "(or a (and (not (= b c)) d))",
+		"a || b + c * d ^ 2":                       "(|| a (+ b (* c (^ d 2))))",
+		"a = b IS NOT NULL":                        "(not (null (= a b)))",
+		"a NOT ILIKE b || c ESCAPE d = e":          "(= (!~~* a (|| b c) d) e)",
+		"-a::int[] - b":                            "(- (- (::{int4 [] true} a)) b)",
+		"a<-1":                                     "(< a (- 1))",
+		`T."B" OPERATOR(pg_catalog.~) c`:           "(~ t.B c)",
+		"a::timestamp(3) with time zone":           "(::{timestamptz [3] false} a)",
+		`a::"char"::char(2)`:                       "(::{bpchar [2] false} (::{char [] false} a))",
+		"a + b AT TIME ZONE 'UTC'":                 "(+ a (timezone UTC b))",
+		`E'\'\x41\n' || $x$'$$x$ /* /* */ */ -- c`: "(|| 'A\n '$)",
+	} {
+		st, err := Parse("SELECT " + text)
+		must.Do(t, err)
+		if got := shape(st.Query.Select.Items[0].Value); got != want {
+			t.Errorf("%s is read as %s", text, got)
+		}
+	}
+}
+
+func TestTablesAreThoseThatWithHasNotNamed(t *testing.T) {
+	st, err := Parse("SELECT $3 FROM (WITH a AS (SELECT * FROM a), b AS (TABLE a) SELECT * FROM b, s.b) x, b, f(1)")
+	must.Do(t, err)
+	var names []string
+	for _, s := range st.Tables {
+		names = append(names, s.Schema+"."+s.Name)
+	}
+	if got := fmt.Sprint(names, st.Params); got != "[.a s.b .b] 3" {
+		t.Error(got)
+	}
+}
+
+func TestErrorsHaveCodes(t *testing.T) {
+	for text, code := range map[string]string{
+		"SELECT 'a": CodeSyntax, "SELECT /* /* */": CodeSyntax, "SELECT 1x": CodeSyntax, "SELECT $a$": CodeSyntax, "SELECT 1; SELECT 2": CodeSyntax,
+		`SELECT E'\xff'`: CodeInvalidText, `SELECT E'\0'`: CodeInvalidText, "SELECT $0": CodeNoParameter, "SELECT $65536": CodeNoParameter,
+		"SELECT a[1:2]": CodeUnsupported, "SELECT 1" + strings.Repeat(", 1", maxColumns): CodeLimit,
+		"SELECT 1" + strings.Repeat(" UNION SELECT 1", maxChain+2): CodeLimit,
+	} {
+		_, err := Parse(text)
+		if e := new(Error); !errors.As(err, &e) || e.Code != code {
+			t.Errorf("%.40s: %v", text, err)
+		}
+	}
+}
+
+func TestArraysAreRead(t *testing.T) {
+	for text, want := range map[string]string{`{}`: "[] true", ` { a b , "c,\"" ,null,"NULL"}`: `[a b c," <nil> NULL] true`} {
+		if got := fmt.Sprint(ParseArray(text)); got != want {
+			t.Errorf("%s: %s", text, got)
+		}
+	}
+	for _, text := range []string{"", "a", "{", "{a", "{a,}", `{"a}`, "{{a}}", "{a}b"} {
+		if _, ok := ParseArray(text); ok {
+			t.Errorf("%s is taken for an array", text)
+		}
+	}
+}
+
+func TestReservedWordsAreInOrder(t *testing.T) {
+	if !slices.IsSorted(Reserved()) {
+		t.Error("a search would miss some")
+	}
+}
+
+// FuzzParse has no text panic, and any text come back from its quotes.
+func FuzzParse(f *testing.F) {
+	f.Add(`WITH RECURSIVE a(b) AS (VALUES (1)) SELECT E'\u00e4', $1::int[], (x).y[1] FROM a LEFT JOIN f(1) g USING (b) ORDER BY 1 LIMIT 2`)
+	f.Add(`UPDATE public.t SET a = CASE WHEN b THEN $$c$$ END RETURNING *`)
+	f.Add(`{a,"b"}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		Parse(text)
+		ParseType(text)
+		ParseArray(text)
+
+		if names, err := ParseName(Identifier(text)); err != nil || len(names) != 1 || names[0] != text {
+			t.Errorf("the name comes back as %q, %v", names, err)
+		}
+		if st, err := Parse("SELECT " + lexer.Literal(text)); err != nil || st.Query.Select.Items[0].Value.Text != text {
+			t.Errorf("the text does not come back: %v", err)
+		}
+	})
+}

@@ -1,0 +1,354 @@
+package pgparse
+
+import (
+	"slices"
+
+	"aergo/sql/lexer"
+)
+
+// isQuery says whether a query begins at the next token.
+func (p *parser) isQuery() bool {
+	return p.Is("select", "with") || p.Is("values") && p.Peek(1).Word == "("
+}
+
+// continuesQuery says whether the next token goes on with a query that has stood in brackets.
+func (p *parser) continuesQuery() bool {
+	return p.Is("union", "intersect", "except", "order", "limit", "offset", "fetch")
+}
+
+func (p *parser) query() *Query {
+	p.enter()
+	defer p.leave()
+
+	outer := len(p.common)
+	q := p.queryWith(p.with())
+	p.common = p.common[:outer]
+	return q
+}
+
+// subquery reads a query in brackets.
+func (p *parser) subquery() *Query {
+	p.expect("(")
+	q := p.query()
+	p.expect(")")
+	return q
+}
+
+// queryWith reads a query after its WITH.
+func (p *parser) queryWith(common []*Common) *Query {
+	q := p.queryFrom(p.operand())
+	if common == nil {
+		return q
+	}
+	if q.With != nil {
+		q = around(q)
+	}
+	q.With = common
+	return q
+}
+
+// around returns SELECT * FROM (q), to which clauses can be added that q has itself.
+func around(q *Query) *Query {
+	return &Query{Select: &Select{Items: []Item{{Value: &Expr{Op: Star}}}, From: []*Source{{Query: q}}}}
+}
+
+// queryFrom reads the rest of a query that begins with an operand.
+func (p *parser) queryFrom(first *Query) *Query {
+	q := p.intersections(first)
+	for n := 0; p.Is("union", "except"); n++ {
+		p.chain(n)
+		q = p.setOperation(q)
+		q.Right = p.intersections(p.operand())
+	}
+
+	if p.continuesQuery() && (q.Order != nil || q.Limit != nil || q.Offset != nil) {
+		q = around(q)
+	}
+	if order := p.ordering(); order != nil {
+		q.Order = order
+	}
+	p.limits(q)
+	p.refuse("for", "update")
+	p.refuse("for", "share")
+	return q
+}
+
+func (p *parser) intersections(q *Query) *Query {
+	for n := 0; p.Is("intersect"); n++ {
+		p.chain(n)
+		q = p.setOperation(q)
+		q.Right = p.operand()
+	}
+	return q
+}
+
+// setOperation reads the words between two queries.
+func (p *parser) setOperation(left *Query) *Query {
+	q := &Query{Set: p.text(), Left: left}
+	if q.All = p.Accept("all"); !q.All {
+		p.Accept("distinct")
+	}
+	return q
+}
+
+// limits reads LIMIT, OFFSET and FETCH FIRST.
+func (p *parser) limits(q *Query) {
+	rows := func() bool { return p.Accept("row") || p.Accept("rows") }
+	for {
+		switch {
+		case p.Accept("limit", "all"):
+		case q.Limit == nil && p.Accept("limit"):
+			q.Limit = p.value()
+		case q.Offset == nil && p.Accept("offset"):
+			q.Offset = p.value()
+			rows()
+		case q.Limit == nil && (p.Accept("fetch", "first") || p.Accept("fetch", "next")):
+			if q.Limit = (&Expr{Op: Number, Text: "1"}); !rows() {
+				q.Limit = p.value()
+				rows()
+			}
+			p.refuse("with", "ties")
+			p.expect("only")
+		default:
+			return
+		}
+	}
+}
+
+// with reads the queries that WITH names, if it comes next.
+func (p *parser) with() []*Common {
+	if !p.Accept("with") {
+		return nil
+	}
+	recursive := p.Accept("recursive")
+
+	var all []*Common
+	for more := true; more; more = p.Accept(",") {
+		p.chain(len(p.common))
+		c := &Common{Name: p.name(), Columns: p.names(), Recursive: recursive}
+		p.expect("as")
+		_ = p.Accept("materialized") || p.Accept("not", "materialized")
+		p.expect("(")
+		if p.Is("insert", "update", "delete") {
+			panic(Unsupported("changes inside WITH"))
+		}
+		if recursive {
+			p.common = append(p.common, c.Name)
+		}
+		c.Query = p.query()
+		p.expect(")")
+		p.common, all = append(p.common, c.Name), append(all, c)
+	}
+	return all
+}
+
+// operand reads a SELECT up to ORDER BY, VALUES, TABLE, or a query in brackets.
+func (p *parser) operand() *Query {
+	switch {
+	case p.Is("("):
+		return p.subquery()
+	case p.Accept("values"):
+		q := &Query{}
+		for more := true; more; more = p.Accept(",") {
+			p.expect("(")
+			q.Values = append(q.Values, p.expressions())
+			p.expect(")")
+		}
+		return q
+	case p.Accept("table"):
+		return &Query{Select: &Select{Items: []Item{{Value: &Expr{Op: Star}}}, From: []*Source{p.origin()}}}
+	}
+	p.expect("select")
+	return &Query{Select: p.selection()}
+}
+
+// selection reads what follows SELECT.
+func (p *parser) selection() *Select {
+	s := &Select{}
+	if p.Accept("distinct", "on", "(") {
+		s.DistinctOn = p.expressions()
+		p.expect(")")
+	} else if s.Distinct = p.Accept("distinct"); !s.Distinct {
+		p.Accept("all")
+	}
+	s.Items = p.items()
+	if p.Is("into") {
+		panic(Unsupported("SELECT INTO"))
+	}
+
+	if p.Accept("from") {
+		s.From = p.sources()
+	}
+	s.Where = p.clause("where")
+	if p.Accept("group", "by") {
+		for more := true; more; more = p.Accept(",") {
+			p.refuse("grouping", "sets")
+			p.refuse("rollup", "(")
+			p.refuse("cube", "(")
+			s.Group = append(s.Group, p.value())
+		}
+	}
+	s.Having = p.clause("having")
+	for more := p.Accept("window"); more; more = p.Accept(",") {
+		name := p.name()
+		p.expect("as")
+		w := p.window()
+		w.Name, s.Windows = name, append(s.Windows, w)
+	}
+	return s
+}
+
+func (p *parser) items() []Item {
+	var all []Item
+	for more := true; more; more = p.Accept(",") {
+		if column(len(all)); p.Accept("*") {
+			all = append(all, Item{Value: &Expr{Op: Star}})
+			continue
+		}
+		item := Item{Value: p.value()}
+		if p.Accept("as") || p.isName() {
+			item.Alias = p.label()
+		}
+		all = append(all, item)
+	}
+	return all
+}
+
+// ordering reads ORDER BY, if it comes next.
+func (p *parser) ordering() []Term {
+	var all []Term
+	for more := p.Accept("order", "by"); more; more = p.Accept(",") {
+		column(len(all))
+		t := Term{Value: p.value()}
+		if t.Descending = p.Accept("desc"); !t.Descending {
+			p.Accept("asc")
+		}
+		t.NullsFirst = p.Accept("nulls", "first") || !p.Accept("nulls", "last") && t.Descending
+		all = append(all, t)
+	}
+	return all
+}
+
+// window reads what a window is, in brackets.
+func (p *parser) window() *Window {
+	w := &Window{}
+	p.expect("(")
+	if p.isName() && !p.Is("partition", "rows", "range", "groups") {
+		w.Base = p.name()
+	}
+	if p.Accept("partition", "by") {
+		w.Partition = p.expressions()
+	}
+	w.Order = p.ordering()
+
+	for n := 0; !p.Accept(")"); n++ {
+		p.chain(n)
+		t := p.take()
+		if t.Kind != lexer.Word && t.Kind != lexer.Number {
+			panic(Unsupported("window frames with offsets other than plain numbers"))
+		}
+		w.Frame += " " + meaning(t)
+	}
+	return w
+}
+
+// sources reads what follows FROM.
+func (p *parser) sources() []*Source {
+	var all []*Source
+	for more := true; more; more = p.Accept(",") {
+		p.chain(len(all))
+		all = append(all, p.joins())
+	}
+	return all
+}
+
+func (p *parser) joins() *Source {
+	p.enter()
+	defer p.leave()
+
+	s := p.origin()
+	for n := 0; p.Is("natural", "cross", "inner", "left", "right", "full", "join"); n++ {
+		p.chain(n)
+		s = &Source{Join: "inner", Left: s, Natural: p.Accept("natural")}
+		isCross := p.Accept("cross")
+		if p.Is("left", "right", "full") {
+			s.Join = p.text()
+			p.Accept("outer")
+		} else {
+			p.Accept("inner")
+		}
+		p.expect("join")
+
+		if isCross || s.Natural {
+			s.Right = p.origin()
+			continue
+		}
+		if s.Right = p.joins(); p.Accept("using") { // a JOIN b JOIN c ON ... ON ...
+			s.Using = p.names()
+		} else {
+			p.expect("on")
+			s.On = p.value()
+		}
+	}
+	return s
+}
+
+// origin reads a table, a call, a query or a join in brackets, with its alias.
+func (p *parser) origin() *Source {
+	s := &Source{Lateral: p.Accept("lateral")}
+	p.refuse("rows", "from")
+	p.Accept("only")
+
+	if p.Accept("(") {
+		if p.isQuery() {
+			s.Query = p.query()
+		} else if inner := p.joins(); inner.Query != nil && inner.Alias == "" {
+			s.Query = p.queryFrom(inner.Query)
+		} else {
+			s = inner
+		}
+		p.expect(")")
+	} else {
+		p.named(s)
+	}
+
+	p.asOf(s)
+	if p.Accept("as") || p.isName() {
+		s.Alias, s.Columns = p.name(), p.names()
+	}
+	p.asOf(s)
+	p.refuse("tablesample")
+	return s
+}
+
+// named reads a table or a call.
+func (p *parser) named(s *Source) {
+	if isNiladic(p.Next().Word) {
+		s.Call = p.primary()
+		return
+	}
+	for s.Name = p.name(); p.Accept("."); { // a database before the schema can only be this one
+		s.Schema, s.Name = s.Name, p.label()
+	}
+
+	if p.Is("(") {
+		s.Call = p.call(s.Name)
+		s.Ordinality = p.Accept("with", "ordinality")
+	} else if s.IsCommon = s.Schema == "" && slices.Contains(p.common, s.Name); !s.IsCommon {
+		p.found.Tables = append(p.found.Tables, s)
+	}
+}
+
+// asOf reads AS OF and a revision, if they come next. A plain name is a revision, not a column.
+func (p *parser) asOf(s *Source) {
+	if s.Revision != nil || s.Name == "" || !p.Accept("as", "of") {
+		return
+	}
+	if t, after := p.Next(), p.Peek(1).Word; t.Kind == lexer.Word && after != "." && after != "(" {
+		s.Revision = &Expr{Op: String, Text: p.take().Text}
+	} else if t.Kind == lexer.Name && after != "." {
+		s.Revision = &Expr{Op: String, Text: p.text()}
+	} else {
+		s.Revision = p.expression(levelLike)
+	}
+}

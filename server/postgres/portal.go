@@ -1,0 +1,290 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"strconv"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"aergo/repo"
+	"aergo/repo/shape"
+	"aergo/server/postgres/database"
+	"aergo/sql/param"
+	"aergo/sql/sqledit"
+)
+
+// maxSuspended bounds the answers of a connection that are under way at once. Each has the memory of a query.
+const maxSuspended = 8
+
+// valueBytes is about what the value of a parameter takes beside its content.
+const valueBytes = 64
+
+// portal is a statement with the values of its parameters. It lasts until its transaction ends.
+type portal struct {
+	*statement
+	values  []param.Param
+	formats formats
+
+	number    uint64 // among those of its session, from 1
+	heldBytes int    // of its statement and values
+	isDone    bool
+	// While its answer is under way:
+	next   func() ([][]byte, error, bool)
+	stop   func()
+	cancel context.CancelCauseFunc
+}
+
+func (s *session) portal(name string) (*portal, error) {
+	if p := s.portals[name]; p != nil {
+		return p, nil
+	}
+	return nil, errorf(codeNoCursor, "a cursor ends with its transaction: write BEGIN before it", "there is no cursor %.40q", name)
+}
+
+func (s *session) openPortal(name string, p *portal) error {
+	if name == "" {
+		s.closePortal("")
+	}
+	if s.portals[name] != nil {
+		return errorf(codeTwoCursors, "", "there is a cursor %.40q already", name)
+	}
+
+	p.heldBytes = p.sizeBytes(name)
+	for _, v := range p.values {
+		p.heldBytes += valueBytes + len(v.Value)
+	}
+	size := p.heldBytes
+	for _, other := range s.portals {
+		size += other.heldBytes
+	}
+	if len(s.portals) >= maxPortals || size > maxStatementBytes {
+		return errorf(codeLimit, "close some", "a connection has at most %d cursors of %d MiB together", maxPortals, maxStatementBytes>>20)
+	}
+	if err := s.reserveKept(p.heldBytes); err != nil {
+		return err
+	}
+	s.opened++
+	s.portals[name], p.number = p, s.opened
+	return nil
+}
+
+// portalBytes is about what the portals take, with the trees of the statements that are under way.
+func (s *session) portalBytes() (n int) {
+	for _, p := range s.portals {
+		n += p.heldBytes
+		if p.next != nil {
+			n += p.treeBytes()
+		}
+	}
+	return n
+}
+
+// treeBytes is about what a statement takes while it runs, or 0 if that is too little to count.
+func (st *statement) treeBytes() int {
+	if st.tokens <= freeTokens {
+		return 0
+	}
+	return min(tokenBytes*st.tokens, allKeptBytes/2)
+}
+
+func (s *session) closePortal(name string) {
+	if p := s.portals[name]; p != nil {
+		p.close()
+		delete(s.portals, name)
+	}
+}
+
+func (s *session) closePortals() {
+	for name := range s.portals {
+		s.closePortal(name)
+	}
+}
+
+// close ends the answer, if it is under way.
+func (p *portal) close() {
+	if p.isDone = true; p.next != nil {
+		p.stop()
+		p.cancel(nil)
+		p.next = nil
+	}
+}
+
+func (p *portal) description() *pgproto3.RowDescription {
+	fields := make([]pgproto3.FieldDescription, len(p.columns))
+	for i, c := range p.columns {
+		fields[i] = pgproto3.FieldDescription{
+			Name: []byte(forWire(c.Name)), DataTypeOID: uint32(c.Type), DataTypeSize: c.Type.SizeBytes(), TypeModifier: -1,
+		}
+		if p.formats.isBinary(i) {
+			fields[i].Format = pgproto3.BinaryFormat
+		}
+	}
+	return &pgproto3.RowDescription{Fields: fields}
+}
+
+// run runs a portal, and sends up to most rows of a query; 0 means all. It returns the completion tag, or
+// "" if there may be more rows.
+func (s *session) run(p *portal, most uint64) (tag string, err error) {
+	if err := s.block.admits(p.command); err != nil {
+		return "", err
+	}
+	if p.isDone && p.verb != verbSelect {
+		return "", errorf(codeNoCursor, "bind the statement again", "the portal has run already")
+	}
+
+	err = s.work(p.verb, func(ctx context.Context) (err error) {
+		if p.command != nil {
+			p.isDone = true
+			tag, err = s.runCommand(ctx, p)
+			return err
+		}
+
+		out := s.newRows(p)
+		defer out.tellMisfits()
+		if p.verb != verbSelect {
+			p.isDone = true
+			tag, err = s.change(ctx, p, out.send)
+			return err
+		}
+		if err = s.fetch(ctx, p, most, out.send); p.isDone {
+			tag = verbSelect + " " + strconv.FormatUint(out.count, 10)
+		}
+		return err
+	})
+	return tag, err
+}
+
+// change runs a statement that is not a query, and calls fn with the rows that it answers with.
+func (s *session) change(ctx context.Context, p *portal, fn func(values [][]byte) error) (tag string, err error) {
+	tx, err := s.transaction()
+	if err != nil {
+		return "", err
+	}
+	if p.changes && s.settings.wantsReadOnly() {
+		return "", database.ReadOnly("write BEGIN READ WRITE", "the transaction is READ ONLY")
+	}
+
+	var effect sqledit.Effect
+	err = s.withTokens(ctx, p.tokens, func() (err error) {
+		effect, err = tx.Run(ctx, p.translated.SQL, p.values, s.hearing(ctx, p, fn))
+		return err
+	})
+	for _, lost := range effect.Lost {
+		s.notice(levelNotice, errorf(codeDone, "", "%s", lost))
+	}
+	switch err = p.place(err); {
+	case !p.changes:
+		return "EXPLAIN", err
+	case p.verb == "INSERT":
+		return fmt.Sprintf("INSERT 0 %d", effect.Affected()), err
+	case p.verb == "UPDATE", p.verb == "DELETE":
+		return fmt.Sprintf("%s %d", p.verb, effect.Affected()), err
+	}
+	return p.verb, err
+}
+
+// hearing returns the callback for the answer to a portal in aergo's SQL. It passes the rows to fn.
+func (s *session) hearing(ctx context.Context, p *portal, fn func(values [][]byte) error) func(repo.QueryRow) error {
+	return func(row repo.QueryRow) error {
+		switch {
+		case row.LeftOut != nil:
+			for _, e := range row.LeftOut {
+				s.notice(levelNotice, errorf(codeDone, "", "left out exceptions in column %s of %s: %s", e.Column, e.Table, shape.ExceptionWords(e, namedExceptions)))
+			}
+			return nil
+		case row.Columns != nil:
+			return s.checkColumns(ctx, p.statement, row.Columns)
+		}
+		return fn(row.Values)
+	}
+}
+
+// fetch calls fn with the next rows of a query, up to most of them; 0 means all. The portal is done once it
+// has reached the end.
+func (s *session) fetch(ctx context.Context, p *portal, most uint64, fn func(values [][]byte) error) error {
+	if p.isDone {
+		return nil
+	}
+	return s.withTokens(ctx, p.tokens, func() error { return s.fetchRows(ctx, p, most, fn) })
+}
+
+func (s *session) fetchRows(ctx context.Context, p *portal, most uint64, fn func(values [][]byte) error) error {
+	if p.next == nil && most == 0 {
+		p.isDone = true
+		return s.answer(ctx, p, fn)
+	}
+	if p.next == nil {
+		if err := s.start(p); err != nil {
+			return err
+		}
+	}
+
+	cancel := p.cancel
+	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
+	for n := uint64(0); most == 0 || n < most; n++ {
+		values, err, more := p.next()
+		if more && err == nil {
+			err = fn(values)
+		}
+		if !more || err != nil {
+			p.close()
+			return err
+		}
+	}
+	return nil
+}
+
+// errEnough ends an answer that nobody wants more of.
+var errEnough = errors.New("enough rows")
+
+// start begins an answer that can wait for the client between two rows.
+func (s *session) start(p *portal) error {
+	suspended := 0
+	for _, other := range s.portals {
+		if other.next != nil {
+			suspended++
+		}
+	}
+	if suspended >= maxSuspended {
+		return errorf(codeLimit, "read one to its end, or close it", "a connection reads at most %d cursors at a time", maxSuspended)
+	}
+	if err := s.reserveKept(p.treeBytes()); err != nil {
+		return err
+	}
+
+	ctx, cancel := context.WithCancelCause(s.ctx)
+	p.cancel = cancel
+	p.next, p.stop = iter.Pull2(func(yield func([][]byte, error) bool) {
+		err := s.answer(ctx, p, func(values [][]byte) error {
+			if !yield(values, nil) {
+				return errEnough
+			}
+			return nil
+		})
+		if err != nil && !errors.Is(err, errEnough) {
+			yield(nil, err)
+		}
+	})
+	return nil
+}
+
+// answer calls fn with all rows of a query.
+func (s *session) answer(ctx context.Context, p *portal, fn func(values [][]byte) error) error {
+	tx, err := s.transaction()
+	if err != nil {
+		return err
+	}
+	if !p.translated.Own {
+		_, err := tx.Run(ctx, p.translated.SQL, p.values, s.hearing(ctx, p, fn))
+		return p.place(err)
+	}
+
+	values := make([][]byte, len(p.values))
+	for i, v := range p.values {
+		values[i] = v.Value
+	}
+	return s.catalog.Run(ctx, p.translated, values, fn)
+}

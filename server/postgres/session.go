@@ -1,0 +1,270 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"aergo/repo"
+	"aergo/server/postgres/catalog"
+	"aergo/server/postgres/command"
+	"aergo/server/postgres/database"
+	"aergo/table"
+)
+
+// session is a connection. All but interrupt runs on its own goroutine.
+type session struct {
+	ctx    context.Context
+	server *Server
+	id     uint32
+	secret [4]byte
+
+	conn   net.Conn
+	in     *pgproto3.Backend
+	out    []byte // messages that wait
+	lost   error  // of reading
+	broken error  // of writing
+
+	received     pgproto3.FrontendMessage // last
+	messageBytes int                      // taken from memoryLimits.messages
+	keptBytes    int                      // taken from memoryLimits.kept
+
+	name     string // of the database, as the client has written it
+	db       *database.Database
+	catalog  *catalog.Catalog
+	settings settings
+	block    block
+
+	statements     map[string]*statement
+	statementBytes int
+	portals        map[string]*portal
+	opened         uint64 // portals, so far
+	skipping       bool   // an extended query has failed, and Sync has not come yet
+
+	running atomic.Pointer[context.CancelCauseFunc] // ends the present work; nil for none
+}
+
+func newSession(ctx context.Context, v *Server, conn net.Conn) *session {
+	return &session{ctx: ctx, server: v, conn: conn, statements: map[string]*statement{}, portals: map[string]*portal{}}
+}
+
+// newCatalog returns one that sees what the session's transaction does.
+func (s *session) newCatalog() *catalog.Catalog {
+	return catalog.New(catalog.Session{
+		User: s.db.User, Database: s.name, PID: s.id, ReadOnly: s.settings.onlyReads, Databases: s.db.Others, MemoryBytes: s.db.MemoryBytes,
+		Setting: s.settings.get, Settings: s.settings.all,
+		SetSetting: func(name, value string, local bool) error {
+			return s.set(command.Set{Name: strings.ToLower(name), Value: value, IsLocal: local})
+		},
+		Tables: func(ctx context.Context) ([]repo.Table, error) {
+			tx, err := s.transaction()
+			if err != nil {
+				return nil, err
+			}
+			return tx.Tables(ctx)
+		},
+		Schema: func(ctx context.Context, name string) (*table.Schema, error) {
+			tx, err := s.transaction()
+			if err != nil {
+				return nil, err
+			}
+			return tx.Schema(ctx, name)
+		},
+		Query: func(ctx context.Context, sql string, fn func(repo.QueryRow) error) error {
+			tx, err := s.transaction()
+			if err != nil {
+				return err
+			}
+			return tx.Look(ctx, sql, fn)
+		},
+	})
+}
+
+// converse answers messages until the client leaves, or something ends the connection.
+func (s *session) converse(end context.CancelCauseFunc) error {
+	s.in = pgproto3.NewBackend(s.readAhead(end), nil)
+	s.in.SetMaxBodyLen(maxMessageBytes)
+	_ = s.ready() // which notes its failure
+
+	for s.lost == nil && s.broken == nil {
+		msg, err := s.receive()
+		if _, leaves := msg.(*pgproto3.Terminate); leaves || err != nil {
+			break
+		}
+		s.handle(msg)
+		_ = s.reserveKept(0) // only releases
+		if s.ctx.Err() != nil {
+			return context.Cause(s.ctx)
+		}
+		_ = s.flushIfFull()
+	}
+
+	if errors.Is(s.lost, io.ErrUnexpectedEOF) {
+		return nil
+	}
+	return s.lost
+}
+
+func (s *session) handle(msg pgproto3.FrontendMessage) {
+	if _, isSync := msg.(*pgproto3.Sync); s.skipping && !isSync {
+		return
+	}
+
+	s.block.isAllowed = false // time has passed since the last message
+
+	var err error
+	switch msg := msg.(type) {
+	case *pgproto3.Query:
+		s.fail(s.query(msg.String))
+		_ = s.ready()
+	case *pgproto3.Sync:
+		s.skipping = false
+		s.fail(s.endImplicit())
+		_ = s.ready()
+	case *pgproto3.Flush:
+		_ = s.flush()
+	case *pgproto3.Parse:
+		err = s.parse(msg)
+	case *pgproto3.Bind:
+		err = s.bind(msg)
+	case *pgproto3.Describe:
+		err = s.describe(msg)
+	case *pgproto3.Execute:
+		err = s.execute(msg)
+	case *pgproto3.Close:
+		s.forget(msg)
+	case *pgproto3.FunctionCall:
+		s.fail(errorf(codeUnsupported, "keep large objects in columns of bytes", "aergo does not support function calls by OID"))
+		_ = s.ready()
+	case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // what is left of a COPY that has failed
+	default:
+		s.lost = violation(fmt.Errorf("a %T is not expected here", msg))
+	}
+
+	if err != nil {
+		s.fail(err)
+		s.skipping = true
+		_ = s.flush()
+	}
+}
+
+// query runs a script of the simple protocol. Outside of BEGIN and COMMIT all of it is one transaction.
+func (s *session) query(script string) error {
+	s.closePortal("")
+	s.deallocate("")
+	sql, at := command.Cut(script, 0)
+	if sql == "" {
+		s.send(&pgproto3.EmptyQueryResponse{})
+	}
+
+	for sql != "" {
+		next, nextAt := command.Cut(script, at+len(sql))
+		tag, err := s.runAlone(sql)
+		if err == nil && next == "" {
+			err = s.endImplicit()
+		}
+		if err != nil {
+			return shifted(err, script[:at])
+		}
+		s.send(&pgproto3.CommandComplete{CommandTag: []byte(tag)})
+		if err := s.flushIfFull(); err != nil {
+			return err
+		}
+		sql, at = next, nextAt
+	}
+	return nil
+}
+
+// runAlone runs a statement without parameters, and sends its rows as text after their description.
+func (s *session) runAlone(sql string) (tag string, err error) {
+	st, err := s.prepare(sql, nil)
+	if err != nil {
+		return "", err
+	}
+	if len(st.params) > 0 {
+		return "", errorf(codeNoParameter, `send the values separately from the statement; psql has \bind`, "parameter $1 has no value")
+	}
+
+	p := &portal{statement: st}
+	defer p.close()
+	if st.columns != nil {
+		s.send(p.description())
+	}
+	return s.run(p, 0)
+}
+
+// work runs fn with a context that ends when the client cancels or the statement times out, and reports the
+// outcome.
+func (s *session) work(verb string, fn func(ctx context.Context) error) error {
+	ctx, cancel := context.WithCancelCause(s.ctx)
+	defer cancel(nil)
+	s.running.Store(&cancel)
+	defer s.running.Store(nil)
+
+	most := s.settings.timeout()
+	if most == 0 || s.db.MaxTime > 0 && s.db.MaxTime < most {
+		most = s.db.MaxTime
+	}
+	if most > 0 {
+		late := errorf(codeCanceled, "ask for less; SHOW statement_timeout shows your own limit", "the statement has taken more than %v", most)
+		defer time.AfterFunc(most, func() { cancel(late) }).Stop()
+	}
+
+	began := time.Now()
+	err := fn(ctx)
+	if errors.Is(err, context.Canceled) && ctx.Err() != nil && !errors.Is(err, database.ErrUnknown) {
+		err = context.Cause(ctx)
+	}
+	if verb != verbPrepare || err != nil {
+		s.report(verb, began, err)
+	}
+	return err
+}
+
+// interrupt ends the present work, if there is any. It is safe for concurrent use.
+func (s *session) interrupt() {
+	if cancel := s.running.Load(); cancel != nil {
+		(*cancel)(errorf(codeCanceled, "", "canceling statement due to user request")) // drivers look for these words
+	}
+}
+
+func (s *session) report(verb string, began time.Time, err error) {
+	r := Report{Client: s.conn.RemoteAddr().String(), Database: s.name, Verb: verb, Elapsed: time.Since(began), Err: err}
+	if s.db != nil {
+		r.User = s.db.User
+	}
+	if err != nil {
+		r.Code = codeOf(s.ctx, err)
+	}
+	s.server.opts.Report(r)
+}
+
+// ready tells the client what has changed in its settings, and that it may go on.
+func (s *session) ready() error {
+	for name, value := range s.settings.news() {
+		s.send(&pgproto3.ParameterStatus{Name: name, Value: value})
+	}
+
+	status := byte('I')
+	if s.block.hasFailed {
+		status = 'E'
+	} else if s.block.isExplicit {
+		status = 'T'
+	}
+	s.send(&pgproto3.ReadyForQuery{TxStatus: status})
+	return s.flush()
+}
+
+// close takes back what is open.
+func (s *session) close() {
+	defer s.releaseMemory()
+	s.rollback()
+	s.db.Close()
+}

@@ -1,0 +1,290 @@
+package postgres
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"aergo/server/postgres/command"
+)
+
+// What a connection may set.
+const (
+	maxSettings     = 128
+	maxSettingBytes = 4 << 10
+)
+
+// messageSetting is the message of the blocks that a connection to a daemon makes.
+const messageSetting = "aergo.message"
+
+// setting is a setting of Postgres that clients rely on.
+type setting struct {
+	name, value string
+	isTold      bool     // the client hears of it unasked
+	isFixed     bool     // it stays as it is
+	also        []string // what else a fixed one can be set to, in lower case
+}
+
+// known are the settings that there are before a client sets any.
+var known = [...]setting{
+	{name: "server_version", value: "15.0", isTold: true, isFixed: true},
+	{name: "server_version_num", value: "150000", isFixed: true},
+	{name: "server_encoding", value: "UTF8", isTold: true, isFixed: true},
+	{name: "client_encoding", value: "UTF8", isTold: true, isFixed: true, also: []string{"utf-8", "'utf-8'", "unicode", "sql_ascii"}},
+	{name: "DateStyle", value: "ISO, MDY", isTold: true, isFixed: true, also: []string{"iso", "iso,mdy", "iso, dmy", "iso, ymd"}},
+	{name: "TimeZone", value: "UTC", isTold: true, isFixed: true, also: []string{"etc/utc", "gmt", "z", "0", "+00:00"}},
+	{name: "integer_datetimes", value: "on", isTold: true, isFixed: true},
+	{name: "standard_conforming_strings", value: "on", isTold: true, isFixed: true},
+	{name: "is_superuser", value: "off", isTold: true, isFixed: true},
+	{name: "in_hot_standby", value: "off", isTold: true, isFixed: true},
+	{name: "session_authorization", isTold: true, isFixed: true},
+	{name: "role", value: "none", isFixed: true},
+	{name: "bytea_output", value: "hex", isFixed: true},
+	{name: "lc_collate", value: "C", isFixed: true},
+	{name: "lc_ctype", value: "C", isFixed: true},
+	{name: "max_identifier_length", value: "63", isFixed: true},
+	{name: "max_index_keys", value: "32", isFixed: true},
+
+	{name: "application_name", isTold: true},
+	{name: "client_min_messages", value: "notice"},
+	{name: "statement_timeout", value: "0"},
+	{name: "default_transaction_isolation", value: "repeatable read"},
+	{name: "default_transaction_read_only", value: "off", isTold: true},
+	{name: "transaction_isolation"},
+	{name: "transaction_read_only"},
+	{name: messageSetting},
+
+	// Tools set these as a matter of course, and nothing here depends on them.
+	{name: "IntervalStyle", value: "postgres", isTold: true},
+	{name: "search_path", value: `"$user", public`},
+	{name: "extra_float_digits", value: "1"},
+	{name: "synchronous_commit", value: "on"},
+	{name: "default_tablespace"},
+	{name: "jit", value: "off"},
+}
+
+func knownAs(name string) *setting {
+	for i := range known {
+		if strings.EqualFold(known[i].name, name) {
+			return &known[i]
+		}
+	}
+	return nil
+}
+
+// spelled returns the name of a setting as Postgres writes it.
+func spelled(name string) string {
+	if k := knownAs(name); k != nil {
+		return k.name
+	}
+	return name
+}
+
+// values are what a client has set, by names in lower case. The maps are replaced and never changed, so that
+// a copy is cheap.
+type values struct {
+	session map[string]string
+	local   map[string]string // until the transaction ends
+}
+
+// settings are those of a connection.
+type settings struct {
+	values
+	kept      map[string]string // session, as it was when the transaction began
+	initial   map[string]string // likewise, when the connection began
+	told      map[string]string
+	user      string
+	onlyReads bool // whatever the client sets
+}
+
+// start takes the settings that a client has connected with.
+func (s *settings) start(given map[string]string, user string) error {
+	s.user, s.told = user, map[string]string{}
+	given = maps.Clone(given)
+	for word := range strings.FieldsSeq(given["options"]) { // -c NAME=VALUE, or --NAME=VALUE
+		if name, value, ok := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(word, "--"), "-c"), "="); ok {
+			given[strings.ReplaceAll(name, "-", "_")] = value
+		}
+	}
+
+	for name, value := range given {
+		if name == "replication" {
+			return errorf(codeUnsupported, "aergo clone makes a copy, and aergo pull keeps it current", "aergo does not support replication")
+		}
+		if name == "user" || name == "database" || name == "options" {
+			continue
+		}
+		if _, err := s.set(command.Set{Name: strings.ToLower(name), Value: value}); err != nil {
+			return err
+		}
+	}
+	s.keep()
+	s.takeBack()
+	s.initial = s.session
+	return nil
+}
+
+// keep makes what was set outlast its transaction.
+func (s *settings) keep() { s.kept = s.session }
+
+// takeBack ends a transaction.
+func (s *settings) takeBack() { s.values = values{session: s.kept} }
+
+// own returns a setting as the client has made it.
+func (s *settings) own(name string) (string, bool) {
+	if value, ok := s.local[name]; ok {
+		return value, true
+	}
+	if value, ok := s.session[name]; ok {
+		return value, true
+	}
+	switch k := knownAs(name); {
+	case k == nil:
+		return "", false
+	case strings.HasPrefix(name, "transaction_"):
+		return s.own("default_" + name)
+	case name == "session_authorization":
+		return s.user, true
+	default:
+		return k.value, true
+	}
+}
+
+// get returns a setting, and whether there is one of the name.
+func (s *settings) get(name string) (string, bool) {
+	name = strings.ToLower(name)
+	if s.onlyReads && strings.HasSuffix(name, "transaction_read_only") {
+		return "on", true
+	}
+	return s.own(name)
+}
+
+// all returns all settings, by their names in lower case.
+func (s *settings) all() map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, s.session)
+	maps.Copy(all, s.local)
+	for _, k := range known {
+		all[strings.ToLower(k.name)], _ = s.get(k.name)
+	}
+	return all
+}
+
+// news returns the changed settings that the client has yet to be told about.
+func (s *settings) news() iter.Seq2[string, string] {
+	return func(yield func(name, value string) bool) {
+		for _, k := range known {
+			was, isOld := s.told[k.name]
+			if !k.isTold || isOld && k.isFixed {
+				continue
+			}
+			if is, _ := s.get(k.name); !isOld || is != was {
+				if s.told[k.name] = is; !yield(k.name, is) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// set changes a setting. A warning says that this has no effect.
+func (s *settings) set(c command.Set) (warning, err error) {
+	if c.Name == "" {
+		s.values = values{session: s.initial}
+		return nil, nil
+	}
+	k := knownAs(c.Name)
+	if k != nil && k.isFixed {
+		return s.setFixed(k, c)
+	}
+	if k == nil && !strings.Contains(c.Name, ".") && !c.IsDefault {
+		warning = errorf(codeDone, "", "setting %.40s has no effect in aergo", c.Name)
+	}
+
+	next := values{session: maps.Clone(s.session), local: maps.Clone(s.local)}
+	delete(next.local, c.Name)
+	into := &next.session
+	if c.IsLocal || k != nil && strings.HasPrefix(c.Name, "transaction_") {
+		into = &next.local
+	}
+	if *into == nil {
+		*into = map[string]string{}
+	}
+
+	if value, ok := s.initial[c.Name]; c.IsDefault && ok {
+		(*into)[c.Name] = value
+	} else if c.IsDefault {
+		delete(*into, c.Name)
+	} else if (*into)[c.Name], err = checked(c.Name, c.Value); err != nil {
+		return nil, err
+	}
+	if len(*into) > maxSettings {
+		return nil, errorf(codeLimit, "RESET ALL forgets them", "a connection has at most %d settings of its own", maxSettings)
+	}
+	s.values = next
+	return warning, nil
+}
+
+func (s *settings) setFixed(k *setting, c command.Set) (warning, err error) {
+	is, _ := s.get(k.name)
+	switch {
+	case c.IsDefault, strings.EqualFold(c.Value, is), slices.Contains(k.also, strings.ToLower(c.Value)), k.name == "role" && c.Value == s.user:
+		return nil, nil
+	case k.name == "TimeZone": // drivers name that of their machine, and read the offset of each moment
+		return errorf(codeDone, "", "the time zone stays UTC"), nil
+	}
+	return nil, errorf(codeFixed, "", "%s is %s, and cannot change", k.name, is)
+}
+
+// checked returns a value as its setting has it.
+func checked(name, value string) (string, error) {
+	lower := strings.ToLower(value)
+	ok := len(name)+len(value) <= maxSettingBytes && utf8.ValidString(name+value) && !strings.Contains(value, "\x00")
+	switch strings.TrimPrefix(name, "default_") {
+	case "transaction_read_only":
+		value = map[string]string{"on": "on", "true": "on", "1": "on", "off": "off", "false": "off", "0": "off"}[lower]
+		ok = value != ""
+	case "transaction_isolation":
+		value, ok = lower, slices.Contains([]string{"serializable", "repeatable read", "read committed", "read uncommitted"}, lower)
+	case "statement_timeout":
+		_, isDuration := durationOf(value)
+		ok = ok && isDuration
+	}
+	if !ok {
+		return "", errorf(codeBadValue, "", "%.40q is not a valid value for %.40s", lower, name)
+	}
+	return value, nil
+}
+
+// durationOf reads a number with ms, s, min or h after it, or milliseconds.
+func durationOf(text string) (time.Duration, bool) {
+	if _, err := strconv.ParseUint(text, 10, 32); err == nil {
+		text += "ms"
+	}
+	d, err := time.ParseDuration(strings.NewReplacer(" ", "", "min", "m").Replace(text))
+	return d, err == nil && d >= 0
+}
+
+// timeout returns how long the client lets a statement take; 0 for ever.
+func (s *settings) timeout() time.Duration {
+	text := cmp.Or(s.local["statement_timeout"], s.session["statement_timeout"])
+	if text == "" {
+		return 0
+	}
+	d, _ := durationOf(text)
+	return d
+}
+
+// modes returns those of the transaction, as the client has set them.
+func (s *settings) modes() (m command.Modes) {
+	m.Isolation, _ = s.own("transaction_isolation")
+	m.ReadOnly, _ = s.own("transaction_read_only")
+	return m
+}
+
+func (s *settings) wantsReadOnly() bool { return s.modes().ReadOnly == "on" }

@@ -1,0 +1,193 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"aergo/server/postgres/database"
+)
+
+const (
+	loginTime        = 10 * time.Second
+	maxPasswordBytes = 1 << 10
+)
+
+// serve serves a connection that has been counted as arriving, and closes it.
+func (v *Server) serve(ctx context.Context, conn net.Conn) {
+	ctx, end := context.WithCancelCause(ctx)
+	s := newSession(ctx, v, conn)
+	defer func() {
+		if bug := recover(); bug != nil {
+			err := fmt.Errorf("%w: %v\n%s", errBug, bug, debug.Stack())
+			s.report(VerbBug, time.Now(), err)
+			s.abort(err)
+		}
+		end(nil)
+		_ = s.conn.Close()
+	}()
+	// Leave a blocked read or write a moment to tell the client why the connection ends.
+	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now().Add(farewellTime)) })()
+	defer v.leave(s)
+
+	began := time.Now()
+	err := s.arrive(end)
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return // a request to cancel, or psql, which leaves to ask for the password
+	}
+	if s.report(VerbConnect, began, err); err == nil {
+		defer s.close()
+		err = s.converse(end)
+	}
+	if err != nil {
+		s.abort(err)
+	}
+}
+
+// arrive takes a client from its first message to where it may send statements.
+func (s *session) arrive(end context.CancelCauseFunc) error {
+	defer s.server.arrived(s.conn)
+	if err := s.conn.SetReadDeadline(time.Now().Add(loginTime)); err != nil {
+		return err
+	}
+	hello, err := s.hello()
+	if err != nil {
+		return err
+	}
+
+	s.name = cmp.Or(hello.Parameters["database"], hello.Parameters["user"])
+	login := Login{Database: s.name, End: end}
+	if hello.Parameters["user"] != Anybody {
+		if login.Password, err = s.password(); err != nil {
+			return err
+		}
+	}
+	if s.db, err = s.server.opts.Connect(s.ctx, login); err != nil {
+		return err
+	}
+	s.db.Log = &s.server.writes
+	_, _ = rand.Read(s.secret[:]) // it never fails
+	if err := s.server.enter(s); err != nil {
+		return err
+	}
+
+	s.send(&pgproto3.AuthenticationOk{})
+	if err := s.settings.start(hello.Parameters, s.db.User); err != nil {
+		return err
+	}
+	if err := s.welcome(); err != nil {
+		return err
+	}
+	return s.conn.SetReadDeadline(time.Time{})
+}
+
+// hello returns the message that names user and database, with TLS from there on if the client has asked for
+// it.
+func (s *session) hello() (*pgproto3.StartupMessage, error) {
+	for range 3 { // GSS and TLS are asked for once
+		// A new reader drops what has come after a request for TLS, in clear.
+		s.in = pgproto3.NewBackend(s.conn, nil)
+		msg, err := s.in.ReceiveStartupMessage()
+		if err != nil {
+			return nil, violation(err)
+		}
+
+		switch msg := msg.(type) {
+		case *pgproto3.StartupMessage:
+			s.negotiate(msg)
+			return msg, nil
+		case *pgproto3.CancelRequest:
+			s.server.cancel(msg.ProcessID, msg.SecretKey)
+			return nil, io.EOF
+		}
+
+		_, wantsTLS := msg.(*pgproto3.SSLRequest)
+		if !wantsTLS || s.server.opts.TLS == nil || s.hasTLS() {
+			s.out = append(s.out, 'N')
+			err = s.flush()
+		} else {
+			s.out = append(s.out, 'S')
+			err = s.flush()
+			s.conn = tls.Server(s.conn, s.server.opts.TLS)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return nil, violation(errors.New("the client has not sent a startup message"))
+}
+
+func (s *session) hasTLS() bool {
+	_, ok := s.conn.(*tls.Conn)
+	return ok
+}
+
+// negotiate tells a client that wants more than version 3.0 of the protocol that there is no more.
+func (s *session) negotiate(hello *pgproto3.StartupMessage) {
+	var unknown []string
+	for _, name := range slices.Sorted(maps.Keys(hello.Parameters)) {
+		if strings.HasPrefix(name, "_pq_.") {
+			unknown = append(unknown, name)
+			delete(hello.Parameters, name)
+		}
+	}
+	if unknown != nil || hello.ProtocolVersion != pgproto3.ProtocolVersion30 {
+		// Despite its name the field has the whole version, as Postgres sends it.
+		s.send(&pgproto3.NegotiateProtocolVersion{NewestMinorProtocol: pgproto3.ProtocolVersion30, UnrecognizedOptions: unknown})
+	}
+}
+
+// password asks for the password in clear text: the daemon keeps only hashes of tokens, which SCRAM cannot
+// use.
+func (s *session) password() (string, error) {
+	from, _ := s.conn.RemoteAddr().(*net.TCPAddr)
+	if isNear := from != nil && from.IP.IsLoopback(); !isNear && !s.hasTLS() && !s.server.opts.Clear {
+		return "", errorf(codeNoEntry, "connect with sslmode=require", "a token must not cross the network without TLS")
+	}
+
+	s.send(&pgproto3.AuthenticationCleartextPassword{})
+	if err := s.flush(); err != nil {
+		return "", err
+	}
+	s.in.SetMaxBodyLen(maxPasswordBytes)
+	msg, err := s.in.Receive()
+	if err != nil {
+		return "", violation(err)
+	}
+	if given, ok := msg.(*pgproto3.PasswordMessage); ok && given.Password != "" {
+		return given.Password, nil
+	}
+	return "", ErrPassword
+}
+
+// welcome looks at the database, and tells the client what it has to know.
+func (s *session) welcome() error {
+	tx, err := s.db.Begin(s.ctx)
+	if err != nil {
+		return err
+	}
+	refusal := tx.MayWrite(s.ctx)
+	tx.Close()
+	if refusal != nil && !errors.Is(refusal, database.ErrReadOnly) {
+		return refusal
+	}
+
+	if s.settings.onlyReads = refusal != nil; refusal != nil && s.db.Revision == "" {
+		s.notice(levelNotice, refusal)
+	}
+	s.catalog = s.newCatalog()
+	s.send(&pgproto3.BackendKeyData{ProcessID: s.id, SecretKey: s.secret[:]})
+	return nil
+}

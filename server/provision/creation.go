@@ -1,0 +1,200 @@
+// Package provision lets people make repositories on a host: from their own machines, by a route and by a
+// form. The daemon's identity owns such a repository and seals its blocks, and the person who asked for it
+// administers it.
+//
+// Only the host's people and those named by the operator may do so. The package replaces and removes nothing,
+// and fetches from no address.
+package provision
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/consensus/directory"
+	"aergo/net/transfer"
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/server/daemon/service"
+	"aergo/server/daemon/setting"
+	"aergo/server/quota"
+)
+
+// People is a service that knows the people of a host. Its answer about one of them overrides the settings.
+type People interface {
+	// Creator returns the name of a key's holder, empty if it is none of them, and whether they may make
+	// repositories.
+	Creator(ctx context.Context, k key.Public) (name string, may bool)
+	// Keeps says whether the host keeps a key for one of them.
+	Keeps(k key.Public) bool
+}
+
+// Service makes repositories. It is a service.Service.
+type Service struct {
+	Creators []string // NAME=KEY each
+
+	host service.Host
+}
+
+// Settings implements service.Configurable.
+func (s *Service) Settings() []setting.Setting {
+	return []setting.Setting{{Name: "creators", Help: "let `NAME=KEY` make repositories, beside the daemon's own identity; may be repeated", Into: &s.Creators}}
+}
+
+// Check implements service.Configurable.
+func (s *Service) Check() error {
+	for _, typed := range s.Creators {
+		if _, err := parseCreator(typed); err != nil {
+			return setting.Bad("creators", "%q is not NAME=KEY, with a key as aergo directory key prints it: %v", typed, err)
+		}
+	}
+	return nil
+}
+
+func parseCreator(typed string) (object.Identity, error) {
+	name, digits, _ := strings.Cut(typed, "=")
+	public, err := key.ParsePublic(digits)
+	if err != nil {
+		return object.Identity{}, err
+	}
+	return object.Identity{Name: name, Key: public}, key.CheckName(name)
+}
+
+// Start implements service.Service.
+func (s *Service) Start(host service.Host) error {
+	s.host = host
+	host.Show(s.part())
+	return nil
+}
+
+// creator returns who the holder of a key is, or an error that wraps transfer.ErrNoCreator.
+func (s *Service) creator(ctx context.Context, k key.Public) (object.Identity, error) {
+	if owner, err := s.host.Owner(ctx); err == nil && owner.Key == k {
+		return owner, nil
+	}
+
+	if people := service.Find[People](s.host.Services()); people != nil {
+		switch name, may := people.Creator(ctx, k); {
+		case may:
+			return object.Identity{Name: name, Key: k}, nil
+		case name != "":
+			return object.Identity{}, fmt.Errorf("%s %w", name, transfer.ErrNoCreator)
+		}
+	}
+
+	for _, typed := range s.Creators {
+		if who, err := parseCreator(typed); err == nil && who.Key == k {
+			return who, nil
+		}
+	}
+	return object.Identity{}, fmt.Errorf("the key %s %w", k.Short(), transfer.ErrNoCreator)
+}
+
+func (s *Service) keeps(k key.Public) bool {
+	people := service.Find[People](s.host.Services())
+	return people != nil && people.Keeps(k)
+}
+
+// Create makes a repository for the holder of a key: a clone of another one, with all of its branches, tags
+// and files, or an empty one if from is nil. If it fails, nothing is left. The error wraps
+// transfer.ErrNoCreator or transfer.ErrTaken, among others.
+func (s *Service) Create(ctx context.Context, k key.Public, name string, from repo.Remote) error {
+	who, err := s.creator(ctx, k)
+	if err == nil {
+		err = s.createFor(ctx, who, name, from)
+	}
+
+	if err != nil {
+		s.host.Log().Warn("not created", "repository", name, "identity", who.Name, "key", k.Short(), "error", err.Error())
+		return err
+	}
+	s.host.Log().Info("created", "repository", name, "identity", who.Name, "key", k.Short())
+	return nil
+}
+
+// createFor makes a repository within the quota of the caller. The daemon's own identity has none.
+func (s *Service) createFor(ctx context.Context, who object.Identity, name string, from repo.Remote) error {
+	if owner, _ := s.host.Owner(ctx); owner.Key != who.Key {
+		done, err := service.Find[*quota.Service](s.host.Services()).Reserve(who.Name)
+		if err != nil {
+			return err
+		}
+		defer done()
+	}
+
+	return s.host.Create(ctx, name, func(folder billy.Filesystem, opts repo.Options) error {
+		if err := fill(ctx, folder, opts, who, s.keeps(who.Key), from); err != nil {
+			return err
+		}
+		return quota.NoteMaker(folder, who.Name)
+	})
+}
+
+// fill makes the repository in a folder.
+func fill(ctx context.Context, folder billy.Filesystem, opts repo.Options, who object.Identity, kept bool, from repo.Remote) (err error) {
+	opts.Who, opts.Args = who.Name, []string{"create"}
+	var r *repo.Repo
+	var cloned repo.Cloned
+	if from == nil {
+		r, err = repo.Init(ctx, folder, opts)
+	} else {
+		opts.Dial = func(context.Context, string) (repo.Remote, error) { return from, nil }
+		r, cloned, err = repo.Clone(ctx, folder, opts, repo.CloneRequest{From: "creator://" + who.Name})
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, r.Close()) }()
+
+	if from != nil {
+		if err := detach(ctx, r, cloned); err != nil {
+			return err
+		}
+	}
+	return entrust(ctx, r, who, kept)
+}
+
+// detach makes a clone independent of its source, which the host cannot reach.
+func detach(ctx context.Context, r *repo.Repo, cloned repo.Cloned) error {
+	if blobstore.IsIncomplete(r.Inside()) {
+		return fmt.Errorf("some files have not come: %w", blobstore.ErrNotHere)
+	}
+	if _, err := r.RemoveRemote(ctx, remote.DefaultName); err != nil {
+		return err
+	}
+
+	for _, b := range cloned.Branches {
+		if b.Name == cloned.Branch || b.Name == plumbing.ProposalsBranch {
+			continue
+		}
+		if _, err := r.CreateBranch(ctx, b.Name, b.Head.String()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// entrust lets somebody administer a repository, unless it is theirs. kept says that the host keeps their
+// key.
+func entrust(ctx context.Context, r *repo.Repo, who object.Identity, kept bool) error {
+	info, err := r.Directory(ctx)
+	if err != nil || info.Owner.Key == who.Key {
+		return err
+	}
+
+	_, err = r.ChangeDirectory(ctx, repo.DirectoryChange{
+		Message: "Let " + who.Name + " administer the repository that they have made",
+		Changes: []directory.Change{
+			{Add: &directory.Identity{Name: who.Name, Kind: directory.Client, Key: who.Key}, Kept: kept && info.Limits != nil}, // edition 1 has neither
+			{Grant: &directory.Grant{Subject: who.Name, Pattern: "*", May: directory.Admin}},
+		},
+	})
+	return err
+}

@@ -1,0 +1,89 @@
+package provision
+
+import (
+	"embed"
+	"errors"
+	"net/http"
+	"strings"
+
+	"aergo/net/transfer"
+	"aergo/repo/ref"
+	"aergo/server/gateway"
+)
+
+//go:embed web
+var files embed.FS
+
+// newRepository is what the route takes, and answers.
+type newRepository struct {
+	Name string `json:"name"`
+}
+
+// form is what the page shows.
+type form struct{ Name, Problem string }
+
+func (s *Service) part() gateway.Part {
+	return gateway.Part{
+		Routes: []gateway.Route{
+			{Name: "repositories", Host: true, Post: true, Handle: s.post},
+			{Name: "new", Host: true, Page: true, Handle: s.show},
+			{Name: "new", Host: true, Page: true, Post: true, Handle: s.submit},
+		},
+		Tabs:  []gateway.Tab{{Title: "New repository", Page: "new", Host: true, Shown: func(v gateway.Visit) bool { return s.allow(v) == nil }}},
+		Files: files,
+	}
+}
+
+// allow returns an error unless the caller may make repositories.
+func (s *Service) allow(v gateway.Visit) error {
+	if err := v.SignedIn(); err != nil {
+		return err
+	}
+	_, err := s.creator(v.Context(), v.Who().Key)
+	return err
+}
+
+func (s *Service) post(v gateway.Visit) (gateway.Answer, error) {
+	if err := s.allow(v); err != nil {
+		return gateway.Answer{}, err
+	}
+	var asked newRepository
+	if err := v.Decode(&asked); err != nil {
+		return gateway.Answer{}, err
+	}
+
+	a := gateway.JSON(asked)
+	a.Status = http.StatusCreated
+	return a, s.Create(v.Context(), v.Who().Key, asked.Name, nil)
+}
+
+func (s *Service) show(v gateway.Visit) (gateway.Answer, error) {
+	if err := s.allow(v); err != nil {
+		return gateway.Answer{}, err
+	}
+	return render(v, form{}, http.StatusOK)
+}
+
+// submit makes the repository, or shows the form again if another name would do.
+func (s *Service) submit(v gateway.Visit) (gateway.Answer, error) {
+	if err := s.allow(v); err != nil {
+		return gateway.Answer{}, err
+	}
+
+	name := strings.TrimSpace(v.Request().PostForm.Get("name"))
+	switch err := s.Create(v.Context(), v.Who().Key, name, nil); {
+	case errors.Is(err, transfer.ErrTaken):
+		return render(v, form{name, err.Error()}, http.StatusConflict)
+	case errors.Is(err, ref.ErrBadName):
+		return render(v, form{name, err.Error()}, http.StatusBadRequest)
+	case err != nil:
+		return gateway.Answer{}, err
+	}
+	return gateway.SeeOther(gateway.Link(name, "")), nil
+}
+
+func render(v gateway.Visit, f form, status int) (gateway.Answer, error) {
+	a, err := v.Render(gateway.Page{Template: "new", Title: "New repository", Main: f})
+	a.Status = status
+	return a, err
+}

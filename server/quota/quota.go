@@ -1,0 +1,266 @@
+// Package quota bounds what a host keeps: the bytes of each repository, the bytes of all of them, and how
+// many repositories one person makes.
+//
+// It measures folders on the daemon's disk, and so counts nothing in volumes and object stores. It removes
+// nothing, and does not limit commands that write to a folder while no daemon serves it.
+package quota
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"aergo/internal/problem"
+	"aergo/ops/plumbing"
+	"aergo/server/daemon/service"
+	"aergo/server/daemon/setting"
+)
+
+const (
+	// A measurement is used again, for what comes in small pieces, until it is this old or this much has come
+	// since.
+	freshFor   = time.Second
+	freshBytes = 64 << 10
+
+	surveyEvery = time.Minute // finds what others have added and removed
+)
+
+// Service keeps the quotas. It is a service.Service, and safe for concurrent use once it has started.
+type Service struct {
+	Repository []string // SIZE or PATTERN=SIZE each
+	Host       string   // SIZE
+	PerPerson  int
+
+	host      service.Host
+	rules     []rule
+	hostBytes int64
+
+	mu     sync.Mutex
+	usage  map[string]usage // by the repository's name
+	making map[string]int   // repositories that are under way, by who makes them
+}
+
+// rule is the quota of the repositories whose names match a pattern, or of all if that is empty.
+type rule struct {
+	pattern string
+	bytes   int64
+}
+
+// usage is what a repository takes.
+type usage struct {
+	bytes int64
+	at    time.Time // of the measurement
+	asked int64     // bytes that were asked for since
+}
+
+// Settings implements service.Configurable.
+func (s *Service) Settings() []setting.Setting {
+	return []setting.Setting{
+		{Name: "quota_repository", Help: "let a repository take `SIZE` on the disk, such as 10GB; PATTERN=SIZE is for some, and the last that fits counts; may be repeated", Into: &s.Repository},
+		{Name: "quota_host", Help: "let all repositories together take `SIZE`", Into: &s.Host},
+		{Name: "quota_person", Help: "let one person make `N` repositories (default: any number)", Into: &s.PerPerson},
+	}
+}
+
+// Check implements service.Configurable.
+func (s *Service) Check() (err error) {
+	s.rules, s.hostBytes = nil, 0
+	for _, typed := range s.Repository {
+		var r rule
+		size := typed
+		if i := strings.LastIndex(typed, "="); i >= 0 {
+			r.pattern, size = strings.TrimSpace(typed[:i]), typed[i+1:]
+		}
+
+		if _, err := path.Match(r.pattern, ""); err != nil {
+			return setting.Bad("quota_repository", "%q is not a valid pattern", r.pattern)
+		}
+		if r.bytes, err = parseSize(size); err != nil {
+			return setting.Bad("quota_repository", "%v", err)
+		}
+		s.rules = append(s.rules, r)
+	}
+
+	if s.Host != "" {
+		if s.hostBytes, err = parseSize(s.Host); err != nil {
+			return setting.Bad("quota_host", "%v", err)
+		}
+	}
+	if s.PerPerson < 0 {
+		return setting.Bad("quota_person", "it must not be negative")
+	}
+	return nil
+}
+
+// Start implements service.Service.
+func (s *Service) Start(host service.Host) error {
+	s.host, s.usage, s.making = host, map[string]usage{}, map[string]int{}
+	if err := s.Check(); err != nil || !s.countsBytes() {
+		return err
+	}
+
+	host.OnChange(func(_ context.Context, repository string) { s.note(repository, sizeOf(s.folder(repository))) })
+	host.Go(s.keepSurveying)
+	return s.survey()
+}
+
+func (s *Service) countsBytes() bool { return s != nil && (len(s.rules) > 0 || s.hostBytes > 0) }
+
+func (s *Service) folder(repository string) string {
+	return filepath.Join(s.host.Root(), filepath.FromSlash(repository), ".aergo")
+}
+
+func (s *Service) keepSurveying(ctx context.Context) {
+	service.Every(ctx, surveyEvery, func() {
+		if err := s.survey(); err != nil {
+			s.host.Log().Warn("quota", "error", err.Error())
+		}
+	})
+}
+
+// survey measures all repositories, and forgets those that are gone.
+func (s *Service) survey() error {
+	began := time.Now()
+	names, err := s.host.Names()
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		s.note(name, sizeOf(s.folder(name)))
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.usage, func(_ string, u usage) bool { return u.at.Before(began) })
+	return nil
+}
+
+func (s *Service) note(repository string, sizeBytes int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.usage[repository] = usage{bytes: sizeBytes, at: time.Now()}
+}
+
+// limitOf returns the quota of a repository in bytes, 0 for none.
+func (s *Service) limitOf(repository string) (limit int64) {
+	for _, r := range s.rules {
+		if fits, _ := path.Match(r.pattern, repository); fits || r.pattern == "" {
+			limit = r.bytes
+		}
+	}
+	return limit
+}
+
+// left returns how many more bytes a repository of a size may take, which can be below 0, and the refusal for
+// more.
+func (s *Service) left(repository string, sizeBytes int64) (leftBytes int64, full error) {
+	leftBytes = math.MaxInt64
+	if limit := s.limitOf(repository); limit > 0 && repository != "" {
+		leftBytes, full = limit-sizeBytes, &fullError{repository, limit}
+	}
+	if s.hostBytes == 0 {
+		return leftBytes, full
+	}
+
+	ofHost := s.hostBytes - sizeBytes
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for name, u := range s.usage {
+		if name != repository {
+			ofHost -= u.bytes
+		}
+	}
+	if ofHost < leftBytes {
+		return ofHost, &fullError{"", s.hostBytes}
+	}
+	return leftBytes, full
+}
+
+// Left returns how many more bytes a repository may take, and the error for exceeding that, which is nil if
+// no quota applies. The empty name stands for a new repository, to which only the host's quota applies.
+func (s *Service) Left(repository string) (leftBytes int64, full error) {
+	if !s.countsBytes() {
+		return math.MaxInt64, nil
+	}
+	return s.left(repository, sizeOf(s.folder(repository)))
+}
+
+// Room returns plumbing.Options.Room for a repository, which is nil without quotas.
+func (s *Service) Room(repository string) func(moreBytes int64) error {
+	if !s.countsBytes() {
+		return nil
+	}
+
+	return func(moreBytes int64) error {
+		if used, fresh := s.recall(repository, moreBytes); fresh {
+			if left, _ := s.left(repository, used); moreBytes <= left {
+				return nil
+			}
+		}
+
+		// What was measured for a change that is refused goes with it, and is not noted.
+		used := sizeOf(s.folder(repository))
+		if left, full := s.left(repository, used); moreBytes > left {
+			return full
+		}
+		s.note(repository, used)
+		return nil
+	}
+}
+
+// recall returns the last measurement of a repository, and whether it will do for so many bytes that are to
+// come.
+func (s *Service) recall(repository string, moreBytes int64) (usedBytes int64, fresh bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	u, known := s.usage[repository]
+	if !known || moreBytes == 0 || moreBytes > freshBytes-u.asked || time.Since(u.at) > freshFor {
+		return 0, false
+	}
+
+	u.asked += moreBytes
+	s.usage[repository] = u
+	return u.bytes, true
+}
+
+// RoomOfNew is Room for a repository that is being made in a folder, and does not have its name yet.
+func (s *Service) RoomOfNew(repository, folder string) func(moreBytes int64) error {
+	if !s.countsBytes() {
+		return nil
+	}
+
+	return func(moreBytes int64) error {
+		if left, full := s.left(repository, sizeOf(folder)); moreBytes > left {
+			return full
+		}
+		return nil
+	}
+}
+
+// fullError says that a repository is full, or the host if there is no name. It tells nothing of other
+// repositories.
+type fullError struct {
+	repository string
+	limitBytes int64
+}
+
+func (e *fullError) Error() string {
+	if e.repository == "" {
+		return fmt.Sprintf("%v: all repositories of the host may take %s together", plumbing.ErrQuota, formatSize(e.limitBytes))
+	}
+	return fmt.Sprintf("%v: %s may take %s", plumbing.ErrQuota, e.repository, formatSize(e.limitBytes))
+}
+
+func (e *fullError) Unwrap() error { return plumbing.ErrQuota }
+
+// tooMany is the refusal of one more repository.
+func tooMany(person string, limit int) error {
+	err := fmt.Errorf("%w: %s has made as many repositories as one person may, which is %d", plumbing.ErrQuota, person, limit)
+	return problem.WithHint("ask the host's operator to remove one, or to raise the limit: aergo daemon --quota-person N", err)
+}

@@ -1,0 +1,162 @@
+// Package relayer lets a daemon look after the links of repositories: it follows each as its policy says,
+// freezes one whose ledger contradicts itself, and relays for those that say so.
+//
+// It does so only for repositories that the operator names. Their administrators write the addresses, and the
+// daemon goes there with its own key and rights.
+package relayer
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+
+	"aergo/bridge/fetchers"
+	"aergo/bridge/links"
+	"aergo/bridge/relay"
+	"aergo/net/transfer"
+	"aergo/repo"
+	"aergo/server/daemon/service"
+	"aergo/server/daemon/setting"
+)
+
+// chores returns what a daemon does for each link.
+func chores(log *slog.Logger) []links.Chore {
+	tell := func(r relay.Report) {
+		if r.Trouble != nil {
+			log.Warn("message is stuck", "link", r.Link, "message", r.Message.Text("id"), "error", r.Trouble.Error())
+		}
+	}
+	return []links.Chore{
+		links.Keep,
+		relay.IfAlways(relay.Chore(tell)),
+	}
+}
+
+// Service follows links. It is a service.Service.
+type Service struct {
+	Repositories []string
+	Addresses    string // path of a file with lines REPOSITORY LINK ADDRESS; may be empty
+
+	host service.Host
+}
+
+// Settings implements service.Configurable.
+func (s *Service) Settings() []setting.Setting {
+	return []setting.Setting{
+		{Name: "links", Help: "follow the links of `REPOSITORY`, with the daemon's key; may be repeated", Into: &s.Repositories},
+		{Name: "links_at", Help: "reach linked ledgers as `FILE` says, in lines REPOSITORY LINK ADDRESS", Into: &s.Addresses, IsPath: true},
+	}
+}
+
+// Check implements service.Configurable.
+func (s *Service) Check() error {
+	for _, name := range s.Repositories {
+		if transfer.CheckRepository(name) != nil {
+			return setting.Bad("links", "%q is not a repository name", name)
+		}
+	}
+	return nil
+}
+
+// Start implements service.Service.
+func (s *Service) Start(host service.Host) error {
+	if len(s.Repositories) == 0 {
+		return nil
+	}
+	addresses, err := s.addresses()
+	if err != nil {
+		return err
+	}
+
+	s.host = host
+	changes := map[string]chan struct{}{}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(s.Repositories))) {
+		changes[name] = make(chan struct{}, 1)
+		loop := s.loop(name, addresses[name])
+		loop.Changed = changes[name]
+		host.Go(func(ctx context.Context) { loop.Run(ctx) })
+	}
+
+	host.OnChange(func(_ context.Context, repository string) {
+		select {
+		case changes[repository] <- struct{}{}:
+		default:
+		}
+	})
+	return nil
+}
+
+// addresses returns the overrides for the addresses of links, by repository and link. They may have
+// passwords.
+func (s *Service) addresses() (map[string]map[string]string, error) {
+	all := map[string]map[string]string{}
+	if s.Addresses == "" {
+		return all, nil
+	}
+	text, err := os.ReadFile(s.Addresses)
+	if err != nil {
+		return nil, err
+	}
+
+	for i, line := range strings.Split(string(text), "\n") {
+		words := strings.Fields(line)
+		switch {
+		case len(words) == 0:
+			continue
+		case len(words) != 3:
+			return nil, setting.Bad("links_at", "line %d is not REPOSITORY LINK ADDRESS", i+1)
+		case all[words[0]] == nil:
+			all[words[0]] = map[string]string{}
+		}
+		all[words[0]][words[1]] = words[2]
+	}
+	return all, nil
+}
+
+// loop returns the loop of a repository.
+func (s *Service) loop(repository string, addresses map[string]string) *links.Loop {
+	return &links.Loop{
+		Chores: chores(s.host.Log().With("repository", repository)),
+		Client: func() *links.Client {
+			c := fetchers.Client(nil, repo.Options{})
+			c.From = addresses
+			return c
+		},
+		Use: func(ctx context.Context, c *links.Client, fn func() error) error {
+			own, err := s.host.Owner(ctx)
+			if err != nil {
+				return err
+			}
+			return s.host.DoorAs(ctx, own, repository, "link follow", func(r *repo.Repo, door repo.Door) error {
+				c.Door, c.Options = door, reach(r)
+				return fn()
+			})
+		},
+		Tell: func(name string, err error) {
+			log := s.host.Log().With("repository", repository, "link", name)
+			if err != nil {
+				log.Warn("link is stuck", "error", err.Error())
+			} else {
+				log.Info("link goes on")
+			}
+		},
+	}
+}
+
+// reach returns how a repository reaches others.
+func reach(r *repo.Repo) repo.Options {
+	own := r.Inside().Opts
+	opts := repo.Options{Clock: own.Clock, Dial: own.Dial}
+	if own.OpenPath != nil {
+		opts.OpenPath = func(ctx context.Context, path string) (*repo.Repo, error) {
+			other, err := own.OpenPath(ctx, path)
+			if err != nil {
+				return nil, err
+			}
+			return repo.Over(other), nil
+		}
+	}
+	return opts
+}

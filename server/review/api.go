@@ -1,0 +1,63 @@
+package review
+
+import (
+	"aergo/consensus/directory"
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/shape"
+	"aergo/server/gateway"
+)
+
+func listJSON(v gateway.Visit) (gateway.Answer, error) {
+	all, next, err := list(v)
+	out := struct {
+		Items  []shape.Proposal `json:"items"`
+		Before uint64           `json:"before,omitempty"`
+	}{[]shape.Proposal{}, next}
+
+	for _, p := range all {
+		out.Items = append(out.Items, shape.OfProposal(p))
+	}
+	return gateway.JSON(out), err
+}
+
+func proposalJSON(_ gateway.Visit, d proposal.Details) (gateway.Answer, error) {
+	return gateway.JSON(shape.OfProposalDetails(d)), nil
+}
+
+func (s server) actJSON(v gateway.Visit) (gateway.Answer, error) {
+	var d deed
+	if err := v.Decode(&d); err != nil {
+		return gateway.Answer{}, err
+	}
+	p, err := s.do(v, d)
+	return gateway.JSON(shape.OfProposal(p)), err
+}
+
+func rulesJSON(v gateway.Visit) (gateway.Answer, error) {
+	return answerRules(v.Repository().Rules(v.Context(), ""))
+}
+
+func (s server) ruleJSON(v gateway.Visit) (gateway.Answer, error) {
+	var rule shape.Protection
+	if err := v.Decode(&rule); err != nil {
+		return gateway.Answer{}, err
+	}
+	return answerRules(s.setRule(v, rule))
+}
+
+func (s server) setRule(v gateway.Visit, rule shape.Protection) (rules []directory.Protection, err error) {
+	err = s.signed(v, func(door repo.Door) (err error) {
+		rules, err = door.SetRule(v.Context(), proposal.RuleRequest{Branch: rule.Branch, Approvals: rule.Approvals, From: rule.From})
+		return err
+	})
+	return rules, err
+}
+
+func answerRules(rules []directory.Protection, err error) (gateway.Answer, error) {
+	items := []shape.Protection{}
+	for _, p := range rules {
+		items = append(items, shape.OfProtection(p))
+	}
+	return gateway.JSON(map[string]any{"items": items}), err
+}

@@ -1,0 +1,202 @@
+package review
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch/approval"
+	"aergo/consensus/directory"
+	"aergo/format"
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/repo/shape"
+	"aergo/server/gateway"
+	"aergo/server/gateway/cells"
+)
+
+// address returns that of a proposal's page.
+func address(repository string, number uint64) string {
+	return gateway.Link(repository, fmt.Sprint("proposals/", number))
+}
+
+// rights are what the caller may do on a branch. They choose the buttons, and decide nothing.
+type rights struct {
+	name                  string
+	Speak, Propose, Write bool
+	Admin                 bool
+}
+
+func rightsOf(v gateway.Visit, on ref.Name) (rights, error) {
+	in, k := v.Repository().Inside(), v.Who().Key
+	l, err := in.Ledger(v.Context())
+	if err != nil {
+		return rights{}, err
+	}
+	who := l.Directory.Member(k, in.Now())
+	if who == nil {
+		return rights{}, nil
+	}
+
+	may := l.Directory.Permission(k, string(on), in.Now())
+	return rights{who.Name, true, may >= directory.Propose, may >= directory.Write, may >= directory.Admin}, nil
+}
+
+type listMain struct {
+	Proposals []proposal.Proposal
+	All       bool
+	Before    uint64
+	Rules     []string
+	Home      ref.Name
+	Branches  []ref.Name
+	May       rights
+}
+
+func listPage(v gateway.Visit) (_ gateway.Answer, err error) {
+	home, _ := v.Branch("")
+	m := listMain{All: v.Param("all") == "true", Home: home.Name}
+	if m.Proposals, m.Before, err = list(v); err != nil {
+		return gateway.Answer{}, err
+	}
+	if m.May, err = rightsOf(v, home.Name); err != nil {
+		return gateway.Answer{}, err
+	}
+
+	rules, err := v.Repository().Rules(v.Context(), "")
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	for i := range rules {
+		m.Rules = append(m.Rules, rules[i].Branch+" takes "+approval.Demand(&rules[i]))
+	}
+	for _, b := range v.Branches() {
+		if b.Name != proposal.Branch {
+			m.Branches = append(m.Branches, b.Name)
+		}
+	}
+	return v.Render(gateway.Page{Template: "proposals", Title: "Proposals", Main: m})
+}
+
+// Limits of the change that one page shows.
+const (
+	shownRows    = 200
+	shownColumns = 40
+)
+
+type proposalMain struct {
+	*proposal.Details
+	Page     string // below the repository, as link takes it
+	Tables   []tableChange
+	IsGone   bool // its blocks have been collected
+	Skip     uint64
+	Next     uint64 // where the rows of the next page begin; 0 if there are none
+	InTheWay []proposal.Cell
+	Asked    proposal.Cell // on which the reader is about to comment
+	May      rights
+	IsOwn    bool // the reader has proposed it, or written some of it
+	MayEnd   bool
+}
+
+// tableChange is what a proposal changes in a table, with the comments on its rows.
+type tableChange struct {
+	cells.TableDiff
+	Lines []rowChange
+	Span  int
+}
+
+type rowChange struct {
+	cells.RowDiff
+	Comments []*proposal.Event
+	IsAsked  bool
+}
+
+func proposalPage(v gateway.Visit, d proposal.Details) (_ gateway.Answer, err error) {
+	m := proposalMain{Details: &d, Page: fmt.Sprint("proposals/", d.Number)}
+	m.Asked = proposal.Cell{Table: v.Param("table"), Row: v.Param("row"), Field: v.Param("field")}
+	if m.Skip, err = numberIn("skip", v.Param("skip")); err != nil {
+		return gateway.Answer{}, err
+	}
+	if m.May, err = rightsOf(v, d.Into); err != nil {
+		return gateway.Answer{}, err
+	}
+
+	isReaders := func(c proposal.Commit) bool { return c.Signer == m.May.name }
+	m.IsOwn = m.May.name == d.Author || slices.ContainsFunc(d.Commits, isReaders)
+	m.MayEnd = m.May.name == d.Author || m.May.Write
+	for i := range d.Cells {
+		if c := &d.Cells[i]; c.Table != "" {
+			m.InTheWay = append(m.InTheWay, proposal.Cell{Table: c.Table, Row: format.FormatKey(c.Key), Field: c.Field})
+		}
+	}
+
+	if err := m.readChange(v); err != nil {
+		return gateway.Answer{}, err
+	}
+	return v.Render(gateway.Page{Template: "proposal", Title: d.Title, Tab: "proposals", Main: &m})
+}
+
+var errFull = errors.New("the page is full")
+
+// readChange lays out the rows of one page.
+func (m *proposalMain) readChange(v gateway.Visit) error {
+	var list []repo.Difference
+	seen := uint64(0)
+	err := v.Repository().Diff(v.Context(), m.Base.String(), m.Head.String(), "", func(d repo.Difference) error {
+		if seen++; seen > m.Skip+shownRows {
+			m.Next = seen - 1
+			return errFull
+		}
+		if seen > m.Skip {
+			list = append(list, d)
+		}
+		return nil
+	})
+	if m.IsGone = errors.Is(err, repo.ErrNoRevision); err != nil && !m.IsGone && !errors.Is(err, errFull) {
+		return err
+	}
+
+	said := map[proposal.Cell][]*proposal.Event{}
+	for i := range m.Events {
+		e := &m.Events[i]
+		row := proposal.Cell{Table: e.Cell.Table, Row: e.Cell.Row}
+		said[row] = append(said[row], e)
+	}
+	for _, t := range cells.Diffs(list, shownColumns) {
+		change := tableChange{TableDiff: t, Span: len(t.Columns) + 2}
+		for _, row := range t.Rows {
+			isAsked := m.May.Speak && m.Asked.Table == t.Table && m.Asked.Row == row.Key
+			change.Lines = append(change.Lines, rowChange{row, said[proposal.Cell{Table: t.Table, Row: row.Key}], isAsked})
+		}
+		m.Tables = append(m.Tables, change)
+	}
+	return nil
+}
+
+func (s server) actForm(v gateway.Visit) (gateway.Answer, error) {
+	f := v.Request().PostForm
+	d := deed{
+		Kind: proposal.Kind(f.Get("kind")), Head: f.Get("head"), Text: strings.ReplaceAll(f.Get("text"), "\r\n", "\n"),
+		Table: f.Get("table"), Row: f.Get("row"), Field: f.Get("field"), From: ref.Name(f.Get("from")), Into: ref.Name(f.Get("into")), Title: f.Get("title"),
+	}
+	if d.Kind == proposal.Comment || d.Kind == proposal.Reopen {
+		d.Head = "" // nobody is to lose a text because of a push
+	}
+
+	p, err := s.do(v, d)
+	return gateway.SeeOther(address(v.Name(), p.Number)), err
+}
+
+func (s server) ruleForm(v gateway.Visit) (_ gateway.Answer, err error) {
+	f := v.Request().PostForm
+	rule := shape.Protection{Branch: f.Get("branch"), From: strings.Fields(strings.ReplaceAll(f.Get("from"), ",", " "))}
+	if f.Get("approvals") == "" {
+		return gateway.Answer{}, usage("approvals needs a number")
+	}
+
+	if rule.Approvals, err = numberIn("approvals", f.Get("approvals")); err == nil {
+		_, err = s.setRule(v, rule)
+	}
+	return gateway.SeeOther(gateway.Link(v.Name(), "proposals")), err
+}

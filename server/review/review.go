@@ -1,0 +1,163 @@
+// Package review brings proposals to a gateway: their list, the page of each with its cells and comments, and
+// the routes for programs. API.md in server/gateway documents those, and ops/proposal does the work.
+//
+// It holds no key and decides no right to act: an act is signed for the caller, and judged as any other.
+package review
+
+import (
+	"embed"
+	"net/http"
+	"strconv"
+
+	"aergo/branch"
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/server/daemon/service"
+	"aergo/server/gateway"
+)
+
+//go:embed web
+var files embed.FS
+
+// Act calls fn with the door through which a repository signs for the caller. It returns an error if nothing
+// can be signed for the caller.
+type Act func(v gateway.Visit, fn func(repo.Door) error) error
+
+type server struct{ act Act }
+
+// Part returns the pages and the routes.
+func Part(act Act) gateway.Part {
+	s := server{act}
+	return gateway.Part{
+		Files: files,
+		Tabs:  []gateway.Tab{{Title: "Proposals", Page: "proposals", Shown: hasProposals}},
+		Routes: []gateway.Route{
+			{Name: "proposals", Page: true, Rest: true, Params: []string{"all", "before", "skip", "table", "row", "field"}, Handle: reading(listPage, proposalPage)},
+			{Name: "proposals", Page: true, Rest: true, Post: true, Handle: s.actForm},
+			{Name: "protections", Page: true, Post: true, Handle: s.ruleForm},
+			{Name: "proposals", Rest: true, Params: []string{"all", "before"}, Handle: reading(listJSON, proposalJSON)},
+			{Name: "proposals", Rest: true, Post: true, Handle: s.actJSON},
+			{Name: "protections", Handle: reading(rulesJSON, nil)},
+			{Name: "protections", Post: true, Handle: s.ruleJSON},
+		},
+	}
+}
+
+func hasProposals(v gateway.Visit) bool {
+	r := v.Repository()
+	return r != nil && r.Inside().Config().Edition >= branch.LawEdition
+}
+
+// reading returns the handler of a list, and of each proposal below it. Proposals tell of all branches, so
+// they are for those who may read all.
+func reading(list func(gateway.Visit) (gateway.Answer, error), one func(gateway.Visit, proposal.Details) (gateway.Answer, error)) func(gateway.Visit) (gateway.Answer, error) {
+	return func(v gateway.Visit) (gateway.Answer, error) {
+		if err := v.Allow(gateway.Read, ""); err != nil {
+			return gateway.Answer{}, err
+		}
+		if v.Rest() == "" {
+			return list(v)
+		}
+
+		number, err := numberIn("the address", v.Rest())
+		if err != nil {
+			return gateway.Answer{}, err
+		}
+		d, err := v.Repository().Proposal(v.Context(), "", number)
+		if err != nil {
+			return gateway.Answer{}, err
+		}
+		return one(v, d)
+	}
+}
+
+func usage(message string) error { return gateway.Refusal(http.StatusBadRequest, "usage", message, "") }
+
+// numberIn reads a number, and 0 from nothing.
+func numberIn(where, text string) (uint64, error) {
+	n, err := strconv.ParseUint(text, 10, 31)
+	if err != nil && text != "" {
+		return 0, usage(where + " needs a number")
+	}
+	return n, nil
+}
+
+// listed is how many proposals an answer has.
+const listed = 50
+
+// list returns those that the address asks for, and the number before which more come; 0 if none do.
+func list(v gateway.Visit) (all []proposal.Proposal, next uint64, err error) {
+	q := proposal.Query{All: v.Param("all") == "true", Limit: listed + 1}
+	if q.Before, err = numberIn("before", v.Param("before")); err != nil {
+		return nil, 0, err
+	}
+
+	if all, err = v.Repository().Proposals(v.Context(), q); len(all) > listed {
+		all, next = all[:listed], all[listed-1].Number
+	}
+	return all, next, err
+}
+
+// deed is what a form or a program asks for.
+type deed struct {
+	Kind  proposal.Kind `json:"kind"`
+	Head  string        `json:"head"`
+	Text  string        `json:"text"`
+	Table string        `json:"table"`
+	Row   string        `json:"row"`
+	Field string        `json:"field"`
+	From  ref.Name      `json:"from"`
+	Into  ref.Name      `json:"into"`
+	Title string        `json:"title"`
+}
+
+// do opens a proposal, or acts on the one that the address names.
+func (s server) do(v gateway.Visit, d deed) (p proposal.Proposal, err error) {
+	req := proposal.Request{
+		Kind: d.Kind, Head: d.Head, Text: d.Text, From: d.From, Into: d.Into, Title: d.Title,
+		Cell: proposal.Cell{Table: d.Table, Row: d.Row, Field: d.Field},
+	}
+	if req.Number, err = numberIn("the address", v.Rest()); err != nil {
+		return p, err
+	}
+
+	switch opens := v.Rest() == ""; {
+	case opens && (d.From == "" || d.Kind != "" && d.Kind != proposal.Open):
+		return p, usage("a new proposal needs from, the branch that is to be merged, and no other kind")
+	case opens:
+		req.Kind = proposal.Open
+	case d.Kind == proposal.Open:
+		return p, usage("this proposal has been opened")
+	case d.Head == "" && (d.Kind == proposal.Approve || d.Kind == proposal.Merge):
+		return p, usage("head is missing: say which one you have seen")
+	}
+
+	err = s.signed(v, func(door repo.Door) (err error) {
+		p, err = door.Review(v.Context(), req)
+		return err
+	})
+	return p, err
+}
+
+// signed calls fn for somebody who is signed in, and may read all.
+func (s server) signed(v gateway.Visit, fn func(repo.Door) error) error {
+	if err := v.SignedIn(); err != nil {
+		return err
+	}
+	if err := v.Allow(gateway.Read, ""); err != nil {
+		return err
+	}
+	return s.act(v, fn)
+}
+
+// Service adds proposals to a daemon's pages. To act there, a caller needs a key that the daemon holds.
+type Service struct{}
+
+// Start implements service.Service.
+func (Service) Start(host service.Host) error {
+	host.Show(Part(func(v gateway.Visit, fn func(repo.Door) error) error {
+		return host.DoorAs(v.Context(), v.Who(), v.Name(), "proposals", func(_ *repo.Repo, door repo.Door) error { return fn(door) })
+	}))
+	return nil
+}

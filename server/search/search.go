@@ -1,0 +1,169 @@
+// Package search finds a text in all repositories of a host that somebody may read: in the names of
+// repositories and tables, and in the keys and cells of the branch that each has checked out.
+//
+// It keeps no index and reads every row, so each search has limits, and reports where they cut it short. It
+// searches neither earlier revisions nor stored files.
+package search
+
+import (
+	"context"
+	"errors"
+	"path"
+	"strings"
+	"time"
+
+	"aergo/internal/problem"
+	"aergo/ops/fulltext"
+	"aergo/ops/grep"
+	"aergo/repo"
+	"aergo/server/daemon/service"
+	"aergo/table/value"
+)
+
+// The bounds of a search.
+const (
+	MaxTextBytes = 256
+	MaxHits      = 100             // no further repository is begun then
+	MaxHitsOfOne = 20              // of one repository, unless no other is asked for
+	MaxTime      = 5 * time.Second // no further repository is begun then, and none is read for longer
+
+	shownCharacters = 200 // of a cell
+)
+
+// Request says what is looked for, and where.
+type Request struct {
+	Text  string
+	In    string // a pattern of repositories, as of path.Match; empty is all
+	After string // the repositories whose names follow this one
+
+	// MayRead says whether a repository is searched; nil searches all. Nothing is revealed about the others.
+	MayRead func(name string, r *repo.Repo) (bool, error)
+}
+
+// Hit is a repository, table, key or cell that has the text. The more specific fields are empty.
+type Hit struct {
+	Repository string `json:"repository"`
+	Table      string `json:"table"`
+	Key        string `json:"key"`
+	Field      string `json:"field"`
+	Text       string `json:"text"` // of the cell; its beginning, if it is long
+}
+
+// Result is what a search has found, by repository, table and key.
+type Result struct {
+	Hits []Hit    `json:"items"`
+	Cut  []string `json:"cut"`  // repositories that were not read to their ends
+	Next *string  `json:"next"` // Request.After for the rest; nil if no repository is left
+}
+
+func (req Request) check() error {
+	if strings.TrimSpace(req.Text) == "" || len(req.Text) > MaxTextBytes {
+		return problem.Usagef("look for a word, or a part of one", "the search text must have 1 to %d bytes", MaxTextBytes)
+	}
+	if _, err := path.Match(req.In, ""); err != nil {
+		return problem.Usagef("name a repository, or some, as in finance/*", "%q is not a valid pattern", req.In)
+	}
+	return nil
+}
+
+// errEnough ends the search of a repository, or of all.
+var errEnough = errors.New("enough")
+
+// Find searches. The error wraps problem.ErrUsage if the request makes no sense.
+func Find(ctx context.Context, in service.Repositories, req Request) (Result, error) {
+	out := Result{Hits: []Hit{}, Cut: []string{}}
+	if err := req.check(); err != nil {
+		return out, err
+	}
+	names, err := in.Names()
+	if err != nil {
+		return out, err
+	}
+
+	finder, began, last := fulltext.NewFinder(req.Text), time.Now(), ""
+	for _, name := range names {
+		if fits, _ := path.Match(req.In, name); name <= req.After || req.In != "" && !fits {
+			continue
+		}
+
+		readable := req.MayRead == nil
+		err := in.Peek(ctx, name, func(r *repo.Repo) (err error) {
+			if !readable {
+				if readable, err = req.MayRead(name, r); !readable {
+					return err
+				}
+			}
+			if last != "" && (len(out.Hits) >= MaxHits || time.Since(began) > MaxTime) {
+				out.Next = &last
+				return nil
+			}
+
+			last = name
+			room := MaxHitsOfOne
+			if req.In == name {
+				room = MaxHits
+			}
+			return out.findIn(ctx, name, r, finder, room)
+		})
+
+		switch {
+		case ctx.Err() != nil || out.Next != nil:
+			return out, ctx.Err()
+		case err != nil && readable: // one that is damaged or slow does not end the search
+			out.Cut = append(out.Cut, name)
+		}
+	}
+	return out, nil
+}
+
+// findIn adds the hits of a repository, and fails if it has more than there is room for.
+func (out *Result) findIn(ctx context.Context, name string, r *repo.Repo, finder *fulltext.Finder, room int) error {
+	ctx, cancel := context.WithTimeout(ctx, MaxTime)
+	defer cancel()
+	found := func(tableName, key string, field value.Field) error {
+		if room--; room < 0 {
+			return errEnough
+		}
+		out.Hits = append(out.Hits, Hit{name, tableName, key, field.Name, textOf(field)})
+		return nil
+	}
+
+	if finder.In([]byte(name)) {
+		out.Hits = append(out.Hits, Hit{Repository: name})
+	}
+
+	head, err := r.Resolve(ctx, "HEAD") // by its hash, it is without what is pending
+	if err != nil {
+		return err
+	}
+	tables, err := r.Tables(ctx, head.ID.String())
+	if err != nil {
+		return err
+	}
+
+	for _, t := range tables {
+		if finder.In([]byte(t.Name)) {
+			if err := found(t.Name, "", value.Field{}); err != nil {
+				return err
+			}
+		}
+		if err := r.Rows(ctx, t.Name, head.ID.String(), repo.WholeRows(ctx, r, grep.Cells(finder, found))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func textOf(field value.Field) string {
+	if field.Name == "" {
+		return ""
+	}
+
+	text, count := string(value.AppendPlain(nil, field.Enc)), 0
+	for at := range text {
+		if count++; count > shownCharacters {
+			return text[:at] + "…"
+		}
+	}
+	return text
+}

@@ -1,0 +1,204 @@
+package sheets
+
+import (
+	"encoding/json"
+	"net/http"
+	"strconv"
+
+	"aergo/ops/plumbing"
+	"aergo/ops/sheet"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/server/gateway"
+)
+
+// usualRows are in a window if nobody says how many.
+const usualRows = 100
+
+type windowJSON struct {
+	sheet.Window
+	Stamp    string `json:"stamp"`
+	ReadOnly string `json:"read_only,omitempty"` // why the caller cannot edit
+	Proposes bool   `json:"proposes,omitempty"`  // a commit becomes a proposal
+}
+
+func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
+	req, err := requestOf(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	d, readOnly, err := s.anyDesk(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	if sheet.IsReserved(req.Table) {
+		readOnly = "this table is kept by the program itself"
+	}
+
+	// The stamp comes first, so that what changes in between is asked for again.
+	out := windowJSON{ReadOnly: readOnly, Proposes: readOnly == "" && d.Proposes()}
+	if out.Stamp, err = d.Stamp(v.Context()); err == nil {
+		out.Window, err = d.Window(v.Context(), req)
+	}
+	return gateway.JSON(out), err
+}
+
+// anyDesk is desk for readers, too, who see what is committed. It says why they cannot edit.
+func (s *server) anyDesk(v gateway.Visit) (d *sheet.Desk, readOnly string, err error) {
+	seat, err := s.seat(v)
+	switch {
+	case seat.Branch == "":
+		return nil, "", err
+	case v.Who() == object.Identity{}:
+		seat, readOnly = sheet.Seat{Branch: seat.Branch}, "sign in to edit"
+	case gateway.IsDenial(err):
+		seat, readOnly = sheet.Seat{Branch: seat.Branch}, err.Error()
+	case err != nil:
+		return nil, "", err
+	}
+
+	d, err = sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, seat)
+	return d, readOnly, err
+}
+
+func requestOf(v gateway.Visit) (req sheet.Request, err error) {
+	usage := func(message string) error { return gateway.Refusal(http.StatusBadRequest, "usage", message, "") }
+	if req.Table, err = v.Need("table"); err != nil {
+		return req, err
+	}
+
+	order := v.Param("order")
+	req.Sort, req.Descending, req.Search, req.Only = v.Param("sort"), order == "descending", v.Param("search"), v.Param("only")
+	if order != "" && order != "ascending" && order != "descending" {
+		return req, usage("order is ascending or descending")
+	}
+	if text := v.Param("filter"); text != "" && json.Unmarshal([]byte(text), &req.Filters) != nil {
+		return req, usage(`filter is a list like [{"column":"price","is":">","text":"5"}]`)
+	}
+
+	req.Count = usualRows
+	for name, into := range map[string]*int{"from": &req.From, "limit": &req.Count} {
+		if text := v.Param(name); text != "" {
+			if *into, err = strconv.Atoi(text); err != nil || *into < 0 {
+				return req, usage(name + " must be a number, 0 or more")
+			}
+		}
+	}
+	return req, nil
+}
+
+func (s *server) stamp(v gateway.Visit) (gateway.Answer, error) {
+	d, _, err := s.anyDesk(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	stamp, err := d.Stamp(v.Context())
+	return gateway.JSON(map[string]string{"stamp": stamp}), err
+}
+
+func (s *server) drafts(v gateway.Visit) (gateway.Answer, error) {
+	d, err := s.desk(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	drafts, err := d.Drafts(v.Context())
+	return gateway.JSON(map[string]any{"items": drafts}), err
+}
+
+func (s *server) edit(v gateway.Visit) (gateway.Answer, error) {
+	table, err := v.Need("table")
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	d, err := s.desk(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	var in struct {
+		Edits []sheet.Edit `json:"edits"`
+	}
+	if err := v.Decode(&in); err != nil {
+		return gateway.Answer{}, err
+	}
+
+	// What an edit says of a cell tells what it held then, so its block has to be one that may be read.
+	readable := map[object.Hash]bool{{}: true}
+	for _, e := range in.Edits {
+		if !readable[e.At] {
+			if _, err := v.Block(e.At.String()); err != nil {
+				return gateway.Answer{}, err
+			}
+		}
+		readable[e.At] = true
+	}
+
+	undo, err := d.Edit(v.Context(), table, in.Edits)
+	return gateway.JSON(map[string]any{"undo": undo}), err
+}
+
+func (s *server) drop(v gateway.Visit) (gateway.Answer, error) {
+	d, err := s.desk(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	return gateway.JSON(struct{}{}), d.Drop(v.Context())
+}
+
+// signing calls fn with a desk that signs for the caller.
+func (s *server) signing(v gateway.Visit, seat sheet.Seat, verb string, fn func(*sheet.Desk, repo.Door) error) error {
+	return s.As(v, verb, func(signs *plumbing.Repository, door repo.Door) error {
+		d, err := sheet.Open(v.Context(), signs, &s.cache, seat)
+		if err != nil {
+			return err
+		}
+		return fn(d, door)
+	})
+}
+
+func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
+	var in struct {
+		Message string `json:"message"`
+	}
+	seat, err := s.seat(v)
+	if err == nil {
+		err = v.Decode(&in)
+	}
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	var out sheet.Committed
+	err = s.signing(v, seat, "commit", func(d *sheet.Desk, door repo.Door) (err error) {
+		out, err = d.Commit(v.Context(), door, in.Message)
+		return err
+	})
+	return gateway.JSON(out), err
+}
+
+func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
+	table, err := v.Need("table")
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	seat, err := s.seat(v)
+	if err == nil {
+		err = v.Allow(Decide, seat.Branch)
+	}
+	var in sheet.Decision
+	if err == nil {
+		err = v.Decode(&in)
+	}
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	var out repo.Decision
+	err = s.signing(v, seat, "resolve", func(d *sheet.Desk, door repo.Door) error {
+		req, err := d.Request(v.Context(), table, in)
+		if err == nil {
+			out, err = door.Decide(v.Context(), req)
+		}
+		return err
+	})
+	return gateway.JSON(map[string]any{"block": out.Block, "open": out.Open}), err
+}

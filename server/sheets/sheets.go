@@ -1,0 +1,183 @@
+// Package workbook adds spreadsheet-like editing of tables to a gateway: a page, its scripts, and the routes
+// that they call. API.md in server/gateway documents the routes, and ops/sheet does the work.
+//
+// It holds no key. Drafts are shown only to callers who may write to the branch, or propose changes to it.
+package sheets
+
+import (
+	"embed"
+	"net/http"
+	"slices"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/ops/plumbing"
+	"aergo/ops/sheet"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/server/gateway"
+)
+
+//go:embed web
+var files embed.FS
+
+// What the gateway's Access is asked, about a branch.
+const (
+	Edit   gateway.Verb = "edit sheets"
+	Decide gateway.Verb = "decide conflicts"
+)
+
+// Options configure sheets.
+type Options struct {
+	// As calls fn with the repository as it signs for the caller, and with the door through which its
+	// branches move.
+	As func(v gateway.Visit, verb string, fn func(signs *plumbing.Repository, door repo.Door) error) error
+	// Signs returns an error if nothing can be signed for the caller. If it is nil, signing is always
+	// possible.
+	Signs func(v gateway.Visit) error
+	// Local shows what is pending on the command line.
+	Local bool
+}
+
+type server struct {
+	Options
+	cache sheet.Cache
+}
+
+// Part returns the page and the routes.
+func Part(opts Options) gateway.Part {
+	s := &server{Options: opts}
+	view := []string{"table", "branch", "sort", "order", "filter", "search", "only"}
+	return gateway.Part{
+		Files: files,
+		Tabs:  []gateway.Tab{{Title: "Sheets", Page: "sheet"}},
+		Routes: []gateway.Route{
+			{Name: "sheet", Page: true, Params: view, Handle: s.page},
+			{Name: "sheet", Params: append([]string{"from", "limit"}, view...), Handle: s.window},
+			{Name: "sheet-stamp", Params: []string{"branch"}, Handle: s.stamp},
+			{Name: "drafts", Params: []string{"branch"}, Handle: s.drafts},
+			{Name: "draft", Post: true, Params: []string{"table", "branch"}, Handle: s.edit},
+			{Name: "draft-commit", Post: true, Params: []string{"branch"}, Handle: s.commit},
+			{Name: "draft-drop", Post: true, Params: []string{"branch"}, Handle: s.drop},
+			{Name: "decide", Post: true, Params: []string{"table", "branch"}, Handle: s.decide},
+		},
+	}
+}
+
+func branchOf(v gateway.Visit) (ref.Branch, error) {
+	b, known := v.Branch(v.Param("branch"))
+	if !known {
+		return b, gateway.Refusal(http.StatusNotFound, "no-revision", "there is no such branch", "a sheet shows a branch; the overview lists them")
+	}
+	return b, nil
+}
+
+// mayEdit returns an error unless the caller may have a draft on a branch.
+func (s *server) mayEdit(v gateway.Visit, name ref.Name) error {
+	if err := v.SignedIn(); err != nil {
+		return err
+	}
+	if name == plumbing.ProposalsBranch {
+		return gateway.Refusal(http.StatusForbidden, "not-permitted", "this branch is kept by the program itself", "aergo proposals changes it")
+	}
+
+	err := v.Allow(Edit, name)
+	if gateway.IsDenial(err) && mayPropose(v, name) {
+		err = nil
+	}
+	if err != nil || s.Signs == nil {
+		return err
+	}
+	return s.Signs(v)
+}
+
+// mayPropose says whether the caller may write branches of their own, and propose them for this one.
+func mayPropose(v gateway.Visit, name ref.Name) bool {
+	r := v.Repository().Inside()
+	l, err := r.Ledger(v.Context())
+	return err == nil && l.Directory.Permission(v.Who().Key, string(name), r.Now()) == directory.Propose &&
+		v.Allow(Edit, ref.Name(v.Who().Name)) == nil
+}
+
+// seat returns the place of the caller, who has to be allowed to edit.
+func (s *server) seat(v gateway.Visit) (sheet.Seat, error) {
+	b, err := branchOf(v)
+	if err != nil {
+		return sheet.Seat{}, err
+	}
+	return sheet.Seat{Branch: b.Name, Who: v.Who(), Local: s.Local}, s.mayEdit(v, b.Name)
+}
+
+// desk returns the desk of the caller, who has to be allowed to edit.
+func (s *server) desk(v gateway.Visit) (*sheet.Desk, error) {
+	seat, err := s.seat(v)
+	if err != nil {
+		return nil, err
+	}
+	return sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, seat)
+}
+
+// pageMain is what the page is made of. Its scripts ask for the rest.
+type pageMain struct {
+	Table, Branch string
+	Tables        []repo.Table
+	Uncommitted   []string
+	Branches      []ref.Branch
+}
+
+// uncommitted returns the tables that are pending on the command line alone, if the sheets show what is
+// pending there.
+func (s *server) uncommitted(v gateway.Visit, b ref.Branch, committed []repo.Table) (names []string, err error) {
+	if !s.Local {
+		return nil, nil
+	}
+	now, err := v.Repository().Inside().Present(v.Context())
+	if err != nil || now.Pending == nil || now.Branch.ID != b.ID {
+		return nil, err
+	}
+
+	tables, err := v.Repository().Tables(v.Context(), "")
+	for _, t := range tables {
+		if !sheet.IsReserved(t.Name) && !slices.ContainsFunc(committed, func(c repo.Table) bool { return c.Name == t.Name }) {
+			names = append(names, t.Name)
+		}
+	}
+	return names, plumbing.Ignore(err, branch.ErrStale)
+}
+
+func (s *server) page(v gateway.Visit) (gateway.Answer, error) {
+	b, err := branchOf(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	tables, err := v.Repository().Tables(v.Context(), b.Head.String())
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	m := pageMain{Table: v.Param("table"), Branch: string(b.Name)}
+	if m.Uncommitted, err = s.uncommitted(v, b, tables); err != nil {
+		return gateway.Answer{}, err
+	}
+	for _, b := range v.Branches() {
+		if b.Name != plumbing.ProposalsBranch {
+			m.Branches = append(m.Branches, b)
+		}
+	}
+	for _, t := range tables {
+		if !sheet.IsReserved(t.Name) || t.Name == m.Table {
+			m.Tables = append(m.Tables, t)
+		}
+	}
+	if m.Table == "" && len(m.Tables) > 0 {
+		m.Table = m.Tables[0].Name
+	}
+	title := m.Table
+	if slices.Contains(m.Uncommitted, m.Table) {
+		m.Table = ""
+	}
+	if title == "" {
+		title = "Sheets"
+	}
+	return v.Render(gateway.Page{Template: "sheet", Title: title, Fetches: true, Main: m})
+}

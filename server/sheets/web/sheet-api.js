@@ -1,0 +1,61 @@
+// The gateway's routes for one table of one branch. server/gateway/API.md documents them.
+
+// Refusal is an answer that says no. Any other error means that no answer has come.
+export class Refusal extends Error {
+  constructor({ message, hint }) {
+    super(message[0].toUpperCase() + message.slice(1) + (hint ? ` (${hint})` : "") + ".");
+  }
+}
+
+export class Api {
+  constructor({ repository, table, branch }) {
+    Object.assign(this, { repository, table, branch });
+  }
+
+  rows(view, from, limit, signal) {
+    return this.#ask("sheet", { ...view, table: this.table, from, limit }, undefined, signal);
+  }
+
+  async stamp() {
+    return (await this.#ask("sheet-stamp")).stamp;
+  }
+
+  async drafts() {
+    return (await this.#ask("drafts")).items;
+  }
+
+  // edit returns the edits that take these back.
+  async edit(edits) {
+    return (await this.#ask("draft", { table: this.table }, { edits })).undo;
+  }
+
+  decide(decision) {
+    return this.#ask("decide", { table: this.table }, decision);
+  }
+
+  commit(message) {
+    return this.#ask("draft-commit", {}, { message });
+  }
+
+  drop() {
+    return this.#ask("draft-drop", {}, {});
+  }
+
+  // page returns the address of another page of the repository.
+  page(name, parameters) {
+    return `/r/${this.repository}/-/${name}` + (parameters ? `?${new URLSearchParams(parameters)}` : "");
+  }
+
+  async #ask(route, parameters = {}, body, signal) {
+    const query = new URLSearchParams({ ...parameters, branch: this.branch });
+    const post = body && { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) };
+
+    // The page's own address may have a name and a password in it, which fetch refuses.
+    const answer = await fetch(`${location.origin}/api/v1/repositories/${this.repository}/-/${route}?${query}`, { ...post, signal });
+    if (answer.ok) return answer.json();
+
+    const { error } = await answer.json().catch(() => ({}));
+    if (answer.status === 429 || (answer.status >= 502 && error?.code !== "timeout")) throw new Error("The server is busy, or away.");
+    throw new Refusal(error ?? { message: `the server answers ${answer.status}`, hint: "sign in again" });
+  }
+}

@@ -1,0 +1,103 @@
+// Package throttle bounds how many requests are answered at a time, and says which client sent one. It knows no
+// identities.
+package throttle
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// ErrBusy is the answer to a request that gets no turn.
+var ErrBusy = errors.New("too many requests at a time")
+
+// patience is how long a request waits for its turn.
+const patience = 2 * time.Second
+
+// Gate bounds how many requests are answered at a time, and how many of one client.
+type Gate struct {
+	turns     chan struct{}
+	perClient int
+
+	mu      sync.Mutex
+	clients map[string]int
+}
+
+// New returns a gate for so many requests at a time.
+func New(total, perClient int) *Gate {
+	return &Gate{turns: make(chan struct{}, total), perClient: perClient, clients: map[string]int{}}
+}
+
+// Enter waits for a turn, briefly. leave gives it back.
+func (g *Gate) Enter(ctx context.Context, client string) (leave func(), err error) {
+	if !g.count(client) {
+		return nil, ErrBusy
+	}
+	timeout := time.NewTimer(patience)
+	defer timeout.Stop()
+	select {
+	case g.turns <- struct{}{}:
+		return func() { <-g.turns; g.discount(client) }, nil
+	case <-timeout.C:
+		err = ErrBusy
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	g.discount(client)
+	return nil, err
+}
+
+// Clients counts those that have a turn, or wait for one.
+func (g *Gate) Clients() int {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return len(g.clients)
+}
+
+func (g *Gate) count(client string) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.clients[client] >= g.perClient {
+		return false
+	}
+	g.clients[client]++
+	return true
+}
+
+func (g *Gate) discount(client string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.clients[client]--; g.clients[client] == 0 {
+		delete(g.clients, client)
+	}
+}
+
+// Client returns the address that a request comes from, without its port. Of a request that a proxy passes
+// on, it is the last one in X-Forwarded-For that is not a proxy's: the client may have forged the earlier
+// ones.
+func Client(r *http.Request, proxies []netip.Prefix) string {
+	host, _, err := net.SplitHostPort(r.RemoteAddr)
+	if err != nil {
+		return r.RemoteAddr
+	}
+	forwarded := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
+	for _, earlier := range slices.Backward(forwarded) {
+		at, err := netip.ParseAddr(strings.TrimSpace(earlier))
+		if err != nil || !isProxy(host, proxies) {
+			break
+		}
+		host = at.Unmap().String()
+	}
+	return host
+}
+
+func isProxy(host string, proxies []netip.Prefix) bool {
+	at, err := netip.ParseAddr(host)
+	return err == nil && slices.ContainsFunc(proxies, func(p netip.Prefix) bool { return p.Contains(at.Unmap()) })
+}

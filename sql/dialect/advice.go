@@ -1,0 +1,77 @@
+package dialect
+
+import (
+	"cmp"
+	"strings"
+)
+
+// This file suggests what to write instead of words that other databases know and aergo's SQL does
+// not. It parses nothing.
+
+// elsewhere has words that other databases know where this one does not, with what to write instead.
+var elsewhere = map[string]string{
+	"duplicate":   "ON CONFLICT DO UPDATE SET n = n + excluded.n",
+	"ignore":      "INSERT OR IGNORE INTO ...",
+	"set":         "INSERT INTO t (a, b) VALUES (1, 2)",
+	"default":     "INSERT INTO t (a, b) VALUES (1, 2): columns that are not named get their defaults",
+	"engine":      "leave out what follows the closing bracket",
+	"ilike":       "LIKE ignores case",
+	"interval":    "date('2026-01-31', '+1 month') does arithmetic on dates",
+	"system_time": "AS OF 'REVISION' reads a table as it was",
+	"fetch":       "write LIMIT 10 OFFSET 20 at the end",
+	"rows":        "write LIMIT 10 OFFSET 20 at the end",
+	"call":        "aergo call CONTRACT.FUNCTION ARGUMENT... calls a function",
+	"~":           "put the revision in quotes: AS OF 'HEAD~1'",
+	"&":           "write AND",
+}
+
+// OnWord returns the advice for the lower-case word at which parsing has failed, or "" if there is none.
+func OnWord(word string) string { return elsewhere[word] }
+
+const numberHelp = "rows are not numbered automatically: (SELECT coalesce(max(id), 0) + 1 FROM t) is the next one"
+
+// OnLimit is the advice for an UPDATE or a DELETE with ORDER BY or LIMIT.
+const OnLimit = "WHERE id IN (SELECT id FROM t ORDER BY ... LIMIT 10) selects the rows"
+
+// functionsElsewhere maps functions of other databases to their equivalents here.
+var functionsElsewhere = map[string]string{
+	"now": "datetime('now')", "getdate": "datetime('now')", "sysdate": "datetime('now')", "curdate": "date('now')", "today": "date('now')",
+	"year": "strftime('%Y', day)", "month": "strftime('%m', day)", "day": "strftime('%d', day)", "date_format": "strftime('%Y-%m', day)",
+	"to_char": "strftime('%Y-%m', day)", "to_date": "date(day)", "date_trunc": "date(day, 'start of month')",
+	"date_add": "date(day, '+1 month')", "date_sub": "date(day, '-1 month')", "dateadd": "date(day, '+1 month')",
+	"datediff": "julianday(later) - julianday(earlier)", "len": "length(text)", "char_length": "length(text)", "nvl": "coalesce(a, b)",
+	"isnull": "coalesce(a, b)", "left": "substr(text, 1, n)", "right": "substr(text, -n)", "least": "min(a, b)", "greatest": "max(a, b)",
+}
+
+// OnFunction says what to call instead of a function that does not exist.
+func OnFunction(name string) string {
+	if instead, ok := functionsElsewhere[strings.ToLower(name)]; ok {
+		return instead + " does that"
+	}
+	return "the available functions are those of SQLite"
+}
+
+// ruleHelp is about rules of other databases.
+var ruleHelp = map[string]string{
+	"autoincrement": numberHelp, "auto_increment": numberHelp,
+	"collate":   "lower(a) = lower(b) ignores case",
+	"generated": "compute the value in a query",
+	"on":        "leave it out: a row that others refer to cannot be deleted, and its key cannot change",
+}
+
+// OnRule returns the advice for a word that begins a constraint in other databases, or "" for other words.
+func OnRule(word string) string { return ruleHelp[word] }
+
+// typeHelp says what to write instead of types of other databases.
+var typeHelp = map[string]string{
+	"enum": "TEXT CHECK (size IN ('small', 'large'))", "int unsigned": "INTEGER CHECK (n >= 0)", "integer unsigned": "INTEGER CHECK (n >= 0)",
+	"bigint unsigned": "INTEGER CHECK (n >= 0)", "serial": numberHelp, "bigserial": numberHelp,
+	"json": jsonHelp, "jsonb": jsonHelp,
+}
+
+const jsonHelp = "LIST holds a list; members of an object are columns: address.city TEXT"
+
+// OnType says what to write instead of a type that does not exist.
+func OnType(name string) string {
+	return cmp.Or(typeHelp[name], "types are integer, decimal, text, date, time, timestamp, timestamptz, bool, bytes, list and any")
+}

@@ -1,0 +1,325 @@
+package dialect
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/sql/lexer"
+)
+
+// Verb is what a statement does.
+type Verb uint8
+
+// The verbs.
+const (
+	Select   Verb = iota
+	Insert        // rows
+	Update        // rows
+	Delete        // rows
+	Create        // a table
+	Alter         // a table
+	Drop          // a table
+	Begin         // a transaction
+	Commit        // a transaction
+	Rollback      // a transaction
+	CreateIndex
+	DropIndex
+	CreateView
+	DropView
+)
+
+var verbNames = [...]string{
+	"SELECT", "INSERT", "UPDATE", "DELETE", "CREATE TABLE", "ALTER TABLE", "DROP TABLE", "BEGIN", "COMMIT", "ROLLBACK",
+	"CREATE INDEX", "DROP INDEX", "CREATE VIEW", "DROP VIEW",
+}
+
+func (v Verb) String() string { return verbNames[v] }
+
+// ChangesRows says whether a statement of the verb writes rows.
+func (v Verb) ChangesRows() bool { return v == Insert || v == Update || v == Delete }
+
+// Conflict says what an INSERT does with a row whose key already exists.
+type Conflict uint8
+
+// The ways to handle a conflict.
+const (
+	ConflictFails    Conflict = iota
+	ConflictIgnores           // INSERT OR IGNORE, ON CONFLICT DO NOTHING
+	ConflictReplaces          // INSERT OR REPLACE
+	ConflictUpdates           // ON CONFLICT DO UPDATE
+)
+
+// change is a statement that writes rows.
+type change struct {
+	common     []*common
+	target     *source
+	columns    []name // of an INSERT; nil for all
+	rows       *query // that it inserts
+	conflict   Conflict
+	conflictOn []name
+	sets       []assignment
+	from       []*source
+	where      *expr
+	returning  []*item
+}
+
+// name is the name of a column, which may contain dots.
+type name struct {
+	token token // where it begins
+	text  string
+}
+
+// assignment is a column that an UPDATE sets.
+type assignment struct {
+	column name
+	value  *expr
+}
+
+// boundary reads BEGIN, COMMIT or ROLLBACK.
+func (p *parser) boundary(verb Verb) Verb {
+	p.Take()
+	for _, word := range [...]string{"deferred", "immediate", "exclusive", "transaction", "work"} {
+		p.Accept(word)
+	}
+	return verb
+}
+
+// insert reads an INSERT.
+func (p *parser) insert() *change {
+	c := &change{}
+	if p.Accept("replace") {
+		c.conflict = ConflictReplaces
+	} else if p.expect("insert"); p.Accept("or") {
+		switch {
+		case p.Accept("replace"):
+			c.conflict = ConflictReplaces
+		case p.Accept("ignore"):
+			c.conflict = ConflictIgnores
+		case p.Accept("abort"), p.Accept("fail"), p.Accept("rollback"):
+		default:
+			p.miss("IGNORE or REPLACE")
+		}
+	}
+
+	p.expect("into")
+	c.target = p.target()
+	if p.Is("(") {
+		c.columns = bracketed(p, p.column)
+	}
+	c.rows = p.query()
+	if p.Accept("on") {
+		p.onConflict(c)
+	}
+	return c
+}
+
+// onConflict reads what follows ON.
+func (p *parser) onConflict(c *change) {
+	if c.conflict != ConflictFails {
+		p.fail("ON CONFLICT cannot be combined with INSERT OR")
+	}
+	p.expect("conflict")
+	if p.Is("(") {
+		c.conflictOn = bracketed(p, p.column)
+	}
+	p.expect("do")
+	if p.Accept("nothing") {
+		c.conflict = ConflictIgnores
+		return
+	}
+	p.expect("update")
+	c.conflict = ConflictUpdates
+	p.assignments(c)
+	c.where = p.clause("where")
+}
+
+// update reads an UPDATE.
+func (p *parser) update() *change {
+	c := &change{target: p.target()}
+	p.assignments(c)
+	if p.Accept("from") {
+		c.from = p.sources()
+	}
+	c.where = p.clause("where")
+	return c
+}
+
+// remove reads a DELETE.
+func (p *parser) remove() *change {
+	p.expect("from")
+	return &change{target: p.target(), where: p.clause("where")}
+}
+
+// tableName reads the name of a table, which may have dots: acme.orders is called orders.
+func (p *parser) tableName(s *source) {
+	s.name = p.identifier()
+	for p.Accept(".") {
+		s.alias = new(p.identifier())
+		s.name = nameToken(s.name.Unquoted()+"."+s.alias.Unquoted(), s.name.At)
+	}
+}
+
+// target reads the table that a statement changes.
+func (p *parser) target() *source {
+	s := &source{}
+	p.tableName(s)
+	if p.Has("as", "of") {
+		p.fail("the past cannot be changed")
+	}
+	if p.Accept("as") || !p.Is("set", "default", "returning") && isPlainName(p.Next()) {
+		s.alias = new(p.identifier())
+	}
+	return s
+}
+
+// column reads the name of a column.
+func (p *parser) column() name {
+	t := p.identifier()
+	n := name{token: t, text: t.Unquoted()}
+	for p.Accept(".") {
+		n.text += "." + p.Take().Unquoted()
+	}
+	return n
+}
+
+// assignments reads SET and what follows.
+func (p *parser) assignments(c *change) {
+	p.expect("set")
+	for more := true; more; more = p.Accept(",") {
+		if !p.Is("(") {
+			column := p.column()
+			p.expect("=")
+			c.sets = append(c.sets, assignment{column, p.value()})
+			continue
+		}
+
+		columns := bracketed(p, p.column)
+		p.expect("=")
+		if p.atSubquery() {
+			p.together(c, columns)
+			continue
+		}
+		values := p.operand()
+		if values.does != opList || len(values.args) != len(columns) {
+			p.fail("the number of values before %s differs from the number of columns", p.shown())
+		}
+		for i, v := range values.args {
+			c.sets = append(c.sets, assignment{columns[i], v})
+		}
+	}
+}
+
+// together reads a subquery that gives several columns their values. It parses the subquery once per
+// column.
+func (p *parser) together(c *change, columns []name) {
+	from := p.Pos
+	for i, column := range columns {
+		p.Pos = from
+		at := p.Next().At
+		given := &common{name: nameToken("the query", at), query: p.subquery()}
+		p.repeatedTokens += p.Pos - from + len(columns)
+		if len(p.Tokens)+p.repeatedTokens > lexer.MaxTokens {
+			refuseSize(p.Source, at, "set fewer columns at a time", "the query is too large to set %d columns", len(columns))
+		}
+		for n := range columns {
+			given.columns = append(given.columns, nameToken(strconv.Itoa(n), at))
+		}
+		s := &source{name: given.name}
+		one := &part{items: []*item{{value: columnOf(s, strconv.Itoa(i), at)}}, from: []*source{s}}
+		value := &expr{does: opQuery, token: token{Kind: lexer.Sign, At: at, Text: "("}, query: &query{at: at, common: []*common{given}, parts: []*part{one}}}
+		c.sets = append(c.sets, assignment{column, value})
+	}
+}
+
+// Verb returns what the statement does.
+func (s *Statement) Verb() Verb { return s.verb }
+
+// IsExplained says whether the statement begins with EXPLAIN.
+func (s *Statement) IsExplained() bool { return s.explain != "" }
+
+// Target returns the name of the table that the statement changes.
+func (s *Statement) Target() string {
+	switch {
+	case s.change != nil:
+		return s.change.target.name.Unquoted()
+	case s.definition != nil:
+		return s.definition.Table
+	}
+	return ""
+}
+
+// IsJoined says whether an UPDATE reads other tables.
+func (s *Statement) IsJoined() bool { return len(s.change.from) > 0 }
+
+// Conflict returns what an INSERT does with existing rows.
+func (s *Statement) Conflict() Conflict { return s.change.conflict }
+
+// IsConditional says whether the statement has a WHERE of its own.
+func (s *Statement) IsConditional() bool { return s.change.where != nil }
+
+// Of returns the same INSERT with other rows, whose values are given as SQL literals.
+func (s *Statement) Of(rows [][]string) (_ *Statement, err error) {
+	defer catch(&err)
+
+	lists := make([]string, len(rows))
+	for i, row := range rows {
+		lists[i] = "(" + strings.Join(row, ", ") + ")"
+	}
+	text := "VALUES " + strings.Join(lists, ", ")
+	p := newParser(text, lexer.Span{To: len(text)})
+	p.Source = s.source // errors point at the statement
+	for i := range p.Tokens {
+		p.Tokens[i].At = s.at
+	}
+
+	out, change := *s, *s.change
+	change.rows, out.change = p.query(), &change
+	return &out, nil
+}
+
+// Columns returns the columns that an INSERT lists, or nil if it lists none.
+func (s *Statement) Columns() []string { return texts(s.change.columns) }
+
+func texts(names []name) []string {
+	var out []string
+	for _, n := range names {
+		out = append(out, n.text)
+	}
+	return out
+}
+
+// Sets returns the columns that the statement sets in existing rows.
+func (s *Statement) Sets() []string {
+	var names []string
+	for _, a := range s.change.sets {
+		names = append(names, a.column.text)
+	}
+	return names
+}
+
+// ConflictColumns returns the columns in brackets after ON CONFLICT.
+func (s *Statement) ConflictColumns() []string { return texts(s.change.conflictOn) }
+
+// ErrorAt returns an error about the statement as a whole.
+func (s *Statement) ErrorAt(help, format string, args ...any) *Error {
+	return ErrorAt(s.source, s.at, help, format, args...)
+}
+
+// ErrorIn returns an error about a column that the statement names.
+func (s *Statement) ErrorIn(column, help, format string, args ...any) *Error {
+	at := s.at
+	if s.change != nil {
+		for _, n := range slices.Concat(s.change.columns, s.change.conflictOn) {
+			if n.text == column {
+				at = n.token.At
+			}
+		}
+		for _, a := range s.change.sets {
+			if a.column.text == column {
+				at = a.column.token.At
+			}
+		}
+	}
+	return ErrorAt(s.source, at, help, format, args...)
+}

@@ -1,0 +1,278 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/sql/lexer"
+)
+
+// Definition is the content of a CREATE, ALTER or DROP.
+type Definition struct {
+	Table    string
+	Tolerant bool // IF NOT EXISTS, or IF EXISTS
+	Columns  []Column
+	Key      []string
+	Rename   [][2]string // from, to
+	Drop     []string
+	Altered  []string // columns that are there and get another type
+	Index    Index    // of a CREATE INDEX or DROP INDEX
+	Query    string   // of a CREATE VIEW, whose name is in Table
+	Replaces bool     // OR REPLACE
+	// Ruled is the definition of a new table that has rules, from its name on; empty if there are none.
+	Ruled string
+
+	ruledAt int      // byte of the source
+	filled  []name   // columns that are NOT NULL, which those of the key are
+	sized   bool     // some column says how many digits it has, which is a rule
+	dates   [][2]int // where types of dates stand in the source, from and to
+}
+
+// Definition returns the content of a CREATE, ALTER or DROP.
+func (s *Statement) Definition() *Definition { return s.definition }
+
+// ErrorInRules returns an error about a line and a column of Definition.Ruled.
+func (s *Statement) ErrorInRules(line, column int, help, detail string) *Error {
+	e := ErrorAt(s.source, s.definition.ruledAt, help, "%s", detail)
+	if line > 1 {
+		e.Line, e.Column = e.Line+line-1, 1
+	}
+	e.Column += max(column-1, 0)
+	return e
+}
+
+// typeWords are the types of SQL that columns can have.
+var typeWords = map[Kind][]string{
+	Integer:    {"integer", "int", "bigint", "smallint", "tinyint", "mediumint", "int2", "int4", "int8"},
+	Number:     {"decimal", "numeric", "number", "money", "real", "float", "double", "double precision", "float4", "float8"},
+	Text:       {"text", "varchar", "char", "character", "character varying", "nvarchar", "nchar", "clob", "string", "uuid"},
+	Date:       {"date"},
+	Time:       {"time"},
+	Timestamp:  {"timestamp", "datetime", "timestamp without time zone"},
+	TimestampZ: {"timestamptz", "timestamp with time zone"},
+	Bool:       {"bool", "boolean"},
+	Bytes:      {"bytes", "blob", "bytea", "binary", "varbinary"},
+	JSON:       {"list"},
+	Any:        {"any"},
+}
+
+// ifExists reads IF EXISTS, or IF NOT EXISTS if it is passed "not".
+func (p *parser) ifExists(not ...string) bool {
+	if !p.Accept("if") {
+		return false
+	}
+	p.expect(append(not, "exists")...)
+	return true
+}
+
+// create reads a CREATE TABLE.
+func (p *parser) create() *Definition {
+	if !p.Accept("table") {
+		p.refuse("CREATE TABLE makes a table, CREATE VIEW a view; contracts are set by aergo contract set",
+			"CREATE %s is not supported", strings.ToUpper(p.shown()))
+	}
+	d := &Definition{Tolerant: p.ifExists("not")}
+	from := p.Pos
+	if d.Table = p.identifier().Unquoted(); p.Is("as") {
+		p.refuse("CREATE TABLE t (id INTEGER PRIMARY KEY, ...), then INSERT INTO t SELECT ...", "a new table must list its columns")
+	}
+
+	hasRules := bracketed(p, func() bool { return p.element(d) })
+	if slices.Contains(hasRules, true) || d.sized || len(d.filled) > 0 {
+		text, begin := []byte(p.Since(from)), p.Tokens[from].At
+		for _, at := range d.dates { // AERGOSQL treats dates as texts, and lacks some of their type names
+			copy(text[at[0]-begin:], "TEXT"+strings.Repeat(" ", at[1]-at[0]-len("TEXT")))
+		}
+		d.Ruled, d.ruledAt = string(text), begin
+	}
+
+	for p.Is("without", "strict") { // rows are always found by their keys
+		if p.Take().Word == "without" {
+			p.expect("rowid")
+		}
+		p.Accept(",")
+	}
+	p.sound(d)
+	return d
+}
+
+// element reads a column, the key or a rule of a new table, and says whether it has passed over rules.
+func (p *parser) element(d *Definition) (hasRules bool) {
+	if p.Is("constraint") && p.Peek(2).Word == "primary" {
+		p.Pos += 2
+	}
+	switch {
+	case p.Is("key", "index") && p.Peek(2).Word == "(" && p.Peek(3).Kind != lexer.Number:
+		p.refuse("CREATE INDEX ON "+d.Table+" (COLUMN, ...), after this statement", "an index needs a separate statement")
+	case p.Accept("primary"):
+		p.expect("key")
+		for _, t := range p.names() {
+			d.Key = append(d.Key, t.Unquoted())
+		}
+		return false
+	case isConstraint(p.Next().Word):
+		p.pass()
+		return true
+	}
+
+	p.define(d)
+	if hasRules = isConstraint(p.Next().Word); hasRules && p.pass() {
+		d.Key = append(d.Key, d.Columns[len(d.Columns)-1].Name)
+	}
+	return hasRules
+}
+
+// sound refuses a table without a key, duplicate columns, and key columns that are not defined.
+func (p *parser) sound(d *Definition) {
+	if len(d.Key) == 0 {
+		p.refuse("rows are found by their key: write PRIMARY KEY after a column, or PRIMARY KEY (a, b) after the last", "table %s has no PRIMARY KEY", d.Table)
+	}
+	for i, c := range d.Columns {
+		if slices.ContainsFunc(d.Columns[:i], func(o Column) bool { return o.Name == c.Name }) {
+			p.fail("column %s appears twice", c.Name)
+		}
+	}
+	for _, k := range d.Key {
+		if !slices.ContainsFunc(d.Columns, func(c Column) bool { return c.Name == k }) {
+			p.fail("key column %s is not defined", k)
+		}
+	}
+}
+
+// define reads a column with its type.
+func (p *parser) define(d *Definition) {
+	c := Column{Name: p.column().text, Kind: p.columnType(d)}
+	for p.Is("primary", "not", "null") {
+		switch t := p.Take(); t.Word {
+		case "primary":
+			p.expect("key")
+			d.Key = append(d.Key, c.Name)
+		case "not":
+			p.expect("null")
+			d.filled = append(d.filled, name{t, c.Name})
+		}
+	}
+	d.Columns = append(d.Columns, c)
+}
+
+// pass skips rules, which AERGOSQL parses, up to the next element of the definition. It says whether
+// PRIMARY KEY was among them.
+func (p *parser) pass() (isKey bool) {
+	for depth := 0; p.Next().Kind != lexer.End; p.Pos++ {
+		help := OnRule(p.Next().Word)
+		switch {
+		case depth == 0 && p.Is(",", ")"):
+			return isKey
+		case depth == 0 && help != "":
+			p.refuse(help, "%s is not supported in a table definition", strings.ToUpper(p.shown()))
+		case depth == 0 && p.Is("primary"):
+			isKey = true
+		case p.Is("("):
+			depth++
+		case p.Is(")"):
+			depth--
+		}
+	}
+	return isKey
+}
+
+// columnType reads a type. DECIMAL(p, s) is a rule of the table. Other lengths in brackets have no meaning:
+// values are kept whole.
+func (p *parser) columnType(d *Definition) Kind {
+	first := p.Next()
+	var words []string
+	for p.Next().Kind == lexer.Word && !p.Is("primary", "not", "null", "using") && !isConstraint(p.Next().Word) {
+		words = append(words, p.Take().Word)
+	}
+	if len(words) == 0 {
+		return Any
+	}
+	written := strings.Join(words, " ")
+	kind, known := kindOfType(written)
+	if !known {
+		p.refuseAt(first, OnType(written), "no type is called %s", written)
+	}
+	if kind.isDate() {
+		d.dates = append(d.dates, [2]int{first.At, p.Peek(-1).After()})
+	}
+	if p.Accept("(") {
+		d.sized = d.sized || len(words) == 1 && slices.Contains([]string{"decimal", "numeric", "number"}, words[0])
+		for p.Next().Kind == lexer.Number || p.Is(",") {
+			p.Pos++
+		}
+		p.expect(")")
+	}
+	return kind
+}
+
+func kindOfType(written string) (Kind, bool) {
+	for kind, all := range typeWords {
+		if slices.Contains(all, written) {
+			return kind, true
+		}
+	}
+	return Any, false
+}
+
+func isConstraint(word string) bool {
+	return slices.Contains([]string{"unique", "check", "default", "references", "foreign", "constraint", "collate", "generated", "autoincrement", "auto_increment"}, word)
+}
+
+// refuseConstraint refuses a rule in ALTER TABLE, rather than accept one that would not be enforced.
+func (p *parser) refuseConstraint(at token, table, word string) {
+	p.refuseAt(at, "aergo schema "+table+" --check, --required, --unique, --references and --default add rules", "ALTER TABLE cannot add %s", word)
+}
+
+// alter reads an ALTER TABLE.
+func (p *parser) alter() *Definition {
+	p.expect("table")
+	d := &Definition{Table: p.identifier().Unquoted()}
+	first := p.Next()
+	for more := true; more; more = p.Accept(",") {
+		switch {
+		case p.Accept("add"):
+			p.Accept("column")
+			if p.define(d); d.Key != nil {
+				p.refuse("aergo schema "+d.Table+" --key COLUMN makes other columns the key", "a new column cannot be the key")
+			}
+			if isConstraint(p.Next().Word) {
+				p.refuseConstraint(p.Next(), d.Table, strings.ToUpper(p.shown()))
+			}
+			for _, n := range d.filled {
+				p.refuseConstraint(n.token, d.Table, "NOT NULL")
+			}
+		case p.Accept("drop"):
+			p.Accept("column")
+			d.Drop = append(d.Drop, p.column().text)
+		case p.Has("rename", "to"):
+			p.refuse("CREATE TABLE with the new name, then INSERT INTO ... SELECT * FROM "+d.Table, "a table cannot be renamed")
+		case p.Accept("rename"):
+			p.Accept("column")
+			from := p.column().text
+			p.expect("to")
+			d.Rename = append(d.Rename, [2]string{from, p.column().text})
+		case p.Accept("alter"):
+			p.Accept("column")
+			name := p.column().text
+			if p.Accept("set") {
+				p.expect("data")
+			}
+			p.expect("type")
+			d.Columns = append(d.Columns, Column{Name: name, Kind: p.columnType(d)})
+			d.Altered = append(d.Altered, name)
+		default:
+			p.miss("ADD, ALTER, DROP or RENAME")
+		}
+	}
+	if d.sized {
+		p.refuseConstraint(first, d.Table, "DECIMAL with a precision")
+	}
+	return d
+}
+
+// drop reads a DROP TABLE, which deletes all rows first.
+func (p *parser) drop() (*Definition, *change) {
+	p.expect("table")
+	isTolerant, name := p.ifExists(), p.identifier()
+	return &Definition{Tolerant: isTolerant, Table: name.Unquoted()}, &change{target: &source{name: name}}
+}

@@ -1,0 +1,61 @@
+package dialect
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/sql/param"
+)
+
+// write returns the first statement of a script as SQLite gets it.
+func write(sql string, values ...any) (*Query, error) {
+	script, _, err := Parse(sql)
+	if err != nil {
+		return nil, err
+	}
+	params, err := param.Of(values...)
+	if err != nil {
+		return nil, err
+	}
+	script[0].Give(params)
+	return script[0].Write(anyTable{}, false)
+}
+
+func TestKindsOfResults(t *testing.T) {
+	q, err := write("SELECT id + 1, id / 2, 0x10, 1.5, name || 1, id > 2, ?, ?, ?, ? FROM shop", true, []int{1}, 2.5, nil)
+	must.Do(t, err)
+
+	var got []Kind
+	for _, c := range q.Columns {
+		got = append(got, c.Kind)
+	}
+	if want := []Kind{Integer, Number, Integer, Number, Text, Bool, Bool, JSON, Number, Null}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestValuesOfParametersStayOutOfTheText(t *testing.T) {
+	q, err := write("SELECT id FROM shop WHERE name = ?", "secret")
+	if err != nil || strings.Contains(q.Text, "secret") || !slices.Contains(q.Values, "secret") {
+		t.Errorf("%+v, %v", q, err)
+	}
+}
+
+// TestErrorsPointAtTheirCause marks with a ^ where each script is refused.
+func TestErrorsPointAtTheirCause(t *testing.T) {
+	for _, marked := range []string{
+		"SELECT 'ä', ^'open", "SELECT 1 ^/* /* open", "SELECT a^::int", "SELECT a.^", "SELECT 1 ^2", "SELECT (1 ^FROM shop",
+		"EXPLAIN ^DROP TABLE shop", "WITH a AS (SELECT 1) ^DROP TABLE shop", "DELETE FROM shop ^LIMIT 1",
+		"DELETE FROM shop RETURNING id, ^sum(id)", "CREATE TABLE t (a ^blobby PRIMARY KEY)", "ALTER TABLE t ADD a INT ^NOT NULL",
+		"CREATE VIEW v AS SELECT ^:a", "SELECT * FROM shop, ^missing", "SELECT id FROM shop WHERE day < ^'01.03.2024'",
+	} {
+		before, after, _ := strings.Cut(marked, "^")
+		_, err := write(before + after)
+		if e := new(Error); !errors.As(err, &e) || e.Line != 1 || e.Column != 1+len([]rune(before)) {
+			t.Errorf("%s: %v", marked, err)
+		}
+	}
+}

@@ -1,0 +1,180 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/sql/lexer"
+)
+
+// The columns that Found returns for each column that is set.
+const (
+	FoundCurrent = iota // its value
+	FoundNext           // the value that it gets
+	FoundAdded          // what is added to its value; NULL unless that is known without the row
+	foundPerSet
+)
+
+// FoundSet returns the index of one of these columns in a row of Found.
+func FoundSet(set, what int) int { return 1 + set*foundPerSet + what }
+
+// Found returns the query that finds the rows which an UPDATE or a DELETE changes. Its first column is the
+// encoded key of a row; see FoundSet for those that follow.
+func (s *Statement) Found() *Statement {
+	c := s.change
+	p := &part{items: []*item{keyOf(c.target)}, from: []*source{c.target}, where: c.where}
+	a := adding{target: c.target, others: c.from}
+	for _, set := range c.sets {
+		p.items = append(p.items, a.items(set)...)
+	}
+	for i, from := range c.from {
+		if i == 0 {
+			from.join = ","
+		}
+		p.from = append(p.from, from)
+	}
+	return s.asking(&query{at: s.at, common: c.common, parts: []*part{p}})
+}
+
+// Inserted returns the query for the rows that an INSERT writes. If it updates existing rows, each row goes
+// on with whether to update, and then the columns of Found. The key is NULL if there is no existing row.
+func (s *Statement) Inserted(columns, key []string) *Statement {
+	c := s.change
+	if c.conflict != ConflictUpdates {
+		rows := *c.rows
+		rows.common = slices.Concat(c.common, rows.common)
+		return s.asking(&rows)
+	}
+	excluded := &common{name: nameToken("excluded", s.at), query: c.rows}
+	given, there := &source{name: excluded.name, isApart: true}, *c.target
+	there.isMain = true
+	p := &part{from: []*source{given, &there}}
+	for _, name := range columns {
+		excluded.columns = append(excluded.columns, nameToken(name, s.at))
+		p.items = append(p.items, &item{value: columnOf(given, name, s.at)})
+	}
+	there.join = "LEFT JOIN"
+	for _, name := range key {
+		same := s.both("=", columnOf(&there, name, s.at), columnOf(given, name, s.at))
+		if there.on != nil {
+			same = s.both("and", there.on, same)
+		}
+		there.on = same
+	}
+	where := c.where
+	if where == nil {
+		where = literal("TRUE", s.at)
+	}
+	p.items = append(p.items, &item{value: where}, keyOf(&there))
+	a := adding{target: &there, others: p.from[:1]}
+	for _, set := range c.sets {
+		p.items = append(p.items, a.items(set)...)
+	}
+	return s.asking(&query{at: s.at, common: append(slices.Clone(c.common), excluded), parts: []*part{p}})
+}
+
+func (s *Statement) asking(q *query) *Statement {
+	return &Statement{source: s.source, at: s.at, query: q, parameters: s.parameters}
+}
+
+func (s *Statement) both(word string, a, b *expr) *expr {
+	return &expr{does: opInfix, word: word, token: token{Kind: lexer.Sign, At: s.at, Text: word, Word: word}, args: []*expr{a, b}}
+}
+
+func nameToken(name string, at int) token {
+	return token{Kind: lexer.Name, At: at, Text: lexer.Quote(name)}
+}
+
+func literal(word string, at int) *expr {
+	lower := strings.ToLower(word)
+	return &expr{does: opLiteral, word: lower, token: token{Kind: lexer.Word, At: at, Text: word, Word: lower}}
+}
+
+func columnOf(s *source, name string, at int) *expr {
+	return &expr{does: opColumn, token: nameToken(name, at), names: []token{nameToken(s.calledName(), at), nameToken(name, at)}}
+}
+
+// keyOf is the encoded key of a row.
+func keyOf(s *source) *item {
+	return &item{value: &expr{does: opKey, token: s.name, keyOf: s}, alias: new(nameToken(KeyColumn, s.name.At))}
+}
+
+// adding finds out what an assignment adds to its column: 5 for n = n + 5. Two branches can both add.
+type adding struct {
+	target *source
+	others []*source // whose columns do not depend on the row that is changed
+}
+
+// items returns the columns of Found for an assignment.
+func (a adding) items(set assignment) []*item {
+	at := set.column.token.At
+	added, ok := a.rest(set.value, set.column.text)
+	if !ok || added == nil {
+		added = literal("NULL", at)
+	}
+	next := &expr{does: opKept, token: set.value.token, args: []*expr{set.value, columnOf(a.target, set.column.text, at)}}
+	return []*item{{value: columnOf(a.target, set.column.text, at)}, {value: next}, {value: added.clone()}}
+}
+
+// rest removes a column from a sum and returns the remainder, or nil if nothing remains. It returns false
+// if the expression is not such a sum, or if the remainder depends on the row or on a query.
+func (a adding) rest(e *expr, column string) (*expr, bool) {
+	switch {
+	case e.does == opList && len(e.args) == 1:
+		return a.rest(e.args[0], column)
+	case e.does == opColumn:
+		return nil, a.isColumn(e, column)
+	case e.does != opInfix || e.word != "+" && e.word != "-":
+		return nil, false
+	}
+	left, right := e.args[0], e.args[1]
+	if rest, ok := a.rest(left, column); ok && a.isFree(right) {
+		switch {
+		case rest != nil:
+			return &expr{does: opInfix, word: e.word, token: e.token, args: []*expr{rest, right}}, true
+		case e.word == "-":
+			return &expr{does: opPrefix, word: "-", token: e.token, args: []*expr{right}}, true
+		}
+		return right, true
+	}
+	if rest, ok := a.rest(right, column); ok && e.word == "+" && a.isFree(left) {
+		if rest == nil {
+			return left, true
+		}
+		return &expr{does: opInfix, word: "+", token: e.token, args: []*expr{left, rest}}, true
+	}
+	return nil, false
+}
+
+// isColumn says whether an expression is a column of the row that is changed.
+func (a adding) isColumn(e *expr, column string) bool {
+	written := strings.Join(e.nameParts(), ".")
+	return strings.EqualFold(written, column) || strings.EqualFold(written, a.target.calledName()+"."+column)
+}
+
+// isFree says whether an expression does not depend on the row that is changed.
+func (a adding) isFree(e *expr) bool {
+	if e == nil {
+		return true
+	}
+	if e.query != nil || e.call != nil {
+		return false // a function may give another value each time
+	}
+	if e.does == opColumn {
+		return len(e.names) > 1 && slices.ContainsFunc(a.others, func(s *source) bool { return strings.EqualFold(s.calledName(), e.names[0].Unquoted()) })
+	}
+	return !slices.ContainsFunc(e.args, func(arg *expr) bool { return !a.isFree(arg) })
+}
+
+// clone returns a deep copy, so that each copy can be resolved in its own place. The expression must
+// contain no queries or calls.
+func (e *expr) clone() *expr {
+	out := *e
+	out.args = slices.Clone(e.args)
+	for i, a := range out.args {
+		if a != nil {
+			out.args[i] = a.clone()
+		}
+	}
+	return &out
+}

@@ -1,0 +1,110 @@
+package dialect
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"aergo/sql/lexer"
+)
+
+// anyTable is a catalogue that has every table but "missing", each with a column of most kinds.
+type anyTable struct{}
+
+func (anyTable) Table(name, _ string, each bool) (*Table, error) {
+	if name == "missing" {
+		return nil, errors.New("no such table")
+	}
+	return &Table{Name: name, Takes: each, Part: name == "wide", Key: []string{"id"}, Columns: []Column{
+		{Name: "id", Kind: Integer}, {Name: "price", Kind: Number, Odd: true}, {Name: "name", Kind: Text}, {Name: "paid", Kind: Bool},
+		{Name: "tags", Kind: JSON}, {Name: "home.city", Kind: Any},
+		{Name: "day", Kind: Date, Odd: true}, {Name: "at", Kind: TimestampZ},
+	}}, nil
+}
+
+func (anyTable) Function(name string) (*Table, error) {
+	if name != "json_each" {
+		return nil, nil
+	}
+	return &Table{Name: name, Takes: true, Columns: []Column{{Name: "value", Kind: Unknown}}}, nil
+}
+
+func (anyTable) Count(_ *Table, all []Condition) (uint64, bool, error) { return 2, len(all) < 2, nil }
+
+func (anyTable) Narrow(t *Table, _ Reading) (*Table, error) { return t, nil }
+
+func (anyTable) Routine(_, _, _ string) (Routine, error) {
+	return Routine{Parameters: []Kind{Text}, Result: Number}, nil
+}
+
+// FuzzScripts takes a script the way that sqlquery and sqledit do. Whatever it is, it is refused at a place,
+// or becomes one statement for SQLite for each of its own.
+func FuzzScripts(f *testing.F) {
+	for _, script := range []string{
+		`SELECT 'shop'.*, shop.'name', "home".city FROM shop, wide`,
+		`SELECT from.*`,
+		`SELECT rank() OVER (ROWS; SELECT 1)`,
+		`SELECT count(*) FROM shop WHERE id >= 7; SELECT * FROM missing`,
+		`SELECT DISTINCT name, avg(price) FILTER (WHERE paid) p FROM shop GROUP BY 1 HAVING p > 0.5 ORDER BY p NULLS LAST LIMIT 2, 3`,
+		`SELECT * FROM shop AS OF 'HEAD~1' old FULL JOIN (shop NATURAL JOIN json_each(tags)) USING (id), shop AS OF old.name`,
+		`WITH steps(n) AS NOT MATERIALIZED (VALUES (1) UNION SELECT n * 1.5 FROM steps) SELECT -n % 2 FROM steps EXCEPT SELECT 0x1f`,
+		`EXPLAIN QUERY PLAN SELECT sum(price) OVER w, rank() OVER (w ORDER BY id RANGE 2 PRECEDING) FROM shop WINDOW w AS (PARTITION BY paid)`,
+		"SELECT CASE id WHEN 1 THEN x'0a' ELSE CAST(price AS decimal(9, 2)) END, tags ->> 0, `name` || [id] /* why */ FROM shop -- end",
+		`SELECT round(price, 1), coalesce(price, id), json_array(price), iif(paid, 1e3, NULL), min(id, price), abs(id) FROM shop`,
+		`SELECT 1 WHERE (1, 2) IN (SELECT id, price FROM shop) OR 3 NOT IN shop AND 'a' LIKE 'b' ESCAPE 'c' IS NOT DISTINCT FROM 4 BETWEEN 5 AND 6`,
+		`INSERT INTO shop AS s (id, home.city) SELECT 1, 'Ulm' WHERE true ON CONFLICT (id) DO UPDATE SET price = s.price + excluded.price WHERE paid`,
+		`BEGIN; REPLACE INTO shop VALUES (1, 2.5); INSERT OR IGNORE INTO shop VALUES (2); ROLLBACK`,
+		`UPDATE shop SET price = (price - 1) + o.id, (name, paid) = (SELECT 'a', 1), (id, tags) = (1, 2) FROM other o WHERE EXISTS (SELECT 1)`,
+		`WITH gone AS (SELECT 1) DELETE FROM shop WHERE id IN gone AND name COLLATE nocase NOTNULL`,
+		`PRAGMA foreign_keys=OFF; CREATE TABLE IF NOT EXISTS shop (id integer NOT NULL, price numeric(9, 2) DEFAULT 0, PRIMARY KEY (id))`,
+		`SELECT token.balance(name), median(price), match_rank(shop, 'a') FROM shop WHERE shop MATCH 'a*' AND left NOT MATCH :b`,
+		`CREATE OR REPLACE VIEW v (a) AS SELECT id FROM shop; DROP VIEW IF EXISTS v; DELETE FROM shop RETURNING *, id + 1 AS next`,
+		`CREATE TABLE copy AS SELECT * FROM shop; DROP TABLE IF EXISTS shop`,
+		`ALTER TABLE shop ADD COLUMN note text; ALTER TABLE shop RENAME note TO remark; ALTER TABLE shop DROP COLUMN remark`,
+	} {
+		f.Add(script)
+	}
+	f.Fuzz(func(t *testing.T, script string) {
+		statements, _, err := Parse(script)
+		wantPlace(t, script, err)
+		for _, s := range statements {
+			_, _ = s.Target(), s.Verb().String()
+			switch s.Verb() {
+			case Select:
+			case Insert:
+				s = s.Inserted(append(s.Columns(), "id"), []string{"id"})
+			case Update, Delete:
+				s = s.Found()
+			default:
+				continue
+			}
+			for _, wide := range []bool{false, true} {
+				q, err := s.Write(anyTable{}, wide)
+				if wantPlace(t, script, err); err != nil {
+					break
+				}
+				wantOneStatement(t, q.Text)
+				wantPlace(t, script, q.ErrorAt(len(q.Text)/2, q.Help("shop.cost"), "refused by SQLite"))
+			}
+		}
+	})
+}
+
+// wantPlace fails for an error that does not point into the script.
+func wantPlace(t *testing.T, script string, err error) {
+	t.Helper()
+	var at *Error
+	if err != nil && (!errors.As(err, &at) || at.Line < 1 || at.Line > 1+strings.Count(script, "\n") || at.Column < 1) {
+		t.Fatalf("the error has no place in the script: %v", err)
+	}
+}
+
+// wantOneStatement fails if a quote is left open, or if SQLite would stop before the end.
+func wantOneStatement(t *testing.T, written string) {
+	t.Helper()
+	for token := range lexer.SQLite.Tokens(written) {
+		if token.Word == ";" || token.Kind >= lexer.Stray {
+			t.Fatalf("%s is in %s", token.Text, written)
+		}
+	}
+}

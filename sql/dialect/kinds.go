@@ -1,0 +1,319 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/sql/lexer"
+	"aergo/table/decimal"
+)
+
+// joined returns the common kind of values of several kinds.
+func joined(kinds ...Kind) Kind {
+	out := Null
+	for _, k := range kinds {
+		switch {
+		case out == k || k == Null:
+		case out == Null:
+			out = k
+		case out.isNative() && k.isNative():
+			out = Integer
+		case out.isDate() && (k.isDate() || k == Text) || out == Text && k.isDate():
+			out = Dated
+		case out.isExact() && (k.isExact() || k.isNative()) || out.isNative() && k.isExact():
+			if k == Any || out == Any {
+				out = Any
+			} else {
+				out = Number
+			}
+		default:
+			return Unknown
+		}
+	}
+	return out
+}
+
+func kindOf(all ...*expr) Kind {
+	var kinds []Kind
+	for _, e := range all {
+		if e != nil {
+			kinds = append(kinds, e.kind)
+		}
+	}
+	return joined(kinds...)
+}
+
+func (r *resolver) all(list []*expr, sc *scope) {
+	for _, e := range list {
+		if e != nil {
+			r.expr(e, sc)
+		}
+	}
+}
+
+// values resolves expressions that a clause uses as values, as WHERE does.
+func (r *resolver) values(sc *scope, list ...*expr) {
+	r.all(list, sc)
+	for _, e := range list {
+		e.guardBy(guardValue)
+	}
+}
+
+// terms resolves the terms of ORDER BY. results are the columns that a term can refer to by name or number.
+func (r *resolver) terms(list []*term, sc *scope, results []Column) {
+	for _, t := range list {
+		r.expr(t.value, sc)
+		t.sortLast(results)
+	}
+}
+
+func (r *resolver) window(w *window, sc *scope) {
+	r.all(w.partition, sc)
+	r.terms(w.order, sc, nil)
+	isRange := slices.ContainsFunc(w.frame, func(t token) bool { return t.Word == "range" })
+	hasOffset := slices.ContainsFunc(w.frame, func(t token) bool { return t.Kind == lexer.Number })
+	for _, t := range w.order {
+		if isRange && hasOffset && t.value.odd { // SQLite measures distances between its own numbers only
+			t.value.guard, t.value.wrap, t.collation = guardValue, wrapInteger, ""
+		}
+	}
+}
+
+// expr infers the kind of an expression, and how it has to be written for that kind.
+func (r *resolver) expr(e *expr, sc *scope) {
+	e.kind, e.source, e.as, e.wrap = Unknown, nil, "", wrapNone
+	e.odd, e.guard, e.instead = false, "", nil
+	if e.isSearch() {
+		before := len(e.args)
+		e.spread(sc)
+		r.spend(e.token.At, 2*tokenBytes*(len(e.args)-before))
+	}
+
+	r.height++
+	if r.height > maxHeight {
+		r.refuse(e.token, "", "more than %d operations are chained here", maxHeight)
+	}
+	r.all(e.args, sc)
+	if e.query != nil {
+		r.query(e.query, sc, nil)
+	}
+	r.height--
+
+	if r.hasParameters {
+		e.expectOperands()
+	}
+	r.mixesKinds = r.mixesKinds || e.does == opCollate || e.does == opIn && e.query != nil && !e.isInOwnKind()
+	r.operation(e, sc)
+	e.guardOperands()
+	r.checkDates(e)
+}
+
+// isInOwnKind says whether an IN looks for a value among those of a query that have the same kind.
+func (e *expr) isInOwnKind() bool {
+	return len(e.query.columns) == 1 && e.query.columns[0].Kind == e.args[0].kind
+}
+
+// operation resolves an expression whose operands are resolved.
+func (r *resolver) operation(e *expr, sc *scope) {
+	switch e.does {
+	case opLiteral:
+		r.literal(e)
+	case opColumn:
+		sc.column(e)
+	case opCall:
+		r.call(e, sc)
+	case opPrefix:
+		r.prefix(e)
+	case opInfix:
+		r.infix(e)
+	case opPostfix, opExists:
+		e.kind = Bool
+	case opBetween:
+		alike(e.args...)
+		e.kind = Bool
+	case opIn:
+		if alike(e.args...); e.query != nil && len(e.query.columns) == 1 {
+			if kind := e.query.columns[0].Kind; kind.isExact() {
+				e.args[0].makeExact()
+			} else if kind.isDate() {
+				e.args[0].makeDated()
+			} else if e.args[0].kind.isExact() {
+				for _, p := range e.query.parts {
+					p.unify(0, Number)
+				}
+			}
+		}
+		e.kind = Bool
+	case opCase:
+		var results []*expr
+		when := e.args[:1:1]
+		for i := 1; i+1 < len(e.args); i += 2 {
+			when, results = append(when, e.args[i]), append(results, e.args[i+1])
+		}
+		if e.args[0] != nil {
+			alike(when...)
+		}
+		e.result(kindOf(append(results, e.args[len(e.args)-1])...))
+	case opCast:
+		r.cast(e)
+	case opCollate, opKept:
+		e.kind = e.args[0].kind
+	case opQuery:
+		if len(e.query.columns) == 1 {
+			e.result(e.query.columns[0].Kind)
+		}
+	case opList:
+		if len(e.args) == 1 {
+			e.kind = e.args[0].kind
+		}
+	case opKey:
+		e.kind = Bytes
+	}
+}
+
+// result sets the kind of an expression in which SQLite passes values on and drops their collation.
+func (e *expr) result(kind Kind) {
+	if e.kind = kind; kind.isExact() {
+		e.wrap = wrapExact
+	} else if kind.isCollated() {
+		e.wrap = wrapDates
+	}
+}
+
+// function hands an operation to an exact function.
+func (e *expr) function(name string) {
+	e.as, e.kind, e.wrap = "num_"+name, Number, wrapExact
+}
+
+func (r *resolver) literal(e *expr) {
+	if e.parameter != nil {
+		e.take(Null)
+		return
+	}
+	switch e.token.Kind {
+	case lexer.String:
+		e.kind = Text
+	case lexer.Bytes:
+		e.kind = Bytes
+	case lexer.Number:
+		if e.kind = Integer; lexer.IsHex(e.token.Text) {
+			return
+		}
+		e.as = strings.ReplaceAll(e.token.Text, "_", "") // 1_000
+		n, ok := decimal.Read([]byte(e.as))
+		if !ok {
+			r.refuse(e.token, "", "%s is not a number", e.token.Text)
+		}
+		if _, fits := n.Int64(); !fits || n.Scale() > 0 || n.Coefficient().String() != e.as {
+			e.kind, e.wrap, e.as = Number, wrapExact, "'"+string(n.Append(nil))+"'"
+			r.spend(e.token.At, max(len(e.as)-len(e.token.Text), 0)) // 1e900
+		}
+	default:
+		switch e.word {
+		case "null":
+			e.kind = Null
+		case "true", "false":
+			e.kind = Bool
+		default:
+			e.kind = Text
+		}
+	}
+}
+
+// shortDigits is how many decimal digits a float holds exactly.
+const shortDigits = 15
+
+// isShort says whether an expression is a literal that SQLite compares correctly with integers.
+func (e *expr) isShort() bool { return e.does == opLiteral && len(e.token.Text) <= shortDigits }
+
+// alike makes values comparable: native integers become exact numbers if others are, and dates get their
+// collation.
+func alike(all ...*expr) {
+	alikeDates(all...)
+	if !slices.ContainsFunc(all, func(e *expr) bool { return e != nil && e.kind.isExact() && !e.isShort() }) {
+		return
+	}
+	for _, e := range all {
+		if e != nil && e.does != opLiteral {
+			e.makeExact()
+		}
+	}
+}
+
+func (r *resolver) prefix(e *expr) {
+	operand := e.args[0]
+	switch {
+	case e.word == "not":
+		e.kind = Bool
+	case e.word == "~":
+		operand.wholeNumber()
+		e.kind = Integer
+	case e.word == "+" || operand.does == opLiteral && operand.kind == Integer:
+		e.kind = operand.kind // -5
+	case operand.kind.isNative() && !r.wide:
+		e.as, e.kind = "int_neg", Integer
+	default:
+		e.function("neg")
+	}
+}
+
+// wholeNumber makes an expression a native integer, which bitwise operators need.
+func (e *expr) wholeNumber() {
+	if !e.kind.isNative() {
+		e.wrap = wrapInteger
+	}
+}
+
+func (r *resolver) infix(e *expr) {
+	names := map[string]string{"+": "add", "-": "sub", "*": "mul", "%": "mod", "/": "div"}
+	switch e.word {
+	case "+", "-", "*", "%", "/":
+		if native := joined(Bool, kindOf(e.args...)).isNative(); native && !r.wide && e.word != "/" {
+			e.as, e.kind = "int_"+names[e.word], Integer
+			return
+		}
+		e.function(names[e.word])
+	case "&", "|", "<<", ">>":
+		e.args[0].wholeNumber()
+		e.args[1].wholeNumber()
+		e.kind = Integer
+	case "||":
+		e.kind = Text
+	case "->":
+		e.kind = JSON
+	case "->>":
+	default:
+		if !strings.HasSuffix(e.word, "like") && !strings.HasSuffix(e.word, "glob") {
+			alike(e.args...)
+		}
+		e.kind = Bool
+	}
+}
+
+// cast resolves a CAST. SQLite's own would turn decimals into floats, and a date into its year.
+func (r *resolver) cast(e *expr) {
+	is := func(words ...string) bool {
+		return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(e.word, w) })
+	}
+	switch operand := e.args[0]; {
+	case is("int") && operand.kind.isNative():
+		e.kind = Integer
+	case is("int") && !r.wide:
+		e.as, e.kind = "int_trunc", Integer
+	case is("int"):
+		e.function("trunc")
+	case is("char", "clob", "text"):
+		e.kind = Text
+	case is("blob"):
+		e.kind = Bytes
+	case is("real", "floa", "doub"): //nolint:misspell // the beginning of double
+		e.kind = Float
+	case e.word == "date" || e.word == "time" || e.word == "datetime":
+		e.as, e.kind = e.word, Text
+	case is("timestamp"):
+		e.as = "timestamp"
+		e.result(Dated)
+	default:
+		e.function("cast")
+	}
+}

@@ -1,0 +1,365 @@
+package dialect
+
+import (
+	"cmp"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strconv"
+
+	"aergo/sql/lexer"
+	"aergo/sql/param"
+	"aergo/table/value"
+)
+
+// A parameter is a literal whose token is made from its value each time it is resolved, so everything that
+// holds for literals holds for it. SQLite gets it as a bound value, never in the text of a statement.
+
+// maxParameters bounds the parameters of a statement, as SQLite does.
+const maxParameters = 32766
+
+// parameter is shared by all occurrences of one name in a statement.
+type parameter struct {
+	first token
+	given *param.Param // nil while a statement is only described
+	kind  Kind         // that its places ask for; Null if none does
+
+	literals map[value.Type]*expr // of a long value, by the type that it was read as
+}
+
+// sharedBytes is the size from which the occurrences of a parameter share one copy of its value.
+const sharedBytes = 64
+
+// nameParameters sets the Word of each parameter to $ and its name. A bare ? gets the highest number so far
+// plus one. It returns the new highest number.
+func nameParameters(tokens []token, highest int) int {
+	for i, t := range tokens {
+		if t.Kind != lexer.Parameter {
+			continue
+		}
+		name := t.Text[1:]
+		if name == "" {
+			name = strconv.Itoa(highest + 1)
+		}
+		if n, err := strconv.ParseInt(name, 10, 32); err == nil {
+			name, highest = strconv.Itoa(int(n)), max(highest, int(n))
+		}
+		tokens[i].Word = "$" + name
+	}
+	return highest
+}
+
+// parameter reads a parameter where a value is expected.
+func (p *parser) parameter(e *expr) {
+	t := p.Take()
+	name := t.Word[1:]
+	if p.parameters[name] == nil {
+		p.parameters[name] = &parameter{first: t, kind: Null}
+	}
+	e.parameter = p.parameters[name]
+	p.values[t.At] = true
+}
+
+// checkParameters refuses parameters that were not read as values, among the tokens of a statement.
+func (p *parser) checkParameters(tokens []token) {
+	for _, t := range tokens {
+		if t.Kind == lexer.Parameter && !p.values[t.At] {
+			p.refuseAt(t, "write the value itself", "a parameter is not allowed here")
+		}
+	}
+	if len(p.parameters) > maxParameters {
+		p.refuseAt(tokens[0], "write several statements", "the statement has more than %d parameters", maxParameters)
+	}
+}
+
+// Bind gives the parameters of a script their values. Every parameter needs a value, and every value must
+// be used.
+func Bind(script []*Statement, params []param.Param) error {
+	given := make(map[string]*param.Param, len(params))
+	fail := func(format string, args ...any) error {
+		return ErrorAt("", 0, "write :id or $1 in the statement, and give id or 1 a value", format, args...)
+	}
+	for i, p := range params {
+		if given[p.Name] != nil {
+			return fail("parameter %.40s has two values", p.Name)
+		}
+		if err := value.CheckGiven(p.Value); err != nil {
+			return fail("parameter %.40s has no valid value: %v", p.Name, err)
+		}
+		given[p.Name] = &params[i]
+	}
+
+	used := map[string]bool{}
+	for _, s := range script {
+		for _, name := range s.Parameters() {
+			p := s.parameters[name]
+			p.given, p.literals = given[name], nil
+			used[name] = true
+			if p.given == nil {
+				return ErrorAt(s.source, p.first.At, "give it one, as aergo sql --param "+name+"=VALUE does", "parameter %s has no value", p.first.Text)
+			}
+		}
+	}
+	for _, p := range params {
+		if !used[p.Name] {
+			return fail("no statement has a parameter %.40s", p.Name)
+		}
+	}
+	return nil
+}
+
+// Parameters returns the names of the statement's parameters, in order of first appearance.
+func (s *Statement) Parameters() []string {
+	return slices.SortedFunc(maps.Keys(s.parameters), func(a, b string) int { return s.parameters[a].first.At - s.parameters[b].first.At })
+}
+
+// Give sets the values of the statement's parameters, ignoring names that it lacks and clearing those not
+// given. A statement with missing values can be written, to learn its columns, but must not run.
+func (s *Statement) Give(params []param.Param) {
+	for _, p := range s.parameters {
+		p.given, p.literals = nil, nil
+	}
+	for i, given := range params {
+		if p := s.parameters[given.Name]; p != nil {
+			p.given = &params[i]
+		}
+	}
+}
+
+// ParameterKind returns the kind that the uses of a parameter expect, or Null if none does. It is known
+// once the statement has been written.
+func (s *Statement) ParameterKind(name string) Kind {
+	if p := s.parameters[name]; p != nil {
+		return p.kind
+	}
+	return Null
+}
+
+// Into tells an INSERT the kinds of the columns that it fills, for the parameters among its values.
+func (s *Statement) Into(kinds []Kind) {
+	for _, p := range s.change.rows.parts {
+		p.into = kinds
+	}
+}
+
+// fill makes a parameter among the values of a row expect the kind of the column that it fills.
+func (p *part) fill(column int, e *expr) {
+	if column < len(p.into) {
+		e.expect(p.into[column])
+	}
+}
+
+// expect resolves an expression again if it is a parameter, now that a kind is expected of it.
+func (e *expr) expect(kind Kind) {
+	switch {
+	case e == nil || kind == Null:
+	case e.parameter != nil:
+		if e.parameter.kind == Null {
+			e.parameter.kind = kind
+		}
+		e.take(kind)
+	case e.does == opList && len(e.args) == 1 && e.args[0].parameter != nil:
+		e.args[0].expect(kind)
+		e.kind = e.args[0].kind
+	}
+}
+
+// typesOfKinds are the types by which untyped parameters are read. Dates are texts, which their columns
+// understand.
+var typesOfKinds = [Dated + 1]value.Type{
+	Bool: value.TypeBool, Integer: value.TypeDecimal, Number: value.TypeDecimal, Float: value.TypeDecimal, Bytes: value.TypeBytes,
+	Text: value.TypeText, Date: value.TypeText, Time: value.TypeText, Timestamp: value.TypeText, TimestampZ: value.TypeText, Dated: value.TypeText,
+}
+
+// take turns a parameter into a literal, where a value of the kind is expected.
+func (e *expr) take(kind Kind) {
+	p := e.parameter
+	if p.given == nil || len(p.given.Value) < sharedBytes {
+		e.convert(kind)
+		return
+	}
+
+	typ := value.TypeAny
+	if p.given.Untyped {
+		typ = typesOfKinds[kind]
+	}
+	if p.literals == nil {
+		p.literals = map[value.Type]*expr{}
+	}
+	shared := p.literals[typ]
+	if shared == nil {
+		shared = &expr{parameter: p}
+		shared.convert(kind)
+		p.literals[typ] = shared
+	}
+	e.token.Kind, e.token.Text = shared.token.Kind, shared.token.Text
+	e.kind, e.bound = shared.kind, shared.bound
+	e.as, e.wrap = "", shared.wrap
+}
+
+// convert is take, with a new copy of the value.
+func (e *expr) convert(kind Kind) {
+	e.as, e.wrap = "", wrapNone
+	become := func(token lexer.Kind, text string, k Kind, bound any) {
+		e.token.Kind, e.token.Text, e.kind, e.bound = token, text, k, bound
+	}
+	given := e.parameter.given
+	if given == nil {
+		if kind == Null {
+			kind = Text
+		}
+		become(lexer.Word, "NULL", kind, nil)
+		return
+	}
+
+	enc := given.Value
+	if text, ok := value.AsText(enc); ok && given.Untyped {
+		if typed, err := value.ParsePlain(nil, typesOfKinds[kind], text); err == nil {
+			enc = typed
+		} else if typed, err := value.ParsePlain(nil, value.TypeAny, text); err == nil {
+			enc = typed
+		}
+	}
+
+	switch value.KindOf(enc) {
+	case value.KindNull, value.KindAbsent:
+		become(lexer.Word, "NULL", Null, nil)
+	case value.KindBool:
+		v, _ := value.AsBool(enc)
+		become(lexer.Word, strconv.FormatBool(v), Bool, v)
+	case value.KindBytes:
+		data, _ := value.AsBytes(enc)
+		become(lexer.Bytes, "x'"+hex.EncodeToString(data)+"'", Bytes, data)
+	case value.KindInteger, value.KindDecimal:
+		digits := string(value.AppendPlain(nil, enc))
+		if n, err := strconv.ParseInt(digits, 10, 64); err == nil {
+			become(lexer.Number, digits, Integer, n)
+		} else {
+			become(lexer.Number, digits, Number, digits)
+			e.wrap = wrapExact
+		}
+	default:
+		text := string(value.AppendPlain(nil, enc))
+		if become(lexer.String, lexer.Literal(text), Text, text); value.KindOf(enc) == value.KindList {
+			e.kind = JSON
+		}
+	}
+}
+
+// expectOperands tells the parameters among the operands of an expression which kinds are expected.
+func (e *expr) expectOperands() {
+	switch e.does {
+	case opPrefix, opInfix:
+		e.expectOfOperator()
+	case opBetween, opKept:
+		expectAlike(e.args...)
+	case opIn:
+		if expectAlike(e.args...); e.query != nil && len(e.query.columns) == 1 {
+			e.args[0].expect(e.query.columns[0].Kind)
+		}
+	case opCase:
+		last := len(e.args) - 1
+		when, results := e.args[:1:1], slices.Clip(e.args[last:])
+		for i := 1; i < last; i += 2 {
+			when, results = append(when, e.args[i]), append(results, e.args[i+1])
+		}
+		if expectAlike(results...); e.args[0] == nil {
+			expectAll(Bool, when...)
+		} else {
+			expectAlike(when...)
+		}
+	case opCast:
+		e.args[0].expect(kindOfCast(e.word))
+	case opCall:
+		e.expectOfFunction()
+	}
+}
+
+func (e *expr) expectOfOperator() {
+	switch level := levelOf(e.word); {
+	case e.word == "not" || level == levelAnd || level == levelOr:
+		expectAll(Bool, e.args...)
+	case e.word == "~" || level == levelBits:
+		expectAll(Integer, e.args...)
+	case level == levelAdd || level == levelMultiply:
+		expectAll(Number, e.args...)
+	case e.readsText():
+		expectAll(Text, e.args...)
+	case level == levelConcat: // JSON, and a name or a number in it
+	case e.args[0].does == opList && e.args[1].does == opList && len(e.args[0].args) == len(e.args[1].args) && len(e.args[0].args) > 1:
+		for i, left := range e.args[0].args {
+			expectAlike(left, e.args[1].args[i])
+		}
+	default:
+		expectAlike(e.args...)
+	}
+}
+
+func (e *expr) expectOfFunction() {
+	if len(e.args) == 0 {
+		return
+	}
+	switch e.word {
+	case "coalesce", "ifnull", "nullif", "min", "max":
+		expectAlike(e.args...)
+	case "iif", "if":
+		e.args[0].expect(Bool)
+		expectAlike(e.args[1:]...)
+	case "substr", "substring":
+		e.args[0].expect(Text)
+		expectAll(Integer, e.args[1:]...)
+	case "sum", "abs", "avg", "total", "round", "floor", "ceil", "ceiling", "trunc", "mod", "sqrt", "pow", "power":
+		expectAll(Number, e.args...)
+	case "ntile":
+		expectAll(Integer, e.args...)
+	default:
+		if e.readsText() && e.word != "typeof" {
+			expectAll(Text, e.args...)
+		}
+	}
+}
+
+func expectAll(kind Kind, all ...*expr) {
+	for _, e := range all {
+		e.expect(kind)
+	}
+}
+
+// expectAlike makes parameters expect the kind of the other values in the list.
+func expectAlike(all ...*expr) {
+	kind := Null
+	for _, e := range all {
+		if e != nil && e.parameter == nil && (e.does != opList || e.args[0].parameter == nil) {
+			kind = joined(kind, e.kind)
+		}
+	}
+	expectAll(kind, all...)
+}
+
+// kindOfCast returns what a CAST to a type expects.
+func kindOfCast(typeName string) Kind {
+	probe := &expr{does: opCast, word: typeName, args: []*expr{{kind: Integer}}}
+	new(resolver).cast(probe)
+	return probe.kind
+}
+
+// binding is a parameter as one or more places read it.
+type binding struct {
+	parameter *parameter
+	token     lexer.Kind
+	kind      Kind
+}
+
+// literal writes a value, or a placeholder for a parameter, whose value it records.
+func (w *writer) literal(e *expr) {
+	if e.parameter == nil {
+		w.copy(e.token, cmp.Or(e.as, e.token.Text))
+		return
+	}
+	at := binding{e.parameter, e.token.Kind, e.kind}
+	if w.places[at] == 0 {
+		w.values = append(w.values, e.bound)
+		w.places[at] = len(w.values)
+	}
+	w.copy(e.token, "?"+strconv.Itoa(w.places[at]))
+}

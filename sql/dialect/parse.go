@@ -1,0 +1,337 @@
+package dialect
+
+import (
+	"cmp"
+	"strings"
+
+	"aergo/sql/lexer"
+)
+
+// Statement is a statement of a script.
+type Statement struct {
+	source  string
+	at      int // byte of the source
+	verb    Verb
+	explain string // words before it
+
+	query      *query      // of a SELECT
+	change     *change     // of an INSERT, UPDATE or DELETE
+	definition *Definition // of a CREATE, ALTER or DROP
+	view       string      // that the query is to become
+
+	parameters map[string]*parameter // by name
+	tokens     int                   // that it was parsed from
+	batches    []lexer.Span          // of an INSERT: the rows after those in change
+
+	isUnloaded    bool // see Load
+	numberedAfter int  // the highest number of a parameter in the statements before an unloaded one
+}
+
+// foreignKeys skips PRAGMA foreign_keys=OFF, with which SQLite begins its dumps. References are enforced
+// regardless.
+func (p *parser) foreignKeys() bool {
+	if !p.Accept("pragma", "foreign_keys", "=") {
+		return false
+	}
+	for !p.atEnd() {
+		p.Pos++
+	}
+	return true
+}
+
+// statement reads a statement up to its semicolon.
+func (p *parser) statement() *Statement {
+	s := &Statement{source: p.Source, at: p.Next().At, parameters: p.parameters, tokens: len(p.Tokens), batches: p.batches}
+	if p.Accept("explain") {
+		s.explain = "EXPLAIN"
+		if p.Accept("query") {
+			p.expect("plan")
+			s.explain = "EXPLAIN QUERY PLAN"
+		}
+	}
+
+	common := p.with()
+	first := p.Next()
+	switch {
+	case p.Is("select", "values", "with"):
+		s.query = p.query()
+		s.query.common = append(common, s.query.common...)
+	case p.Is("insert", "replace"):
+		s.verb, s.change = Insert, p.insert()
+	case p.Accept("update"):
+		s.verb, s.change = Update, p.update()
+	case p.Accept("delete"):
+		s.verb, s.change = Delete, p.remove()
+	case common != nil:
+		p.refuseStatement()
+	default:
+		p.definitionOrBoundary(s)
+	}
+	if s.verb.ChangesRows() {
+		s.change.common, s.change.returning = common, p.returning()
+	}
+
+	switch {
+	case s.explain != "" && s.verb != Select && !s.verb.ChangesRows(), s.explain == "EXPLAIN QUERY PLAN" && s.verb != Select:
+		p.refuseAt(first, "", "%s does not work with %s", s.explain, s.verb)
+	case s.verb != Select && p.Is("order", "limit"):
+		p.refuse(OnLimit, "%s is not expected here", p.shown())
+	case !p.atEnd():
+		p.fail("%s is not expected here", p.shown())
+	}
+	return s
+}
+
+// definitionOrBoundary reads a statement that defines something, or that begins or ends a transaction.
+func (p *parser) definitionOrBoundary(s *Statement) {
+	switch {
+	case p.Has("create", "index"), p.Has("create", "unique"):
+		s.verb, s.definition = CreateIndex, p.createIndex()
+	case p.Has("create", "view"), p.Has("create", "or") && p.Peek(3).Word == "view":
+		s.verb = CreateView
+		s.definition, s.query = p.createView()
+	case p.Accept("create"):
+		s.verb, s.definition = Create, p.create()
+	case p.Accept("alter"):
+		s.verb, s.definition = Alter, p.alter()
+	case p.Accept("drop", "index"):
+		s.verb, s.definition = DropIndex, p.dropIndex()
+	case p.Accept("drop", "view"):
+		s.verb, s.definition = DropView, &Definition{Tolerant: p.ifExists(), Table: p.identifier().Unquoted()}
+	case p.Accept("drop"):
+		s.verb = Drop
+		s.definition, s.change = p.drop()
+	case p.Is("begin", "start"):
+		s.verb = p.boundary(Begin)
+	case p.Is("commit", "end"):
+		s.verb = p.boundary(Commit)
+	case p.Is("rollback"):
+		s.verb = p.boundary(Rollback)
+	default:
+		p.refuseStatement()
+	}
+}
+
+// refuseStatement fails at a statement that does not exist here, and says what to use instead.
+func (p *parser) refuseStatement() {
+	var help string
+	switch p.Next().Word {
+	case "savepoint", "release":
+		help = "use BEGIN, COMMIT and ROLLBACK; aergo undo takes back a command"
+	case "truncate":
+		help = "DELETE FROM, without WHERE, deletes all rows"
+	case "pragma", "attach", "detach", "vacuum", "analyze", "reindex", "show", "describe", "use":
+		help = "SELECT * FROM aergo_tables and aergo_columns list the tables and columns"
+	default:
+		p.fail("a statement begins with SELECT, INSERT, UPDATE or DELETE, and not with %s", p.shown())
+	}
+	p.refuse(help, "aergo sql does not support %s", strings.ToUpper(p.Next().Word))
+}
+
+// query reads a SELECT with all that belongs to it.
+func (p *parser) query() *query {
+	p.enter()
+	defer p.leave()
+
+	q := &query{at: p.Next().At}
+	q.common = p.with()
+	q.parts = []*part{p.part()}
+	for p.Is("union", "except", "intersect") {
+		join := strings.ToUpper(p.Take().Text)
+		if join == "UNION" && p.Accept("all") {
+			join = "UNION ALL"
+		}
+		q.joins = append(q.joins, join)
+		q.parts = append(q.parts, p.part())
+	}
+
+	q.order = p.ordering()
+	if p.Accept("limit") {
+		q.limit = append(q.limit, p.value())
+		if p.Accept("offset") {
+			q.limit = append(q.limit, p.value())
+		} else if p.Accept(",") { // the offset comes first
+			q.limit = append([]*expr{p.value()}, q.limit...)
+		}
+	}
+	return q
+}
+
+// subquery reads a query in brackets.
+func (p *parser) subquery() *query {
+	p.expect("(")
+	q := p.query()
+	p.expect(")")
+	return q
+}
+
+// atSubquery says whether a query in brackets comes next.
+func (p *parser) atSubquery() bool {
+	return p.Has("(", "select") || p.Has("(", "values") || p.Has("(", "with")
+}
+
+// with reads the queries that WITH names, if it comes next.
+func (p *parser) with() []*common {
+	if !p.Accept("with") {
+		return nil
+	}
+	p.Accept("recursive") // every one may be
+	return lexer.List(&p.Cursor, p.common)
+}
+
+func (p *parser) common() *common {
+	c := &common{name: p.identifier()}
+	if p.Is("(") {
+		c.columns = p.names()
+	}
+	p.expect("as")
+	if p.Accept("not", "materialized") {
+		c.hint = "NOT MATERIALIZED"
+	} else if p.Accept("materialized") {
+		c.hint = "MATERIALIZED"
+	}
+	c.query = p.subquery()
+	return c
+}
+
+// names reads names in brackets.
+func (p *parser) names() []token { return bracketed(p, p.identifier) }
+
+// identifier reads a name.
+func (p *parser) identifier() token {
+	if !p.isName() {
+		p.missName("a name")
+	}
+	return p.Take()
+}
+
+// part reads SELECT ... up to ORDER BY, or VALUES.
+func (p *parser) part() *part {
+	if p.Accept("values") {
+		return p.rows()
+	}
+	c := &part{}
+	p.expect("select")
+	if p.Is("distinct", "all") {
+		c.distinct = strings.ToUpper(p.Take().Text)
+	}
+	c.items = lexer.List(&p.Cursor, p.item)
+
+	if p.Accept("from") {
+		c.from = p.sources()
+	}
+	c.where = p.clause("where")
+	if p.acceptBy("group") {
+		c.group = p.expressions()
+	}
+	c.having = p.clause("having")
+	for more := p.Accept("window"); more; more = p.Accept(",") {
+		name := p.identifier()
+		p.expect("as")
+		w := p.window()
+		w.name, c.windows = &name, append(c.windows, w)
+	}
+	return c
+}
+
+// rows reads what follows VALUES.
+func (p *parser) rows() *part {
+	return &part{values: lexer.List(&p.Cursor, func() []*expr { return bracketed(p, p.value) })}
+}
+
+func (p *parser) item() *item {
+	at := p.Next().At
+	if p.Accept("*") {
+		return &item{star: true, at: at}
+	}
+	if p.Peek(1).Word == "." && p.Peek(2).Word == "*" {
+		of := p.identifier()
+		p.expect(".", "*")
+		return &item{star: true, at: at, of: &of}
+	}
+	from := p.Pos
+	return &item{value: p.value(), text: p.Since(from), alias: p.alias()}
+}
+
+// alias reads another name, with or without AS, if there is one.
+func (p *parser) alias() *token {
+	hasAs := !p.Has("as", "of") && p.Accept("as")
+	switch {
+	case p.Next().Kind == lexer.String: // which SQLite accepts too
+		return new(p.Take())
+	case hasAs, isPlainName(p.Next()) && !p.Is("returning"):
+		return new(p.identifier())
+	}
+	return nil
+}
+
+// sources reads what follows FROM.
+func (p *parser) sources() []*source {
+	all := []*source{p.origin("")}
+	for {
+		words := ""
+		for p.isJoin() {
+			words += strings.ToUpper(p.Take().Text) + " "
+		}
+		switch {
+		case words == "" && p.Accept(","):
+			words = ","
+		case p.Accept("join"):
+			words += "JOIN"
+		case words != "":
+			p.miss("JOIN")
+		default:
+			return all
+		}
+		s := p.origin(words)
+		if p.Accept("on") {
+			s.on = p.value()
+		} else if p.Accept("using") {
+			s.using = p.names()
+		}
+		all = append(all, s)
+	}
+}
+
+// origin reads a table, a query or a join in brackets.
+func (p *parser) origin(join string) *source {
+	p.enter()
+	defer p.leave()
+
+	s := &source{join: join, name: p.Next()}
+	switch {
+	case p.atSubquery():
+		s.query = p.subquery()
+	case p.Accept("("):
+		s.inner = p.sources()
+		p.expect(")")
+		return s
+	default:
+		p.tableName(s)
+		if s.called = p.Is("("); s.called && !p.Accept("(", ")") {
+			s.arguments = bracketed(p, p.value)
+		}
+		p.asOf(s)
+	}
+
+	s.alias = cmp.Or(p.alias(), s.alias)
+	p.asOf(s)
+	return s
+}
+
+// asOf reads AS OF and a revision, if they come next.
+func (p *parser) asOf(s *source) {
+	if s.revision != nil || s.query != nil || !p.Accept("as", "of") {
+		return
+	}
+	if t := p.Next(); (t.Kind == lexer.Word || t.Kind == lexer.Name) && p.Peek(1).Word != "." && p.Peek(1).Word != "(" {
+		name := t.Unquoted()
+		// v1.2 comes as a word and a number, with nothing between them.
+		for p.Pos++; strings.HasPrefix(p.Next().Text, ".") && p.Next().At == t.At+len(name); p.Pos++ {
+			name += p.Next().Text
+		}
+		s.revision = &expr{does: opLiteral, token: token{Kind: lexer.String, At: t.At, Text: lexer.Literal(name)}}
+		return
+	}
+	s.revision = p.expression(levelCompare) // what is after belongs to the join
+}

@@ -1,0 +1,113 @@
+package dialect
+
+import (
+	"strings"
+
+	"aergo/sql/lexer"
+)
+
+type token = lexer.Token
+
+// parser reads tokens. At the first error it panics with a failure.
+type parser struct {
+	lexer.Cursor
+	depth   int
+	batches []lexer.Span // of rows that are not among the tokens
+
+	repeatedTokens int // that were parsed more than once
+
+	parameters map[string]*parameter // of the statement, by name
+	values     map[int]bool          // offsets in the source at which parameters were read
+}
+
+// newParser scans parts of a source, and refuses what the lexer could not read.
+func newParser(source string, parts ...lexer.Span) *parser {
+	cursor, ok := lexer.SQLite.Cursor(source, parts...)
+	if !ok {
+		refuseSize(source, parts[0].From, helpSplitStatement, "the statement has more than %d tokens", lexer.MaxTokens)
+	}
+
+	p := &parser{Cursor: cursor, parameters: map[string]*parameter{}, values: map[int]bool{}}
+	for i, t := range p.Tokens {
+		switch {
+		case t.Kind == lexer.OpenComment:
+			p.refuseAt(t, "close it with */", "the comment is not closed")
+		case t.Kind == lexer.OpenQuote:
+			p.refuseAt(t, "put a text in 'single quotes', with '' for a quote inside", "the closing quote is missing")
+		case t.Kind == lexer.Stray && strings.HasPrefix(source[t.At:], "::"):
+			p.refuseAt(t, "write CAST(x AS TYPE)", ":: has no meaning here")
+		case t.Kind == lexer.Stray:
+			p.refuseAt(t, "", "%q has no meaning here", t.Text[0])
+		case t.Kind == lexer.String && (p.Peek(i+1).Word == "." || p.Peek(i-1).Word == "."):
+			p.Tokens[i].Kind = lexer.Name // as in SQLite: 'accounts'.* and accounts.'id' can mean nothing else
+		}
+	}
+	return p
+}
+
+// expect takes words that have to come next.
+func (p *parser) expect(words ...string) {
+	for _, word := range words {
+		if !p.Accept(word) {
+			p.miss(strings.ToUpper(word))
+		}
+	}
+}
+
+// miss fails because something should have come next.
+func (p *parser) miss(what string) { p.fail("%s is missing before %s", what, p.shown()) }
+
+// fail fails at the next token, with any advice that there is for that word.
+func (p *parser) fail(format string, args ...any) {
+	p.refuse(OnWord(p.Next().Word), format, args...)
+}
+
+// refuse fails at the next token, with a hint.
+func (p *parser) refuse(help, format string, args ...any) {
+	p.refuseAt(p.Next(), help, format, args...)
+}
+
+func (p *parser) refuseAt(t token, help, format string, args ...any) {
+	panic(failure{ErrorAt(p.Source, t.At, help, format, args...)})
+}
+
+// shown returns the next token for a message.
+func (p *parser) shown() string {
+	if t := p.Next(); t.Kind != lexer.End {
+		return t.Text
+	}
+	return "the end"
+}
+
+// enter goes one level deeper, and leave comes back.
+func (p *parser) enter() {
+	if p.depth++; p.depth > maxDepth {
+		p.fail("more than %d levels are nested here", maxDepth)
+	}
+}
+
+func (p *parser) leave() { p.depth-- }
+
+// acceptBy takes ORDER BY or GROUP BY if it comes next. Without BY the word was meant as a name, unless a
+// name follows.
+func (p *parser) acceptBy(word string) bool {
+	if after := p.Peek(1); p.Is(word) && (after.Kind == lexer.Sign || after.Kind == lexer.End || isReserved(after.Word)) {
+		p.refuseKeyword()
+	}
+	if !p.Accept(word) {
+		return false
+	}
+	p.expect("by")
+	return true
+}
+
+// atEnd says whether the statement ends here.
+func (p *parser) atEnd() bool { return p.Next().Kind == lexer.End || p.Is(";") }
+
+// bracketed reads a list in brackets.
+func bracketed[T any](p *parser, item func() T) []T {
+	p.expect("(")
+	all := lexer.List(&p.Cursor, item)
+	p.expect(")")
+	return all
+}

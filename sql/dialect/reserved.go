@@ -1,0 +1,53 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/sql/lexer"
+)
+
+// isName says whether the next token can be a name where one is required. As in SQLite, LEFT and the other
+// join words can: a table may have a column "left".
+func (p *parser) isName() bool { return isPlainName(p.Next()) || p.isJoin() }
+
+// isPlainName says whether a token is a name wherever it appears.
+func isPlainName(t token) bool {
+	return t.Kind == lexer.Name || t.Kind == lexer.Word && !isReserved(t.Word)
+}
+
+func (p *parser) isJoin() bool {
+	return p.Is("natural", "left", "right", "full", "inner", "outer", "cross")
+}
+
+// missName fails where a name or an expression is missing. A keyword there was probably meant as a name,
+// unless its clause follows.
+func (p *parser) missName(what string) {
+	after := p.Peek(1)
+	begins := after.Word == "by" || p.Is("from", "where") && isPlainName(after)
+	if _, isType := kindOfType(after.Word); isReserved(p.Next().Word) && (!begins || isType) {
+		p.refuseKeyword()
+	}
+	p.miss(what)
+}
+
+// refuseKeyword fails at a keyword that is used as a name.
+func (p *parser) refuseKeyword() {
+	p.refuse(KeywordHelp(p.shown()), "%s is a keyword", strings.ToUpper(p.shown()))
+}
+
+// KeywordHelp says how to use a keyword as a name.
+func KeywordHelp(word string) string {
+	return "to use it as a name, put it in double quotes: " + lexer.Quote(word)
+}
+
+// isReserved says whether a word has to be quoted to be a name.
+func isReserved(word string) bool {
+	return slices.Contains(reserved[:], word)
+}
+
+var reserved = [...]string{
+	"all", "and", "as", "between", "case", "cast", "collate", "cross", "distinct", "else", "escape", "except", "exists", "from", "full", "glob", "group",
+	"having", "in", "inner", "intersect", "is", "isnull", "join", "left", "like", "limit", "match", "natural", "not", "notnull", "null", "on", "or", "order",
+	"outer", "regexp", "right", "select", "then", "union", "using", "values", "when", "where", "window", "with",
+}

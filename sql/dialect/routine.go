@@ -1,0 +1,42 @@
+package dialect
+
+import (
+	"strconv"
+
+	"aergo/repo/words"
+	"aergo/sql/lexer"
+)
+
+// Routine is a function of a contract that a query may call.
+type Routine struct {
+	Number     int // by which the catalogue knows it
+	Parameters []Kind
+	Result     Kind
+}
+
+// RoutineFunction is the function that SQLite calls for a routine: with its number, and then the kind and
+// the value of each argument. No statement can name it.
+const RoutineFunction = "contract call"
+
+// routine resolves the call of a contract's function.
+func (r *resolver) routine(e *expr) {
+	f, err := r.catalogue.Routine(e.names[0].Unquoted(), e.names[1].Unquoted(), r.revision)
+	r.checkAt(e.token, err)
+	if c := e.call; len(e.args) != len(f.Parameters) || c.star || c.distinct || c.order != nil || c.filter != nil || c.over != nil {
+		r.refuse(e.token, "SELECT * FROM aergo_functions shows them", "%s takes exactly %s",
+			e.word, words.Count(int64(len(f.Parameters)), "argument", ""))
+	}
+	for i, a := range e.args {
+		a.expect(f.Parameters[i])
+	}
+
+	e.result(f.Result)
+	e.instead = func(w *writer) {
+		w.copy(e.token, lexer.Quote(RoutineFunction)+" ( "+strconv.Itoa(f.Number))
+		for _, a := range e.args {
+			w.put(",", strconv.Itoa(int(a.kind)), ",")
+			w.expr(a)
+		}
+		w.put(")")
+	}
+}

@@ -1,0 +1,142 @@
+package lexer
+
+// Span is a range of bytes in a source.
+type Span struct{ From, To int }
+
+// Outline is what one pass over the tokens of a statement shows, without keeping them.
+type Outline struct {
+	Span       // from its first token to its last, without the semicolon; empty if it has no tokens
+	Next   int // offset past its semicolon, or the length of the source
+	Tokens int // that a parser holds at a time: of several batches, only the largest counts
+
+	// RowsAt is the offset of the first row of an INSERT with VALUES, and 0 for other statements.
+	RowsAt int
+	// Batches divide a long list of such rows. Each is a whole number of rows, and one comma lies between
+	// two of them. There are either none or several.
+	//
+	// A parser needs some hundred bytes for each token. It can read one batch at a time, so that the size
+	// of an INSERT is not bounded by MaxTokens.
+	Batches []Span
+}
+
+const (
+	// A batch ends with the row that reaches one of these sizes.
+	batchTokens = 1 << 15
+	batchBytes  = 1 << 20
+	// maxHeadBytes bounds the text before the rows, which is read again for each batch.
+	maxHeadBytes = 64 << 10
+)
+
+// Outline scans the statement that begins at an offset. It stops as soon as no parser would take the
+// statement, which then extends to the end of the source.
+func (x Syntax) Outline(source string, at int) Outline {
+	t := x.Scan(source, at)
+	o := Outline{Span: Span{t.At, t.At}}
+	var rows rowScanner
+	if t.Word != "insert" && t.Word != "replace" {
+		rows.state = noRows
+	}
+
+	for ; t.Kind != End && t.Word != ";"; t = x.Scan(source, t.After()) {
+		o.To = t.After()
+		o.Tokens++
+		rows.add(t)
+		if o.Tokens > MaxTokens && rows.state == noRows {
+			o.To, o.Next = len(source), len(source)
+			return o
+		}
+	}
+	o.Next = t.After()
+
+	if rows.state == afterRow {
+		rows.endBatch()
+		rows.state = afterRows
+	}
+	if rows.state != afterRows {
+		return o
+	}
+	o.RowsAt = rows.batches[0].From
+	if len(rows.batches) > 1 && o.RowsAt-o.From <= maxHeadBytes {
+		o.Batches = rows.batches
+		o.Tokens -= rows.allTokens - rows.maxTokens
+	}
+	return o
+}
+
+type rowState uint8
+
+const (
+	beforeRows rowState = iota
+	beforeRow
+	inRow
+	afterRow
+	afterRows
+	noRows // the statement is not a plain INSERT ... VALUES, or its rows have parameters
+)
+
+// rowScanner finds the batches of an INSERT.
+type rowScanner struct {
+	state   rowState
+	depth   int // of brackets
+	batches []Span
+
+	batch                        Span // that is open
+	tokens, allTokens, maxTokens int  // of the open batch, of all ended batches, and of the largest
+}
+
+func (r *rowScanner) add(t Token) {
+	switch r.state {
+	case beforeRows:
+		if t.Word == "values" {
+			r.state = beforeRow
+		} else if t.Word == "select" || t.Word == "with" {
+			r.state = noRows
+		}
+	case beforeRow, inRow:
+		r.addToRow(t)
+	case afterRow:
+		switch t.Word {
+		case ",":
+			r.state = beforeRow
+			r.tokens++
+			if r.tokens >= batchTokens || r.batch.To-r.batch.From >= batchBytes {
+				r.endBatch()
+			}
+		case "on", "returning":
+			r.state = afterRows
+			r.endBatch()
+		default: // such as UNION or LIMIT, which are about all rows
+			r.state = noRows
+		}
+	}
+}
+
+func (r *rowScanner) addToRow(t Token) {
+	if t.Kind == Parameter || r.state == beforeRow && t.Word != "(" {
+		r.state = noRows
+		return
+	}
+	if r.tokens == 0 {
+		r.batch.From = t.At
+	}
+	r.batch.To = t.After()
+	r.tokens++
+
+	switch t.Word {
+	case "(":
+		r.depth++
+	case ")":
+		r.depth--
+	}
+	r.state = inRow
+	if r.depth == 0 {
+		r.state = afterRow
+	}
+}
+
+func (r *rowScanner) endBatch() {
+	r.batches = append(r.batches, r.batch)
+	r.allTokens += r.tokens
+	r.maxTokens = max(r.maxTokens, r.tokens)
+	r.tokens = 0
+}

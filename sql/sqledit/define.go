@@ -1,0 +1,125 @@
+package sqledit
+
+import (
+	"errors"
+	"slices"
+
+	"aergo/contract/aergosql"
+	"aergo/contract/lang"
+	"aergo/ops/edit"
+	"aergo/ops/query"
+	"aergo/sql/dialect"
+	"aergo/sql/sqlquery"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// define changes the columns of a table, as aergo schema does, or makes or drops a table.
+func (x *executor) define(st *dialect.Statement, effect *Effect) error {
+	d := st.Definition()
+	t, err := x.target(st)
+	exists := err == nil
+	switch {
+	case err != nil && !errors.Is(err, query.ErrNoTable):
+		return err
+	case st.Verb() == dialect.Create && exists:
+		if d.Tolerant {
+			return nil
+		}
+		return st.ErrorAt("CREATE TABLE IF NOT EXISTS leaves it as it is; aergo schema "+t.name+" shows its columns", "there is a table %s already", t.name)
+	case st.Verb() != dialect.Create && !exists:
+		if d.Tolerant {
+			return nil
+		}
+		return err
+	case st.Verb() == dialect.Create:
+		t.name = d.Table
+	case st.Verb() == dialect.Drop:
+		return x.drop(st, t, effect)
+	}
+	effect.Table = t.name
+	req := edit.SchemaChange{Table: t.name, Key: d.Key, Drop: d.Drop}
+	for _, c := range d.Columns {
+		_, known := t.schema.Column(c.Name)
+		if alters := slices.Contains(d.Altered, c.Name); st.Verb() == dialect.Alter && alters != known {
+			if known {
+				return st.ErrorAt("ALTER TABLE "+t.name+" ALTER "+c.Name+" TYPE ... gives it another type", "%s has a column %s already", t.name, c.Name)
+			}
+			return st.ErrorAt("ALTER TABLE "+t.name+" ADD "+c.Name+" ... adds it", "%s has no column %s", t.name, c.Name)
+		}
+		typ := sqlquery.TypeOf(c.Kind)
+		// Scripts for aergo 0.2 put any text into a new DATE, TIME or TIMESTAMP, so these take exceptions.
+		lenient := typ.IsDate() && c.Kind != dialect.TimestampZ && !known
+		req.Columns = append(req.Columns, table.Column{Name: c.Name, Type: typ, Found: lenient})
+	}
+	if d.Ruled != "" {
+		if err = takeRules(st, &req); err != nil {
+			return err
+		}
+	}
+	for _, r := range d.Rename {
+		req.Rename = append(req.Rename, edit.Renaming{From: r[0], To: r[1]})
+	}
+	return x.changeSchema(st, req, effect)
+}
+
+func (x *executor) changeSchema(st *dialect.Statement, req edit.SchemaChange, effect *Effect) (err error) {
+	effect.Lost, err = x.script.ChangeSchema(req)
+	if errors.Is(err, edit.ErrRowsFirst) {
+		return st.ErrorAt("change columns right after BEGIN, or before it", "%s cannot follow changes to rows in the same transaction", st.Verb())
+	}
+	clear(x.tables)
+	return err
+}
+
+// takeRules takes the rules that a CREATE TABLE states, and how many digits its decimals have.
+func takeRules(st *dialect.Statement, req *edit.SchemaChange) error {
+	t, err := aergosql.ParseTable(st.Definition().Ruled)
+	if at := new(lang.Error); errors.As(err, &at) {
+		return st.ErrorInRules(at.Line, at.Column, at.Help, at.Message)
+	}
+	if err != nil {
+		return err
+	}
+	for _, c := range t.Columns {
+		if i := slices.IndexFunc(req.Columns, func(o table.Column) bool { return o.Name == c.Name }); i >= 0 {
+			req.Columns[i].Digits = uint64(c.Digits)
+		}
+	}
+	for _, d := range t.Rules {
+		r, err := edit.RuleOf(d)
+		if err != nil {
+			return err
+		}
+		isBool := slices.ContainsFunc(req.Columns, func(c table.Column) bool { return c.Type == value.TypeBool && slices.Contains(r.Columns, c.Name) })
+		if n, ok := value.AsUint(r.Default); ok && n < 2 && isBool { // as INSERT takes them
+			r.Default = value.AppendBool(nil, n == 1)
+		}
+		req.Rules = append(req.Rules, r)
+	}
+	return nil
+}
+
+// drop deletes all rows of a table, and then its columns.
+func (x *executor) drop(st *dialect.Statement, t target, effect *Effect) error {
+	effect.Table = t.name
+	all, err := x.source.Tables(x.ctx, "")
+	if err != nil {
+		return err
+	}
+	for _, other := range all {
+		if other.Name == t.name {
+			continue
+		}
+		if refers, err := x.script.Refers(other.Name, t.name); err != nil {
+			return err
+		} else if refers {
+			return st.ErrorAt("drop "+other.Name+" first, or the rule: aergo schema "+other.Name+" shows it, and --drop-rule removes it", "%s refers to %s", other.Name, t.name)
+		}
+	}
+	if err := x.update(st, effect); err != nil || t.schema == nil {
+		return err
+	}
+	clear(x.tables)
+	return x.script.DropColumns(t.name)
+}

@@ -1,0 +1,96 @@
+package sqledit_test
+
+import (
+	"flag"
+	"strings"
+	"testing"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
+	"aergo/internal/test/statements"
+	"aergo/repo"
+	"aergo/table/value"
+)
+
+var manyChanges = flag.Int("changes", 120, "how many random scripts TestChangesAgreeWithSQLite runs")
+
+// TestChangesAgreeWithSQLite runs random scripts here and in a plain SQLite, and compares the tables: while
+// the changes are pending, and when they are signed.
+func TestChangesAgreeWithSQLite(t *testing.T) {
+	w := &statements.Writer{Rand: random.New(t)}
+	r := repotest.New(t)
+	plain, err := sqlite3.Open(":memory:")
+	must.Do(t, err)
+	defer plain.Close()
+	both := func(script string) (plainly, ours error) {
+		if plainly = plain.Exec("SAVEPOINT script; " + script); plainly != nil {
+			must.Do(t, plain.Exec("ROLLBACK TO script"))
+		}
+		must.Do(t, plain.Exec("RELEASE script"))
+		_, ours = r.Execute(t.Context(), repo.ExecuteRequest{SQL: script}, nil)
+		return plainly, ours
+	}
+	same := func(script string) {
+		t.Helper()
+		for _, name := range []string{"t", "u"} {
+			want, err := statements.Ask(plain, "SELECT * FROM "+name)
+			must.Do(t, err)
+			if got := rowsOf(t, r, name); got != want {
+				t.Fatalf("%s\n%s is %s\nSQLite has %s", script, name, got, want)
+			}
+		}
+	}
+	run := 0
+	for n := range *manyChanges {
+		if n%40 == 0 { // numbers grow beyond those of SQLite
+			script := "DROP TABLE IF EXISTS t; DROP TABLE IF EXISTS u; CREATE TABLE t (" + statements.Columns + "); CREATE TABLE u (" + statements.Columns + ");"
+			for id := range 30 {
+				script += "INSERT INTO t VALUES (" + w.Row(id) + "); INSERT INTO u VALUES (" + w.Row(2*id) + ");"
+			}
+			plainly, ours := both(script)
+			must.Do(t, plainly)
+			must.Do(t, ours)
+		}
+		var script []string
+		for range 1 + w.IntN(3) {
+			script = append(script, w.Change())
+		}
+		text := strings.Join(script, ";\n")
+		plainly, ours := both(text)
+		if (plainly == nil) != (ours == nil) {
+			t.Fatalf("%s\nhere: %v\nSQLite: %v", text, ours, plainly)
+		}
+		if ours == nil {
+			run++
+		}
+		same(text)
+		if n%100 == 99 {
+			repotest.Commit(t, r, "so far")
+			same("commit")
+		}
+	}
+	if run < *manyChanges/2 {
+		t.Errorf("%d of %d scripts run only", run, *manyChanges)
+	}
+	repotest.Verify(t, r)
+}
+
+func rowsOf(t *testing.T, r repo.Door, tableName string) string {
+	t.Helper()
+	var rows [][]string
+	must.Do(t, r.Query(t.Context(), repo.QueryRequest{SQL: "SELECT * FROM " + tableName}, func(row repo.QueryRow) error {
+		if row.Columns != nil {
+			return nil
+		}
+		var cells []string
+		for _, v := range row.Values {
+			cells = append(cells, string(value.AppendJSON(nil, v)))
+		}
+		rows = append(rows, cells)
+		return nil
+	}))
+	return statements.Answer(rows)
+}

@@ -1,0 +1,313 @@
+package sqledit
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"slices"
+
+	"aergo/format"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/sql/dialect"
+	"aergo/sql/param"
+	"aergo/sql/sqlquery"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Executed is what a script has changed.
+type Executed struct {
+	edit.Prepared
+	Effects []Effect `json:",omitempty"` // of the statements that change something, in their order
+}
+
+// Effect is what a statement has changed.
+type Effect struct {
+	Statement string   // INSERT, UPDATE, DELETE, CREATE TABLE, ALTER TABLE, DROP TABLE, or CREATE or DROP with INDEX or VIEW
+	Table     string   // or the view
+	Index     string   `json:",omitempty"` // that was created or dropped; empty if there was nothing to do
+	Rows      uint64   // that it was about
+	Unchanged uint64   // of these, that are as they were
+	Lost      []string `json:",omitempty"` // values that have gone with a column, in words
+
+	Rewritten uint64 `json:",omitempty"` // of the unchanged rows, those that an upsert in a Transaction has updated
+}
+
+// Affected returns the row count that other databases report: an INSERT does not count rows that it has
+// skipped.
+func (e Effect) Affected() uint64 {
+	if e.Statement == dialect.Insert.String() {
+		return e.Rows - e.Unchanged + e.Rewritten
+	}
+	return e.Rows
+}
+
+// Request is a script to run.
+type Request struct {
+	SQL string
+	At  string // revision of tables that state none, for queries alone
+	// Params are the values of :id, $1 and ? in Before and SQL. Each has to be used.
+	Params []param.Param `json:",omitempty"`
+	// Before runs first, and its answers and effects are not reported. It lets a caller continue an open
+	// transaction.
+	Before string
+	DryRun bool // keep nothing; a transaction may stay open
+	// LeftOut asks for a row after each statement that has left out exceptions: see sqlquery.Row.
+	LeftOut bool `json:",omitempty"`
+}
+
+// IsQuery says whether a script consists of queries only, or is invalid.
+func IsQuery(sql string) bool {
+	script, _, err := dialect.Parse(sql)
+	return err != nil || !slices.ContainsFunc(script, changes)
+}
+
+func changes(st *dialect.Statement) bool { return st.Verb() != dialect.Select }
+
+// Execute runs the statements of a script. It calls fn with the answers to queries, and makes all changes
+// pending. If a statement fails, nothing changes. A script of queries alone takes no lock.
+func Execute(ctx context.Context, r *plumbing.Repository, source sqlquery.Source, req Request, fn func(sqlquery.Row) error) (Executed, error) {
+	before, names, err := dialect.Parse(req.Before)
+	if err != nil {
+		return Executed{}, err
+	}
+	script, more, err := dialect.Parse(req.SQL)
+	if err != nil {
+		return Executed{}, err
+	}
+	maps.Copy(names, more)
+	first := slices.IndexFunc(script, changes)
+	if first < 0 && len(before) == 0 {
+		return Executed{}, sqlquery.Query(ctx, source, sqlquery.Request{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: req.LeftOut}, fn)
+	}
+	if req.At != "" {
+		return Executed{}, script[max(first, 0)].ErrorAt("write AS OF '"+req.At+"' after the tables that you read", "%s cannot change the past", script[max(first, 0)].Verb())
+	}
+	if err := dialect.Bind(slices.Concat(before, script), req.Params); err != nil {
+		return Executed{}, err
+	}
+	var out Executed
+	out.Prepared, err = edit.RunScript(ctx, r, "sql", req.DryRun, func(s *edit.Script) error {
+		x := newExecutor(s, source)
+		x.ctx = query.WithPresent(ctx, x.state)
+		session := sqlquery.NewSession(x.ctx, source, names)
+		defer session.Close()
+		x.queries = session
+		if err := x.all(before); err != nil {
+			return err
+		}
+		known := len(x.effects)
+		x.fn, x.leftOut = fn, req.LeftOut
+		if err := x.all(script); err != nil {
+			return err
+		}
+		if s.IsOpen() && !req.DryRun {
+			return script[len(script)-1].ErrorAt("end it with COMMIT or ROLLBACK", "the transaction is left open")
+		}
+		out.Effects = x.effects[min(known, len(x.effects)):]
+		return nil
+	})
+	if err == nil && !req.DryRun {
+		prepareIndexes(ctx, source, out.Effects)
+	}
+	return out, err
+}
+
+func (x *executor) all(script []*dialect.Statement) error {
+	for _, st := range script {
+		st, err := st.Load()
+		if err != nil {
+			return err
+		}
+		if err := x.run(st); err != nil {
+			return err
+		}
+		tell := ignore
+		if x.leftOut {
+			tell = x.fn
+		}
+		if err := x.queries.TellLeftOut(tell); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func ignore(sqlquery.Row) error { return nil }
+
+// executor runs the statements of a script.
+type executor struct {
+	keys map[string]func() string // make the keys of new rows in tables whose files show none
+
+	ctx     context.Context
+	script  *edit.Script
+	draft   *edit.Draft // of the script, in a Transaction; otherwise nil, since the script holds the lock
+	source  sqlquery.Source
+	queries answerer
+	fn      func(sqlquery.Row) error
+	leftOut bool // fn wants to know of exceptions that were left out
+	effects []Effect
+	touched [][]byte          // encoded keys of the rows that the statement at hand returns, in its order
+	opened  int               // how many there were when the open transaction began
+	tables  map[string]string // names that are known to be of tables, as statements write them
+
+	now    query.Snapshot // what the present statement sees
+	pinned bool
+
+	writtenBytes, mostBytes int64 // of the changes, which only a Transaction bounds
+}
+
+// answerer is a sqlquery.Session.
+type answerer interface {
+	Answer(st *dialect.Statement, fn func(sqlquery.Row) error) error
+	TellLeftOut(fn func(sqlquery.Row) error) error
+	Describe(st *dialect.Statement) ([]sqlquery.Column, error)
+	ViewName(name string) (string, error)
+	Refresh()
+}
+
+// newExecutor returns an executor that still needs a context and an answerer.
+func newExecutor(s *edit.Script, source sqlquery.Source) *executor {
+	return &executor{
+		script: s, source: source, fn: ignore, tables: map[string]string{}, keys: map[string]func() string{},
+		mostBytes: math.MaxInt64,
+	}
+}
+
+// state returns the state that the current statement sees, which does not include its own changes.
+func (x *executor) state() (query.Snapshot, error) {
+	if !x.pinned {
+		now, err := x.script.State()
+		if err != nil {
+			return now, err
+		}
+		x.now, x.pinned = now, true
+	}
+	return x.now, nil
+}
+
+// changed makes the next statement see the changes so far.
+func (x *executor) changed() {
+	if x.pinned {
+		x.pinned = false
+		x.queries.Refresh()
+	}
+}
+
+func (x *executor) run(st *dialect.Statement) error {
+	switch verb := st.Verb(); verb {
+	case dialect.Select:
+		return sqlquery.NoteCut(x.fn, func(fn func(sqlquery.Row) error) error { return x.queries.Answer(st, fn) })
+	case dialect.Begin:
+		if x.script.IsOpen() {
+			return st.ErrorAt("write COMMIT before it", "a transaction has begun already")
+		}
+		x.script.Begin()
+		x.opened = len(x.effects)
+		return nil
+	case dialect.Commit, dialect.Rollback:
+		if !x.script.IsOpen() {
+			return st.ErrorAt("a transaction begins with BEGIN; aergo commit signs what is pending", "there is no transaction for %s to end", verb)
+		}
+		defer x.changed()
+		if verb == dialect.Rollback {
+			x.script.Rollback()
+			x.effects = x.effects[:x.opened]
+			clear(x.tables)
+			return nil
+		}
+		return x.about(st, x.script.Commit())
+	}
+	if !st.IsExplained() {
+		defer x.changed()
+		return x.change(st)
+	}
+	x.script.Begin()
+	known := len(x.effects)
+	err := x.change(st)
+	transactions := x.script.Rollback()
+	if x.effects = x.effects[:known]; err != nil {
+		return err
+	}
+	return x.explain(transactions)
+}
+
+func (x *executor) change(st *dialect.Statement) error {
+	effect := Effect{Statement: st.Verb().String(), Table: st.Target()}
+	x.touched = nil
+	var err error
+	switch st.Verb() {
+	case dialect.Insert:
+		err = x.insert(st, &effect)
+	case dialect.Update, dialect.Delete:
+		err = x.update(st, &effect)
+	case dialect.CreateIndex:
+		err = x.createIndex(st, &effect)
+	case dialect.DropIndex:
+		err = x.dropIndex(st, &effect)
+	case dialect.CreateView:
+		err = x.createView(st, &effect)
+	case dialect.DropView:
+		err = x.dropView(st, &effect)
+	default:
+		err = x.define(st, &effect)
+	}
+	if err == nil && st.Returns() && !st.IsExplained() {
+		err = x.returning(st)
+	}
+	if err != nil {
+		return x.about(st, err)
+	}
+	x.effects = append(x.effects, effect)
+	return nil
+}
+
+// about adds the position of a statement to an error that has none.
+func (x *executor) about(st *dialect.Statement, err error) error {
+	if e := new(dialect.Error); err == nil || errors.As(err, &e) || x.ctx.Err() != nil {
+		return err
+	}
+	help := ""
+	switch {
+	case errors.Is(err, table.ErrRowExists):
+		help = "INSERT ... ON CONFLICT DO UPDATE SET ... updates existing rows, and DO NOTHING skips them"
+	case st.Verb() == dialect.Insert && st.Conflict() == dialect.ConflictIgnores && errors.Is(edit.RefusalOf(err), edit.ErrBreaksRule):
+		help = "only rows with an existing key are ignored; skip others with SELECT ... WHERE NOT EXISTS (...)"
+	case errors.Is(err, table.ErrTooManyOps):
+		help = "without BEGIN and COMMIT each row is a transaction of its own, and the script still happens as a whole"
+	case x.writtenBytes > x.mostBytes:
+		help = "commit fewer rows at a time; aergo import reads a file of any size"
+	case errors.Is(err, query.ErrNoTable):
+		help = "CREATE TABLE makes a table; SELECT * FROM aergo_tables lists them"
+	}
+	e := st.ErrorAt(help, "%s: %v", st.Verb(), err)
+	e.Err = edit.RefusalOf(err)
+	return e
+}
+
+// explain answers EXPLAIN with the operations of transactions that were rolled back.
+func (x *executor) explain(transactions [][]table.Spec) error {
+	err := x.fn(sqlquery.Row{Columns: []sqlquery.Column{
+		{Name: "transaction", Type: value.TypeInteger}, {Name: "operation", Type: value.TypeText}, {Name: "table", Type: value.TypeText},
+		{Name: "key", Type: value.TypeText}, {Name: "fields"},
+	}})
+	for i, specs := range transactions {
+		for _, s := range specs {
+			if err != nil {
+				return err
+			}
+			fields := value.AppendNull(nil)
+			if len(s.Fields) > 0 {
+				fields = value.AppendRecord(nil, sorted(s.Fields))
+			}
+			err = x.fn(sqlquery.Row{Values: [][]byte{
+				value.AppendUint(nil, uint64(i+1)), value.AppendText(nil, s.Code.String()), value.AppendText(nil, s.Table),
+				value.AppendText(nil, format.FormatKey(s.Key)), fields,
+			}})
+		}
+	}
+	return err
+}

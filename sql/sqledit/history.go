@@ -1,0 +1,109 @@
+package sqledit
+
+import (
+	"context"
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"time"
+
+	"aergo/ops/edit"
+	"aergo/sql/param"
+)
+
+// maxAskingAgain bounds how long others wait while the queries of a transaction are run again.
+const maxAskingAgain = time.Second
+
+// again runs the statements on another base.
+func (t *Transaction) again(ctx context.Context, on edit.Base) (*Transaction, error) {
+	if t.history.isLost {
+		return nil, ErrOvertaken
+	}
+	opts := t.opts
+	opts.Base, opts.MayWrite = on, func(context.Context) error { return nil }
+	again, err := Begin(ctx, opts)
+	if err != nil {
+		return nil, err
+	}
+	again.history.seed = t.history.seed
+
+	left := maxAskingAgain
+	for i, was := range t.history.steps {
+		within, cancel := ctx, context.CancelFunc(func() {})
+		if !was.changes {
+			within, cancel = context.WithTimeout(ctx, left)
+		}
+		began := time.Now()
+		_, err := again.Run(within, was.sql, was.params.unpack(), ignore)
+		if cancel(); !was.changes {
+			left -= time.Since(began)
+		}
+
+		switch {
+		case ctx.Err() != nil:
+			return nil, ctx.Err()
+		case err != nil && was.changes: // it would have failed had it come later
+			return nil, err
+		case err != nil || !was.isWhole || again.history.isLost || again.history.steps[i].answer.Sum64() != was.answer.Sum64():
+			return nil, ErrOvertaken
+		}
+	}
+	return again, nil
+}
+
+// history is the statements of a transaction, with hashes of their answers.
+type history struct {
+	seed      maphash.Seed
+	steps     []*step
+	sizeBytes int64
+	isLost    bool // the client knows what the steps do not tell
+}
+
+type step struct {
+	sql     string
+	params  packed
+	changes bool
+	answer  maphash.Hash
+	isWhole bool // it has run to its end
+}
+
+// stepBytes is about what a step takes beside its text and values.
+const stepBytes = 256
+
+// add records a statement, or gives up the history if it would exceed mostBytes.
+func (h *history) add(sql string, params []param.Param, changes bool, mostBytes int64) *step {
+	s := &step{sql: sql, params: pack(params), changes: changes}
+	s.answer.SetSeed(h.seed)
+
+	h.sizeBytes += int64(stepBytes + len(sql))
+	for _, p := range params {
+		h.sizeBytes += int64(rowBytes + len(p.Value))
+	}
+	if h.isLost = h.isLost || h.sizeBytes > mostBytes; h.isLost {
+		h.steps = nil
+	} else {
+		h.steps = append(h.steps, s)
+	}
+	return s
+}
+
+// cut forgets all but the first steps. Queries among the rest may have seen changes that are gone, and
+// cannot be run again.
+func (h *history) cut(steps int) {
+	if h.isLost {
+		return
+	}
+	h.isLost = slices.ContainsFunc(h.steps[steps:], func(s *step) bool { return !s.changes })
+	h.steps = h.steps[:steps]
+}
+
+func (s *step) hear(values [][]byte) {
+	for _, enc := range values {
+		_, _ = s.answer.Write(enc)
+	}
+}
+
+func (s *step) end(effect Effect, err error) {
+	fmt.Fprint(&s.answer, effect.Affected())
+	s.isWhole = err == nil
+}

@@ -1,0 +1,39 @@
+package sqledit
+
+import (
+	"bytes"
+
+	"aergo/format/keyless"
+	rowkey "aergo/repo/state/key"
+)
+
+// newKey returns a key that sorts after all others, for a table whose files show no key.
+func (x *executor) newKey(t target) ([]rowkey.Component, error) {
+	if x.keys[t.name] == nil {
+		last, err := x.lastKey(t.name)
+		if err != nil {
+			return nil, err
+		}
+		x.keys[t.name] = keyless.Behind(last)
+	}
+	return []rowkey.Component{rowkey.Text(x.keys[t.name]())}, nil
+}
+
+// lastKey returns the highest key of a table that begins with a digit, as generated keys do, or "" if there
+// is none.
+func (x *executor) lastKey(tableName string) (string, error) {
+	now, err := x.script.State()
+	if err != nil {
+		return "", err
+	}
+	prefix, cursor := rowkey.TablePrefix(tableName), now.Tree.Cursor(x.ctx)
+	cursor.Seek(rowkey.Append(bytes.Clone(prefix), rowkey.Text(string('9'+1))))
+	if !cursor.Prev() || !bytes.HasPrefix(cursor.Key(), prefix) {
+		return "", cursor.Err()
+	}
+	key, err := rowkey.Decode(cursor.Key()[len(prefix):])
+	if err != nil || len(key) == 0 || key[0].Type() != rowkey.TypeText {
+		return "", err
+	}
+	return key[0].String(), nil
+}

@@ -1,0 +1,46 @@
+package sqledit
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"aergo/sql/param"
+)
+
+// packed is the parameters of a statement in one allocation, at a fifth of their usual size: a transaction
+// keeps all values of a COPY. Each is a byte for Untyped, then its name and its value, prefixed by their
+// lengths.
+type packed []byte
+
+func pack(params []param.Param) packed {
+	var p packed
+	for _, each := range params {
+		untyped := byte(0)
+		if each.Untyped {
+			untyped = 1
+		}
+		p = append(p, untyped)
+		p = append(binary.AppendUvarint(p, uint64(len(each.Name))), each.Name...)
+		p = append(binary.AppendUvarint(p, uint64(len(each.Value))), each.Value...)
+	}
+	return slices.Clone(p) // without room to spare
+}
+
+// unpack returns the parameters, whose values are parts of p.
+func (p packed) unpack() []param.Param {
+	var params []param.Param
+	for len(p) > 0 {
+		name, rest := p[1:].cut()
+		value, rest := rest.cut()
+		params = append(params, param.Param{Name: string(name), Value: value, Untyped: p[0] == 1})
+		p = rest
+	}
+	return params
+}
+
+// cut returns the length-prefixed bytes that p begins with, and the rest.
+func (p packed) cut() (first []byte, rest packed) {
+	length, from := binary.Uvarint(p)
+	to := from + int(length)
+	return p[from:to:to], p[to:]
+}

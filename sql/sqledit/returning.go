@@ -1,0 +1,76 @@
+package sqledit
+
+import (
+	"bytes"
+	"slices"
+
+	rowkey "aergo/repo/state/key"
+	"aergo/sql/dialect"
+	"aergo/sql/sqlquery"
+	"aergo/table/value"
+)
+
+// touch notes a row for the RETURNING of a statement, by the key that it has when the statement is done.
+func (x *executor) touch(st *dialect.Statement, t target, key []rowkey.Component) error {
+	if !st.Returns() {
+		return nil
+	}
+	if st.Verb() != dialect.Delete { // whose keys come from the table
+		var err error
+		if key, _, err = x.script.Find(t.name, key); err != nil {
+			return err
+		}
+	}
+
+	var tuple []byte
+	for _, part := range key {
+		tuple = rowkey.Append(tuple, part)
+	}
+	x.touched = append(x.touched, tuple)
+	return nil
+}
+
+// returning answers the RETURNING of a statement that has run. It reads the rows back, so that they show
+// what the table stored, and returns them in the order in which they were written. It returns all of them
+// or none.
+func (x *executor) returning(st *dialect.Statement) error {
+	if st.Verb() != dialect.Delete {
+		x.changed()
+	}
+	keys := slices.CompactFunc(slices.SortedFunc(slices.Values(x.touched), bytes.Compare), bytes.Equal)
+
+	var columns []sqlquery.Column
+	rows := map[string][][]byte{}
+	err := x.queries.Answer(st.Returning(keys), func(row sqlquery.Row) error {
+		if row.Columns != nil {
+			columns = row.Columns[:len(row.Columns)-1]
+			return nil
+		}
+		tuple, _ := value.AsBytes(row.Values[len(columns)])
+		rows[string(tuple)] = cloned(row.Values[:len(columns)])
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	if err := x.fn(sqlquery.Row{Columns: columns}); err != nil {
+		return err
+	}
+	for _, tuple := range x.touched {
+		if values := rows[string(tuple)]; values != nil {
+			if err := x.fn(sqlquery.Row{Values: values}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func cloned(values [][]byte) [][]byte {
+	row := make([][]byte, len(values))
+	for i, enc := range values {
+		row[i] = slices.Clone(enc)
+	}
+	return row
+}

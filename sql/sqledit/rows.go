@@ -1,0 +1,296 @@
+package sqledit
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/format/keyless"
+	"aergo/ops/edit"
+	rowkey "aergo/repo/state/key"
+	"aergo/sql/dialect"
+	"aergo/sql/sqlquery"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// insert adds rows.
+func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
+	t, err := x.target(st)
+	if err != nil {
+		return err
+	}
+	effect.Table = t.name
+	columns := st.Columns()
+	if len(columns) == 0 {
+		columns, err = t.all(st)
+	} else {
+		columns, err = t.named(st, columns)
+	}
+	if err != nil {
+		return err
+	}
+	sets, err := t.named(st, st.Sets())
+	if err != nil {
+		return err
+	}
+	if on, err := t.named(st, st.ConflictColumns()); err != nil || len(on) > 0 && !slices.Equal(slices.Sorted(slices.Values(on)), slices.Sorted(slices.Values(t.key))) {
+		return errors.Join(err, st.ErrorAt("", "ON CONFLICT must name the key of %s, which is %s", t.name, strings.Join(t.key, ", ")))
+	}
+	for _, name := range t.key {
+		if !slices.Contains(columns, name) && (!keyless.Is(t.key) || st.Conflict() == dialect.ConflictUpdates) {
+			return t.withoutKey(st, name)
+		}
+	}
+	st.Into(t.kinds(columns))
+	if st.Conflict() == dialect.ConflictUpdates {
+		u := &upsert{x: x, st: st, t: t, columns: columns, sets: sets, effect: effect, met: map[string]bool{}}
+		return u.run()
+	}
+	take := func(row sqlquery.Row) error {
+		if row.Columns == nil {
+			effect.Rows++
+			return x.add(st, t, columns, row.Values, effect)
+		}
+		if len(row.Columns) != len(columns) {
+			return st.ErrorAt("", "%d values for %d columns", len(row.Columns), len(columns))
+		}
+		return nil
+	}
+	return x.eachBatch(st, func(batch *dialect.Statement) error { return x.queries.Answer(batch.Inserted(columns, t.key), take) })
+}
+
+// eachBatch calls fn with each batch of an INSERT. All of them see the state before the statement.
+func (x *executor) eachBatch(st *dialect.Statement, fn func(batch *dialect.Statement) error) error {
+	if _, onlyDescribes := x.queries.(describer); onlyDescribes || !st.HasBatches() {
+		return fn(st)
+	}
+	if _, err := x.state(); err != nil {
+		return err
+	}
+	for batch, err := range st.Batches() {
+		if err == nil {
+			err = fn(batch)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// add inserts a row with values for some columns. Other columns get their defaults, even when the row
+// replaces another. An explicit NULL stays NULL.
+func (x *executor) add(st *dialect.Statement, t target, columns []string, values [][]byte, effect *Effect) error {
+	spec := table.Spec{Code: table.Insert, Table: t.name, Whole: true}
+	for i, name := range columns {
+		if slices.Contains(t.key, name) || isNull(values[i]) {
+			continue
+		}
+		enc, err := t.fit(st, name, values[i])
+		if err != nil {
+			return err
+		}
+		spec.Fields = append(spec.Fields, value.Field{Name: name, Enc: slices.Clone(enc)})
+	}
+	for _, f := range t.defaults {
+		if !slices.Contains(columns, f.Name) {
+			spec.Fields = append(spec.Fields, f)
+		}
+	}
+	var err error
+	if given := t.inKey(columns, values); keyless.Is(t.key) && (len(given) == 0 || isNull(given[keyless.Column])) {
+		spec.Key, err = x.newKey(t)
+	} else {
+		spec.Key, err = t.keyOf(st, given)
+	}
+	if err != nil {
+		return err
+	}
+	switch st.Conflict() {
+	case dialect.ConflictReplaces:
+		spec.Code = table.Replace
+	case dialect.ConflictIgnores:
+		if _, there, err := x.script.Find(t.name, spec.Key); err != nil || there {
+			effect.Unchanged++
+			return err
+		}
+	}
+	return x.writeRow(st, t, spec.Key, spec)
+}
+
+// writeRow adds the operations that a statement has for a row, if it has any, and notes the row for
+// RETURNING.
+func (x *executor) writeRow(st *dialect.Statement, t target, key []rowkey.Component, specs ...table.Spec) error {
+	if len(specs) > 0 {
+		if err := x.write(t, key, specs...); err != nil {
+			return err
+		}
+		key = specs[len(specs)-1].Key
+	}
+	return x.touch(st, t, key)
+}
+
+// write adds a transaction about a row.
+func (x *executor) write(t target, key []rowkey.Component, specs ...table.Spec) error {
+	if err := x.count(specs); err != nil {
+		return err
+	}
+	err := x.script.Write(specs)
+	if err == nil {
+		return nil
+	}
+	return &rowError{text: fmt.Sprintf("row %s of %s: %v", format.FormatKey(key), t.name, plainly(err)), err: err}
+}
+
+// rowError is what is wrong with a row.
+type rowError struct {
+	text string
+	err  error
+}
+
+func (e *rowError) Error() string { return e.text }
+func (e *rowError) Unwrap() error { return e.err }
+
+// plainly returns an error without the operation that a statement has become.
+func plainly(err error) error {
+	if errors.Is(err, table.ErrRowExists) {
+		return table.ErrRowExists
+	}
+	return err
+}
+
+// update changes or deletes rows.
+func (x *executor) update(st *dialect.Statement, effect *Effect) error {
+	t, err := x.target(st)
+	if err != nil {
+		return err
+	}
+	effect.Table = t.name
+	sets, err := t.named(st, st.Sets())
+	if err != nil {
+		return err
+	}
+	var seen map[string]bool // rows that were found, where they can be found twice
+	if st.IsJoined() {
+		seen = map[string]bool{}
+	}
+	return x.queries.Answer(st.Found(), func(row sqlquery.Row) error {
+		if row.Columns != nil {
+			return nil
+		}
+		if seen != nil {
+			if seen[string(row.Values[0])] {
+				return st.ErrorAt("GROUP BY makes one row of several", "FROM has several rows for one of %s", t.name)
+			}
+			seen[string(row.Values[0])] = true
+		}
+		effect.Rows++
+		if st.Verb() == dialect.Update {
+			return x.set(st, t, sets, row.Values, effect)
+		}
+		key, err := decodeKey(row.Values[0])
+		if err != nil {
+			return err
+		}
+		return x.writeRow(st, t, key, table.Spec{Code: table.Del, Table: t.name, Key: key})
+	})
+}
+
+func decodeKey(enc []byte) ([]rowkey.Component, error) {
+	tuple, _ := value.AsBytes(enc)
+	return rowkey.Decode(slices.Clone(tuple))
+}
+
+// set sets columns of a row; found is a row of dialect.Statement.Found.
+func (x *executor) set(st *dialect.Statement, t target, sets []string, found [][]byte, effect *Effect) error {
+	key, specs, err := x.changesOf(st, t, sets, found)
+	if err != nil {
+		return err
+	}
+	if len(specs) == 0 {
+		effect.Unchanged++
+	}
+	return x.writeRow(st, t, key, specs...)
+}
+
+// changesOf returns the key of a row that was found, and the operations that set its columns. An addition
+// to a number becomes an incr, which merges with those of other branches.
+func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, found [][]byte) ([]rowkey.Component, []table.Spec, error) {
+	key, err := decodeKey(found[0])
+	if err != nil {
+		return nil, nil, err
+	}
+	put, incr := table.Spec{Code: table.Put, Table: t.name, Key: key}, table.Spec{Code: table.Incr, Table: t.name, Key: key}
+	moves := map[string][]byte{}
+	var same []string // columns that get the value that they have
+	for i, name := range sets {
+		current, next, added := found[dialect.FoundSet(i, dialect.FoundCurrent)], found[dialect.FoundSet(i, dialect.FoundNext)], found[dialect.FoundSet(i, dialect.FoundAdded)]
+		if isNull(current) && isNull(next) || value.Equal(current, next) {
+			if isNull(added) && !slices.Contains(t.key, name) {
+				same = append(same, name)
+			}
+			continue
+		}
+		if slices.Contains(t.key, name) {
+			moves[name] = slices.Clone(next)
+			continue
+		}
+		if !isNull(next) {
+			if next, err = t.fit(st, name, next); err != nil {
+				return nil, nil, err
+			}
+		}
+		if typ, _ := t.column(name); value.IsNumber(current) && value.IsNumber(added) && typ != value.TypeText {
+			incr.Fields = append(incr.Fields, value.Field{Name: name, Enc: slices.Clone(added)})
+			continue
+		}
+		put.Fields = append(put.Fields, value.Field{Name: name, Enc: slices.Clone(next)})
+	}
+	var specs []table.Spec
+	for _, s := range []table.Spec{put, incr} {
+		if len(s.Fields) > 0 {
+			specs = append(specs, s)
+		}
+	}
+	if len(moves) > 0 {
+		specs, err = x.move(st, t, key, moves, specs)
+	}
+	if len(specs) == 0 || len(same) > 0 {
+		x.noteRewrite(t, key, same)
+	}
+	return key, specs, err
+}
+
+// noteRewrite records a write that leaves columns of a row as they are, so that a Transaction notices if
+// others change the row before it commits.
+func (x *executor) noteRewrite(t target, key []rowkey.Component, columns []string) {
+	if x.draft != nil {
+		x.draft.NoteRewrite(edit.Rewrite{Table: t.name, Key: key, Columns: columns})
+	}
+}
+
+// move returns the operations that give a row another key, followed by further operations on it.
+func (x *executor) move(st *dialect.Statement, t target, key []rowkey.Component, values map[string][]byte, then []table.Spec) ([]table.Spec, error) {
+	fields, _, err := x.script.Row(t.name, key)
+	if err != nil {
+		return nil, err
+	}
+	for i, name := range t.key {
+		if _, changes := values[name]; !changes && i < len(key) {
+			if values[name], err = format.ValueOf(nil, key[i]); err != nil {
+				return nil, err
+			}
+		}
+	}
+	to, err := t.keyOf(st, values)
+	if err != nil {
+		return nil, err
+	}
+	for i := range then {
+		then[i].Key = to
+	}
+	return append([]table.Spec{{Code: table.Del, Table: t.name, Key: key}, {Code: table.Insert, Table: t.name, Key: to, Fields: fields, Whole: true}}, then...), nil
+}

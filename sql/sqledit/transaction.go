@@ -1,0 +1,332 @@
+package sqledit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/sql/dialect"
+	"aergo/sql/param"
+	"aergo/sql/sqlquery"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// ErrOvertaken says that others have changed what a transaction has relied on. It may succeed when it is run
+// again.
+var ErrOvertaken = errors.New("others have changed rows since the transaction began")
+
+// Options say what a transaction works on, and how much it may take.
+type Options struct {
+	Repo   *plumbing.Repository
+	Source sqlquery.Source // whose empty revision comes from the context: see query.WithPresent
+	Base   edit.Base
+	Spare  *sqlquery.Spare // of the client, whose transactions follow each other
+	// MayWrite is asked before the first change.
+	MayWrite func(ctx context.Context) error
+	// MemoryBytes bounds each query, and WriteBytes the changes of all statements.
+	MemoryBytes, WriteBytes int64
+}
+
+// Transaction runs statements one by one, for a client that may take its time. They see one state plus
+// their own changes, which stay in memory until WriteTo, so no lock is held. It is for one goroutine, which
+// may run other statements while the answer to a query is suspended. After a failed change it is unusable
+// until Return.
+type Transaction struct {
+	ctx  context.Context
+	opts Options
+
+	begun   query.Snapshot
+	draft   *edit.Draft // nil before the first change
+	x       *executor   // on the draft
+	history history
+}
+
+// Begin begins a transaction. ctx bounds all of it.
+func Begin(ctx context.Context, opts Options) (*Transaction, error) {
+	t := &Transaction{ctx: ctx, opts: opts, history: history{seed: maphash.MakeSeed()}}
+	on := opts.Base
+	var err error
+	if t.begun, err = query.ViewOf(ctx, opts.Repo, on.Ledger, on.Head); err == nil && on.Pending != nil {
+		t.begun.Tree, err = on.Ledger.PendingState(ctx, on.Pending, on.Head)
+	}
+	return t, err
+}
+
+// Seeing returns a context in which the empty revision is what the transaction sees now.
+func (t *Transaction) Seeing(ctx context.Context) (context.Context, error) {
+	now := t.begun
+	if t.draft != nil {
+		var err error
+		if now, err = t.draft.State(); err != nil {
+			return nil, err
+		}
+	}
+	return query.WithPresent(ctx, func() (query.Snapshot, error) { return now, nil }), nil
+}
+
+// statement is one that has been read.
+type statement struct {
+	*dialect.Statement
+	names map[string]bool
+}
+
+func parseOne(sql string, params []param.Param) (statement, error) {
+	script, names, err := dialect.Parse(sql)
+	if err != nil {
+		return statement{}, err
+	}
+	if len(script) != 1 {
+		return statement{}, dialect.ErrorAt(sql, 0, "send them one by one", "there are %d statements", len(script))
+	}
+	st, err := script[0].Load()
+	if err != nil {
+		return statement{}, err
+	}
+	if verb := st.Verb(); verb == dialect.Begin || verb == dialect.Commit || verb == dialect.Rollback {
+		return statement{}, st.ErrorAt("", "%s is not allowed inside a transaction", verb)
+	}
+	st.Give(params)
+	return statement{st, names}, nil
+}
+
+// Description is what is known about a statement before it runs.
+type Description struct {
+	Verb    string // SELECT, INSERT, CREATE TABLE and so on
+	Changes bool
+	Columns []sqlquery.Column // nil if it answers with no rows
+	// Params have the types that their uses expect: text if none does, any if every value fits.
+	Params []sqlquery.Column
+}
+
+// Describe describes a statement without running it. Parameters that have values take the types of those.
+func (t *Transaction) Describe(ctx context.Context, sql string, params []param.Param) (Description, error) {
+	st, err := parseOne(sql, params)
+	if err != nil {
+		return Description{}, err
+	}
+	d := Description{Verb: st.Verb().String(), Changes: changes(st.Statement) && !st.IsExplained()}
+	heed := func(row sqlquery.Row) error { //nolint:unparam // as answers are taken
+		d.Columns = row.Columns
+		return nil
+	}
+
+	switch {
+	case st.Verb() == dialect.Select:
+		err = t.ask(ctx, st, func(s *sqlquery.Session) error { return describer{s}.Answer(st.Statement, heed) })
+	case st.Verb().ChangesRows():
+		_, err = t.change(ctx, st, true, heed)
+	}
+
+	for _, name := range st.Parameters() {
+		typ := value.TypeText
+		if kind := st.ParameterKind(name); kind != dialect.Null {
+			typ = sqlquery.TypeOf(kind)
+		}
+		d.Params = append(d.Params, sqlquery.Column{Name: name, Type: typ})
+	}
+	return d, err
+}
+
+// describer answers a query with its columns alone.
+type describer struct{ *sqlquery.Session }
+
+// Answer implements answerer.
+func (d describer) Answer(st *dialect.Statement, fn func(sqlquery.Row) error) error {
+	columns, err := d.Describe(st)
+	if err != nil {
+		return err
+	}
+	return fn(sqlquery.Row{Columns: columns})
+}
+
+// Run runs a statement, and calls fn with its answer and with the exceptions that it has left out. Parameters
+// without a value are NULL.
+func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param, fn func(sqlquery.Row) error) (Effect, error) {
+	st, err := parseOne(sql, params)
+	if err != nil {
+		return Effect{}, err
+	}
+	step := t.history.add(sql, params, changes(st.Statement), t.opts.WriteBytes)
+	heard := func(row sqlquery.Row) error {
+		step.hear(row.Values)
+		return fn(row)
+	}
+
+	effect := Effect{Statement: st.Verb().String()}
+	if st.Verb() == dialect.Select {
+		err = t.ask(ctx, st, func(s *sqlquery.Session) error {
+			if err := s.Answer(st.Statement, heard); err != nil {
+				return err
+			}
+			return s.TellLeftOut(fn)
+		})
+	} else {
+		effect, err = t.change(ctx, st, false, heard)
+	}
+	step.end(effect, err)
+	return effect, err
+}
+
+// Look answers a query that the client did not send, and that the transaction does not depend on.
+func (t *Transaction) Look(ctx context.Context, sql string, fn func(sqlquery.Row) error) error {
+	st, err := parseOne(sql, nil)
+	if err != nil {
+		return err
+	}
+	if st.Verb() != dialect.Select {
+		return st.ErrorAt("", "%s is not a query", st.Verb())
+	}
+	return t.ask(ctx, st, func(s *sqlquery.Session) error { return s.Answer(st.Statement, fn) })
+}
+
+// ask calls fn with a session that keeps seeing what the transaction sees now.
+func (t *Transaction) ask(ctx context.Context, st statement, fn func(s *sqlquery.Session) error) error {
+	ctx, err := t.Seeing(ctx)
+	if err != nil {
+		return err
+	}
+	return t.opts.Spare.Use(ctx, t.opts.Source, st.names, t.opts.MemoryBytes, fn)
+}
+
+// change runs a statement on the draft, or only describes it.
+func (t *Transaction) change(ctx context.Context, st statement, describe bool, fn func(sqlquery.Row) error) (Effect, error) {
+	if err := t.open(ctx); err != nil {
+		return Effect{}, err
+	}
+	if !st.Verb().ChangesRows() {
+		t.draft.Mark()
+	}
+
+	x := t.x
+	x.ctx, x.fn, x.leftOut, x.effects, x.pinned = query.WithPresent(ctx, x.state), fn, !describe, nil, false
+	err := t.opts.Spare.Use(x.ctx, t.opts.Source, st.names, t.opts.MemoryBytes, func(s *sqlquery.Session) error {
+		if x.queries = s; describe {
+			x.queries = describer{s}
+		}
+		return x.all([]*dialect.Statement{st.Statement})
+	})
+	if err != nil || len(x.effects) == 0 {
+		return Effect{Statement: st.Verb().String()}, err
+	}
+	return x.effects[0], nil
+}
+
+// open makes the draft, unless there is one.
+func (t *Transaction) open(ctx context.Context) error {
+	if t.draft != nil {
+		return nil
+	}
+	if err := t.opts.MayWrite(ctx); err != nil {
+		return err
+	}
+	draft, err := edit.NewDraft(t.ctx, t.opts.Repo, t.opts.Base)
+	if err != nil {
+		return err
+	}
+	draft.Mark()
+	t.draft, t.x = draft, newExecutor(draft.Script, t.opts.Source)
+	t.x.draft = draft
+	t.x.mostBytes = t.opts.WriteBytes
+	return nil
+}
+
+// Savepoint is a point in a transaction. The zero Savepoint is its beginning.
+type Savepoint struct{ mark, steps int }
+
+// Save returns the current point.
+func (t *Transaction) Save() Savepoint {
+	at := Savepoint{steps: len(t.history.steps)}
+	if t.draft != nil {
+		at.mark = t.draft.Mark()
+	}
+	return at
+}
+
+// Return rolls back the changes since a savepoint. They still count towards WriteBytes. Later savepoints
+// become invalid.
+func (t *Transaction) Return(to Savepoint) {
+	t.history.cut(to.steps)
+	if t.draft != nil {
+		t.draft.Return(max(to.mark, 1))
+		clear(t.x.tables)
+	}
+}
+
+// Release frees all savepoints after the given one.
+func (t *Transaction) Release(behind Savepoint) {
+	if t.draft != nil {
+		t.draft.Forget(max(behind.mark, 1))
+	}
+}
+
+// HasChanges reports whether there is something to write. Setting a row to the values that it has counts,
+// since the row may have other values by now.
+func (t *Transaction) HasChanges() bool { return t.draft != nil && !t.draft.IsEmpty() }
+
+// WrittenKeys returns the state keys of the rows that the transaction writes, changed or not.
+func (t *Transaction) WrittenKeys() [][]byte {
+	if t.draft == nil {
+		return nil
+	}
+	return t.draft.WrittenKeys()
+}
+
+// Ending says how the changes of a transaction are written.
+type Ending struct {
+	AsOne bool // as one transaction of aergo's, and not as one for each row
+	// Serializable requires everything that was read to be unchanged, not only the rows that are written.
+	Serializable bool
+	// Guarded is AsOne for changes that may be applied to a later state: see edit.Draft.WriteGuarded.
+	Guarded bool
+}
+
+// WriteTo writes the changes to a script on the current state of the branch. If others have changed the
+// same rows meanwhile, the statements run again on that state, and the error wraps ErrOvertaken unless each
+// gives the same answer as before. split says that the changes did not fit in one aergo transaction. No
+// statement may run afterwards.
+func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how Ending) (split bool, err error) {
+	now, err := s.State()
+	if err != nil {
+		return false, err
+	}
+	same := now.Tree.Root() == t.begun.Tree.Root()
+	if !same && !how.Serializable {
+		if same, err = t.draft.FindsSame(t.begun, now); err != nil {
+			return false, err
+		}
+	}
+	if !same {
+		again, err := t.again(ctx, s.Base())
+		if err != nil || !again.HasChanges() {
+			return false, err
+		}
+		t.draft = again.draft
+	}
+
+	if how.Guarded {
+		return t.draft.WriteGuarded(s)
+	}
+	return t.draft.WriteTo(s, how.AsOne)
+}
+
+// rowBytes is the approximate overhead of an operation or a value.
+const rowBytes = 64
+
+// count adds operations to the size of the changes, and fails if these are too large then.
+func (x *executor) count(specs []table.Spec) error {
+	for i := range specs {
+		x.writtenBytes += rowBytes
+		for _, f := range specs[i].Fields {
+			x.writtenBytes += int64(len(f.Name) + len(f.Enc))
+		}
+	}
+	if x.writtenBytes > x.mostBytes {
+		return fmt.Errorf("%w: the changes of a transaction take at most %d MiB here", plumbing.ErrTooLarge, x.mostBytes>>20)
+	}
+	return nil
+}

@@ -1,0 +1,136 @@
+package sqledit
+
+import (
+	"encoding/hex"
+	"slices"
+
+	"aergo/sql/dialect"
+	"aergo/sql/lexer"
+	"aergo/sql/sqlquery"
+	"aergo/table"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// upsert is an INSERT that updates existing rows. If several of its rows share a key, each has to see what
+// the earlier ones did. The query sees the table as it was before the statement, so such rows wait for a
+// further query.
+type upsert struct {
+	x             *executor
+	st            *dialect.Statement
+	t             target
+	columns, sets []string
+	effect        *Effect
+
+	met   map[string]bool // rows that have changed since the query began, and whether others can be added to them as they were
+	later [][][]byte      // values for columns, in the order of the statement
+}
+
+// Bounds of the waiting rows in one query.
+const (
+	upsertRows   = 1000
+	upsertValues = 20_000
+)
+
+func (u *upsert) run() error {
+	err := u.x.eachBatch(u.st, u.ask)
+	for err == nil && len(u.later) > 0 {
+		n := min(len(u.later), upsertRows, 1+upsertValues/len(u.columns))
+		now, rest := u.later[:n], u.later[n:]
+		u.later = nil
+		clear(u.met)
+		u.x.changed()
+		var again *dialect.Statement
+		if again, err = u.st.Of(literals(now)); err == nil {
+			err = u.ask(again)
+		}
+		u.later = append(u.later, rest...)
+	}
+	return err
+}
+
+func (u *upsert) ask(st *dialect.Statement) error {
+	return u.x.queries.Answer(st.Inserted(u.columns, u.t.key), func(row sqlquery.Row) error {
+		if row.Columns != nil {
+			return nil
+		}
+		return u.take(row.Values[:len(u.columns)], row.Values[len(u.columns):])
+	})
+}
+
+// take inserts a row, or updates the existing one. found is whether to update it, followed by the columns
+// of dialect.Statement.Found.
+func (u *upsert) take(values, found [][]byte) error {
+	key, err := u.t.keyOf(u.st, u.t.inKey(u.columns, values))
+	if err != nil {
+		return err
+	}
+	name := normalize.Common(key)
+	canAdd, met := u.met[name]
+	if met && !canAdd {
+		u.wait(values)
+		return nil
+	}
+	if isNull(found[1]) {
+		u.met[name] = false
+		u.effect.Rows++
+		return u.x.add(u.st, u.t, u.columns, values, u.effect)
+	}
+	var specs []table.Spec
+	isUpdated, _ := value.AsBool(found[0])
+	if isUpdated {
+		if key, specs, err = u.x.changesOf(u.st, u.t, u.sets, found[1:]); err != nil {
+			return err
+		}
+	}
+	adds := !slices.ContainsFunc(specs, func(s table.Spec) bool { return s.Code != table.Incr })
+	if met && !adds {
+		u.wait(values)
+		return nil
+	}
+	u.effect.Rows++
+	if len(specs) == 0 {
+		u.effect.Unchanged++
+	} else {
+		u.met[name] = adds && !u.st.IsConditional()
+	}
+	if !isUpdated { // Postgres locks the row although the condition is false
+		if key, err = decodeKey(found[1]); err == nil {
+			u.x.noteRewrite(u.t, key, nil)
+		}
+		return err
+	}
+	if len(specs) == 0 && u.x.draft != nil {
+		u.effect.Rewritten++
+	}
+	return u.x.writeRow(u.st, u.t, key, specs...)
+}
+
+func (u *upsert) wait(values [][]byte) { u.later = append(u.later, cloned(values)) }
+
+// literals writes values as SQL does.
+func literals(rows [][][]byte) [][]string {
+	out := make([][]string, len(rows))
+	for i, row := range rows {
+		for _, enc := range row {
+			out[i] = append(out[i], literal(enc))
+		}
+	}
+	return out
+}
+
+func literal(enc []byte) string {
+	if data, ok := value.AsBytes(enc); ok {
+		return "x'" + hex.EncodeToString(data) + "'"
+	}
+	if text, ok := value.AsText(enc); ok {
+		return lexer.Literal(string(text))
+	}
+	switch plain := string(value.AppendPlain(nil, enc)); {
+	case isNull(enc):
+		return "NULL"
+	case value.IsNumber(enc), value.KindOf(enc) == value.KindBool:
+		return plain
+	}
+	return "json(" + lexer.Literal(string(value.AppendJSON(nil, enc))) + ")"
+}

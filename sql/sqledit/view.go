@@ -1,0 +1,91 @@
+package sqledit
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"aergo/ops/query"
+	rowkey "aergo/repo/state/key"
+	"aergo/sql/dialect"
+	"aergo/sql/sqlquery"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// createView stores the query of a view, if that can be answered now.
+func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
+	d := st.Definition()
+	if err := checkViewName(st); err != nil {
+		return err
+	}
+	if name, err := sqlquery.FindTable(x.ctx, x.source, d.Table, ""); err == nil {
+		return st.ErrorAt("give the view another name", "there is a table %s already", name)
+	} else if !errors.Is(err, query.ErrNoTable) {
+		return err
+	}
+
+	had, err := x.queries.ViewName(d.Table)
+	switch {
+	case err != nil:
+		return err
+	case had != "" && !d.Replaces && d.Tolerant:
+		return nil
+	case had != "" && !d.Replaces:
+		return st.ErrorAt("CREATE OR REPLACE VIEW gives it another query", "there is a view %s already", had)
+	}
+
+	columns, err := x.queries.Describe(st.Viewed())
+	if err != nil {
+		return err
+	}
+	for i, c := range columns {
+		if slices.ContainsFunc(columns[:i], func(other sqlquery.Column) bool { return strings.EqualFold(other.Name, c.Name) }) {
+			return st.ErrorAt("AS gives one of them another name", "column %s appears twice", c.Name)
+		}
+	}
+
+	effect.Table, effect.Rows = cmp.Or(had, d.Table), 1
+	return x.writeView(table.Put, effect.Table, value.Field{Name: sqlquery.ViewField, Enc: value.AppendText(nil, d.Query)})
+}
+
+// checkViewName refuses names that no table could have, and those that aergo reserves.
+func checkViewName(st *dialect.Statement) error {
+	name := strings.ToLower(st.Target())
+	if strings.HasPrefix(name, "aergo_") || strings.HasPrefix(name, "aergo.") || name == "json_each" || name == "json_tree" {
+		return st.ErrorAt("give the view another name", "the name %s is reserved for aergo's own tables", st.Target())
+	}
+	return rowkey.CheckTable(st.Target())
+}
+
+// dropView deletes a view. Those that read it fail from then on.
+func (x *executor) dropView(st *dialect.Statement, effect *Effect) error {
+	name, err := x.queries.ViewName(st.Target())
+	switch {
+	case err != nil || name == "" && st.Definition().Tolerant:
+		return err
+	case name == "":
+		return st.ErrorAt("SELECT * FROM aergo_views lists them", "there is no view %s", st.Target())
+	}
+	effect.Table, effect.Rows = name, 1
+	return x.writeView(table.Del, name)
+}
+
+func (x *executor) writeView(code table.Code, name string, fields ...value.Field) error {
+	key := []rowkey.Component{rowkey.Text(name)}
+	return x.write(target{name: sqlquery.ViewTable}, key, table.Spec{Code: code, Table: sqlquery.ViewTable, Key: key, Fields: fields})
+}
+
+// refuseView returns the error for a statement whose table is missing, or a clearer one if a view has that
+// name.
+func (x *executor) refuseView(st *dialect.Statement, missing error) error {
+	name, err := x.queries.ViewName(st.Target())
+	switch {
+	case err != nil || name == "":
+		return cmp.Or(err, missing)
+	case st.Verb().ChangesRows():
+		return st.ErrorAt("change the rows of its tables; SELECT * FROM aergo_views shows its query", "%s is a view, which has no rows of its own", name)
+	}
+	return st.ErrorAt("CREATE OR REPLACE VIEW changes it, and DROP VIEW drops it", "%s is a view, not a table", name)
+}

@@ -1,0 +1,71 @@
+package sqlquery
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Format formats a time by a pattern of Postgres' to_char, such as YYYY-MM-DD HH24:MI. Literal letters go
+// in double quotes.
+func Format(at time.Time, pattern string) (string, error) {
+	var b strings.Builder
+	for pattern != "" {
+		if pattern[0] == '"' {
+			var text string
+			text, pattern, _ = strings.Cut(pattern[1:], `"`)
+			b.WriteString(text)
+			continue
+		}
+		if !isLetter(rune(pattern[0])) {
+			b.WriteByte(pattern[0])
+			pattern = pattern[1:]
+			continue
+		}
+
+		rest, isShort := strings.CutPrefix(pattern, "FM")
+		text, n := field(at, rest)
+		if n == 0 {
+			return "", fmt.Errorf("to_char has no field %.20q", pattern)
+		}
+		if isShort {
+			text = strings.TrimRight(strings.TrimLeft(text[:len(text)-1], "0")+text[len(text)-1:], " ")
+		}
+		b.WriteString(text)
+		pattern = rest[n:]
+	}
+	return b.String(), nil
+}
+
+// field returns the text of the field that a pattern begins with, and how long its name is; 0 if there is
+// none.
+func field(at time.Time, pattern string) (text string, n int) {
+	isoYear, week := at.ISOWeek()
+	for _, f := range [...]struct {
+		name, layout string
+		value        any
+	}{ // a name precedes those that it begins with
+		{"YYYY", "%04d", at.Year()}, {"YY", "%02d", at.Year() % 100}, {"IYYY", "%04d", isoYear}, {"IW", "%02d", week},
+		{"Q", "%d", (at.Month() + 2) / 3}, {"MONTH", "%-9s", at.Month()}, {"MON", "%.3s", at.Month()}, {"MM", "%02d", at.Month()},
+		{"DAY", "%-9s", at.Weekday()}, {"DY", "%.3s", at.Weekday()}, {"DDD", "%03d", at.YearDay()}, {"DD", "%02d", at.Day()},
+		{"D", "%d", at.Weekday() + 1}, {"HH24", "%02d", at.Hour()}, {"HH12", "%s", at.Format("03")}, {"HH", "%s", at.Format("03")},
+		{"MI", "%02d", at.Minute()}, {"SSSS", "", nil}, {"SS", "%02d", at.Second()}, {"MS", "%03d", at.Nanosecond() / 1e6},
+		{"US", "%06d", at.Nanosecond() / 1e3}, {"AM", "%s", at.Format("PM")}, {"PM", "%s", at.Format("PM")},
+	} {
+		if n = len(f.name); len(pattern) < n || !strings.EqualFold(pattern[:n], f.name) {
+			continue
+		} else if f.value == nil {
+			break
+		}
+
+		// The letters of a name are written as those of its field are.
+		switch text = fmt.Sprintf(f.layout, f.value); pattern[:n] {
+		case f.name:
+			return strings.ToUpper(text), n
+		case strings.ToLower(f.name):
+			return strings.ToLower(text), n
+		}
+		return text, n
+	}
+	return "", 0
+}

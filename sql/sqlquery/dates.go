@@ -1,0 +1,57 @@
+package sqlquery
+
+import (
+	"bytes"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/ops/columnar"
+	"aergo/repo/state/key"
+	"aergo/table/value"
+)
+
+// compareDates is the collation of dates. A date counts as its midnight, a value without a zone is in UTC,
+// and a text that is not a date, such as 2024-03, sorts among them as a text.
+func compareDates(a, b []byte) int {
+	var bufA, bufB [columnar.MaxDateBytes]byte
+	return bytes.Compare(columnar.SortableDate(bufA[:0], a), columnar.SortableDate(bufB[:0], b))
+}
+
+// dateComponent returns the key that a text is compared with in a column of dates, and false if there is
+// none. Precision that the column's type lacks is cut off, so a range of keys may be too wide.
+func (c *column) dateComponent(text []byte) (key.Component, bool) {
+	at, t, ok := value.ParseDate(text)
+	if !ok {
+		return key.Text(string(text)), len(text) <= len("2024-03-01")
+	}
+	if at = at.UTC(); (t == value.TypeTime) != (c.typ == value.TypeTime) || at.Year() < 1 || at.Year() > 9999 {
+		return key.Component{}, false
+	}
+	return key.Text(string(value.AppendDate(nil, c.typ, at))), true
+}
+
+// isCanonical says whether a text is a date as the column writes them.
+func (c *column) isCanonical(text string) bool {
+	var buf [columnar.MaxDateBytes]byte
+	canonical, ok := value.CanonicalDate(buf[:0], c.typ, []byte(text))
+	return ok && string(canonical) == text
+}
+
+// giveDate gives SQLite a value that fits a column of dates. All of a column of timestamps are written alike.
+func (c *column) giveDate(to sqlite3.Context, text []byte, scratch *[]byte) {
+	if c.typ == value.TypeTimestamp && len(text) == len("2024-03-01") {
+		*scratch, _ = value.CanonicalDate((*scratch)[:0], c.typ, text)
+		text = *scratch
+	}
+	to.ResultRawText(text)
+}
+
+// timestamp is CAST(x AS TIMESTAMP). It keeps a zone, and is NULL for anything but a date.
+func timestamp(to sqlite3.Context, args ...sqlite3.Value) {
+	if args[0].Type() != sqlite3.TEXT {
+		return
+	}
+	if at, t, ok := value.ParseDate(args[0].RawText()); ok && t != value.TypeTime {
+		to.ResultRawText(value.AppendDate(nil, max(t, value.TypeTimestamp), at))
+	}
+}

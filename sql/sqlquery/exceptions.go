@@ -1,0 +1,152 @@
+package sqlquery
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/sql/dialect"
+	"aergo/table"
+	"aergo/table/decimal"
+	"aergo/table/value"
+)
+
+// An attempt at an answer assumes that there are no exceptions. The first one in a column ends the attempt,
+// and for the next one package dialect writes SQL that handles them. SQLite gets an exception as the number
+// of its column between two marks, followed by its text.
+
+// mark is a byte that no text has.
+const mark = "\xff"
+
+// oddColumn is a column in which an exception was met.
+type oddColumn struct {
+	table  string
+	column table.Column
+	prefix string // of its exceptions
+
+	// Of the statement at hand:
+	read    map[string]string // the texts of its exceptions, by the encoded keys of their rows
+	leftOut map[string]bool   // the texts that were not taken for values
+}
+
+// oddColumnOf returns what is known of the exceptions of a column, nil if none was met.
+func (s *Session) oddColumnOf(tableName, name string) *oddColumn {
+	for _, o := range s.odd {
+		if o.table == tableName && o.column.Name == name {
+			return o
+		}
+	}
+	return nil
+}
+
+// giveException gives SQLite an exception, or ends the attempt if it is the first of its column.
+func (c *rowsCursor) giveException(to sqlite3.Context, col *column, enc []byte) error {
+	s, name := c.table.session, c.table.ref.name
+	if col.odd == nil {
+		s.odd = append(s.odd, &oddColumn{
+			table: name, column: table.Column{Name: col.field, Type: col.stated}, prefix: mark + strconv.Itoa(len(s.odd)) + mark,
+			read: map[string]string{}, leftOut: map[string]bool{},
+		})
+		s.again = true
+		clear(s.tables)
+		return errAgain
+	}
+	text := string(value.AppendPlain(nil, enc))
+	col.odd.read[string(c.tuple())] = text
+	to.ResultText(col.odd.prefix + text)
+	return nil
+}
+
+// unmarked returns the text of an exception and the digits of its column's number, and false for other texts.
+func unmarked(marked []byte) (text, column []byte, ok bool) {
+	if rest, ok := bytes.CutPrefix(marked, []byte(mark)); ok {
+		column, text, ok = bytes.Cut(rest, []byte(mark))
+		return text, column, ok
+	}
+	return nil, nil, false
+}
+
+// leaveOut says whether a text is an exception, and records that it was left out.
+func (s *Session) leaveOut(marked []byte) bool {
+	text, column, ok := unmarked(marked)
+	if !ok {
+		return false
+	}
+	if n, err := strconv.Atoi(string(column)); err == nil && n >= 0 && n < len(s.odd) && !s.odd[n].leftOut[string(text)] {
+		s.odd[n].leftOut[string(text)] = true
+	}
+	return true
+}
+
+// TellLeftOut calls fn with the exceptions that were left out since the last call, if there are any.
+func (s *Session) TellLeftOut(fn func(Row) error) error {
+	var out []table.Exceptions
+	for _, o := range s.odd {
+		for _, tuple := range slices.Sorted(maps.Keys(o.read)) {
+			if text := o.read[tuple]; o.leftOut[text] {
+				out = table.AddException(out, o.table, &o.column, []byte(tuple), value.AppendText(nil, text))
+			}
+		}
+		clear(o.read)
+		clear(o.leftOut)
+	}
+	if out == nil {
+		return nil
+	}
+	return fn(Row{LeftOut: out})
+}
+
+// registerExceptions gives SQLite the functions and collations that package dialect writes around exceptions.
+func (s *Session) registerExceptions() error {
+	textOf := func(v sqlite3.Value) []byte {
+		if v.Type() != sqlite3.TEXT {
+			return nil
+		}
+		return v.RawText()
+	}
+	return errors.Join(
+		s.conn.CreateFunction("known", 1, pure, func(to sqlite3.Context, args ...sqlite3.Value) {
+			if !s.leaveOut(textOf(args[0])) {
+				to.ResultValue(args[0])
+			}
+		}),
+		s.conn.CreateFunction("shown", 1, pure, func(to sqlite3.Context, args ...sqlite3.Value) {
+			if text, _, ok := unmarked(textOf(args[0])); ok {
+				to.ResultText(string(text))
+			} else {
+				to.ResultValue(args[0])
+			}
+		}),
+		s.conn.CreateFunction("or_exception", 2, pure, func(to sqlite3.Context, args ...sqlite3.Value) {
+			if _, _, ok := unmarked(textOf(args[1])); ok && args[0].Type() == sqlite3.NULL {
+				to.ResultValue(args[1])
+			} else {
+				to.ResultValue(args[0])
+			}
+		}),
+		s.conn.CreateCollation("exact_asc", s.sortingLast(decimal.Compare, 1)),
+		s.conn.CreateCollation("exact_desc", s.sortingLast(decimal.Compare, -1)),
+		s.conn.CreateCollation(dialect.DateCollation+"_asc", s.sortingLast(compareDates, 1)),
+		s.conn.CreateCollation(dialect.DateCollation+"_desc", s.sortingLast(compareDates, -1)),
+	)
+}
+
+// sortingLast returns a collation by which exceptions are larger than all values, or with a negative sign
+// smaller.
+func (s *Session) sortingLast(compare func(a, b []byte) int, sign int) func(a, b []byte) int {
+	return func(a, b []byte) int {
+		switch oddA, oddB := s.leaveOut(a), s.leaveOut(b); {
+		case oddA && oddB:
+			return bytes.Compare(a, b)
+		case oddA:
+			return sign
+		case oddB:
+			return -sign
+		}
+		return compare(a, b)
+	}
+}

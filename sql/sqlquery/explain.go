@@ -1,0 +1,102 @@
+package sqlquery
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/sql/dialect"
+	"aergo/table/value"
+)
+
+// explain answers EXPLAIN with a row for each place at which a table is read, in the order of SQLite's plan.
+// A table is searched for each row of those before it in its join.
+func (s *Session) explain(st *sqlite3.Stmt, q *dialect.Query, fn func(Row) error) error {
+	var rows [][]string
+	for _, name := range q.Counted {
+		rows = append(rows, []string{name, "count", "", "", ""})
+	}
+	for st.Step() {
+		if row := s.explained(st.ColumnText(3)); row != nil {
+			rows = append(rows, row)
+		}
+	}
+	if err := st.Err(); err != nil {
+		return s.fault(q, err)
+	}
+
+	err := fn(Row{Columns: explainColumns()})
+	for _, row := range rows {
+		var values [][]byte
+		for _, text := range row {
+			values = append(values, value.AppendText(nil, text))
+		}
+		if err == nil {
+			err = fn(Row{Values: values})
+		}
+	}
+	return err
+}
+
+func explainColumns() []Column {
+	var columns []Column
+	for _, name := range [...]string{"table", "read", "conditions", "columns", "sums"} {
+		columns = append(columns, Column{Name: name, Type: value.TypeText})
+	}
+	return columns
+}
+
+// explained returns the row for a line of SQLite's plan, nil if that is about no table.
+func (s *Session) explained(line string) []string {
+	before, after, ok := strings.Cut(line, " VIRTUAL TABLE INDEX ")
+	if !ok {
+		return nil
+	}
+	_, called, _ := strings.Cut(before, " ") // after SCAN
+	number, way, _ := strings.Cut(after, ":")
+	n, err := strconv.Atoi(number)
+	if err != nil || n < 0 || n >= len(s.plans) || !strings.HasPrefix(way, s.plans[n].way()) {
+		return []string{called, "scan", "", "", ""} // of the history, or of JSON
+	}
+
+	p := s.plans[n]
+	t := p.table
+	if !strings.EqualFold(called, t.ref.name) {
+		called = t.ref.name + " " + called
+	}
+
+	var conditions, columns, sums []string
+	for _, k := range slices.Concat(p.keyed, p.filters) {
+		sign := k.operator.String()
+		if k.isList {
+			sign = "IN"
+		}
+		if text := t.columns[k.column].name + " " + sign; !slices.Contains(conditions, text) {
+			conditions = append(conditions, text)
+		}
+	}
+	for i, c := range t.columns {
+		if p.places[i] >= 0 {
+			columns = append(columns, c.name)
+		}
+	}
+	for _, m := range t.measures {
+		sums = append(sums, m.String())
+	}
+	return []string{called, p.way(), strings.Join(conditions, ", "), strings.Join(columns, ", "), strings.Join(sums, ", ")}
+}
+
+// way says how a plan finds its rows.
+func (p *plan) way() string {
+	switch {
+	case p.table.only != nil && !p.isPoint():
+		return "words"
+	case p.index != nil:
+		return "index " + p.index.Name
+	case p.keyed != nil:
+		return "key"
+	}
+	return "scan"
+}

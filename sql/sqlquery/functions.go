@@ -1,0 +1,284 @@
+package sqlquery
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"math/bits"
+	"strconv"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/sql/dialect"
+	"aergo/table/decimal"
+)
+
+// pure marks functions that are deterministic and have no side effects.
+const pure = sqlite3.DETERMINISTIC | sqlite3.INNOCUOUS
+
+// register gives SQLite the collations and the functions that package dialect writes.
+func (s *Session) register() error {
+	err := errors.Join(
+		s.conn.CreateCollation("exact", decimal.Compare), s.conn.CreateCollation(dialect.DateCollation, compareDates), s.registerExceptions(),
+		s.registerPostgres(), s.registerStatistics(), s.registerWords(),
+		s.conn.CreateFunction(dialect.RoutineFunction, -1, pure, s.callRoutine),
+	)
+	add := func(name string, arguments int, fn sqlite3.ScalarFunction) {
+		if err == nil {
+			err = s.conn.CreateFunction(name, arguments, pure, fn)
+		}
+	}
+	for name, do := range map[string]func(a, b decimal.Number) decimal.Number{
+		"num_add": decimal.Number.Add, "num_sub": decimal.Number.Sub, "num_mul": decimal.Number.Mul, "num_div": decimal.Number.Quo, "num_mod": decimal.Number.Rem,
+	} {
+		divides := name == "num_div" || name == "num_mod"
+		add(name, 2, numeric(func(n []decimal.Number) (decimal.Number, bool) {
+			if divides && n[1].Sign() == 0 {
+				return decimal.Number{}, false // NULL, as in SQLite
+			}
+			return do(n[0], n[1]), true
+		}))
+	}
+	for name, do := range map[string]func(a decimal.Number) decimal.Number{
+		"num_neg": decimal.Number.Neg, "num_floor": decimal.Number.Floor, "num_trunc": decimal.Number.Truncate,
+		"num_ceil": func(a decimal.Number) decimal.Number { return a.Neg().Floor().Neg() },
+		"num_abs": func(a decimal.Number) decimal.Number {
+			if a.Sign() < 0 {
+				return a.Neg()
+			}
+			return a
+		},
+	} {
+		add(name, 1, numeric(func(n []decimal.Number) (decimal.Number, bool) { return do(n[0]), true }))
+	}
+	add("num_round", 1, numeric(func(n []decimal.Number) (decimal.Number, bool) { return n[0].Round(0), true }))
+	add("num_round", 2, numeric(rounded))
+	add("num_cast", 1, numeric(func(n []decimal.Number) (decimal.Number, bool) { return n[0], true }))
+	add("num_cast", 2, numeric(func(n []decimal.Number) (decimal.Number, bool) { return n[0].Round(0), true })) // DECIMAL(12)
+	add("num_cast", 3, numeric(func(n []decimal.Number) (decimal.Number, bool) { return rounded([]decimal.Number{n[0], n[2]}) }))
+	add("num_typeof", 1, typeName)
+	add("timestamp", 1, timestamp)
+	add("num_min", -1, extreme(-1))
+	add("num_max", -1, extreme(1))
+	add("int_add", 2, s.integers(func(a, b int64) (int64, bool) { return a + b, (a+b > a) == (b > 0) }))
+	add("int_sub", 2, s.integers(func(a, b int64) (int64, bool) { return a - b, (a-b < a) == (b > 0) }))
+	add("int_mul", 2, s.integers(multiply))
+	modulo := s.integers(func(a, b int64) (int64, bool) { return a % b, true })
+	add("int_mod", 2, func(to sqlite3.Context, args ...sqlite3.Value) {
+		if args[1].Type() != sqlite3.INTEGER || args[1].Int64() != 0 { // else NULL, as in SQLite
+			modulo(to, args...)
+		}
+	})
+	add("int_neg", 1, s.integers(func(a, _ int64) (int64, bool) { return -a, a != math.MinInt64 }))
+	add("int_trunc", 1, s.truncate)
+	add("int_whole", 1, wholeNumber)
+	for _, name := range [...]string{"sum", "avg", "total"} {
+		if err == nil {
+			err = s.conn.CreateWindowFunction("num_"+name, 1, pure, func() sqlite3.AggregateFunction { return &aggregate{name: name} })
+		}
+	}
+	return err
+}
+
+// number returns the number that a value is, which is not NULL.
+func number(v sqlite3.Value) (decimal.Number, error) {
+	switch v.Type() {
+	case sqlite3.INTEGER:
+		return decimal.Int(v.Int64()), nil
+	case sqlite3.FLOAT: // the shortest digits that mean it
+		if n, ok := decimal.Read(strconv.AppendFloat(nil, v.Float(), 'g', -1, 64)); ok {
+			return n, nil
+		}
+	case sqlite3.TEXT:
+		if n, ok := decimal.Read(v.RawText()); ok {
+			return n, nil
+		}
+	}
+	if v.Type() == sqlite3.TEXT && len(v.RawText()) == 0 {
+		return decimal.Number{}, fmt.Errorf("an empty text%s", notNumber)
+	}
+	return decimal.Number{}, fmt.Errorf("'%.40s'%s", v.Text(), notNumber)
+}
+
+const notNumber = " is not a number"
+
+// operandIn returns the number that a function is given. It returns false for NULL, and for a value that is
+// not a number, which ends the statement with an error.
+func operandIn(to sqlite3.Context, v sqlite3.Value) (decimal.Number, bool) {
+	if v.Type() == sqlite3.NULL {
+		return decimal.Number{}, false
+	}
+	n, err := number(v)
+	if err != nil {
+		to.ResultError(err)
+	}
+	return n, err == nil
+}
+
+// numeric turns a function on exact numbers into one for SQLite. The result is NULL if an argument is, or
+// if do returns false.
+func numeric(do func(n []decimal.Number) (decimal.Number, bool)) sqlite3.ScalarFunction {
+	var scratch []byte
+	var numbers [3]decimal.Number
+	return func(to sqlite3.Context, args ...sqlite3.Value) {
+		for i, a := range args {
+			var ok bool
+			if numbers[i], ok = operandIn(to, a); !ok {
+				return
+			}
+		}
+		if n, ok := do(numbers[:len(args)]); ok {
+			scratch = give(to, n, scratch)
+		}
+	}
+}
+
+// give makes a number the result of a function. It returns the scratch for the next one.
+func give(to sqlite3.Context, n decimal.Number, scratch []byte) []byte {
+	if n.IsTooLong() {
+		to.ResultError(fmt.Errorf("a number has more than %d digits", decimal.MaxDigits))
+		return scratch
+	}
+	scratch = n.Append(scratch[:0])
+	to.ResultRawText(scratch)
+	return scratch
+}
+
+func rounded(n []decimal.Number) (decimal.Number, bool) {
+	digits, ok := n[1].Int64()
+	if !ok {
+		return decimal.Number{}, false
+	}
+	return n[0].Round(int(min(max(digits, -decimal.MaxDigits), decimal.MaxDigits))), true
+}
+
+// typeName is typeof(x) where numbers are texts of digits.
+func typeName(to sqlite3.Context, args ...sqlite3.Value) {
+	name := "text"
+	if args[0].Type() == sqlite3.NULL {
+		name = "null"
+	} else if n, ok := decimal.Parse([]byte(args[0].Text())); ok {
+		if name = "decimal"; n.Scale() == 0 {
+			name = "integer"
+		}
+	}
+	to.ResultText(name)
+}
+
+// extreme is the least or the greatest of its arguments, NULL if one of them is.
+func extreme(sign int) sqlite3.ScalarFunction {
+	return func(to sqlite3.Context, args ...sqlite3.Value) {
+		best := 0
+		for i, a := range args {
+			if a.Type() == sqlite3.NULL {
+				return
+			}
+			if decimal.Compare([]byte(a.Text()), []byte(args[best].Text()))*sign > 0 {
+				best = i
+			}
+		}
+		if len(args) > 0 {
+			to.ResultValue(args[best])
+		}
+	}
+}
+
+// integers turns a function on 64-bit integers into one for SQLite. On overflow, or if an argument is not
+// an integer, the attempt at an answer ends.
+func (s *Session) integers(do func(a, b int64) (int64, bool)) sqlite3.ScalarFunction {
+	return func(to sqlite3.Context, args ...sqlite3.Value) {
+		var n [2]int64
+		for i, a := range args {
+			switch a.Type() {
+			case sqlite3.NULL:
+				return
+			case sqlite3.INTEGER:
+				n[i] = a.Int64()
+			default:
+				s.widen(to)
+				return
+			}
+		}
+		if result, ok := do(n[0], n[1]); ok {
+			to.ResultInt64(result)
+		} else {
+			s.widen(to)
+		}
+	}
+}
+
+// widen ends an attempt at an answer, so that the next one has integers of any length.
+func (s *Session) widen(to sqlite3.Context) {
+	s.again, s.wide = true, true
+	to.ResultError(errAgain)
+}
+
+func multiply(a, b int64) (int64, bool) {
+	high, low := bits.Mul64(magnitude(a), magnitude(b))
+	return a * b, high == 0 && low <= math.MaxInt64
+}
+
+func magnitude(n int64) uint64 {
+	if n < 0 {
+		return -uint64(n)
+	}
+	return uint64(n)
+}
+
+// truncate is CAST(x AS INTEGER).
+func (s *Session) truncate(to sqlite3.Context, args ...sqlite3.Value) {
+	n, ok := operandIn(to, args[0])
+	if !ok {
+		return
+	}
+	if small, fits := n.Truncate().Int64(); fits {
+		to.ResultInt64(small)
+	} else {
+		s.widen(to)
+	}
+}
+
+// wholeNumber converts an operand of a bitwise operator.
+func wholeNumber(to sqlite3.Context, args ...sqlite3.Value) {
+	n, ok := operandIn(to, args[0])
+	if !ok {
+		return
+	}
+	if small, fits := n.Int64(); fits {
+		to.ResultInt64(small)
+	} else {
+		to.ResultError(fmt.Errorf("%s is not a 64-bit integer, which bitwise operators need", n.Append(nil)))
+	}
+}
+
+// aggregate adds up numbers, for sum, avg and total.
+type aggregate struct {
+	name  string
+	sum   decimal.Number
+	count int64
+}
+
+// Step implements sqlite3.AggregateFunction.
+func (a *aggregate) Step(to sqlite3.Context, args ...sqlite3.Value) {
+	if n, ok := operandIn(to, args[0]); ok {
+		a.count, a.sum = a.count+1, a.sum.Add(n)
+	}
+}
+
+// Inverse implements sqlite3.WindowFunction.
+func (a *aggregate) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
+	if n, ok := operandIn(to, args[0]); ok {
+		a.count, a.sum = a.count-1, a.sum.Sub(n)
+	}
+}
+
+// Value implements sqlite3.AggregateFunction.
+func (a *aggregate) Value(to sqlite3.Context) {
+	switch {
+	case a.count == 0 && a.name != "total": // NULL
+	case a.name == "avg":
+		give(to, a.sum.Quo(decimal.Int(a.count)), nil)
+	default:
+		give(to, a.sum, nil)
+	}
+}

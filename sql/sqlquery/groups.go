@@ -1,0 +1,66 @@
+package sqlquery
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/ops/columnar"
+	"aergo/sql/dialect"
+	"aergo/table/value"
+)
+
+// canGroup says whether SQLite wants rows ordered by a text column in order to group them. It would sort
+// every row with its text; here only one text per group is sorted.
+func (t *rowsTable) canGroup(info *sqlite3.IndexInfo, fixed int) bool {
+	if len(info.OrderBy) != 1 || info.OrderBy[0].Desc || fixed > 0 || t.ref.each || info.Distinct() == 0 && !t.session.words["group"] {
+		return false
+	}
+	n := info.OrderBy[0].Column
+	if n < len(t.measures) || n >= len(t.columns) {
+		return false
+	}
+	c := &t.columns[n]
+	return c.key < 0 && (c.kind == dialect.Text || c.kind == dialect.Date && c.odd == nil)
+}
+
+// group sorts rows by their texts in a column, null before all texts. Those of one text keep their order.
+func (s *Session) group(rows []int32, by *columnar.Vector) error {
+	groups := map[string]*[]int32{}
+	var name []byte
+	var size int64
+	for _, row := range rows {
+		enc, err := s.whole(by.At(int(row)))
+		if err != nil {
+			return err
+		}
+		if name = name[:0]; !columnar.IsNull(enc) {
+			name = value.AppendPlain(append(name, 1), enc)
+		}
+
+		group := groups[string(name)]
+		if group == nil {
+			if size += int64(len(name)) + groupBytes; size > s.memoryBytes {
+				return s.errTooMuchToSort()
+			}
+			group = new([]int32)
+			groups[string(name)] = group
+		}
+		*group = append(*group, row)
+	}
+
+	rows = rows[:0]
+	for _, name := range slices.Sorted(maps.Keys(groups)) {
+		rows = append(rows, *groups[name]...)
+	}
+	return s.ctx.Err()
+}
+
+// groupBytes is about what a group takes beside its text.
+const groupBytes = 128
+
+func (s *Session) errTooMuchToSort() error {
+	return fmt.Errorf("%w: more than %d MB to sort or to group", ErrLimit, s.memoryBytes>>20)
+}

@@ -1,0 +1,328 @@
+package sqlquery
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"iter"
+	"strings"
+	"time"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/format"
+	"aergo/ops/exchange"
+	"aergo/ops/query"
+	"aergo/sql/dialect"
+	"aergo/sql/lexer"
+	"aergo/table/value"
+)
+
+// history is a virtual table whose rows are made while they are read: the log, a diff and the like.
+type history struct {
+	session   *Session
+	name      string
+	columns   []dialect.Column
+	arguments []string // what they are called
+	needs     int      // arguments that must be given
+	rows      func(arguments []string, yield func(cells ...any) error) error
+}
+
+// columnsOfKinds reads "name kind, name kind", where text is the usual kind.
+func columnsOfKinds(list string) []dialect.Column {
+	kinds := map[string]dialect.Kind{"": dialect.Text, "integer": dialect.Integer, "bool": dialect.Bool, "any": dialect.Any, "list": dialect.JSON}
+	var columns []dialect.Column
+	for c := range strings.SplitSeq(list, ", ") {
+		name, kind, _ := strings.Cut(c, " ")
+		columns = append(columns, dialect.Column{Name: name, Kind: kinds[kind]})
+	}
+	return columns
+}
+
+func (h *history) declaration() string {
+	var columns []string
+	for _, c := range h.columns {
+		columns = append(columns, lexer.Quote(c.Name)+" "+declarations[c.Kind])
+	}
+	for _, a := range h.arguments {
+		columns = append(columns, lexer.Quote("of "+a)+" HIDDEN")
+	}
+	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ")"
+}
+
+// BestIndex implements sqlite3.VTab. A plan has the number of the argument for each value that Filter gets.
+func (h *history) BestIndex(info *sqlite3.IndexInfo) error {
+	var plan []byte
+	for i, c := range info.Constraint {
+		if c.Column < len(h.columns) || c.Op != sqlite3.INDEX_CONSTRAINT_EQ {
+			continue
+		}
+		if !c.Usable {
+			return sqlite3.CONSTRAINT
+		}
+		plan = append(plan, byte('0'+c.Column-len(h.columns)))
+		info.ConstraintUsage[i] = sqlite3.IndexConstraintUsage{ArgvIndex: len(plan), Omit: true}
+	}
+	info.IdxStr = string(plan)
+	info.EstimatedCost, info.EstimatedRows = 1000, 1000
+	return nil
+}
+
+// Open implements sqlite3.VTab.
+func (h *history) Open() (sqlite3.VTabCursor, error) { return &historyCursor{table: h}, nil }
+
+type historyCursor struct {
+	table *history
+	next  func() ([]any, error, bool)
+	stop  func()
+	row   []any
+	n     int64
+	ok    bool
+}
+
+// Filter implements sqlite3.VTabCursor.
+func (c *historyCursor) Filter(_ int, plan string, args ...sqlite3.Value) error {
+	h := c.table
+	arguments := make([]string, len(h.arguments))
+	given := 0
+	for i, a := range args {
+		arguments[plan[i]-'0'] = a.Text()
+		if a.Type() != sqlite3.NULL {
+			given++
+		}
+	}
+	if given < h.needs {
+		return h.session.fail(dialect.ErrorAt("", 0, "", "%s needs arguments: %s('%s')", h.name, h.name, strings.Join(h.arguments, "', '")))
+	}
+	_ = c.Close()
+	c.n = 0
+	c.next, c.stop = iter.Pull2(func(yield func([]any, error) bool) {
+		err := h.rows(arguments, func(cells ...any) error {
+			if !yield(cells, nil) {
+				return errAgain // nobody sees it
+			}
+			return nil
+		})
+		if err != nil && err != errAgain { //nolint:errorlint // it is the very one
+			yield(nil, err)
+		}
+	})
+	return c.Next()
+}
+
+// Next implements sqlite3.VTabCursor.
+func (c *historyCursor) Next() error {
+	row, err, ok := c.next()
+	c.row, c.ok = row, ok && err == nil
+	c.n++
+	if err != nil {
+		return c.table.session.fail(err)
+	}
+	return nil
+}
+
+// Close implements io.Closer.
+func (c *historyCursor) Close() error {
+	if c.stop != nil {
+		c.stop()
+	}
+	return nil
+}
+
+// EOF implements sqlite3.VTabCursor.
+func (c *historyCursor) EOF() bool { return !c.ok }
+
+// RowID implements sqlite3.VTabCursor.
+func (c *historyCursor) RowID() (int64, error) { return c.n, nil }
+
+// Column implements sqlite3.VTabCursor.
+func (c *historyCursor) Column(to sqlite3.Context, n int) error {
+	if n >= len(c.row) {
+		return nil
+	}
+	switch v := c.row[n].(type) {
+	case string:
+		to.ResultText(v)
+	case uint64:
+		to.ResultInt64(int64(v))
+	case int:
+		to.ResultInt64(int64(v))
+	case bool:
+		to.ResultBool(v)
+	case time.Time: // as SQLite's functions on dates take it
+		to.ResultText(v.UTC().Format(time.DateTime))
+	case []byte: // an encoded value
+		v, err := c.table.session.whole(v)
+		if err != nil {
+			return err
+		}
+		if !value.Absent(v) && value.KindOf(v) != value.KindNull {
+			to.ResultRawText(value.AppendPlain(nil, v))
+		}
+	}
+	return nil
+}
+
+// allHistories returns the tables about the history of the repository and what it has.
+func (s *Session) allHistories() []*history {
+	all := []*history{
+		{name: "aergo_log", columns: columnsOfKinds("block, height integer, time, author, message, applied integer, excluded integer, producer"), arguments: []string{"REVISION"}, rows: s.log},
+		{name: "aergo_diff", columns: columnsOfKinds("table_name, key, kind, field, before any, after any"), arguments: []string{"TABLE", "FROM", "TO"}, rows: s.diff},
+		{name: "aergo_history", columns: columnsOfKinds("block, height integer, time, author, message, field, before any, after any"), arguments: []string{"TABLE", "KEY", "REVISION"}, needs: 2, rows: s.history},
+		{name: "aergo_blame", columns: columnsOfKinds("field, value any, block, height integer, time, author, message"), arguments: []string{"TABLE", "KEY", "REVISION"}, needs: 2, rows: s.blame},
+		{name: "aergo_branches", columns: columnsOfKinds("name, head, parent, current bool"), rows: s.branches},
+		{name: "aergo_tags", columns: columnsOfKinds("name, block"), rows: s.tags},
+		{name: "aergo_tables", columns: columnsOfKinds("name, row_count integer"), arguments: []string{"REVISION"}, rows: s.tableNames},
+		{name: "aergo_columns", columns: columnsOfKinds("table_name, name, type, in_key bool"), arguments: []string{"REVISION"}, rows: s.columnNames},
+		{name: "aergo_views", columns: columnsOfKinds("name, definition"), arguments: []string{"REVISION"}, rows: s.viewNames},
+		{name: "aergo_functions", columns: columnsOfKinds("contract, name, parameters list, returns, comment"), arguments: []string{"REVISION"}, rows: s.routineNames},
+		{name: "aergo_indexes", columns: columnsOfKinds("table_name, name, columns list, is_unique bool, origin"), arguments: []string{"REVISION"}, rows: s.indexNames},
+		{name: "aergo_excluded", columns: columnsOfKinds("tx, reason, table_name, key, field, words, partial bool, decided bool"), arguments: []string{"REVISION"}, rows: s.excluded},
+	}
+	for _, h := range all {
+		h.session = s
+	}
+	return all
+}
+
+// revision is the one that was given, or else that of the query.
+func (s *Session) revision(given string) string { return cmp.Or(given, s.at) }
+
+func (s *Session) log(arguments []string, yield func(...any) error) error {
+	return s.source.Log(s.ctx, cmp.Or(s.revision(arguments[0]), "HEAD"), 0, func(b query.Block) error {
+		author, message := b.Producer.Name, ""
+		if len(b.Batches) > 0 {
+			author, message = b.Batches[0].Author.Name, b.Batches[0].Message
+		}
+		if len(b.Orders) > 0 {
+			author, message = b.Orders[0].Signer.Name, b.Orders[0].Message
+		}
+		return yield(b.ID.String(), b.Height, b.Time, author, message, b.Applied, len(b.Excluded), b.Producer.Name)
+	})
+}
+
+// named returns the table that an argument names at one of the revisions, ignoring case, and false if there
+// is none.
+func (s *Session) named(name string, revisions ...string) (string, bool) {
+	for _, rev := range revisions {
+		if _, err := s.reader.Table(s.ctx, name, rev); !errors.Is(err, query.ErrNoTable) {
+			return name, true // or another error, which comes up again
+		}
+		if other, err := FindTable(s.ctx, s.source, name, rev); err == nil {
+			return other, true
+		}
+	}
+	return name, false
+}
+
+func (s *Session) diff(arguments []string, yield func(...any) error) error {
+	from, to := arguments[1], s.revision(arguments[2])
+	name := arguments[0]
+	if name != "" {
+		var ok bool
+		if name, ok = s.named(name, to, cmp.Or(from, "HEAD")); !ok && (from != "" || to == "") {
+			return fmt.Errorf("table %q: %w", name, query.ErrNoTable)
+		}
+	}
+	return s.source.Diff(s.ctx, from, to, name, func(d query.Difference) error {
+		if d.Schema {
+			return nil
+		}
+		for _, f := range d.Fields {
+			if err := yield(d.Table, format.FormatKey(d.Key), string(d.Kind), f.Name, f.Old, f.New); err != nil {
+				return err
+			}
+		}
+		if len(d.Fields) == 0 { // a row without fields has come or gone
+			return yield(d.Table, format.FormatKey(d.Key), string(d.Kind))
+		}
+		return nil
+	})
+}
+
+func (s *Session) history(arguments []string, yield func(...any) error) error {
+	rev := s.revision(arguments[2])
+	name, _ := s.named(arguments[0], rev)
+	return s.source.History(s.ctx, name, arguments[1], rev, func(c query.Change) error {
+		return yield(c.Block.String(), c.Height, c.Time, c.Author.Name, c.Note, c.Field, c.Before, c.Value)
+	})
+}
+
+func (s *Session) blame(arguments []string, yield func(...any) error) error {
+	rev := s.revision(arguments[2])
+	name, _ := s.named(arguments[0], rev)
+	fields, err := s.source.Blame(s.ctx, name, arguments[1], rev)
+	for _, f := range fields {
+		if err := yield(f.Field, f.Value, f.Block.String(), f.Height, f.Time, f.Author.Name, f.Note); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+func (s *Session) branches(_ []string, yield func(...any) error) error {
+	all, current, err := s.source.Branches(s.ctx)
+	for _, b := range all {
+		if err := yield(string(b.Name), b.Head.String(), string(b.Parent), b.Name == current); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+func (s *Session) tags(_ []string, yield func(...any) error) error {
+	all, err := s.source.Tags(s.ctx)
+	for _, t := range all {
+		if err := yield(string(t.Name), t.Block.String()); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+func (s *Session) tableNames(arguments []string, yield func(...any) error) error {
+	all, err := s.source.Tables(s.ctx, s.revision(arguments[0]))
+	for _, t := range all {
+		if err := yield(t.Name, t.Rows); err != nil {
+			return err
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return s.viewNames(arguments, func(view ...any) error { return yield(view[0]) })
+}
+
+func (s *Session) columnNames(arguments []string, yield func(...any) error) error {
+	rev := s.revision(arguments[0])
+	all, err := s.source.Tables(s.ctx, rev)
+	if err != nil {
+		return err
+	}
+	for _, t := range all {
+		rows, err := s.reader.Table(s.ctx, t.Name, rev)
+		if err != nil {
+			return err
+		}
+		columns, err := s.columnsOf(t.Name, rows)
+		if err != nil {
+			return err
+		}
+		for _, c := range columns {
+			if err := yield(t.Name, c.name, c.typ.String(), c.key >= 0); err != nil {
+				return err
+			}
+		}
+	}
+	return s.viewColumns(rev, yield)
+}
+
+func (s *Session) excluded(arguments []string, yield func(...any) error) error {
+	return s.source.Excluded(s.ctx, s.revision(arguments[0]), func(x exchange.Exclusion) error {
+		var key any
+		if len(x.Key) > 0 {
+			key = format.FormatKey(x.Key)
+		}
+		return yield(x.Transaction.String(), x.Reason.String(), x.Table, key, x.Field, x.Words, x.Partial, x.Decided)
+	})
+}

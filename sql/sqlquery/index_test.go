@@ -1,0 +1,285 @@
+package sqlquery_test
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"aergo/branch"
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// people returns a repository with a committed table of 1,000 rows, an index of their mail, and its folder
+// for derived data.
+func people(t *testing.T) (*repo.Repo, string) {
+	r, derived := withIndexes(t)
+	csv := "id,mail,team\n"
+	for id := range 1000 {
+		csv += fmt.Sprintf("%d,p%d@example.org,%d\n", id, id, id%100)
+	}
+	load(t, r, map[string]string{"people": csv})
+	repotest.Commit(t, r, "people")
+	execute(t, r, "CREATE INDEX by_mail ON people (mail)")
+	repotest.Commit(t, r, "an index")
+	return r, derived
+}
+
+var findsMail = cases{{"SELECT id FROM people WHERE mail = 'p7@example.org'", "7"}}
+
+// indexFiles returns what the files below a folder hold, by their paths.
+func indexFiles(t *testing.T, derived string) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	must.Do(t, filepath.WalkDir(derived, func(path string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
+		}
+		data, err := os.ReadFile(path)
+		files[path] = string(data)
+		return err
+	}))
+	return files
+}
+
+func TestIndexesAreDeclaredAndExplained(t *testing.T) {
+	r, _ := withIndexes(t)
+	execute(t, r, `CREATE TABLE c (id INT PRIMARY KEY, mail TEXT UNIQUE, city TEXT);
+		CREATE TABLE o (id INT PRIMARY KEY, c INT REFERENCES c, day DATE, amount DECIMAL, note TEXT);
+		INSERT INTO c VALUES (1, 'a', 'Rome'), (2, 'b', 'Oslo');
+		WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 40) INSERT INTO o SELECT i, 1 + i % 2, '2026-01-01', i, i FROM n;
+		CREATE INDEX ON O (Day, amount DESC); CREATE INDEX IF NOT EXISTS o_day_amount_idx ON o (note);
+		CREATE UNIQUE INDEX one_note ON o USING btree (note); ALTER TABLE o RENAME amount TO total`)
+	cases{
+		{"SELECT * FROM aergo_indexes", `"c"|"unique mail"|["mail"]|true|"unique"; "o"|"o_day_amount_idx"|["day","total"]|false|"index"; ` +
+			`"o"|"one_note"|["note"]|true|"unique"; "o"|"references c c"|["c"]|false|"references"`},
+		{"EXPLAIN SELECT note FROM o WHERE id = 5", `"o"|"key"|"id ="|"note"|""`},
+		{"EXPLAIN SELECT count(*) FROM o", `"o"|"count"|""|""|""`},
+		{"EXPLAIN SELECT id FROM o WHERE day = '2026-01-01' AND total > 5.5", `"o"|"index o_day_amount_idx"|"day =, total >"|"day, total"|""`},
+		{"EXPLAIN SELECT id FROM o WHERE note IN ('1', '2')", `"o"|"index one_note"|"note IN"|"note"|""`},
+		{"EXPLAIN SELECT o.id FROM o JOIN c ON c.id = o.c WHERE mail = 'a'", `"c"|"index unique mail"|"mail ="|"mail"|""; "o"|"index references c c"|"c ="|"c"|""`},
+		{"EXPLAIN SELECT city, avg(total) FROM o x LEFT JOIN c ON c.id = x.c WHERE total < 7 GROUP BY 1",
+			`"o x"|"scan"|"total <"|"c, total"|"count(*), sum(total), count(total)"; "c"|"key"|"id ="|"city"|""`},
+		{"EXPLAIN SELECT * FROM aergo_tags", `"aergo_tags"|"scan"|""|""|""`},
+		{"SELECT sum(total) FROM o a, o b", "error: line 1, column 12: ambiguous column name: total"},
+	}.check(t, r, "")
+
+	for sql, want := range map[string]string{
+		"CREATE INDEX ONE_NOTE ON o (day)":                       "o has an index ONE_NOTE already",
+		"CREATE INDEX ON o (nothing_)":                           `it has no column "nothing_"`,
+		"CREATE INDEX ON o (day, day)":                           "none twice",
+		"CREATE INDEX ON o (lower(note))":                        "indexes on expressions are not supported",
+		"CREATE INDEX ON o (note) WHERE id > 1":                  "partial indexes are not supported",
+		"CREATE UNIQUE INDEX ON o (day)":                         "there is a row with this day already",
+		"CREATE INDEX ON nowhere (day)":                          "table not found",
+		"DROP INDEX by_nothing":                                  "there is no index by_nothing",
+		`DROP INDEX "references c c"`:                            "belongs to a reference",
+		"CREATE INDEX one_note ON c (city); DROP INDEX one_note": "several tables have an index one_note",
+	} {
+		if _, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: sql}, nil); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %s", sql, err, want)
+		}
+	}
+
+	execute(t, r, "DROP INDEX one_note; DROP INDEX IF EXISTS one_note; ALTER TABLE o DROP day; CREATE INDEX i ON o (note); CREATE INDEX i ON c (city); DROP INDEX i ON c")
+	cases{{"SELECT name FROM aergo_indexes", `"unique mail"; "i"; "references c c"`}}.check(t, r, "")
+	execute(t, r, "DROP TABLE o; CREATE TABLE o (id INT PRIMARY KEY, note TEXT)")
+	cases{{"SELECT name FROM aergo_indexes", `"unique mail"`}}.check(t, r, "")
+}
+
+// A declaration is no rule: a table that has none stays on the ways of tables without any.
+func TestIndexesMergeAndAreNoRules(t *testing.T) {
+	r, _ := people(t)
+	repotest.CheckoutNew(t, r, "side")
+	execute(t, r, "CREATE INDEX ON people (team); CREATE INDEX ON people (team, mail)")
+	repotest.Commit(t, r, "two")
+	repotest.Checkout(t, r, "master")
+	execute(t, r, "CREATE INDEX ON people (team); DROP INDEX by_mail; ALTER TABLE people RENAME mail TO address")
+	repotest.Commit(t, r, "one of them")
+	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "side"})
+	must.Do(t, err)
+
+	cases{{"SELECT columns FROM aergo_indexes", `["team"]; ["team","address"]`}}.check(t, r, "")
+	if s, err := r.Schema(t.Context(), "people", ""); err != nil || s.HasRules() {
+		t.Errorf("%+v, %v", s, err)
+	}
+	repotest.Verify(t, r)
+}
+
+func TestIndexMeetsTheDropOfItsColumn(t *testing.T) {
+	r, _ := withIndexes(t)
+	execute(t, r, "CREATE TABLE t (id INT PRIMARY KEY, a TEXT, b TEXT)")
+	repotest.Commit(t, r, "t")
+	repotest.CheckoutNew(t, r, "side")
+	execute(t, r, "CREATE INDEX i ON t (a); CREATE INDEX j ON t (a, b)")
+	repotest.Commit(t, r, "indexes")
+	repotest.Checkout(t, r, "master")
+	execute(t, r, "ALTER TABLE t DROP a")
+	repotest.Commit(t, r, "no column")
+	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "side"})
+	must.Do(t, err)
+
+	execute(t, r, "CREATE INDEX i ON t (b); ALTER TABLE t ADD a TEXT")
+	cases{{"SELECT name, columns FROM aergo_indexes", `"i"|["b"]`}}.check(t, r, "")
+	if s, err := r.Schema(t.Context(), "t", ""); err != nil || len(s.Indexes) != 1 {
+		t.Errorf("%+v, %v", s, err)
+	}
+}
+
+func TestEditionOneDeclaresNoIndex(t *testing.T) {
+	opts := repotest.Options(t)
+	opts.Edition, opts.DerivedPath = new(uint64(1)), t.TempDir()
+	r := repotest.Init(t, faultfs.New(), opts)
+	execute(t, r, "CREATE TABLE t (id INT PRIMARY KEY, a TEXT UNIQUE); INSERT INTO t VALUES (1, 'x')")
+	if _, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: "CREATE INDEX ON t (a)"}, nil); !errors.Is(err, branch.ErrUpgrade) {
+		t.Error(err)
+	}
+	define := table.Spec{Code: table.Define, Table: "t", Fields: []value.Field{table.Index{Name: "i", Columns: []string{"a"}}.Field()}}
+	if _, err := r.Apply(t.Context(), "define", [][]table.Spec{{define}}); err == nil {
+		t.Error("a block of edition 1 would declare an index")
+	}
+	cases{{"EXPLAIN SELECT id FROM t WHERE a = 'x'", `"t"|"index unique a"|"a ="|"a"|""`}, {"SELECT id FROM t WHERE a = 'x'", "1"}}.check(t, r, "")
+}
+
+func TestIndexFilesFollowTheChange(t *testing.T) {
+	r, derived := people(t)
+	findsMail.check(t, r, "")
+	before := indexFiles(t, derived)
+
+	for i := range 10 {
+		execute(t, r, fmt.Sprintf("UPDATE people SET mail = 'new%d' WHERE id = 8", i))
+		repotest.Commit(t, r, "a change")
+		cases{{"SELECT mail FROM people WHERE mail BETWEEN 'new' AND 'new9'", fmt.Sprintf(`"new%d"`, i)}}.check(t, r, "")
+	}
+	after := indexFiles(t, derived)
+	for path, data := range after {
+		if _, had := before[path]; !had && len(data) > 200 {
+			t.Errorf("one row has cost a file of %d bytes", len(data))
+		}
+	}
+	if len(after) != 9 {
+		t.Errorf("there are %d files, want those of eight states and their base", len(after))
+	}
+
+	execute(t, r, "DROP INDEX by_mail")
+	for _, want := range []int{9, 0} { // the branch has it until that is committed
+		_, err := r.GC(t.Context())
+		if must.Do(t, err); len(indexFiles(t, derived)) != want {
+			t.Errorf("gc has left %d files, want %d", len(indexFiles(t, derived)), want)
+		}
+		if want > 0 {
+			repotest.Commit(t, r, "no index")
+		}
+	}
+}
+
+func TestIndexesAreMadeAnew(t *testing.T) {
+	r, derived := people(t)
+	findsMail.check(t, r, "")
+	must.Do(t, os.RemoveAll(derived))
+	findsMail.check(t, r, "")
+	files := indexFiles(t, derived)
+	if len(files) != 1 {
+		t.Fatalf("there are %d files", len(files))
+	}
+	path := slices.Collect(maps.Keys(files))[0]
+	sound := files[path]
+
+	bent := func(at int) string { return sound[:at] + string([]byte{sound[at] ^ 1}) + sound[at+1:] }
+	for name, data := range map[string]string{
+		"empty": "", "torn": sound[:len(sound)/2], "zeros": strings.Repeat("\x00", len(sound)),
+		"block": bent(100), "directory": bent(len(sound) - 55), "count": bent(len(sound) - 13), "length": bent(len(sound) - 12),
+	} {
+		must.Do(t, os.WriteFile(path, []byte(data), 0o644))
+		cases{{"SELECT id FROM people WHERE mail IN ('p0@example.org', 'p7@example.org')", "0; 7"}}.check(t, r, "")
+		if indexFiles(t, derived)[path] != sound {
+			t.Errorf("%s: the file was not made anew", name)
+		}
+	}
+
+	// Where no folder can be made, the table is read.
+	must.Do(t, errors.Join(os.RemoveAll(derived), os.WriteFile(derived, nil, 0o644)))
+	findsMail.check(t, r, "")
+}
+
+// Each of two open repositories stands for a process.
+func TestManyAskAnIndexAtOnce(t *testing.T) {
+	folder, opts := faultfs.New(), repotest.Options(t)
+	opts.DerivedPath = t.TempDir()
+	writer := repotest.Init(t, folder, opts)
+	execute(t, writer, "CREATE TABLE t (id INT PRIMARY KEY, n INT); CREATE INDEX ON t (n); INSERT INTO t VALUES (0, 0), (1, 1)")
+	repotest.Commit(t, writer, "t")
+	other, err := repo.Open(folder, opts)
+	must.Do(t, err)
+	defer other.Close()
+
+	for i := 1; i < 12; i++ {
+		var asking sync.WaitGroup
+		for _, r := range []*repo.Repo{writer, writer, other, other} {
+			asking.Go(func() { cases{{"SELECT n FROM t WHERE n > 0", fmt.Sprint(i)}}.check(t, r, "HEAD") })
+		}
+		if i%3 == 0 {
+			asking.Go(func() { _ = os.RemoveAll(opts.DerivedPath) })
+		}
+		asking.Wait()
+		execute(t, writer, "UPDATE t SET n = n + 1 WHERE id = 1")
+		repotest.Commit(t, writer, "more")
+	}
+}
+
+func TestNoIndexKeepsWhatIsErased(t *testing.T) {
+	r, derived := people(t)
+	execute(t, r, "UPDATE people SET mail = 'secret' WHERE id = 700")
+	repotest.Commit(t, r, "a secret")
+	execute(t, r, "DELETE FROM people WHERE id = 700")
+	repotest.Commit(t, r, "no secret")
+	isThere := func() bool { return strings.Contains(fmt.Sprint(indexFiles(t, derived)), "secret") }
+	ask := func(want string) {
+		t.Helper()
+		cases{{"SELECT id FROM people WHERE mail = 'secret'", want}, {"SELECT id FROM people WHERE mail LIKE 's%'", want}}.check(t, r, "HEAD~1")
+	}
+	if ask("700"); !isThere() {
+		t.Fatal("the index does not have the value")
+	}
+
+	_, err := r.Erase(t.Context(), repo.EraseRequest{Table: "people", Key: "700", Fields: []string{"mail"}, Reason: "asked"})
+	if must.Do(t, err); isThere() {
+		t.Error("a file has the value still")
+	}
+	ask("")
+	cases{{"SELECT id FROM people WHERE mail = 'erased: asked'", "700"}}.check(t, r, "HEAD~1")
+	if isThere() {
+		t.Error("a file has the value again")
+	}
+}
+
+// An index changes neither what is said about exceptions nor which rows come, also if one turns up late in a
+// join.
+func TestIndexesAndExceptions(t *testing.T) {
+	r, _ := people(t)
+	load(t, r, map[string]string{"teams": "id,n\n1,1\n2,2\n"})
+	execute(t, r, "UPDATE people SET team = 'none' WHERE id IN (500, 999)")
+
+	for range 2 {
+		if got := execute(t, r, "SELECT id FROM people WHERE team = 7"); got != "team 2" {
+			t.Errorf("it has left out %q", got)
+		}
+		cases{
+			{"SELECT count(*), sum(id) FROM people WHERE team = 7", "10|4570"},
+			{"SELECT id FROM people WHERE team = 'none'", "500; 999"},
+			{"SELECT p.id FROM teams t JOIN people p ON p.team = t.n WHERE t.id = 2 LIMIT 2", "2; 102"},
+		}.check(t, r, "")
+		execute(t, r, "CREATE INDEX IF NOT EXISTS i ON people (team)")
+	}
+}

@@ -1,0 +1,321 @@
+package sqlquery
+
+import (
+	"math"
+	"slices"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/ops/columnar"
+	"aergo/ops/index"
+	"aergo/sql/dialect"
+)
+
+// plan is a way to read a table. With every plan rows come in key order unless another order is asked for,
+// so answers do not depend on the plan.
+type plan struct {
+	table    *rowsTable
+	revision int // the argument of Filter that has it; -1 for none
+
+	keyed   []term // what the first parts of the key equal, then bounds of the next part
+	fixed   int    // how many of them are equalities
+	filters []term // by which rows are left out before SQLite sees them
+	index   *index.Definition
+
+	backwards bool
+	groupBy   int // the column by whose texts rows are sorted; -1 for none
+
+	fields   []columnar.Field
+	places   []int // of each column among the fields; -1 if it is not read
+	kept     []int // the fields in which the rows of a group agree, if the table gives groups
+	measures []columnar.Measure
+
+	joining // what its searches have in common
+}
+
+// term compares a column with a value.
+type term struct {
+	column   int
+	operator columnar.Operator
+	given    operand // the value, if the statement has it
+	argument int     // else the argument of Filter that is the value; before that is settled, SQLite's constraint
+	isList   bool    // it is those of an IN
+}
+
+func (k term) isGiven() bool { return k.given.isGiven }
+
+var operators = map[sqlite3.IndexConstraintOp]columnar.Operator{
+	sqlite3.INDEX_CONSTRAINT_EQ: columnar.Equal,
+	sqlite3.INDEX_CONSTRAINT_LT: columnar.Less, sqlite3.INDEX_CONSTRAINT_LE: columnar.AtMost,
+	sqlite3.INDEX_CONSTRAINT_GT: columnar.Greater, sqlite3.INDEX_CONSTRAINT_GE: columnar.AtLeast,
+}
+
+// BestIndex implements sqlite3.VTab.
+func (t *rowsTable) BestIndex(info *sqlite3.IndexInfo) error {
+	p := &plan{table: t, revision: -1, groupBy: -1}
+	arguments := 0
+	use := func(constraint int, omit bool) int {
+		usage := &info.ConstraintUsage[constraint]
+		if usage.ArgvIndex == 0 {
+			arguments++
+			*usage = sqlite3.IndexConstraintUsage{ArgvIndex: arguments, Omit: omit}
+		}
+		return usage.ArgvIndex - 1
+	}
+	for i, c := range info.Constraint {
+		if c.Column != len(t.columns) || c.Op != sqlite3.INDEX_CONSTRAINT_EQ {
+			continue
+		}
+		if !c.Usable {
+			return sqlite3.CONSTRAINT // before the revision is known there is nothing to read
+		}
+		p.revision = use(i, true)
+	}
+
+	p.chooseKey(info)
+	p.chooseFilters(info)
+	for _, terms := range [][]term{p.keyed, p.filters} {
+		for i, k := range terms {
+			if k.isList {
+				info.In(k.argument, 1)
+			}
+			if !k.isGiven() {
+				terms[i].argument = use(k.argument, false)
+			}
+		}
+	}
+
+	p.chooseOrder(info)
+	p.chooseFields(info.ColumnsUsed)
+	p.estimate(info)
+	info.IdxNum, info.IdxStr = len(t.session.plans), p.way()
+	t.session.plans = append(t.session.plans, p)
+	return nil
+}
+
+// terms returns the conditions of the statement, and then SQLite's usable constraints that say something else
+// and that a function accepts.
+func (t *rowsTable) terms(info *sqlite3.IndexInfo, accepts func(c *column, collation string, op columnar.Operator) bool) []term {
+	all := slices.Clone(t.given)
+	for i, c := range info.Constraint {
+		op, known := operators[c.Op]
+		isGiven := func(k term) bool { return k.column == c.Column && k.operator == op }
+		if !c.Usable || !known || c.Column < len(t.measures) || c.Column >= len(t.columns) || slices.ContainsFunc(t.given, isGiven) {
+			continue
+		}
+		if accepts(&t.columns[c.Column], info.Collation(i), op) {
+			all = append(all, term{column: c.Column, operator: op, argument: i})
+		}
+	}
+	return all
+}
+
+// leading returns the terms that fix the first ones of some columns, then those that bound the next one, and
+// how many of them fix one.
+func leading(all []term, columns []int) (found []term, fixed int) {
+	add := func(column int, is func(columnar.Operator) bool) bool {
+		i := slices.IndexFunc(all, func(k term) bool { return k.column == column && is(k.operator) })
+		if i >= 0 {
+			found = append(found, all[i])
+		}
+		return i >= 0
+	}
+	for _, column := range columns {
+		if !add(column, func(op columnar.Operator) bool { return op == columnar.Equal }) {
+			add(column, columnar.Operator.IsLowerBound)
+			add(column, func(op columnar.Operator) bool { return !op.IsLowerBound() })
+			break
+		}
+		fixed++
+	}
+	return found, fixed
+}
+
+func (p *plan) chooseKey(info *sqlite3.IndexInfo) {
+	t := p.table
+	parts := t.keys
+	if i := slices.IndexFunc(parts, func(n int) bool { return !t.columns[n].isKeyed() }); i >= 0 {
+		parts = parts[:i]
+	}
+	p.keyed, p.fixed = leading(t.terms(info, (*column).findsBy), parts)
+}
+
+// isPoint says whether the whole key is fixed.
+func (p *plan) isPoint() bool { return p.fixed == len(p.table.keys) }
+
+// chooseFilters takes the terms that the key does not serve, and an index that serves more of them than it
+// does.
+func (p *plan) chooseFilters(info *sqlite3.IndexInfo) {
+	t := p.table
+	var all []term
+	for _, k := range t.terms(info, (*column).comparesBy) {
+		// SQLite tells of its first 32 constraints whether they are lists. A join would hand one over for
+		// each row.
+		k.isList = !k.isGiven() && k.argument < 32 && info.In(k.argument, -1)
+		isKeyed := slices.ContainsFunc(p.keyed, k.isSame)
+		if k.isGiven() || !p.isPoint() && !t.ref.each && (!k.isList || !isKeyed && !p.hasVaryingKey() && !t.session.query.MixesKinds) {
+			all = append(all, k)
+		}
+	}
+
+	indexed := p.chooseIndex(all)
+	for _, k := range all {
+		isNeeded := k.isGiven() && t.measures != nil || slices.ContainsFunc(indexed, k.isSame)
+		if isNeeded || !p.isPoint() && !slices.ContainsFunc(p.keyed, k.isSame) {
+			p.filters = append(p.filters, k)
+		}
+	}
+}
+
+func (k term) isSame(other term) bool {
+	return k.column == other.column && k.operator == other.operator && k.argument == other.argument && k.isGiven() == other.isGiven()
+}
+
+// hasVaryingKey says whether the range of keys can differ from search to search.
+func (p *plan) hasVaryingKey() bool {
+	return slices.ContainsFunc(p.keyed, func(k term) bool { return !k.isGiven() })
+}
+
+// chooseIndex takes the index that serves most terms, if that is more than the key does, and returns these.
+func (p *plan) chooseIndex(all []term) (indexed []term) {
+	if p.isPoint() {
+		return nil
+	}
+	worth := func(terms []term, fixed int) int { return 2*fixed + min(len(terms)-fixed, 1) }
+	best := worth(p.keyed, p.fixed)
+	for i := range p.table.indexes {
+		d := &p.table.indexes[i]
+		terms, fixed := leading(all, p.table.placesOf(d.Columns))
+		w := worth(terms, fixed)
+		if d.Origin == index.Unique && fixed == len(d.Columns) {
+			w = math.MaxInt
+		}
+		if w > best {
+			p.index, indexed, best = d, terms, w
+		}
+	}
+	return indexed
+}
+
+func (p *plan) chooseOrder(info *sqlite3.IndexInfo) {
+	switch t := p.table; {
+	case t.isSorted(info.OrderBy, p.fixed):
+		info.OrderByConsumed, p.backwards = true, info.OrderBy[len(info.OrderBy)-1].Desc
+	case t.canGroup(info, p.fixed):
+		info.OrderByConsumed, p.groupBy = true, info.OrderBy[0].Column
+	}
+}
+
+// chooseFields works out which columns to read. used has a bit for each column that SQLite uses; the last
+// bit covers all further ones.
+func (p *plan) chooseFields(used uint64) {
+	t := p.table
+	p.places = slices.Repeat([]int{-1}, len(t.columns))
+	for n := len(t.measures); n < len(t.columns); n++ {
+		c := &t.columns[n]
+		switch isUsed := used&(1<<min(n, 63)) != 0 && (n < 63 || t.session.query.MayName(c.name)); {
+		case isUsed && t.measures != nil:
+			p.kept = append(p.kept, p.read(n))
+		case isUsed && c.key < 0:
+			p.read(n)
+		}
+	}
+	for _, k := range p.filters {
+		p.read(k.column)
+	}
+	for _, m := range t.measures {
+		p.measures = append(p.measures, p.measureOf(m))
+	}
+}
+
+// read adds a column to those that are read, and returns its index among the fields.
+func (p *plan) read(column int) int {
+	if p.places[column] < 0 {
+		p.places[column] = len(p.fields)
+		p.fields = append(p.fields, p.table.columns[column].read)
+	}
+	return p.places[column]
+}
+
+var functions = map[string]columnar.Function{"count": columnar.Count, "sum": columnar.Sum, "min": columnar.Min, "max": columnar.Max}
+
+func (p *plan) measureOf(m dialect.Measure) columnar.Measure {
+	if m.Of == nil {
+		return columnar.Measure{Function: columnar.Rows}
+	}
+	return columnar.Measure{Function: functions[m.Function], Of: p.formulaOf(m.Of)}
+}
+
+func (p *plan) formulaOf(f *dialect.Formula) *columnar.Formula {
+	switch {
+	case f.Operator != "":
+		return &columnar.Formula{Operator: f.Operator[0], Left: p.formulaOf(f.Left), Right: p.formulaOf(f.Right)}
+	case f.Column != "":
+		return &columnar.Formula{Column: p.read(p.table.placeOf(f.Column))}
+	}
+	return &columnar.Formula{Column: -1, Number: f.Number}
+}
+
+// The costs that SQLite is told, in rows read sequentially.
+const (
+	searchCost     = 10
+	indexedRowCost = 16
+)
+
+// estimate tells SQLite what a search costs and how many rows it finds. By these it chooses the order of a
+// join.
+func (p *plan) estimate(info *sqlite3.IndexInfo) {
+	t := p.table
+	rows := narrowed(float64(max(t.count, 1)), p.keyed)
+	if p.isPoint() {
+		rows, info.IdxFlags = 1, sqlite3.INDEX_SCAN_UNIQUE
+	}
+
+	cost := rows
+	switch {
+	case t.only != nil && !p.isPoint():
+		rows = math.Sqrt(rows)
+		cost = rows
+	case p.index != nil:
+		rows = min(rows, p.indexedRows())
+		cost = min(cost/2, rows*indexedRowCost)
+	case p.hashed() != nil:
+		rows /= 2 // enough to be taken instead of a scan, and too little to turn a join around
+	case slices.ContainsFunc(p.filters, term.isGiven) && t.session.hasIndexes():
+		rows /= 4 // so that this table is read first, and the index of another one finds the rest
+	}
+	info.EstimatedCost, info.EstimatedRows = searchCost+cost, int64(rows)+1
+}
+
+// narrowed guesses how many of some rows satisfy all terms.
+func narrowed(rows float64, terms []term) float64 {
+	for _, k := range terms {
+		if k.operator == columnar.Equal {
+			rows = math.Sqrt(rows)
+		} else {
+			rows /= 4
+		}
+	}
+	return rows
+}
+
+// indexedRows guesses how many rows a search of the index finds.
+func (p *plan) indexedRows() float64 {
+	t := p.table
+	terms, fixed := leading(p.filters, t.placesOf(p.index.Columns))
+	if p.index.Origin == index.Unique && fixed == len(p.index.Columns) {
+		return 1
+	}
+
+	// In a join, rows are taken to be spread evenly over those of the next smaller table.
+	smaller := uint64(0)
+	for _, other := range t.session.tables {
+		if other.count < t.count {
+			smaller = max(smaller, other.count)
+		}
+	}
+	if fixed > 0 && !terms[0].isGiven() && !terms[0].isList && smaller > 0 {
+		return narrowed(float64(t.count)/float64(smaller), terms[1:])
+	}
+	return narrowed(float64(t.count), terms)
+}

@@ -1,0 +1,211 @@
+package sqlquery
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/table/value"
+)
+
+// registerPostgres gives SQLite the date and text functions that Postgres tools use. Each returns NULL if
+// an argument is NULL.
+func (s *Session) registerPostgres() (err error) {
+	add := func(name string, arguments int, do func(args []sqlite3.Value) (any, error)) {
+		if err == nil {
+			err = s.conn.CreateFunction(name, arguments, pure, strict(do))
+		}
+	}
+
+	for _, t := range [...]value.Type{value.TypeDate, value.TypeTime, value.TypeTimestamp, value.TypeTimestampZ} {
+		add("as_"+t.String(), 1, dated(0, func(at time.Time, is value.Type, _ []sqlite3.Value) (any, error) {
+			if is == value.TypeTime && t != is {
+				return nil, errors.New("a time has no date")
+			}
+			return written(at, t, nil)
+		}))
+	}
+	add("date_trunc", 2, dated(1, func(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
+		at, err := Truncate(at, args[0].Text())
+		return written(at, withTime(is), err)
+	}))
+	add("date_add", 3, dated(0, addInterval))
+	add("date_part", 2, dated(1, func(at time.Time, _ value.Type, args []sqlite3.Value) (any, error) {
+		n, err := Part(at, args[0].Text())
+		return string(n.Append(nil)), err
+	}))
+	add("to_char", 2, dated(0, func(at time.Time, _ value.Type, args []sqlite3.Value) (any, error) {
+		return Format(at, args[1].Text())
+	}))
+	add("timezone", 2, dated(1, inZone()))
+	add("to_timestamp", 1, fromEpoch)
+	add("regexp_like", 3, matcher())
+	add("like_as_glob", 3, likeAsGlob)
+	add("split_part", 3, splitPart)
+	return err
+}
+
+// strict turns a function that returns a text or a bool into one for SQLite that passes NULL through.
+func strict(do func(args []sqlite3.Value) (any, error)) sqlite3.ScalarFunction {
+	return func(to sqlite3.Context, args ...sqlite3.Value) {
+		for _, a := range args {
+			if a.Type() == sqlite3.NULL {
+				return
+			}
+		}
+		result, err := do(args)
+		if text, isText := result.(string); err != nil {
+			to.ResultError(err)
+		} else if isText {
+			to.ResultText(text)
+		} else {
+			to.ResultBool(result == true)
+		}
+	}
+}
+
+// dateFunction gets one of its arguments as a time in UTC, with the type that its text has.
+type dateFunction func(at time.Time, is value.Type, args []sqlite3.Value) (any, error)
+
+func dated(argument int, do dateFunction) func(args []sqlite3.Value) (any, error) {
+	return func(args []sqlite3.Value) (any, error) {
+		at, is, ok := value.ParseDate(args[argument].RawText())
+		if !ok {
+			return nil, fmt.Errorf("'%.40s' is not a date or time in ISO 8601", args[argument].Text())
+		}
+		return do(at.UTC(), is, args)
+	}
+}
+
+func written(at time.Time, t value.Type, err error) (any, error) {
+	if err == nil && (at.Year() < 1 || at.Year() > 9999) {
+		err = ErrRange
+	}
+	return string(value.AppendDate(nil, t, at)), err
+}
+
+// withTime returns the type of what is computed from a value of a type of dates.
+func withTime(t value.Type) value.Type {
+	if t == value.TypeDate {
+		return value.TypeTimestamp
+	}
+	return t
+}
+
+func addInterval(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
+	times, err := number(args[2])
+	if err == nil {
+		at, err = Add(at, args[1].Text(), times)
+	}
+	return written(at, withTime(is), err)
+}
+
+func fromEpoch(args []sqlite3.Value) (any, error) {
+	var at time.Time
+	seconds, err := number(args[0])
+	if err == nil {
+		at, err = FromEpoch(seconds)
+	}
+	return written(at, value.TypeTimestampZ, err)
+}
+
+// inZone returns AT TIME ZONE: the local time in a zone at a moment, or the moment at which the zone has a
+// local time.
+func inZone() dateFunction {
+	zone := time.UTC
+	return func(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
+		if name := args[0].Text(); !strings.EqualFold(name, zone.String()) {
+			found, err := time.LoadLocation(name)
+			if err != nil || found == time.Local {
+				return nil, fmt.Errorf("no time zone is called %.40q", name)
+			}
+			zone = found
+		}
+
+		if is != value.TypeTimestamp {
+			return written(at.In(zone), value.TypeTimestamp, nil)
+		}
+		at = time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), at.Second(), at.Nanosecond(), zone)
+		return written(at.UTC(), value.TypeTimestampZ, nil)
+	}
+}
+
+// maxPatternBytes bounds a pattern, whose compiled form is far larger.
+const maxPatternBytes = 256 << 10
+
+func checkPattern(pattern sqlite3.Value) error {
+	if len(pattern.RawText()) > maxPatternBytes {
+		return fmt.Errorf("the pattern has more than %d KiB", maxPatternBytes>>10)
+	}
+	return nil
+}
+
+// matcher returns regexp_like(text, pattern, flags), which keeps the last pattern compiled.
+func matcher() func(args []sqlite3.Value) (any, error) {
+	var compiled *regexp.Regexp
+	return func(args []sqlite3.Value) (_ any, err error) {
+		if err := checkPattern(args[1]); err != nil {
+			return nil, err
+		}
+		if source := "(?s" + args[2].Text() + ")" + args[1].Text(); compiled == nil || compiled.String() != source {
+			if compiled, err = regexp.Compile(source); err != nil {
+				return nil, err
+			}
+		}
+		return compiled.Match(args[0].RawText()), nil
+	}
+}
+
+// likeAsGlob returns the pattern of GLOB for one of LIKE, its escape character, and the flag i for letters in
+// any case.
+func likeAsGlob(args []sqlite3.Value) (any, error) {
+	if err := checkPattern(args[0]); err != nil {
+		return nil, err
+	}
+	escape, anyCase := args[1].Text(), args[2].Text() == "i"
+
+	var b strings.Builder
+	escaped := false
+	for _, r := range args[0].Text() {
+		switch {
+		case !escaped && string(r) == escape:
+			escaped = true
+			continue
+		case !escaped && r == '%':
+			b.WriteByte('*')
+		case !escaped && r == '_':
+			b.WriteByte('?')
+		case anyCase && unicode.SimpleFold(r) != r:
+			b.WriteString("[" + string([]rune{r, unicode.ToLower(r), unicode.ToUpper(r)}) + "]")
+		case strings.ContainsRune("*?[", r):
+			b.WriteString("[" + string(r) + "]")
+		default:
+			b.WriteRune(r)
+		}
+		escaped = false
+	}
+	if escaped {
+		return nil, errors.New("the pattern of LIKE ends with its escape character")
+	}
+	return b.String(), nil
+}
+
+// splitPart returns the nth part of a text between separators, from 1.
+func splitPart(args []sqlite3.Value) (any, error) {
+	text, separator, n := args[0].Text(), args[1].Text(), args[2].Int64()
+	if n < 1 {
+		return nil, errors.New("split_part counts from 1")
+	}
+	for part := range strings.SplitSeq(text, cmp.Or(separator, text+".")) {
+		if n--; n == 0 {
+			return part, nil
+		}
+	}
+	return "", nil
+}

@@ -1,0 +1,258 @@
+package sqlquery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/sql/dialect"
+)
+
+var (
+	// ErrStatement is wrapped by errors about statements that are invalid or cannot be answered.
+	ErrStatement = dialect.ErrStatement
+	// ErrLimit is wrapped by errors about queries that exceed a limit.
+	ErrLimit = dialect.ErrLimit
+)
+
+// Query answers the statements of a script in order. It checks all of them before it runs the first.
+func Query(ctx context.Context, source Source, req Request, fn func(Row) error) error {
+	return within(ctx, limitsOf(memoryBytes), source, req, fn)
+}
+
+func within(ctx context.Context, most limits, source Source, req Request, fn func(Row) error) error {
+	script, words, err := dialect.Parse(req.SQL)
+	if err != nil {
+		return err
+	}
+	for _, st := range script {
+		if st.Verb() != dialect.Select {
+			return st.ErrorAt("send a SELECT", "%s is not allowed here: only queries are", st.Verb())
+		}
+	}
+	if err := dialect.Bind(script, req.Params); err != nil {
+		return err
+	}
+	s := newSession(ctx, most, source, req.At, words)
+	defer s.Close()
+	if len(script) > 1 {
+		for _, st := range script {
+			st, err := st.Load()
+			if err != nil {
+				return err
+			}
+			if _, err := s.Describe(st); err != nil {
+				return err
+			}
+		}
+	}
+	for _, st := range script {
+		st, err := st.Load()
+		if err != nil {
+			return err
+		}
+		err = NoteCut(fn, func(fn func(Row) error) error { return s.Answer(st, fn) })
+		if err == nil && req.LeftOut {
+			err = s.TellLeftOut(fn)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Refresh makes the next query see the state that the source has now.
+func (s *Session) Refresh() {
+	s.reader = s.source.Reader()
+	clear(s.tables)
+	clear(s.modules)
+}
+
+// Answer calls fn with the answer to a query. It starts with 64-bit integers and no exceptions, which is fast
+// and nearly always enough. If it is not, Answer starts again and skips the rows that fn has had.
+func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error {
+	p := &progress{fn: fn}
+	defer clear(s.rowByRow)
+	for {
+		err := s.try(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error { return s.run(prepared, q, p) })
+		if !s.again {
+			return err
+		}
+		s.again = false
+	}
+}
+
+// Describe returns the columns of the answer to a query without running it. Its parameters need no values.
+func (s *Session) Describe(st *dialect.Statement) (columns []Column, err error) {
+	err = s.try(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error {
+		if q.Explains {
+			columns = explainColumns()
+			return nil
+		}
+		for i, kind := range kindsOf(prepared, q) {
+			columns = append(columns, Column{Name: prepared.ColumnName(i), Type: TypeOf(kind)})
+		}
+		return nil
+	})
+	return columns, err
+}
+
+// kindsOf returns the kinds of the columns of a result. They are unknown if SQLite counts other columns.
+func kindsOf(prepared *sqlite3.Stmt, q *dialect.Query) []dialect.Kind {
+	kinds := make([]dialect.Kind, prepared.ColumnCount())
+	if len(q.Columns) == len(kinds) {
+		for i, c := range q.Columns {
+			kinds[i] = c.Kind
+		}
+	}
+	return kinds
+}
+
+// try makes one attempt at a statement: it prepares and binds it, and calls use with it.
+func (s *Session) try(st *dialect.Statement, use func(*sqlite3.Stmt, *dialect.Query) error) (err error) {
+	var prepared *sqlite3.Stmt
+	defer s.endAttempt()
+	defer func() {
+		if r := recover(); r != nil {
+			err = s.broken(prepared, r)
+		}
+	}()
+	if err := s.open(); err != nil {
+		return err
+	}
+	q, err := st.Write(s, s.wide)
+	if err != nil {
+		return err
+	}
+
+	s.query, s.failed = q, nil
+	if prepared, _, err = s.conn.Prepare(q.Text); err != nil {
+		return s.fault(q, err)
+	}
+	if err = bind(prepared, q.Values); err != nil {
+		err = s.fault(q, err)
+	} else {
+		err = use(prepared, q)
+	}
+	_ = prepared.Close() // only repeats the error of Step
+	return err
+}
+
+// broken turns a panic during a statement into an error, and frees an SQLite that has run out of memory.
+func (s *Session) broken(st *sqlite3.Stmt, cause any) error {
+	func() {
+		defer func() { _ = recover() }()
+		_ = st.Close()
+	}()
+	s.Close()
+	s.conn = nil
+	if text := fmt.Sprint(cause); !strings.Contains(text, "out of memory") {
+		return fmt.Errorf("sqlite: %s", text)
+	}
+	return fmt.Errorf("%w: more than %d MB of memory", ErrLimit, s.memoryBytes>>20)
+}
+
+// errAgain ends an attempt at an answer; session.again says so, too.
+var errAgain = errors.New("exceptions or integers of more than 64 bits")
+
+// run passes the rows of a statement on to the caller.
+func (s *Session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
+	if q.Explains {
+		return s.explain(st, q, p.fn)
+	}
+	kinds := kindsOf(st, q)
+	if p.columns == nil {
+		for i, kind := range kinds {
+			p.columns = append(p.columns, Column{Name: st.ColumnName(i), Type: typeOf(kind)})
+		}
+	}
+
+	err := s.step(st, q, kinds, p)
+	if errors.Is(err, errOtherRows) {
+		return q.ErrorAt(0, "add ORDER BY", "%v turned up after rows had been returned", errAgain)
+	}
+	return err
+}
+
+// step takes the rows of a statement, whose columns have these kinds.
+func (s *Session) step(st *sqlite3.Stmt, q *dialect.Query, kinds []dialect.Kind, p *progress) error {
+	p.begin(q.HasSeveralTables())
+	var cells []byte
+	ends := make([]int, len(kinds))
+	for st.Step() {
+		cells = cells[:0]
+		for i, kind := range kinds {
+			cells = appendCell(cells, st, i, kind)
+			ends[i] = len(cells)
+		}
+		if err := p.add(cells, ends); err != nil {
+			return err
+		}
+	}
+
+	if err := st.Err(); err != nil {
+		return s.fault(q, err)
+	}
+	return p.end()
+}
+
+// fault translates an error of SQLite.
+func (s *Session) fault(q *dialect.Query, err error) error {
+	detail := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "sqlite3: "), "SQL logic error: ")
+	switch {
+	case s.ctx.Err() != nil:
+		return s.ctx.Err()
+	case s.again:
+		return errAgain
+	case s.failed != nil:
+		return s.failed
+	case strings.Contains(detail, "integer overflow") && !s.wide:
+		s.again, s.wide = true, true
+		return errAgain
+	case errors.Is(err, sqlite3.FULL):
+		return s.errTooMuchToSort()
+	case errors.Is(err, sqlite3.TOOBIG):
+		return fmt.Errorf("%w: a value of more than %d MB", ErrLimit, s.valueBytes>>20)
+	}
+	help := ""
+	if name, ok := strings.CutPrefix(detail, "no such column: "); ok {
+		help = q.Help(name)
+		detail, _, _ = strings.Cut(detail, " - ") // with SQLite's own hint
+	} else if name, ok := strings.CutPrefix(detail, "no such function: "); ok {
+		help = dialect.OnFunction(name)
+	} else if strings.HasSuffix(detail, notNumber) {
+		help = "leave such rows out with WHERE"
+	} else if word, ok := strings.CutSuffix(strings.TrimPrefix(detail, `near "`), `": syntax error`); ok && s.words[strings.ToLower(word)] {
+		help = dialect.KeywordHelp(word)
+	}
+	at := 0
+	if e := new(sqlite3.Error); errors.As(err, &e) && e.SQL() != "" {
+		at = len(q.Text) - len(e.SQL())
+	}
+	return q.ErrorAt(at, help, "%s", detail)
+}
+
+// bind gives a statement the values of its parameters. One that gets none is NULL.
+func bind(st *sqlite3.Stmt, values []any) error {
+	for i, v := range values {
+		var err error
+		switch v := v.(type) {
+		case bool:
+			err = st.BindBool(i+1, v)
+		case int64:
+			err = st.BindInt64(i+1, v)
+		case string:
+			err = st.BindText(i+1, v)
+		case []byte:
+			err = st.BindBlob(i+1, v)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

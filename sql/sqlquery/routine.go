@@ -1,0 +1,184 @@
+package sqlquery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/contract/lang"
+	"aergo/contract/vm"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table"
+)
+
+// This file calls read-only functions of contracts for queries, on the state that the query reads.
+//
+// A query has no caller, so its answer is the same for everybody. It keeps no effects of a call,
+// and limits the calls of one statement to a budget of steps.
+
+// StatementSteps is the usual budget of a statement.
+const StatementSteps = 1_000_000_000
+
+// ErrBudget says that the calls of a statement have used up its steps.
+var ErrBudget = errors.New("the functions of contracts take too many steps")
+
+// Refusal says why a query cannot call a function.
+type Refusal struct{ Words, Help string }
+
+func (r *Refusal) Error() string { return r.Words }
+
+// Contracts are the contracts of a state.
+type Contracts struct {
+	ctx     context.Context
+	repo    *plumbing.Repository
+	state   query.Snapshot
+	runtime *vm.Runtime // nil where contracts are not known
+	view    *branch.Overlay
+}
+
+// At returns the contracts at a revision. ctx bounds all that is done with them.
+func At(ctx context.Context, reader *query.Reader, revision string) (*Contracts, error) {
+	state, err := reader.State(ctx, revision)
+	if err != nil {
+		return nil, err
+	}
+	c := &Contracts{ctx: ctx, repo: reader.Repository(), state: state, view: branch.NewOverlay(ctx, state.Ledger.Runtime, state.Tree)}
+	c.state.Next.Now = max(state.Next.Now, c.repo.Now())
+	if c.repo.MayExecute() == nil {
+		c.runtime, _ = state.Ledger.Runtime.(*vm.Runtime)
+	}
+	return c, nil
+}
+
+// Function is a function that a query may call.
+type Function struct {
+	*lang.Function
+	Contract string
+
+	in *Contracts
+}
+
+// All returns the functions that a query may call, by the names of their contracts.
+func (c *Contracts) All() (all []Function, err error) {
+	names, err := c.names()
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		found, err := c.runtime.Find(c.view, name)
+		if err != nil {
+			return nil, err
+		}
+		if found == nil {
+			continue
+		}
+		for _, declared := range found.Functions {
+			if f, err := c.Find(name, declared.Name); err == nil {
+				all = append(all, f)
+			} else if !errors.As(err, new(*Refusal)) {
+				return nil, err
+			}
+		}
+	}
+	return all, nil
+}
+
+// names returns those of the rows that may be contracts.
+func (c *Contracts) names() (names []string, err error) {
+	if c.runtime == nil {
+		return nil, nil
+	}
+	prefix, rows := key.TablePrefix(vm.ContractTable), c.state.Tree.Cursor(c.ctx)
+	for ok := rows.Seek(prefix); ok && strings.HasPrefix(string(rows.Key()), string(prefix)); ok = rows.Next() {
+		if name, err := key.Decode(rows.Key()[len(prefix):]); err == nil && len(name) == 1 {
+			names = append(names, name[0].String())
+		}
+	}
+	return names, rows.Err()
+}
+
+// Find returns a function, ignoring the case of the names. The error is a *Refusal if queries cannot call
+// it.
+func (c *Contracts) Find(contract, name string) (Function, error) {
+	if err := c.repo.MayExecute(); err != nil {
+		return Function{}, err
+	}
+	names, err := c.names()
+	if err != nil {
+		return Function{}, err
+	}
+	if c.runtime != nil && c.runtime.IsBuiltin(contract) {
+		names = append(names, contract)
+	}
+	var found *vm.Contract
+	if at := placeOf(contract, names); at >= 0 {
+		if found, err = c.runtime.Find(c.view, names[at]); err != nil {
+			return Function{}, err
+		}
+	}
+	const list = "SELECT * FROM aergo_functions shows those that a query may call"
+	if found == nil {
+		return Function{}, &Refusal{"there is no contract " + contract, list}
+	}
+
+	names = nil
+	for _, f := range found.Functions {
+		names = append(names, f.Name)
+	}
+	at := placeOf(name, names)
+	if at < 0 || found.Functions[at].Private {
+		return Function{}, &Refusal{fmt.Sprintf("contract %s has no function %s that others may call", found.Name, name), list}
+	}
+
+	f := Function{Function: found.Functions[at], Contract: found.Name, in: c}
+	reach, err := c.runtime.Reach(c.view, &vm.Call{Contract: f.Contract, Function: f.Name})
+	if err == nil && (len(reach.Writes) > 0 || reach.Tells || f.Upgrade) {
+		err = f.refuseWriting()
+	}
+	return f, err
+}
+
+// placeOf returns the place of a name, or else of one that differs in its capitals, or -1.
+func placeOf(name string, names []string) int {
+	if at := slices.Index(names, name); at >= 0 {
+		return at
+	}
+	return slices.IndexFunc(names, func(other string) bool { return strings.EqualFold(other, name) })
+}
+
+func (f Function) refuseWriting() error {
+	command := []string{"aergo call", f.Contract + "." + f.Name}
+	for _, p := range f.Parameters {
+		command = append(command, strings.ToUpper(p.Name))
+	}
+	return &Refusal{fmt.Sprintf("%s.%s writes, and a query changes nothing", f.Contract, f.Name), strings.Join(command, " ") + " calls it"}
+}
+
+// Call calls the function with encoded arguments, and subtracts its steps from leftSteps. The error wraps
+// edit.ErrRefused if the function refuses, and is a *Refusal if it turns out to write.
+func (f Function) Call(args [][]byte, leftSteps *int64) ([]byte, error) {
+	c := f.in
+	if err := c.ctx.Err(); err != nil {
+		return nil, err
+	}
+
+	var nobody [object.PublicSize]byte
+	out, err := edit.TryCall(c.ctx, c.repo, c.state, &table.Call{Contract: f.Contract, Function: f.Name, Args: args}, &nobody)
+	if err != nil {
+		return nil, err
+	}
+	if len(out.Changes)+len(out.Events) > 0 { // by a contract that only its arguments name
+		return nil, f.refuseWriting()
+	}
+	if *leftSteps -= int64(out.Steps); *leftSteps < 0 {
+		return nil, ErrBudget
+	}
+	return out.Result, nil
+}

@@ -1,0 +1,129 @@
+package sqlquery
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/sql/dialect"
+	"aergo/table/value"
+)
+
+// Routine implements dialect.Catalogue. The number that it gives serves one attempt at an answer.
+func (s *Session) Routine(contract, name, revision string) (dialect.Routine, error) {
+	contracts, err := At(s.ctx, s.reader, s.revision(revision))
+	if err != nil {
+		return dialect.Routine{}, err
+	}
+	f, err := contracts.Find(contract, name)
+	if err != nil {
+		return dialect.Routine{}, hinted(err)
+	}
+
+	out := dialect.Routine{Number: len(s.routines), Result: KindOf(typeCalled(f.Returns))}
+	if out.Result == dialect.Integer {
+		out.Result = dialect.Number // those of contracts have any length
+	}
+	for _, p := range f.Parameters {
+		out.Parameters = append(out.Parameters, KindOf(typeCalled(p.Type)))
+	}
+	s.routines = append(s.routines, f)
+	return out, nil
+}
+
+// hinted turns a refusal to call a function into an error about the statement.
+func hinted(err error) error {
+	if refusal := new(Refusal); errors.As(err, &refusal) {
+		return &dialect.Error{Detail: refusal.Words, Help: refusal.Help}
+	}
+	return err
+}
+
+// typeCalled returns the type that a contract names, and any if it names none.
+func typeCalled(name string) value.Type {
+	if typ, err := value.ParseType(name); err == nil {
+		return typ
+	}
+	return value.TypeAny
+}
+
+// callRoutine is dialect.RoutineFunction.
+func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
+	f := s.routines[args[0].Int()]
+	values := make([][]byte, len(f.Parameters))
+	for i, p := range f.Parameters {
+		values[i] = argumentOf(args[2+2*i], dialect.Kind(args[1+2*i].Int()), typeCalled(p.Type))
+	}
+
+	answer, err := f.Call(values, &s.leftSteps)
+	if errors.Is(err, ErrBudget) {
+		err = fmt.Errorf("%w: the functions of contracts take more than %d steps", ErrLimit, s.steps)
+	}
+	if e := new(dialect.Error); errors.As(hinted(err), &e) {
+		err = s.query.ErrorAt(0, e.Help, "%s", e.Detail)
+	}
+	if err != nil {
+		to.ResultError(s.fail(err))
+		return
+	}
+
+	as := column{kind: dialect.Text}
+	switch value.KindOf(answer) {
+	case value.KindBool:
+		as.kind = dialect.Bool
+	case value.KindBytes:
+		as.kind = dialect.Bytes
+	default:
+	}
+	as.give(to, answer, new([]byte))
+}
+
+// argumentOf encodes a value for a parameter of a type. A value that cannot be converted is left for the
+// function to refuse.
+func argumentOf(v sqlite3.Value, kind dialect.Kind, typ value.Type) []byte {
+	var enc []byte
+	switch v.Type() {
+	case sqlite3.INTEGER:
+		if enc = value.AppendInt(nil, v.Int64()); kind == dialect.Bool || typ == value.TypeBool && v.Int64()&^1 == 0 {
+			enc = value.AppendBool(nil, v.Bool())
+		}
+	case sqlite3.FLOAT:
+		enc = appendFloat(nil, v.Float())
+	case sqlite3.TEXT:
+		enc = appendText(nil, v.RawText(), kind)
+	case sqlite3.BLOB:
+		enc = value.AppendBytes(nil, v.RawBlob())
+	default:
+		return value.AppendNull(nil)
+	}
+
+	if !typ.Fits(enc) {
+		if fitting, err := value.ParsePlain(nil, typ, value.AppendPlain(nil, enc)); err == nil {
+			return fitting
+		}
+	}
+	return enc
+}
+
+// routineNames gives the rows of aergo_functions.
+func (s *Session) routineNames(arguments []string, yield func(...any) error) error {
+	contracts, err := At(s.ctx, s.reader, s.revision(arguments[0]))
+	if err != nil {
+		return err
+	}
+	all, err := contracts.All()
+	for _, f := range all {
+		parameters := [][2]string{}
+		for _, p := range f.Parameters {
+			parameters = append(parameters, [2]string{p.Name, p.Type})
+		}
+		list, _ := json.Marshal(parameters) // texts do not fail
+		if err := yield(f.Contract, f.Name, string(list), cmp.Or(f.Returns, value.TypeAny.String()), f.Comment); err != nil {
+			return err
+		}
+	}
+	return err
+}

@@ -1,0 +1,200 @@
+package sqlquery
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/ops/columnar"
+	"aergo/ops/index"
+	"aergo/repo/state/key"
+)
+
+// Filter implements sqlite3.VTabCursor. SQLite checks every row again, so a search may find too many but
+// never too few.
+func (c *rowsCursor) Filter(number int, _ string, args ...sqlite3.Value) error {
+	s := c.table.session
+	err := c.search(s.plans[number], args)
+	if errors.Is(err, columnar.ErrNoSummary) {
+		s.again, s.rowByRow[c.table.ref.name] = true, true
+		return errAgain
+	}
+	if err != nil {
+		return s.fail(err)
+	}
+	return nil
+}
+
+func (c *rowsCursor) search(p *plan, args []sqlite3.Value) error {
+	c.stop()
+	if p != c.plan {
+		c.plan, c.reader, c.revision = p, nil, nil
+	}
+	if slices.ContainsFunc(p.keyed, isNullIn(args)) || slices.ContainsFunc(p.filters, isNullIn(args)) {
+		return nil // nothing equals it
+	}
+	if ok, err := c.open(args); !ok {
+		return err
+	}
+
+	if found, err := c.searchHash(args); found || err != nil {
+		return err
+	}
+	if err := c.start(p.filters, args); err != nil {
+		return err
+	}
+	if p.measures == nil && p.groupBy < 0 {
+		c.isStreaming = true
+		return c.fetch()
+	}
+
+	s := c.table.session
+	all, ok, err := c.rest(int(s.memoryBytes))
+	if err != nil {
+		return err
+	}
+	if !ok {
+		return s.errTooMuchToSort()
+	}
+	for row := range all.Len() {
+		c.order = append(c.order, int32(row))
+	}
+	return c.show(all)
+}
+
+// isNullIn returns a function that says whether the value of a term is NULL in a search.
+func isNullIn(args []sqlite3.Value) func(term) bool {
+	return func(k term) bool { return !k.isGiven() && !k.isList && args[k.argument].Type() == sqlite3.NULL }
+}
+
+// rest returns the reader's remaining rows, or their groups if the table returns groups, and false if they
+// exceed maxBytes.
+func (c *rowsCursor) rest(maxBytes int) (*columnar.Batch, bool, error) {
+	if p := c.plan; p.measures != nil {
+		all, err := c.reader.Summary(p.kept, p.measures, maxBytes)
+		return all, true, err
+	}
+	return c.reader.All(maxBytes)
+}
+
+// start starts the reader on the rows that the key, the index and some of the filters select.
+func (c *rowsCursor) start(filters []term, args []sqlite3.Value) error {
+	p := c.plan
+	var where []columnar.Condition
+	var known []term // the terms of these conditions; their arguments are their places there
+	for _, k := range filters {
+		condition, ok, err := k.condition(&c.table.columns[k.column], args)
+		if err != nil {
+			return err
+		}
+		if ok {
+			condition.Column, k.argument = p.places[k.column], len(where)
+			where, known = append(where, condition), append(known, k)
+		}
+	}
+
+	from, to, isPoint := c.keyRange(args)
+	if isPoint {
+		c.point[0] = from
+		p.work += pointWork
+		c.reader.Keys(c.point[:], where)
+		return nil
+	}
+	tuples, ok, err := c.searchIndex(known, where)
+	if err != nil {
+		return err
+	}
+	if !ok {
+		c.reader.Range(from, to, p.backwards, where)
+		return nil
+	}
+
+	tuples = slices.DeleteFunc(tuples, func(t []byte) bool { return string(t) < string(from) || to != nil && string(t) >= string(to) })
+	if p.backwards {
+		slices.Reverse(tuples)
+	}
+	c.reader.Keys(tuples, where)
+	return nil
+}
+
+// keyRange returns the encoded keys from <= key < to that a search is about, or in from the only one.
+func (c *rowsCursor) keyRange(args []sqlite3.Value) (from, to []byte, isPoint bool) {
+	t := c.table
+	prefix, fixed := c.prefix[:0], 0
+	for _, k := range c.plan.keyed {
+		part, ok := t.columns[k.column].component(k.operand(args))
+		if !ok {
+			break
+		}
+		switch {
+		case k.operator == columnar.Equal:
+			prefix = key.Append(prefix, part)
+			fixed++
+		case k.operator.IsLowerBound():
+			from = key.Append(slices.Clone(prefix), part)
+		default:
+			to = key.PrefixEnd(key.Append(slices.Clone(prefix), part))
+		}
+	}
+
+	if c.prefix = prefix; fixed == len(t.keys) {
+		return prefix, nil, true
+	}
+	if from == nil {
+		from = prefix
+	}
+	if to == nil {
+		to = key.PrefixEnd(prefix)
+	}
+	return from, to, false
+}
+
+// A row that an index has found costs as much as indexedRowWork rows that are read sequentially: it lies in a
+// frame of its own. So where an index finds many, the table is read instead.
+const (
+	indexedRowWork = 256
+	fewIndexedRows = 64
+)
+
+// searchIndex returns the keys of the rows that may satisfy some conditions, and false if the table is to be
+// read.
+func (c *rowsCursor) searchIndex(terms []term, where []columnar.Condition) (tuples [][]byte, ok bool, err error) {
+	p, t := c.plan, c.table
+	if t.only != nil {
+		if tuples, ok, err = t.only(); ok || err != nil {
+			p.work += uint64(1+len(tuples)) * indexedRowWork
+			return slices.Clone(tuples), ok, err
+		}
+	}
+	if p.index == nil || p.isUnindexed {
+		return nil, false, nil
+	}
+	terms, _ = leading(terms, t.placesOf(p.index.Columns))
+	if terms == nil {
+		return nil, false, nil
+	}
+
+	var search index.Search
+	for _, k := range terms {
+		switch keys := where[k.argument].Keys; {
+		case k.operator == columnar.Equal:
+			search.Equal = append(search.Equal, keys)
+		case k.operator.IsLowerBound():
+			search.From = keys[0]
+		default:
+			search.To = keys[0]
+		}
+	}
+
+	if p.lookup == nil {
+		p.lookup = t.session.indexes.In(t.rows, p.index)
+	}
+	tuples, ok, err = p.lookup.Find(t.session.ctx, search, int(fewIndexedRows+t.count/indexedRowWork))
+	if errors.Is(err, index.ErrUnavailable) {
+		p.isUnindexed = true
+		return nil, false, t.session.ctx.Err()
+	}
+	p.work += uint64(1+len(tuples)) * indexedRowWork
+	return tuples, ok, err
+}

@@ -1,0 +1,125 @@
+package sqlquery
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/ops/query"
+	"aergo/repo/state/key"
+	"aergo/sql/dialect"
+	"aergo/sql/lexer"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// A view is a row of a table, keyed by its name, so it is signed, merged and cloned like all data. Blocks
+// never run its query: that happens when somebody reads the view, and with their rights.
+const (
+	ViewTable = "aergo.views"
+	ViewField = "definition"
+)
+
+// storedView is a row of ViewTable.
+type storedView struct{ name, definition string }
+
+// viewsAt returns the views at a revision, by their names.
+func (s *Session) viewsAt(revision string) (all []storedView, err error) {
+	t, err := s.reader.Table(s.ctx, ViewTable, revision)
+	if errors.Is(err, query.ErrNoTable) || err != nil && s.reader.Repository().MayRead(ViewTable) != nil {
+		return nil, nil // a clone of some tables has none
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	rows := t.Rows(s.ctx)
+	for ok := rows.Seek(nil, nil); ok; ok = rows.Next() {
+		name, err := key.Decode(rows.Tuple())
+		if err != nil {
+			return nil, err
+		}
+		enc, _ := table.Lookup(rows.Data(), ViewField)
+		if enc, err = s.whole(enc); err != nil {
+			return nil, err
+		}
+		if text, _ := value.AsText(enc); len(text) > 0 && len(name) == 1 && name[0].Type() == key.TypeText {
+			all = append(all, storedView{name[0].String(), string(text)})
+		}
+	}
+	return all, rows.Err()
+}
+
+// viewAt returns the view of a name, ignoring case, or the zero view if there is none.
+func (s *Session) viewAt(name, revision string) (storedView, error) {
+	all, err := s.viewsAt(revision)
+	at := slices.IndexFunc(all, func(v storedView) bool { return v.name == name })
+	if at < 0 {
+		at = slices.IndexFunc(all, func(v storedView) bool { return strings.EqualFold(v.name, name) })
+	}
+	if at < 0 {
+		return storedView{}, err
+	}
+	return all[at], nil
+}
+
+// ViewName returns the stored name of the view that a statement names, or "" if there is none.
+func (s *Session) ViewName(name string) (string, error) {
+	v, err := s.viewAt(name, "")
+	return v.name, err
+}
+
+// viewInstead returns the view that has the name of a table which is missing, and else the error about that.
+func (s *Session) viewInstead(ref tableRef, missing error) (*dialect.Table, error) {
+	v, err := s.viewAt(ref.name, ref.revision)
+	switch {
+	case err != nil:
+		return nil, err
+	case v.name == "":
+		return nil, missing
+	}
+
+	if _, names, err := dialect.Parse(v.definition); err == nil {
+		maps.Copy(s.words, names)
+	}
+	return &dialect.Table{Name: v.name, View: v.definition, Takes: ref.each}, nil
+}
+
+// viewNames gives the rows of aergo_views.
+func (s *Session) viewNames(arguments []string, yield func(...any) error) error {
+	all, err := s.viewsAt(s.revision(arguments[0]))
+	for _, v := range all {
+		if err := yield(v.name, v.definition); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// viewColumns gives the rows that aergo_columns has for views. One whose query fails has none.
+func (s *Session) viewColumns(revision string, yield func(...any) error) error {
+	all, err := s.viewsAt(revision)
+	if err != nil {
+		return err
+	}
+	other := newSession(s.ctx, s.limits, s.source, revision, map[string]bool{}) // this SQLite is in the middle of a statement
+	defer other.Close()
+
+	for _, v := range all {
+		script, _, err := dialect.Parse("SELECT * FROM " + lexer.Quote(v.name))
+		if err != nil {
+			return err
+		}
+		columns, err := other.Describe(script[0])
+		if err != nil && !errors.As(err, new(*dialect.Error)) {
+			return err
+		}
+		for _, c := range columns {
+			if err := yield(v.name, c.Name, c.Type.String(), false); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

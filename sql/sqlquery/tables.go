@@ -1,0 +1,251 @@
+package sqlquery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"aergo/ops/columnar"
+	"aergo/ops/index"
+	"aergo/ops/query"
+	"aergo/repo/state/key"
+	"aergo/sql/dialect"
+	"aergo/sql/lexer"
+	"aergo/table/decimal"
+)
+
+// rowsTable is a table of the repository as a virtual table of SQLite's.
+type rowsTable struct {
+	session *Session
+	ref     tableRef
+	module  string // by which SQLite knows it
+	rows    *query.TableReader
+	columns []column
+	keys    []int // the column of each part of the key
+	count   uint64
+	part    bool // only columns that the script names are there: SQLite does not take them all
+
+	data    *columnar.Table
+	isShown bool               // its fields are read by the names of their columns, and not by their IDs
+	indexes []index.Definition // that can be used
+
+	// Of a table for one place of a statement: see Narrow.
+	given    []term
+	measures []dialect.Measure                            // which are its first columns
+	only     func() (tuples [][]byte, ok bool, err error) // the keys of the rows that may count, ascending; nil or false for all
+}
+
+func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
+	rows, err := s.reader.Table(s.ctx, ref.name, ref.revision)
+	if errors.Is(err, query.ErrNoTable) {
+		if name, err := FindTable(s.ctx, s.source, ref.name, ref.revision); err == nil && name != ref.name {
+			ref.name = name
+			return s.newTable(ref)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	t := &rowsTable{session: s, ref: ref, rows: rows}
+	if t.columns, err = s.columnsOf(ref.name, rows); err != nil {
+		return nil, err
+	}
+	if len(t.columns) > maxColumns {
+		t.part = true
+		t.columns = slices.DeleteFunc(t.columns, func(c column) bool { return c.key < 0 && !s.isMentioned(c.name) })
+	}
+	t.keys = keysAmong(t.columns)
+	if !s.misfits[keyOf(ref.name)] && len(t.keys) > 0 {
+		// A text that names a row is not where an integer is that does.
+		from, to := []byte(nil), []byte{firstInteger}
+		if first := &t.columns[t.keys[0]]; first.kind == dialect.Text || first.typ.IsDate() {
+			from, to = to, nil
+		}
+		if n, err := rows.Count(s.ctx, from, to); err != nil {
+			return nil, err
+		} else if n > 0 && t.columns[t.keys[0]].isKeyed() && t.columns[t.keys[0]].kind != dialect.Bytes {
+			s.misfits[keyOf(ref.name)] = true
+			return s.newTable(ref)
+		}
+	}
+
+	t.isShown = ref.each || slices.ContainsFunc(t.columns, func(c column) bool { return c.key < 0 && c.id == "" })
+	for i := range t.columns {
+		t.columns[i].read = t.columns[i].asField(t.isShown)
+	}
+	t.data = columnar.NewTable(rows, t.isShown)
+	if !t.isShown && index.IsKept(rows.Repository()) {
+		t.indexes = index.Of(ref.name, rows.Schema)
+	}
+	t.count, err = rows.Count(s.ctx, nil, nil)
+	return t, err
+}
+
+// keysAmong returns the places of the columns that are parts of the key.
+func keysAmong(columns []column) (keys []int) {
+	for i, c := range columns {
+		if c.key >= 0 {
+			keys = append(keys, i)
+		}
+	}
+	return keys
+}
+
+// FindTable returns the name of the table that a statement means at a revision. Case is ignored, unless that
+// is ambiguous. The error wraps query.ErrNoTable if there is no such table.
+func FindTable(ctx context.Context, source Source, name, revision string) (string, error) {
+	all, err := source.Tables(ctx, revision)
+	if err != nil {
+		return "", err
+	}
+
+	var similar []string
+	for _, t := range all {
+		if t.Name == name {
+			return name, nil
+		} else if strings.EqualFold(t.Name, name) {
+			similar = append(similar, t.Name)
+		}
+	}
+	if len(similar) != 1 {
+		return "", fmt.Errorf("table %q: %w", name, query.ErrNoTable)
+	}
+	return similar[0], nil
+}
+
+// firstInteger is above all encoded texts and below all encoded integers (see package key).
+const firstInteger = 0x03
+
+// isMentioned says whether a script has all parts of a column's name.
+func (s *Session) isMentioned(name string) bool {
+	for part := range strings.SplitSeq(strings.ToLower(name), ".") {
+		if !s.words[part] && !s.words[strings.ToLower(name)] {
+			return false
+		}
+	}
+	return true
+}
+
+func (t *rowsTable) described() *dialect.Table {
+	out := &dialect.Table{Name: t.module, Takes: t.ref.each, Part: t.part, Rows: t.count}
+	for _, c := range t.columns {
+		if c.key >= 0 {
+			out.Key = append(out.Key, c.name)
+		}
+		out.Columns = append(out.Columns, dialect.Column{Name: c.name, Kind: c.kind, Odd: c.odd != nil})
+	}
+	return out
+}
+
+// declaration is the table as SQLite is told of it. Its key tells rows apart, as a rowid would.
+func (t *rowsTable) declaration() string {
+	var columns, keys []string
+	for i, c := range t.columns {
+		declared := declarations[c.kind]
+		if i < len(t.measures) { // SQLite loses the collation of a hidden column
+			declared, _, _ = strings.Cut(declared, " ")
+			declared += " HIDDEN"
+		}
+		columns = append(columns, lexer.Quote(c.name)+" "+declared)
+		if c.key >= 0 {
+			keys = append(keys, lexer.Quote(c.name))
+		}
+	}
+	if t.measures != nil { // SQLite would say that it uses all of those
+		keys = []string{lexer.Quote(dialect.KeyColumn)}
+	}
+	revision := "revision"
+	for slices.ContainsFunc(t.columns, func(c column) bool { return strings.EqualFold(c.name, revision) }) {
+		revision += "~"
+	}
+	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ", " + lexer.Quote(revision) + " HIDDEN, " + lexer.Quote(dialect.KeyColumn) + " HIDDEN, PRIMARY KEY (" + strings.Join(keys, ", ") + ")) WITHOUT ROWID"
+}
+
+// isKeyed says whether rows are sorted by this part of the key as SQLite sorts it.
+func (c *column) isKeyed() bool {
+	return c.kind == dialect.Integer || c.kind == dialect.Text || c.kind == dialect.Bytes || c.typ.IsDate() && c.kind != dialect.TimestampZ
+}
+
+// isSorted says whether rows come in an order that is asked for, read forwards or backwards, if the first
+// parts of the key are fixed.
+func (t *rowsTable) isSorted(by []sqlite3.IndexOrderBy, fixed int) bool {
+	part := 0
+	for _, o := range by {
+		for part < fixed && t.keys[part] != o.Column {
+			part++
+		}
+		if part == len(t.keys) || t.keys[part] != o.Column || o.Desc != by[len(by)-1].Desc || !t.columns[o.Column].isKeyed() {
+			return false
+		}
+		part++
+	}
+	return len(by) > 0
+}
+
+// literal returns the part of a key that equals a text or a number in digits, and false if there may be
+// others.
+func (c *column) literal(text string) (key.Component, bool) {
+	switch c.kind {
+	case dialect.Text:
+		return key.Text(text), true
+	case dialect.Date, dialect.Time, dialect.Timestamp:
+		return key.Text(text), c.isCanonical(text)
+	case dialect.Integer:
+		n, ok := decimal.Parse([]byte(text))
+		if small, fits := n.Int64(); ok && fits {
+			return key.Int(small), true
+		}
+	}
+	return key.Component{}, false
+}
+
+// keysOf returns the range of encoded keys that satisfy all conditions, and false if no range matches them
+// exactly.
+func (t *rowsTable) keysOf(all []dialect.Condition) (from, to []byte, ok bool) {
+	var prefix []byte
+	part := 0
+	next := func(operators ...string) (found []byte, operator string) {
+		if part == len(t.keys) {
+			return nil, ""
+		}
+		c := &t.columns[t.keys[part]]
+		i := slices.IndexFunc(all, func(k dialect.Condition) bool { return k.Column == c.name && slices.Contains(operators, k.Operator) })
+		if i < 0 {
+			return nil, ""
+		}
+		k, fits := c.literal(all[i].Value)
+		if !fits {
+			return nil, ""
+		}
+		operator = all[i].Operator
+		all = slices.Delete(slices.Clone(all), i, i+1)
+		return key.Append(slices.Clone(prefix), k), operator
+	}
+	for {
+		fixed, _ := next("=")
+		if fixed == nil {
+			break
+		}
+		prefix = fixed
+		part++
+	}
+	from, to = prefix, key.PrefixEnd(prefix)
+	if low, operator := next(">", ">="); low != nil {
+		if from = low; operator == ">" {
+			from = key.PrefixEnd(low)
+		}
+	}
+	if high, operator := next("<", "<="); high != nil {
+		if to = high; operator == "<=" {
+			to = key.PrefixEnd(high)
+		}
+	}
+	if to != nil && string(from) > string(to) {
+		from = to
+	}
+	return from, to, len(all) == 0
+}

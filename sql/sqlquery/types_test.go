@@ -1,0 +1,174 @@
+package sqlquery_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"aergo/branch"
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// execute runs statements, and returns how many exceptions of which columns they have left out.
+func execute(t testing.TB, r repo.Door, sql string) string {
+	t.Helper()
+	var told []string
+	_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: sql, LeftOut: true}, func(row repo.QueryRow) error {
+		for _, e := range row.LeftOut {
+			told = append(told, fmt.Sprintf("%s %d", e.Column, e.Count))
+		}
+		return nil
+	})
+	must.Do(t, err)
+	return strings.Join(told, ", ")
+}
+
+// oddTable has exceptions among decimals, integers, bools and dates.
+func oddTable(t *testing.T) repo.Door {
+	r := repotest.New(t)
+	load(t, r, map[string]string{"t": "id,kind,price,n,paid\n1,a,9.10,1,true\n2,a,1.00,1,true\n3,b,10.50,10,false\n4,b,1.00,2,true\n5,b,,3,false\n"})
+	execute(t, r, `ALTER TABLE t ADD day DATE;
+		UPDATE t SET day = '2024-03-0' || id;
+		UPDATE t SET price = 'n/a', n = '?', paid = 'maybe', day = 'soon' WHERE id = 2;
+		UPDATE t SET price = 'n/a' WHERE id = 4`)
+	return r
+}
+
+func TestExceptionsAreShownAndLeftOut(t *testing.T) {
+	r := oddTable(t)
+	cases{
+		{"SELECT price FROM t", `9.10; "n/a"; 10.50; "n/a"; null`},
+		{"WITH u AS (SELECT * FROM T) SELECT * FROM u WHERE id = 2", `2|"a"|"n/a"|"?"|"maybe"|"soon"`},
+		{"SELECT sum(price), avg(price), min(price), max(price), count(price), count(*) FROM t", "19.60|9.80|9.10|10.50|2|5"},
+		{"SELECT sum(n), max(n), sum(paid), max(paid), max(day) FROM t", `16|10|2|true|"2024-03-05"`},
+		{"SELECT kind, sum(p) FROM (SELECT kind, coalesce(price, 0) AS p FROM t) GROUP BY kind", `"a"|9.10; "b"|10.50`},
+		{"SELECT id FROM t WHERE price > 9.5", "3"},
+		{"SELECT id FROM t WHERE price != 9.1 OR n NOT BETWEEN 0 AND 10", "3"},
+		{"SELECT id FROM t WHERE NOT paid", "3; 5"},
+		{"SELECT id FROM t WHERE paid", "1; 4"},
+		{"SELECT id FROM t WHERE paid IS FALSE", "3; 5"},
+		{"SELECT id FROM t WHERE day != '2024-03-01' AND day > '2024-03-04'", "5"},
+		{"SELECT id, price * 2 AS twice FROM t WHERE twice IS NOT NULL", "1|18.20; 3|21.00"},
+		{"SELECT id FROM t WHERE price = 'n/a'", "2; 4"},
+		{"SELECT id FROM t WHERE price IN ('n/a', 9.1)", "1; 2; 4"},
+		{"SELECT id FROM t WHERE price IS NULL", "5"},
+		{"SELECT id FROM t WHERE day LIKE 's%'", "2"},
+		{"SELECT price || '!', typeof(price), upper(n), strftime('%Y', day), json_array(price) FROM t WHERE id = 2", `"n/a!"|"text"|"?"|null|[null]`},
+		{"SELECT price, count(*) FROM t GROUP BY price ORDER BY price", `null|1; 9.10|1; 10.50|1; "n/a"|2`},
+		{"SELECT id FROM t ORDER BY price DESC, id", "3; 1; 2; 4; 5"},
+		{"SELECT id FROM t ORDER BY paid DESC, id", "1; 4; 3; 5; 2"},
+		{"SELECT DISTINCT paid AS id FROM t ORDER BY id DESC", `true; false; "maybe"`},
+		{"SELECT paid, count(*) FROM t GROUP BY 1 ORDER BY 1 DESC", `true|2; false|2; "maybe"|1`},
+		{"SELECT n FROM t ORDER BY 1 DESC", `10; 3; 2; 1; "?"`},
+		{"SELECT n AS id FROM t ORDER BY id", `1; 2; 3; 10; "?"`},
+		{"SELECT id AS n FROM t ORDER BY n DESC LIMIT 2", "5; 4"},
+		{"SELECT day FROM t ORDER BY day DESC LIMIT 1", `"2024-03-05"`},
+		{"SELECT 7 AS n UNION SELECT n FROM t ORDER BY n DESC", `10; 7; 3; 2; 1; "?"`},
+		{"SELECT id, rank() OVER (ORDER BY n DESC) FROM t ORDER BY id", "1|4; 2|5; 3|1; 4|3; 5|2"},
+		{"SELECT count(*) OVER (ORDER BY n RANGE 1 PRECEDING) FROM t ORDER BY id", "1; 1; 1; 2; 2"},
+		{"SELECT (SELECT price FROM t WHERE id = 2), (SELECT price FROM t WHERE id = 2) + 1", `"n/a"|null`},
+	}.check(t, r, "")
+
+	for sql, want := range map[string]string{
+		"SELECT * FROM t":                                    "",
+		"SELECT id FROM t WHERE price = 'n/a'":               "",
+		"SELECT sum(price) FROM t":                           "price 2",
+		"SELECT sum(price), max(price) FROM t WHERE id < 4":  "price 1",
+		"SELECT kind, sum(price) FROM t GROUP BY kind":       "price 2",
+		"SELECT a.n, max(b.price) FROM t a, t b GROUP BY 1":  "price 2",
+		"SELECT id FROM t ORDER BY n":                        "n 1",
+		"SELECT min(day) FROM t; SELECT day FROM t":          "day 1",
+		"EXPLAIN DELETE FROM t WHERE price > 100; SELECT 1;": "price 2",
+	} {
+		if got := execute(t, r, sql); got != want {
+			t.Errorf("%s has left out %q, want %q", sql, got, want)
+		}
+	}
+}
+
+// What computes with an exception leaves it there. It goes when it is set to something.
+func TestUpdatesKeepExceptions(t *testing.T) {
+	r := oddTable(t)
+	if got := execute(t, r, "UPDATE t SET price = round(price * 2, 2), n = n + 1"); got != "price 2, n 1" {
+		t.Errorf("it has left out %q", got)
+	}
+	execute(t, r, "UPDATE t SET price = CASE WHEN id = 5 THEN 1 ELSE price END")
+	cases{{"SELECT price, n FROM t", `18.20|2; "n/a"|"?"; 21.00|11; "n/a"|3; 1.00|4`}}.check(t, r, "")
+	execute(t, r, "UPDATE t SET price = nullif(price, 'n/a'); UPDATE t SET n = NULL WHERE n = '?'")
+	cases{{"SELECT price, n FROM t", `18.20|2; null|null; 21.00|11; null|3; 1.00|4`}}.check(t, r, "")
+}
+
+func TestDatesCompareAsDates(t *testing.T) {
+	r := repotest.New(t)
+	execute(t, r, `CREATE TABLE t (day DATE PRIMARY KEY, at TIMESTAMP, zoned TIMESTAMP WITH TIME ZONE NOT NULL, clock TIME, note TEXT);
+		INSERT INTO t VALUES
+			('2024-03-01', '2024-03-01 00:00', '2024-03-01 23:30:00-02:00', '09:30', '2024-03-01 00:00:00'),
+			('2024-03-02', '2024-03-02 10:00:00.50', '2024-03-02T01:00:00Z', '10:00:00.250', '2024-03-02'),
+			('2024-04-01 00:00', '2024-03-02 10:00', '2024-03-02 02:00+01', '10:00', 'x')`)
+	cases{
+		{"SELECT * FROM t LIMIT 1", `"2024-03-01"|"2024-03-01T00:00:00"|"2024-03-01T23:30:00-02:00"|"09:30:00"|"2024-03-01 00:00:00"`},
+		{"SELECT day FROM t WHERE day = at", `"2024-03-01"`},
+		{"SELECT day FROM t WHERE note = day", `"2024-03-01"; "2024-03-02"`},
+		{"SELECT day FROM t WHERE at > '2024-03-02 10:00'", `"2024-03-02"`},
+		{"SELECT day FROM t WHERE coalesce(at, '') <= datetime('2024-03-02 10:00')", `"2024-03-01"; "2024-04-01"`},
+		{"SELECT day FROM t WHERE clock IN ('09:30', '10:00:00.25')", `"2024-03-01"; "2024-03-02"`},
+		{"SELECT day FROM t WHERE zoned = '2024-03-02 01:00Z'", `"2024-03-02"; "2024-04-01"`},
+		{"SELECT day FROM t WHERE '2024-03-01 00:00' IN (SELECT day FROM t) LIMIT 1", `"2024-03-01"`},
+		{"SELECT day FROM t ORDER BY zoned DESC, day", `"2024-03-01"; "2024-03-02"; "2024-04-01"`},
+		{"SELECT max(zoned), count(DISTINCT zoned), max(zoned) > '2024-03-02T01:29Z' FROM t", `"2024-03-01T23:30:00-02:00"|2|true`},
+		{"SELECT count(*) FROM (SELECT day FROM t UNION SELECT at FROM t)", "5"},
+		{"SELECT max(at, zoned), date(zoned), CAST(day AS TIMESTAMP) FROM t LIMIT 1", `"2024-03-01T23:30:00-02:00"|"2024-03-02"|"2024-03-01T00:00:00"`},
+
+		// By the key, and as they were compared while they were texts.
+		{"SELECT count(*) FROM t WHERE day = '2024-04-01T02:00+02:00'", "1"},
+		{"SELECT count(*) FROM t WHERE day >= '2024-03-01 00:00:01'", "2"},
+		{"SELECT count(*) FROM t WHERE day < '2024-03-02 00:00:01'", "2"},
+		{"SELECT count(*) FROM t WHERE day > '2024-03-01'", "2"},
+		{"SELECT count(*) FROM t WHERE day BETWEEN '2024' AND '2024-04' AND day LIKE '2024-%'", "2"},
+		{"SELECT count(*) FROM t WHERE day <= '2024-03-32' AND day > ''", "2"},
+	}.check(t, r, "")
+
+	if got := answer(t, r, "", "SELECT day FROM t WHERE day > '01.03.2024'"); !strings.Contains(got, "'01.03.2024' is not a date") {
+		t.Errorf("a date in another notation gives %s", got)
+	}
+	if plan := answer(t, r, "", "EXPLAIN SELECT * FROM t a, t b WHERE b.day = a.note"); !strings.Contains(plan, `"t b"|"key"|"day ="`) {
+		t.Errorf("a join does not find dates by their key: %s", plan)
+	}
+}
+
+// Scripts for aergo 0.2, in which these types were text, still run.
+func TestDateColumnsOfOldScripts(t *testing.T) {
+	r := repotest.New(t)
+	execute(t, r, `CREATE TABLE t (day DATE PRIMARY KEY, at TIMESTAMP, due DATE DEFAULT '2024-01-01', seen DATETIME DEFAULT '2024-01-01 08:00');
+		INSERT INTO t (day, at) VALUES ('2024-03-01', '2024-03-01T10:00:00Z');
+		INSERT INTO t (day, due) VALUES ('total', '31.01.2024'), ('sum', '2024-01-31 12:00')`)
+	cases{
+		{"SELECT type FROM aergo_columns", `"text"; "timestamptz"; "timestamp"; "timestamp"`},
+		{"SELECT due FROM t", `"2024-01-01T00:00:00"; "2024-01-31T12:00:00"; "31.01.2024"`},
+		{"SELECT DISTINCT seen FROM t", `"2024-01-01T08:00:00"`},
+	}.check(t, r, "")
+}
+
+// A repository of edition 1 gets no date, counter or exception.
+func TestEditionOneKeepsItsTypes(t *testing.T) {
+	opts := repotest.Options(t, "bob")
+	opts.Edition = new(uint64(1))
+	r := repotest.Init(t, faultfs.New(), opts)
+	load(t, r, map[string]string{"t": "id,price,n\n1,9.10,1\n"})
+	execute(t, r, "ALTER TABLE t ADD day DATE; UPDATE t SET price = '8,70', day = 'soon'")
+	cases{{"SELECT type FROM aergo_columns", `"integer"; "text"; "integer"; "text"`}}.check(t, r, "")
+	for _, change := range []repo.SchemaChange{
+		{Table: "t", Counters: []string{"n"}},
+		{Table: "t", Columns: []table.Column{{Name: "due", Type: value.TypeDate}}},
+	} {
+		if _, err := r.ChangeSchema(t.Context(), change); !errors.Is(err, branch.ErrUpgrade) {
+			t.Errorf("%+v: %v", change, err)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package sqlquery
+
+import (
+	"context"
+
+	"aergo/ops/exchange"
+	"aergo/ops/query"
+	"aergo/repo/ref"
+	"aergo/sql/dialect"
+)
+
+// View is the part of a repository that a caller with limited rights or resources may query.
+type View struct {
+	// Resolve returns the block that a revision names, and fails if that is outside the view. The empty
+	// revision is the default for tables.
+	Resolve  func(ctx context.Context, rev string) (string, error)
+	Branches []ref.Branch
+	Current  ref.Name
+	Tags     []ref.Tag
+	// MemoryBytes is what SQLite may take, and as much again to sort and to group.
+	MemoryBytes int64
+}
+
+// QueryView answers one statement about a view.
+func QueryView(ctx context.Context, source Source, view View, req Request, fn func(Row) error) error {
+	script, _, err := dialect.Parse(req.SQL)
+	if err != nil {
+		return err
+	}
+	if len(script) != 1 {
+		return dialect.ErrorAt(req.SQL, 0, "send a single SELECT", "there are %d statements", len(script))
+	}
+	return within(ctx, limitsOf(view.MemoryBytes), viewed{Resolving(source, view.Resolve, view.Resolve), view}, req, fn)
+}
+
+// viewed is a source that lists only the branches and tags of a view.
+type viewed struct {
+	Source
+	view View
+}
+
+// Branches implements Source.
+func (v viewed) Branches(context.Context) ([]ref.Branch, ref.Name, error) {
+	return v.view.Branches, v.view.Current, nil
+}
+
+// Tags implements Source.
+func (v viewed) Tags(context.Context) ([]ref.Tag, error) { return v.view.Tags, nil }
+
+// Resolver translates a revision that a query names into the one to read, or refuses it.
+type Resolver func(ctx context.Context, rev string) (string, error)
+
+// Resolving returns a source that passes each revision through a resolver: through state where rows are read,
+// which may include pending changes, and through block where history is read.
+func Resolving(source Source, block, state Resolver) Source { return resolving{source, block, state} }
+
+type resolving struct {
+	Source
+	block, state Resolver
+}
+
+// Reader implements Source.
+func (v resolving) Reader() *query.Reader { return v.Source.Reader().Resolving(v.state) }
+
+// Tables implements Source.
+func (v resolving) Tables(ctx context.Context, at string) ([]query.Table, error) {
+	at, err := v.state(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	return v.Source.Tables(ctx, at)
+}
+
+// Log implements Source.
+func (v resolving) Log(ctx context.Context, rev string, limit int, fn func(query.Block) error) error {
+	rev, err := v.block(ctx, rev)
+	if err != nil {
+		return err
+	}
+	return v.Source.Log(ctx, rev, limit, fn)
+}
+
+// Diff implements Source.
+func (v resolving) Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error {
+	from, err := v.block(ctx, from)
+	if err != nil {
+		return err
+	}
+	if to, err = v.state(ctx, to); err != nil {
+		return err
+	}
+	return v.Source.Diff(ctx, from, to, tableName, fn)
+}
+
+// History implements Source.
+func (v resolving) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {
+	at, err := v.block(ctx, at)
+	if err != nil {
+		return err
+	}
+	return v.Source.History(ctx, tableName, key, at, fn)
+}
+
+// Blame implements Source.
+func (v resolving) Blame(ctx context.Context, tableName, key, at string) ([]query.Blamed, error) {
+	at, err := v.block(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	return v.Source.Blame(ctx, tableName, key, at)
+}
+
+// Excluded implements Source.
+func (v resolving) Excluded(ctx context.Context, rev string, fn func(exchange.Exclusion) error) error {
+	rev, err := v.block(ctx, rev)
+	if err != nil {
+		return err
+	}
+	return v.Source.Excluded(ctx, rev, fn)
+}

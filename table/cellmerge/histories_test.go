@@ -1,0 +1,58 @@
+package cellmerge_test
+
+import (
+	"flag"
+	"testing"
+
+	"aergo/internal/test/book"
+	"aergo/internal/test/random"
+)
+
+var (
+	histories = flag.Int("histories", 6667, "how many random histories of each kind")
+	shown     = flag.Int("shown", 3, "after how many histories with a fault a kind ends")
+	strict    = flag.Bool("strict", false, "a question too many is a fault, which shows its history")
+)
+
+// TestHistories holds the law to the book, in random histories of three to five people. In every eighth each
+// merge is made the other way round, too.
+func TestHistories(t *testing.T) {
+	for name, opts := range map[string]book.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
+		t.Run(name, func(t *testing.T) { play(t, opts, false, *histories, 500) })
+		// What a call has done is in no act, so that more is in doubt.
+		t.Run(name+" with calls", func(t *testing.T) { play(t, opts, true, *histories/20, 10) })
+	}
+}
+
+// play plays so many histories, of which one in rare may have a question too many.
+func play(t *testing.T, opts book.Options, calls bool, count, rare int) {
+	t.Parallel()
+	opts.MayDiffer = calls && opts.Back // by acts, a value that is set back has changed
+	first, merges, asking, faults := random.Seed(t), 0, 0, 0
+	for seed := first; seed < first+uint64(count) && faults < *shown; seed++ {
+		opts.Mirrored, opts.Strict = seed%8 == 0, *strict
+		result, err := book.Play(func() book.Subject { return newWorld(calls) }, seed, opts)
+		if merges += result.Merges; result.AsksTooMuch {
+			asking++
+		}
+		if err != nil {
+			faults++
+			t.Error(err)
+		}
+	}
+	t.Logf("%d histories with %d merges; %d have a question too many", count, merges, asking)
+	if asking > 1+count/rare {
+		t.Errorf("that is more than one in %d", rare)
+	}
+}
+
+// TestRareHistories plays those that make judge has found, and the usual ones do not reach. With calls, a row
+// that had come back lost its fields if what had brought it back was waiting.
+func TestRareHistories(t *testing.T) {
+	for _, seed := range []uint64{1001760, 1006319} {
+		opts := book.Options{Groups: true, Mirrored: true}
+		if _, err := book.Play(func() book.Subject { return newWorld(true) }, seed, opts); err != nil {
+			t.Error(err)
+		}
+	}
+}

@@ -1,0 +1,383 @@
+package cellmerge_test
+
+import (
+	"encoding/binary"
+	"maps"
+	"math/big"
+	"math/bits"
+	"slices"
+
+	"aergo/internal/test/book"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/roweffect"
+	"aergo/table/value"
+)
+
+// world is branches in memory: a cellmerge.History, and a book.Subject that merges by the law.
+type world struct {
+	blocks []*block
+	txs    []*transaction // by number, from 1
+	// calls says that people call a contract with each transaction. That changes none of these rows, but the
+	// law cannot know it.
+	calls bool
+	// refuses, which may be nil, is a rule of the table.
+	refuses func(row cellmerge.Row) bool
+}
+
+// block is a state of a branch. Transactions are bits, by their numbers.
+type block struct {
+	id        cellmerge.Block
+	past      big.Int // blocks, as bits: itself among them
+	has       uint64
+	lacks     uint64
+	decisions map[int]cellmerge.Decision
+	rows      map[string]cellmerge.Row
+}
+
+type transaction struct {
+	block, before *block
+	saw           uint64
+	acts          map[string][]*cellmerge.Act
+}
+
+func newWorld(calls bool) *world { return &world{txs: []*transaction{nil}, calls: calls} }
+
+var (
+	rowNames   = [book.Rows]string{"r", "s"}
+	fieldNames = [book.Fields]string{"v", "n", "w"}
+)
+
+func txOf(n int) cellmerge.Tx { return cellmerge.Tx{Index: uint64(n)} }
+
+func (w *world) block(id cellmerge.Block) *block { return w.blocks[binary.BigEndian.Uint32(id[:])-1] }
+
+// next returns a block that goes on from some others, with what the first one has.
+func (w *world) next(from ...*block) *block {
+	b := &block{decisions: map[int]cellmerge.Decision{}, rows: map[string]cellmerge.Row{}}
+	w.blocks = append(w.blocks, b)
+	binary.BigEndian.PutUint32(b.id[:], uint32(len(w.blocks)))
+	b.past.SetBit(&b.past, len(w.blocks)-1, 1)
+	for _, parent := range from {
+		b.past.Or(&b.past, &parent.past)
+	}
+	if len(from) > 0 {
+		b.has, b.lacks, b.decisions, b.rows = from[0].has, from[0].lacks, maps.Clone(from[0].decisions), maps.Clone(from[0].rows)
+	}
+	return b
+}
+
+func numbers(set uint64) (out []int) {
+	for ; set != 0; set &= set - 1 {
+		out = append(out, bits.TrailingZeros64(set))
+	}
+	return out
+}
+
+func (w *world) Row(at cellmerge.Block, row string) cellmerge.Row { return w.block(at).rows[row] }
+
+func (w *world) Open(at cellmerge.Block, row string) map[string]cellmerge.Cell {
+	return w.Row(at, row).Open
+}
+
+func (w *world) Only(in, notIn cellmerge.Block, row string) (acts []*cellmerge.Act) {
+	for _, n := range numbers(w.block(in).has &^ w.block(notIn).has) {
+		acts = append(acts, w.txs[n].acts[row]...)
+	}
+	return acts
+}
+
+func (w *world) Call(in, notIn cellmerge.Block, _ string) cellmerge.Tx {
+	if calls := w.block(in).has &^ w.block(notIn).has; w.calls && calls != 0 {
+		return cellmerge.Tx{Batch: object.Hash{1}, Index: uint64(bits.Len64(calls) - 1)}
+	}
+	return cellmerge.Tx{}
+}
+
+func (w *world) Has(at cellmerge.Block, tx cellmerge.Tx) bool {
+	return tx.Index == 0 || w.block(at).has>>tx.Index&1 == 1
+}
+
+func (w *world) Lacks(at cellmerge.Block, tx cellmerge.Tx) bool {
+	return w.block(at).lacks>>tx.Index&1 == 1
+}
+
+func (w *world) Before(tx cellmerge.Tx) cellmerge.Block { return w.txs[tx.Index].before.id }
+
+func (w *world) Saw(by, tx cellmerge.Tx) bool {
+	return by.Index != 0 && (tx.Index == 0 || w.txs[by.Index].saw>>tx.Index&1 == 1)
+}
+
+func (w *world) Bases(a, b cellmerge.Block) (bases []cellmerge.Block) {
+	both := new(big.Int).And(&w.block(a).past, &w.block(b).past)
+	for both.Sign() != 0 {
+		newest := w.blocks[both.BitLen()-1]
+		bases = append(bases, newest.id)
+		both.AndNot(both, &newest.past)
+	}
+	return bases
+}
+
+func (w *world) Start() *book.View {
+	b := w.next()
+	for _, row := range rowNames {
+		e := execution.Effect{Ensure: true}
+		for _, field := range []int{1, 0, 2} {
+			roweffect.AddField(&e, fieldNames[field], value.AppendInt(nil, int64(book.First(field))))
+		}
+		b.edit(row, &e)
+	}
+	return w.view(b)
+}
+
+// edit has somebody on a branch change a row.
+func (b *block) edit(row string, e *execution.Effect) {
+	was := b.rows[row]
+	fields, exists, err := roweffect.Apply(nil, was.Shown(), was.Shown() != nil, e)
+	if err != nil {
+		panic(err)
+	}
+	if !exists {
+		fields = nil
+	}
+	b.rows[row] = cellmerge.Row{Fields: fields, Open: cellmerge.Edited(was.Open, e)}
+}
+
+// op is an operation on a row: a deletion if it has no effects on fields and does not keep the row.
+type op struct {
+	row                   string
+	fields                []execution.FieldEffect
+	keeps, exact, chooses bool
+	replaces              bool
+}
+
+func (w *world) Do(on *book.View, _ int, acts []book.Act) *book.View {
+	var ops []op
+	for _, a := range acts {
+		if len(ops) == 0 || ops[len(ops)-1].row != rowNames[a.Row] {
+			ops = append(ops, op{row: rowNames[a.Row], keeps: a.Kind == book.Keep})
+		}
+		o := &ops[len(ops)-1]
+		switch isWhole := len(acts) == book.Fields; {
+		case isWhole && a.Value == book.Absent:
+			o.replaces = true
+		case a.Value == book.Absent && a.Field != book.Existence:
+			o.fields = append(o.fields, execution.FieldEffect{Name: fieldNames[a.Field], Kind: execution.FieldUnset})
+		case a.Field != book.Existence:
+			f := execution.FieldEffect{Name: fieldNames[a.Field], Value: value.AppendInt(nil, int64(a.Value))}
+			if a.Kind == book.Add {
+				f.Kind = execution.FieldIncr
+			}
+			o.fields = append(o.fields, f)
+		}
+	}
+	return w.view(w.commit(on.Head.(*block), ops...))
+}
+
+// commit returns a block with one more transaction.
+func (w *world) commit(parent *block, ops ...op) *block {
+	b := w.next(parent)
+	t := &transaction{block: b, before: parent, saw: parent.has, acts: map[string][]*cellmerge.Act{}}
+	like := cellmerge.Act{Tx: txOf(len(w.txs)), Place: cellmerge.Place{TimeMillis: uint64(len(w.blocks)), Block: b.id}}
+	b.has |= 1 << len(w.txs)
+	w.txs = append(w.txs, t)
+	if len(ops) > 1 || ops[0].exact {
+		like.Whole = signature(like.Tx, ops)
+	}
+	for _, o := range ops {
+		was := b.rows[o.row]
+		like.Replaces = o.replaces
+		if like.Makes, like.Exact, like.Chooses = was.Shown() == nil || o.chooses, o.exact, o.chooses; was.IsHidden() && o.keeps {
+			for _, name := range fieldNames {
+				if v := was.Cell(name).Shown(); v != nil {
+					o.fields = append(o.fields, execution.FieldEffect{Name: name, Value: v})
+				}
+			}
+		}
+		slices.SortFunc(o.fields, func(a, b execution.FieldEffect) int { return int(a.Name[0]) - int(b.Name[0]) })
+		add := func(field string, kind cellmerge.Kind, v []byte) {
+			like.Place.Number++
+			a := like
+			a.Field, a.Kind, a.Value = field, kind, v
+			t.acts[o.row] = append(t.acts[o.row], &a)
+		}
+		if o.fields == nil && !o.keeps {
+			add(cellmerge.Existence, cellmerge.Write, nil)
+			b.edit(o.row, &execution.Effect{Kind: execution.EffectDelete})
+			continue
+		}
+		add(cellmerge.Existence, cellmerge.Write, cellmerge.There())
+		for _, f := range o.fields {
+			kinds := map[execution.FieldEffectKind]cellmerge.Kind{execution.FieldIncr: cellmerge.Add, execution.FieldAdd: cellmerge.Append, execution.FieldRemove: cellmerge.Remove}
+			add(f.Name, kinds[f.Kind], f.Value)
+		}
+		e := &execution.Effect{Ensure: true, Fields: o.fields}
+		if o.replaces {
+			row, _, _ := roweffect.Apply(nil, nil, false, e)
+			e = &execution.Effect{Kind: execution.EffectPut, Row: row}
+		}
+		b.edit(o.row, e)
+	}
+	return b
+}
+
+// signature is the same for transactions that write the same, and add nothing.
+func signature(tx cellmerge.Tx, ops []op) object.Hash {
+	var said []byte
+	for _, o := range ops {
+		said = append(said, o.row...)
+		for _, f := range o.fields {
+			if said = append(append(said, f.Name...), f.Value...); f.Kind != execution.FieldSet || o.exact {
+				said = append(said, byte(tx.Index))
+			}
+		}
+	}
+	return object.Sum(said)
+}
+
+func (w *world) incoming(n int) cellmerge.Incoming {
+	return cellmerge.Incoming{Tx: txOf(n), Rows: slices.Sorted(maps.Keys(w.txs[n].acts))}
+}
+
+func (w *world) Merge(ours, theirs *book.View) *book.View {
+	return w.view(w.merge(ours.Head.(*block), theirs.Head.(*block)))
+}
+
+func (w *world) merge(ours, theirs *block) *block {
+	m := &cellmerge.Merge{History: w, Ours: ours.id, Theirs: theirs.id, Left: map[cellmerge.Tx]bool{}}
+	var decided []cellmerge.Decided
+	for n := 1; n < len(w.txs); n++ {
+		if o, t := ours.decisions[n], theirs.decisions[n]; o.Round+t.Round > 0 {
+			decided = append(decided, cellmerge.Decided{Incoming: w.incoming(n), Ours: o, Theirs: t})
+		}
+	}
+	decisions := m.Agree(decided)
+	var incoming []cellmerge.Incoming
+	for _, n := range numbers(theirs.has &^ ours.has) {
+		incoming = append(incoming, w.incoming(n))
+	}
+	m.Hold(incoming, &trial{w, m, incoming})
+
+	b := w.next(ours, theirs)
+	for tx, d := range decisions {
+		b.decisions[int(tx.Index)] = d
+	}
+	b.has |= theirs.has
+	for tx := range m.Left {
+		b.has &^= 1 << tx.Index
+	}
+	b.lacks = (ours.has | ours.lacks | theirs.has | theirs.lacks) &^ b.has
+	maps.Copy(b.rows, theirs.rows)
+	for row := range b.rows {
+		b.rows[row] = m.Row(row).Row
+	}
+	return b
+}
+
+// trial refuses the last transaction on a row that breaks the world's rule.
+type trial struct {
+	*world
+	merge    *cellmerge.Merge
+	incoming []cellmerge.Incoming
+}
+
+func (t *trial) breaks(in cellmerge.Incoming) bool {
+	return t.refuses != nil && slices.ContainsFunc(in.Rows, func(row string) bool { return t.refuses(t.merge.Row(row).Row) })
+}
+
+func (t *trial) All() []cellmerge.Tx {
+	for _, in := range slices.Backward(t.incoming) {
+		if !t.merge.Left[in.Tx] && t.breaks(in) {
+			return []cellmerge.Tx{in.Tx}
+		}
+	}
+	return nil
+}
+
+func (t *trial) Might(cellmerge.Incoming) bool { return true }
+
+func (t *trial) Late(in cellmerge.Incoming, _ []*cellmerge.Merged) bool { return !t.breaks(in) }
+
+func (w *world) Decide(on *book.View, tx int, do bool) *book.View {
+	txs := len(w.txs)
+	v := w.view(w.decide(on.Head.(*block), tx, do))
+	for n := txs; n < len(w.txs); n++ {
+		v.Chosen = append(v.Chosen, w.txs[n].chosen())
+	}
+	return v
+}
+
+// chosen returns the acts of a transaction of choices.
+func (t *transaction) chosen() (acts []book.Act) {
+	for row, name := range rowNames {
+		for _, a := range t.acts[name] {
+			switch n, _, _ := value.AsSmall(a.Value); {
+			case a.Field != cellmerge.Existence:
+				acts = append(acts, book.Act{Kind: book.Choose, Row: row, Field: slices.Index(fieldNames[:], a.Field), Value: int(n)})
+			case a.Value == nil:
+				acts = append(acts, book.Act{Kind: book.Delete, Row: row, Field: book.Existence})
+			default:
+				acts = append(acts, book.Act{Kind: book.Keep, Row: row, Field: book.Existence})
+			}
+		}
+	}
+	return acts
+}
+
+func (w *world) decide(on *block, tx int, do bool) *block {
+	b := w.next(on)
+	if !do {
+		b.decisions[tx] = on.decisions[tx].Next(cellmerge.GivenUp)
+		return b
+	}
+	b.decisions[tx], b.has, b.lacks = on.decisions[tx].Next(cellmerge.Done), b.has|1<<tx, b.lacks&^(1<<tx)
+	m := &cellmerge.Merge{History: w, Ours: on.id, Theirs: on.id, Done: w.txs[tx].acts, Insisted: map[cellmerge.Tx]bool{txOf(tx): true}}
+	var choices []op
+	for _, name := range w.incoming(tx).Rows {
+		row := m.Row(name)
+		b.rows[name] = row.Row
+		choice := op{row: name, keeps: row.Shown() != nil, chooses: true}
+		for _, field := range row.Insisted {
+			if field != cellmerge.Existence && choice.keeps {
+				e := execution.Effect{Fields: choice.fields}
+				roweffect.AddField(&e, field, row.Cell(field).Shown())
+				choice.fields = e.Fields
+			}
+		}
+		if row.Insisted != nil && (choice.keeps || row.Insisted[0] == cellmerge.Existence) {
+			choices = append(choices, choice)
+		}
+	}
+	for _, choice := range choices {
+		b = w.commit(b, choice)
+		w.txs[len(w.txs)-1].before = on // all are in one block
+	}
+	return b
+}
+
+func (w *world) view(b *block) *book.View {
+	v := &book.View{Head: b}
+	for _, n := range numbers(b.lacks) {
+		if b.decisions[n].Said == cellmerge.GivenUp {
+			v.GivenUp = append(v.GivenUp, n)
+		} else {
+			v.Waiting = append(v.Waiting, n)
+		}
+	}
+	for i, name := range rowNames {
+		row := b.rows[name]
+		for j, field := range append([]string{cellmerge.Existence}, fieldNames[:]...) {
+			for _, a := range row.Cell(field) {
+				n, _, _ := value.AsSmall(a.Value)
+				if field == cellmerge.Existence && a.Value != nil {
+					n = book.There
+				}
+				if !slices.Contains(v.Cells[i][j], int(n)) && (j == 0 || row.Fields != nil) {
+					v.Cells[i][j] = append(v.Cells[i][j], int(n))
+				}
+			}
+		}
+	}
+	return v
+}

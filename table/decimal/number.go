@@ -1,0 +1,242 @@
+// Package decimal computes with decimal numbers of any length. Only non-terminating quotients are rounded,
+// unless Round is called.
+//
+// It knows neither SQL nor how values are stored.
+package decimal
+
+import (
+	"bytes"
+	"math/big"
+	"strconv"
+	"strings"
+)
+
+// Number is coefficient / 10^scale. The zero Number is 0.
+type Number struct {
+	small int64    // the coefficient, below smallLimit in magnitude, unless there is a large one
+	large *big.Int // never changed
+	scale int
+}
+
+const (
+	smallLimit  = 1e18 // so that the sum of two fits an int64
+	smallDigits = 18
+	// MaxDigits is how many digits a number may have, with those that only tell where its point is.
+	MaxDigits = 1000
+	maxBits   = MaxDigits * 3322 / 1000
+	// quotientDigits is how many digits behind the point a quotient may have more than its operands.
+	quotientDigits = 6
+)
+
+// powers are the powers of ten that fit an int64.
+var powers = [...]int64{
+	1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18,
+}
+
+func power(n int) *big.Int {
+	if n < len(powers) {
+		return big.NewInt(powers[n])
+	}
+	return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil)
+}
+
+// Int returns an integer.
+func Int(n int64) Number {
+	if n > -smallLimit && n < smallLimit {
+		return Number{small: n}
+	}
+	return Number{large: big.NewInt(n)}
+}
+
+// of returns coefficient / 10^scale. It keeps the coefficient.
+func of(coefficient *big.Int, scale int) Number {
+	if coefficient.IsInt64() {
+		if n := coefficient.Int64(); n > -smallLimit && n < smallLimit {
+			return Number{small: n, scale: scale}
+		}
+	}
+	return Number{large: coefficient, scale: scale}
+}
+
+// Parse reads a number as values are written: digits, with a sign and a point where they are needed, and
+// nothing else.
+func Parse(s []byte) (Number, bool) {
+	digits := s
+	if len(s) > 0 && s[0] == '-' {
+		digits = s[1:]
+	}
+	if len(digits) == 0 || len(digits) > MaxDigits || len(digits) > 1 && digits[0] == '0' && digits[1] != '.' {
+		return Number{}, false
+	}
+	n, scale := int64(0), 0
+	for i, c := range digits {
+		switch {
+		case c >= '0' && c <= '9':
+			if i <= smallDigits {
+				n = n*10 + int64(c-'0')
+			}
+		case c == '.' && scale == 0 && i > 0 && i < len(digits)-1:
+			scale = len(digits) - 1 - i
+		default:
+			return Number{}, false
+		}
+	}
+	if len(digits) > smallDigits {
+		large, ok := new(big.Int).SetString(strings.Replace(string(s), ".", "", 1), 10)
+		return of(large, scale), ok
+	}
+	if len(digits) < len(s) {
+		n = -n
+	}
+	return Number{small: n, scale: scale}, true
+}
+
+// Read reads a number as people write it: Parse, and with a plus, zeros in front, an exponent or spaces
+// around.
+func Read(s []byte) (Number, bool) {
+	if n, ok := Parse(s); ok {
+		return n, true
+	}
+	text := strings.TrimSpace(string(s))
+	exponent := 0
+	if i := strings.IndexAny(text, "eE"); i >= 0 {
+		e, err := strconv.Atoi(text[i+1:])
+		if err != nil || e > MaxDigits || e < -MaxDigits {
+			return Number{}, false
+		}
+		text, exponent = text[:i], e
+	}
+	whole, fraction, _ := strings.Cut(text, ".")
+	if len(text) > MaxDigits || strings.ContainsAny(fraction, "+-") {
+		return Number{}, false
+	}
+	coefficient, ok := new(big.Int).SetString(whole+fraction, 10)
+	if !ok {
+		return Number{}, false
+	}
+	scale := len(fraction) - exponent
+	if scale < 0 {
+		coefficient.Mul(coefficient, power(-scale))
+		scale = 0
+	}
+	return of(coefficient, scale), true
+}
+
+// Compare orders texts: numbers by their amount, then all others by their bytes.
+func Compare(a, b []byte) int {
+	x, isNumber := Parse(a)
+	y, alike := Parse(b)
+	switch {
+	case isNumber && alike:
+		return x.Cmp(y)
+	case isNumber:
+		return -1
+	case alike:
+		return 1
+	}
+	return bytes.Compare(a, b)
+}
+
+// IsTooLong says whether a result has more digits than a number may have.
+func (a Number) IsTooLong() bool {
+	return a.scale > MaxDigits || a.large != nil && a.large.BitLen() > maxBits
+}
+
+// Scale returns how many digits are behind the point.
+func (a Number) Scale() int { return a.scale }
+
+// Coefficient returns the digits as an integer, which the caller must not change.
+func (a Number) Coefficient() *big.Int {
+	if a.large != nil {
+		return a.large
+	}
+	return big.NewInt(a.small)
+}
+
+// Int64 returns an integer that fits, whatever zeros are behind its point.
+func (a Number) Int64() (int64, bool) {
+	if a.scale > 0 {
+		whole := a.Truncate()
+		if whole.Cmp(a) != 0 {
+			return 0, false
+		}
+		a = whole
+	}
+	return a.Coefficient().Int64(), a.Coefficient().IsInt64()
+}
+
+// align gives two numbers one scale.
+func align(a, b Number) (Number, Number) {
+	if a.scale > b.scale {
+		b, a = align(b, a)
+		return a, b
+	}
+	d := b.scale - a.scale
+	switch {
+	case d == 0:
+	case a.large == nil && d < smallDigits && a.small > -smallLimit/powers[d] && a.small < smallLimit/powers[d]:
+		a = Number{small: a.small * powers[d], scale: b.scale}
+	default:
+		a = Number{large: new(big.Int).Mul(a.Coefficient(), power(d)), scale: b.scale}
+	}
+	return a, b
+}
+
+// Cmp compares two numbers by their amount.
+func (a Number) Cmp(b Number) int {
+	a, b = align(a, b)
+	if a.large != nil || b.large != nil {
+		return a.Coefficient().Cmp(b.Coefficient())
+	}
+	switch {
+	case a.small < b.small:
+		return -1
+	case a.small > b.small:
+		return 1
+	}
+	return 0
+}
+
+// Sign returns -1, 0 or 1.
+func (a Number) Sign() int { return a.Coefficient().Sign() }
+
+// Neg returns -a.
+func (a Number) Neg() Number {
+	if a.large != nil {
+		return Number{large: new(big.Int).Neg(a.large), scale: a.scale}
+	}
+	return Number{small: -a.small, scale: a.scale}
+}
+
+// Add returns a + b.
+func (a Number) Add(b Number) Number {
+	a, b = align(a, b)
+	if a.large == nil && b.large == nil {
+		if n := a.small + b.small; n > -smallLimit && n < smallLimit {
+			return Number{small: n, scale: a.scale}
+		}
+	}
+	return of(new(big.Int).Add(a.Coefficient(), b.Coefficient()), a.scale)
+}
+
+// Sub returns a - b.
+func (a Number) Sub(b Number) Number { return a.Add(b.Neg()) }
+
+// Mul returns a * b.
+func (a Number) Mul(b Number) Number {
+	const half = 1e9 // of the digits
+	if a.large == nil && b.large == nil && a.small > -half && a.small < half && b.small > -half && b.small < half {
+		return Number{small: a.small * b.small, scale: a.scale + b.scale}
+	}
+	return of(new(big.Int).Mul(a.Coefficient(), b.Coefficient()), a.scale+b.scale)
+}
+
+// Of returns coefficient / 10^scale.
+func Of(coefficient int64, scale int) Number {
+	n := Int(coefficient)
+	n.scale = scale
+	return n
+}
+
+// OfBig returns coefficient / 10^scale. It keeps the coefficient, which must not change any more.
+func OfBig(coefficient *big.Int, scale int) Number { return of(coefficient, scale) }

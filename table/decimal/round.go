@@ -1,0 +1,108 @@
+package decimal
+
+import (
+	"math/big"
+	"strconv"
+)
+
+// Quo returns a / b for a b other than 0: exactly, if the quotient has at most six digits more behind the
+// point than a and b, else rounded half away from zero to that many.
+func (a Number) Quo(b Number) Number {
+	least := max(a.scale, b.scale)
+	scale := least + quotientDigits
+	x := new(big.Int).Mul(a.Coefficient(), power(scale-a.scale+b.scale))
+	q := Number{large: quotient(x, b.Coefficient()), scale: scale}
+	ten := big.NewInt(10)
+	for rest := new(big.Int); q.scale > least; q.scale-- { // zeros at the end say nothing
+		shorter, _ := new(big.Int).QuoRem(q.large, ten, rest)
+		if rest.Sign() != 0 {
+			break
+		}
+		q.large = shorter
+	}
+	return of(q.large, q.scale)
+}
+
+// quotient returns x / y, rounded half away from zero.
+func quotient(x, y *big.Int) *big.Int {
+	q, rest := new(big.Int).QuoRem(x, y, new(big.Int))
+	if rest.Lsh(rest, 1).CmpAbs(y) >= 0 {
+		q.Add(q, big.NewInt(int64(x.Sign()*y.Sign())))
+	}
+	return q
+}
+
+// Rem returns what is left of a when it is divided by a b other than 0. It has the sign of a.
+func (a Number) Rem(b Number) Number {
+	a, b = align(a, b)
+	if a.large == nil && b.large == nil {
+		return Number{small: a.small % b.small, scale: a.scale}
+	}
+	return of(new(big.Int).Rem(a.Coefficient(), b.Coefficient()), a.scale)
+}
+
+// Round returns a with at most so many digits behind the point, rounded half away from zero; fewer than none
+// round to tens, hundreds and so on.
+func (a Number) Round(digits int) Number {
+	if digits >= a.scale {
+		return a
+	}
+	digits = max(digits, -MaxDigits)
+	q := quotient(a.Coefficient(), power(a.scale-digits))
+	if digits < 0 {
+		return of(q.Mul(q, power(-digits)), 0)
+	}
+	return of(q, digits)
+}
+
+// Truncate returns a without what is behind the point.
+func (a Number) Truncate() Number {
+	if a.scale == 0 {
+		return a
+	}
+	return of(new(big.Int).Quo(a.Coefficient(), power(a.scale)), 0)
+}
+
+// Floor returns the largest integer that is not above a.
+func (a Number) Floor() Number {
+	whole := a.Truncate()
+	if whole.Cmp(a) > 0 {
+		whole = whole.Sub(Int(1))
+	}
+	return whole
+}
+
+// Append appends the digits of a, in the form that Parse reads.
+func (a Number) Append(dst []byte) []byte {
+	var buf [32]byte
+	digits := buf[:0]
+	if a.large != nil {
+		digits = a.large.Append(digits, 10)
+	} else {
+		digits = strconv.AppendInt(digits, a.small, 10)
+	}
+	if a.scale == 0 {
+		return append(dst, digits...)
+	}
+	if digits[0] == '-' {
+		dst, digits = append(dst, '-'), digits[1:]
+	}
+	whole := len(digits) - a.scale
+	if whole <= 0 {
+		dst = append(dst, '0', '.')
+		for ; whole < 0; whole++ {
+			dst = append(dst, '0')
+		}
+		return append(dst, digits...)
+	}
+	dst = append(append(dst, digits[:whole]...), '.')
+	return append(dst, digits[whole:]...)
+}
+
+// Abs returns a without its sign.
+func (a Number) Abs() Number {
+	if a.Sign() < 0 {
+		return a.Neg()
+	}
+	return a
+}

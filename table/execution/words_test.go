@@ -1,0 +1,36 @@
+package execution_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+)
+
+// A refusal can get into a block, in an exclusion or in a row, so its words are part of the edition. Stored
+// blocks have only a few. This test has the format strings of edition 2, and fails if one of them is
+// reworded.
+func TestRefusalsKeepTheirWords(t *testing.T) {
+	var source strings.Builder
+	for _, folder := range []string{"..", "../../contract", "../../cmd/aergo-evm/machine"} {
+		must.Do(t, filepath.WalkDir(folder, func(name string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
+				return err
+			}
+			text, err := os.ReadFile(name)
+			source.Write(text)
+			return err
+		}))
+	}
+
+	fixed, err := os.ReadFile("../../testdata/editions/2-words.txt")
+	must.Do(t, err)
+	for line := range strings.Lines(string(fixed)) {
+		if literal := strings.TrimSpace(line); !strings.Contains(source.String(), literal) {
+			t.Errorf("the refusal %s is gone: other words need a new edition", literal)
+		}
+	}
+}

@@ -1,0 +1,98 @@
+package normalize
+
+import (
+	"bytes"
+	"math/big"
+
+	"aergo/table/value"
+)
+
+// AtScale returns a number with as many digits behind the point as its column has: 3 as 3.00, and 2.750 as
+// 2.75. One that would be another number then stays as it is, and so does what is no number.
+func AtScale(enc []byte, digits int) []byte {
+	n, ok := value.AsNumber(enc)
+	if !ok || n.Scale == digits {
+		return enc
+	}
+	by := max(n.Scale-digits, digits-n.Scale)
+	factor := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(by)), nil)
+	coefficient, rest := new(big.Int), new(big.Int)
+	if n.Scale > digits {
+		coefficient.QuoRem(n.Coefficient, factor, rest)
+	} else {
+		coefficient.Mul(n.Coefficient, factor)
+	}
+	if rest.Sign() != 0 || coefficient.BitLen() > value.OperandBits {
+		return enc
+	}
+	out, err := value.AppendDecimal(nil, coefficient, digits)
+	if err != nil {
+		return enc
+	}
+	return out
+}
+
+// SamePlain says whether two encoded values have the same plain form, and so stand alike in a CSV cell.
+// A value that is absent, or null, stands like an empty text.
+func SamePlain(a, b []byte) bool {
+	return value.Equal(a, b) || bytes.Equal(plain(a), plain(b))
+}
+
+func plain(enc []byte) []byte {
+	if value.KindOf(enc) == value.KindNull {
+		return nil
+	}
+	return value.AppendPlain(nil, enc)
+}
+
+// TypeOf returns the narrowest type of column that a value fits, any for null.
+func TypeOf(enc []byte) value.Type {
+	for t := value.TypeBool; t <= value.TypeFile; t++ {
+		if k := value.KindOf(enc); t.Fits(enc) && k != value.KindNull && k != value.KindAbsent {
+			return t
+		}
+	}
+	return value.TypeAny
+}
+
+// Fit returns a value as a column of a type has it, with so many digits behind the point, and false if it
+// does not fit: a column of texts has numbers as texts, one of integers has 7.00 as 7, and one of dates has
+// ISO 8601 in its canonical form.
+func Fit(enc []byte, t value.Type, digits int) ([]byte, bool) {
+	k := value.KindOf(enc)
+	switch {
+	case t == value.TypeText && (k == value.KindInteger || k == value.KindDecimal || k == value.KindBool):
+		return value.AppendText(nil, string(value.AppendPlain(nil, enc))), true
+	case t == value.TypeInteger && k == value.KindDecimal:
+		whole, ok := Whole(string(value.AppendPlain(nil, enc)))
+		if !ok {
+			return enc, false
+		}
+		out, err := value.ParsePlain(nil, value.TypeInteger, []byte(whole))
+		return out, err == nil
+	case t.IsDate() && k == value.KindText:
+		text, _ := value.AsText(enc)
+		if out, err := value.ParsePlain(nil, t, text); err == nil {
+			return out, true
+		}
+	case t == value.TypeDecimal && digits > 0:
+		return AtScale(enc, digits), t.Fits(enc)
+	}
+	return enc, t.Fits(enc)
+}
+
+// AsException returns the text in which a value that does not fit its column stands there as an exception. It
+// is false for lists, bytes and files, which have none.
+func AsException(enc []byte) ([]byte, bool) {
+	if value.NatureOf(enc) == value.KindText {
+		return enc, true
+	}
+	return Fit(enc, value.TypeText, 0)
+}
+
+// HasComma says whether a text is a number with commas, like 8,70 or 1,234.50. In a column of numbers the
+// user is asked about it, since as an exception it would be missing from every sum.
+func HasComma(text []byte) bool {
+	digits := bytes.TrimLeft(bytes.TrimSpace(text), "+-")
+	return bytes.IndexByte(digits, ',') >= 0 && len(bytes.Trim(digits, "0123456789,.")) == 0 && bytes.ContainsAny(digits, "0123456789")
+}

@@ -1,0 +1,87 @@
+package table
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/repo/object"
+	"aergo/table/execution"
+)
+
+// obey does of a transaction what a merge has ruled, as far as it fits the schema.
+func (r *Runner) obey(ops []Op, ruling *execution.Ruling, view execution.Reader, out *execution.Outcome) error {
+	out.Reset()
+	out.CostUnits = Cost(ops)
+	r.base.Reader, r.ruled = view, false
+	defer func() { out.Ruled = r.ruled }()
+	for i := range ruling.Effects {
+		e := &ruling.Effects[i]
+		op := &ops[slices.IndexFunc(ops, func(op Op) bool { return bytes.Equal(op.Key, e.Key) })]
+		fail, err := r.fits(op, e)
+		if err != nil {
+			return err
+		}
+		if fail.failed() && ruling.Resolved {
+			return fmt.Errorf("%w: %s.%s: the answer does not fit: %v", execution.ErrResolver, op.Table, fail.field, fail.reason)
+		}
+		if fail.failed() {
+			exclude(out, int(e.Op), op, &fail)
+			return nil
+		}
+		made := out.Add(e.Key, e.Kind)
+		made.Row, made.Ensure, made.Op = e.Row, e.Ensure, e.Op
+		made.Fields = append(made.Fields, e.Fields...)
+	}
+	switch {
+	case ruling.Exclusion == nil && ruling.Resolved:
+		out.Verdict = object.VerdictResolved
+	case ruling.Exclusion == nil && len(out.Effects) == 0:
+		out.Verdict = object.VerdictNoop
+	case ruling.Exclusion != nil && len(out.Effects) == 0:
+		out.Exclude(*ruling.Exclusion)
+	case ruling.Exclusion != nil:
+		why := *ruling.Exclusion
+		out.Verdict, out.Exclusion = object.VerdictPartial, &why
+	}
+	return nil
+}
+
+// fits says why an effect that an operation has on its row does not fit the table's schema.
+func (r *Runner) fits(op *Op, e *execution.Effect) (failure, error) {
+	if op.Code == Define {
+		r.ruled = r.ruled || slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return strings.HasPrefix(f.Name, schemaRuleMark) })
+		return failure{}, nil
+	}
+	schema, err := r.schema(op, &r.base)
+	if e.Kind == execution.EffectDelete {
+		return failure{}, err
+	}
+	if err != nil || schema == nil {
+		return failure{}, err
+	}
+	if !schema.keyFits(op.Tuple) {
+		return failure{reason: object.ReasonBadKey}, nil
+	}
+	for name, v := range Fields(e.Row) {
+		if reason := schema.reasonOf(string(name), v); reason != object.ReasonNone {
+			return failure{reason: reason, field: string(name)}, nil
+		}
+	}
+	for _, f := range e.Fields {
+		var reason object.Reason
+		switch f.Kind {
+		case execution.FieldAdd, execution.FieldRemove:
+			reason = schema.reasonOfElement(f.Name)
+		case execution.FieldIncr:
+			reason = schema.reasonOfNumber(f.Name, f.Value)
+		default:
+			reason = schema.reasonOf(f.Name, f.Value)
+		}
+		if reason != object.ReasonNone {
+			return failure{reason: reason, field: f.Name}, nil
+		}
+	}
+	return failure{}, nil
+}

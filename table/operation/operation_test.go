@@ -1,0 +1,171 @@
+package operation
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table/value"
+)
+
+// names are the dictionary of the tests' payloads: a table, fields, and what is neither.
+var names = []string{"t", "a", "b", "c", "\x01"}
+
+// indexNamer is a Namer of a fixed dictionary.
+type indexNamer []string
+
+func (n indexNamer) Name(name string) int { return slices.Index(n, name) }
+
+// TestDecoderAndBuilderRefuse spoils a good operation in each way.
+func TestDecoderAndBuilderRefuse(t *testing.T) {
+	d := NewDecoder(NewDict(names))
+	tuple := key.Append(nil, key.Text("k"))
+	good := Op{Code: Put, Table: "t", Tuple: tuple, Fields: []Arg{{Name: "a", Value: []byte{1}}, {Name: "b", Value: []byte{2}}}}
+	bad := map[string]func(op *Op){
+		"descending fields": func(op *Op) { op.Fields[0], op.Fields[1] = op.Fields[1], op.Fields[0] },
+		"a field twice":     func(op *Op) { op.Fields[1].Name = "a" },
+		"control in a name": func(op *Op) { op.Fields[0].Name = "\x01" },
+		"no key":            func(op *Op) { op.Tuple = nil },
+		"a bad key":         func(op *Op) { op.Tuple = []byte{0x02, 'k'} },
+		"create on put":     func(op *Op) { op.Flags = Create },
+		"exact and force":   func(op *Op) { op.Flags = Exact | Force },
+		"absent in insert":  func(op *Op) { op.Code, op.Fields[0].Value = Insert, []byte{0x80} },
+		"del with fields":   func(op *Op) { op.Code, op.RowSeen = Del, make([]byte, 16) },
+		"a short version":   func(op *Op) { op.Code, op.RowSeen = Replace, make([]byte, 15) },
+		"a long hash":       func(op *Op) { op.SawRow, op.Fields[0].Seen = true, make([]byte, 17) },
+		"an unknown code":   func(op *Op) { op.Code = Define + 1 },
+		"a large value": func(op *Op) {
+			op.Fields[0].Value = value.AppendBytes(nil, make([]byte, value.MaxBytes))
+		},
+		"define with a key": func(op *Op) { op.Code = Define },
+	}
+	for name, spoil := range bad {
+		op := good
+		op.Fields = append([]Arg{}, good.Fields...)
+		spoil(&op)
+		b := NewBuilder(indexNamer(names))
+		if err := b.Add(&op); err == nil {
+			t.Errorf("%s: the builder takes it", name)
+		}
+		payload := append(object.AppendArray(nil, 1), b.appendOp(nil, &op)...)
+		if _, err := d.Decode(payload); !errors.Is(err, object.ErrMalformed) {
+			t.Errorf("%s: the decoder says %v", name, err)
+		}
+	}
+	if _, err := d.Decode(object.AppendArray(nil, 0)); !errors.Is(err, object.ErrMalformed) {
+		t.Errorf("no operations: %v", err)
+	}
+}
+
+func TestBuilderLimits(t *testing.T) {
+	b := NewBuilder(indexNamer(names))
+	op := Op{Code: Insert, Table: "t", Tuple: key.Append(nil, key.Int(1)),
+		Fields: []Arg{{Name: "a", Value: value.AppendBytes(nil, make([]byte, value.MaxBytes-64))}}}
+	var err error
+	for err == nil {
+		err = b.Add(&op)
+	}
+	if !errors.Is(err, ErrTooManyOps) {
+		t.Fatalf("error %v", err)
+	}
+	payload := b.AppendPayload(nil)
+	if len(payload) > object.MaxPayloadBytes {
+		t.Errorf("payload of %d bytes", len(payload))
+	}
+	if ops, err := NewDecoder(NewDict(names)).Decode(payload); err != nil || len(ops) != b.Count() {
+		t.Errorf("%d operations, %v", len(ops), err)
+	}
+}
+
+func TestTupleFastWayAgrees(t *testing.T) {
+	for a := range 256 {
+		for c := range 256 {
+			for _, tuple := range [][]byte{{byte(a)}, {byte(a), byte(c)}, {byte(a), byte(c), 0}, {byte(a), byte(c), 'x', 0}, {byte(a), byte(c), 1, 2, 3, 4, 5, 6, 7}} {
+				_, want := key.Decode(tuple)
+				if got := checkTuple(tuple); (got == nil) != (want == nil) {
+					t.Fatalf("%x: %v, want %v", tuple, got, want)
+				}
+			}
+		}
+	}
+}
+
+// insertion returns a payload that inserts a row of so many fields, whose encoding has so many bytes, and the
+// dictionary that it refers to.
+func insertion(t *testing.T, fields, rowBytes int) (payload []byte, names []string) {
+	t.Helper()
+	chunk := object.NewChunkBuilder()
+	op := Op{Code: Insert, Table: "t", Tuple: key.Append(nil, key.Int(1))}
+	left := rowBytes - object.HeadSize(uint64(2*fields))
+	for i := range fields {
+		name := fmt.Sprintf("f%05d", i)
+		size := left/(fields-i) - len(name) - 1
+		v := value.AppendText(nil, strings.Repeat("x", size-object.HeadSize(uint64(size))))
+		if i == fields-1 && len(v) != size {
+			t.Fatalf("a value of %d bytes cannot be made", size)
+		}
+		left -= len(name) + 1 + len(v)
+		op.Fields = append(op.Fields, Arg{Name: name, Value: v})
+	}
+	b := NewBuilder(chunk)
+	b.body, b.count = b.appendOp(nil, &op), 1
+	return b.AppendPayload(nil), chunk.Names()
+}
+
+// TestLimitsAreThoseOfTheEdition holds rows against the limits of each edition, on both sides: an operation
+// beyond them is malformed in every block of the edition, for ever.
+func TestLimitsAreThoseOfTheEdition(t *testing.T) {
+	for _, test := range []struct {
+		edition          uint64
+		fields, rowBytes int
+		fits             bool
+	}{
+		{0, 2, 63 << 10, true}, {0, 2, 63<<10 + 1, false}, {0, 4096, 60 << 10, true}, {0, 4097, 60 << 10, false},
+		{1, 10, 63<<10 + 1, true}, {1, 10, 448 << 10, true}, {1, 10, 448<<10 + 1, false}, {1, 16384, 400 << 10, true}, {1, 16385, 400 << 10, false},
+	} {
+		payload, names := insertion(t, test.fields, test.rowBytes)
+		ops, err := NewDecoder(DictOf(names, RulesOf(test.edition))).Decode(payload)
+		if (err == nil) != test.fits {
+			t.Errorf("edition %d, %d fields in %d bytes: %v", test.edition, test.fields, test.rowBytes, err)
+		}
+		if err == nil && len(ops[0].Fields) != test.fields {
+			t.Errorf("%d fields are %d", test.fields, len(ops[0].Fields))
+		}
+	}
+}
+
+// TestLongValuesNeedAName says where the name of a long value may stand: in operations whose dictionary has
+// it, from edition 1 on.
+func TestLongValuesNeedAName(t *testing.T) {
+	long, err := value.AppendLong(nil, value.AppendText(nil, strings.Repeat("long ", 20_000)), nil)
+	must.Do(t, err)
+	chunk := object.NewChunkBuilder()
+	b := NewBuilder(chunk)
+	op := Op{Code: Put, Table: "t", Tuple: key.Append(nil, key.Int(1)), Fields: []Arg{{Name: "doc", Value: long}}}
+	must.Do(t, b.Add(&op))
+	payload := b.AppendPayload(nil)
+	if _, err := NewDecoder(NewDict(chunk.Names())).Decode(payload); err != nil {
+		t.Errorf("a long value with a name is refused: %v", err)
+	}
+	if _, err := NewDecoder(DictOf(chunk.Names(), RulesOf(0))).Decode(payload); err == nil {
+		t.Error("edition 0 has long values")
+	}
+	names := append([]string{}, chunk.Names()...)
+	for i, name := range names {
+		if _, ok := object.ParseBlobName(name); ok {
+			names[i] = "other"
+		}
+	}
+	if _, err := NewDecoder(NewDict(names)).Decode(payload); err == nil {
+		t.Error("a long value that no dictionary names is taken")
+	}
+	op.Code, op.Fields = Append, []Arg{{Name: "doc", Value: long}}
+	if err := b.Add(&op); err == nil {
+		t.Error("a long value joins a list")
+	}
+}

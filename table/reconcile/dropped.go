@@ -1,0 +1,58 @@
+package reconcile
+
+import (
+	"errors"
+	"slices"
+
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table/execution"
+	"aergo/table/operation"
+	"aergo/table/roweffect"
+	"aergo/table/value"
+)
+
+// A column that one side of a merge drops and that the other has worked on in the meantime is a conflict: of
+// the schema's cell if the source has dropped it, and of the values if the target has.
+
+// drops says whether the source's operations drop a column, if the row is a table's schema.
+func (r *Reconciler) drops(row *mergedRow) bool {
+	return row.key[0] == byte(key.KindSchema) && slices.ContainsFunc(row.ops, func(at opPlace) bool {
+		return slices.ContainsFunc(r.txs[at.tx].ops[at.op].Fields, func(a operation.Arg) bool { return r.isDropped(a.Name, a.Value) })
+	})
+}
+
+func (r *Reconciler) isDropped(field string, cell []byte) bool {
+	_, dropped := r.tables.DroppedColumn(field, cell)
+	return dropped
+}
+
+// errEdited ends a walk over rows.
+var errEdited = errors.New("edited")
+
+// keepEdited leaves in dispute the columns that the source has dropped and whose values the target has
+// changed since the common state.
+func (r *Reconciler) keepEdited(row *mergedRow) error {
+	kind, table, _, err := key.Split(row.key)
+	if err != nil || kind != key.KindSchema || row.Changes == nil {
+		return nil
+	}
+	for _, c := range row.cells {
+		field, dropped := r.tables.DroppedColumn(c.field, c.value)
+		if c.status != execution.CellTaken || !dropped || r.isDropped(c.field, roweffect.Value(row.Ours, c.field)) {
+			continue
+		}
+		err := row.Changes(key.TablePrefix(table), func(before, now []byte) error {
+			if v := roweffect.Value(now, field); v != nil && !value.Equal(roweffect.Value(before, field), v) {
+				return errEdited
+			}
+			return nil
+		})
+		if errors.Is(err, errEdited) {
+			c.status, c.reason, c.value = execution.CellDisputed, object.ReasonFieldChanged, nil
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}

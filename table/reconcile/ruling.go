@@ -1,0 +1,268 @@
+package reconcile
+
+import (
+	"bytes"
+	"slices"
+
+	"aergo/repo/object"
+	"aergo/table/execution"
+	"aergo/table/fieldeffect"
+	"aergo/table/operation"
+	"aergo/table/rowcodec"
+	"aergo/table/roweffect"
+	"aergo/table/value"
+)
+
+// disputes returns what is left in dispute.
+func (r *Reconciler) disputes() []execution.Disputed {
+	var out []execution.Disputed
+	for _, row := range r.compared {
+		beside := -1
+		if n := len(row.ops); n > 0 {
+			beside = int(row.ops[n-1].tx)
+		}
+		for _, c := range row.decided() {
+			if c.status == execution.CellDisputed {
+				out = append(out, execution.Disputed{Key: row.key, Field: c.field, Number: int(c.writer), Beside: beside})
+			}
+		}
+	}
+	for _, row := range r.compared {
+		for _, at := range row.ops {
+			if r.isLost(row, at.tx) {
+				out = append(out, execution.Disputed{Key: row.key, Number: int(at.tx)})
+			}
+		}
+	}
+	// What a transaction would have added is missing, too, if it is left out as a whole.
+	for i := range r.txs {
+		if t := &r.txs[i]; t.bad != nil && t.ruled() {
+			for _, c := range r.cellsOf(t) {
+				if c.deltas && t.isMissing(c) {
+					out = append(out, execution.Disputed{Key: c.row.key, Field: c.field, Number: i})
+				}
+			}
+		}
+	}
+	return out
+}
+
+// isLost says whether a transaction has added to a row that is in dispute as a whole because of another one.
+// A side that has the row may get it from elsewhere, and wants that, too.
+func (r *Reconciler) isLost(row *mergedRow, number int32) bool {
+	if c := row.whole; c == nil || c.status != execution.CellDisputed || c.writer == number || row.Theirs == nil {
+		return false
+	}
+	for i, at := range row.ops {
+		if op := &r.txs[at.tx].ops[at.op]; at.tx == number && op.Code.IsDelta() {
+			return !slices.ContainsFunc(row.ops[i+1:], func(later opPlace) bool {
+				next := &r.txs[later.tx].ops[later.op]
+				return !next.Code.IsDelta() && slices.ContainsFunc(op.Fields, func(a operation.Arg) bool { return next.Writes(a.Name) })
+			})
+		}
+	}
+	return false
+}
+
+// isMissing says whether the target has not got what a transaction adds to a field, or takes from it.
+func (t *mergedTx) isMissing(c *mergedCell) bool {
+	ours := roweffect.Value(c.row.Ours, c.field)
+	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
+		return op.Code.IsDelta() && bytes.Equal(op.Key, c.row.key) && slices.ContainsFunc(op.Fields, func(a operation.Arg) bool {
+			has, isSet := value.Holds(ours, a.Value)
+			return a.Name == c.field && (op.Code == operation.Incr || !isSet || has != (op.Code == operation.Append))
+		})
+	})
+}
+
+// MissingSums returns the fields in which the target's row has the same number as the source's, which has
+// it by what the transactions add. It is asked of transactions told by Add alone, instead of all that
+// follows there.
+func (r *Reconciler) MissingSums(key []byte, row execution.Compared) (fields []string) {
+	at := r.row(key)
+	at.Compared = row
+	r.compareFields(at, execution.Apart{Base: row.Base})
+	for _, c := range at.cells {
+		if ours := roweffect.Value(row.Ours, c.field); c.deltas && value.Same(ours, roweffect.Value(row.Theirs, c.field)) && fieldeffect.AddsTo(true, ours) {
+			fields = append(fields, c.field)
+		}
+	}
+	return fields
+}
+
+// adds says whether a transaction adds to a field, or takes from it.
+func (t *mergedTx) adds(c *mergedCell) bool {
+	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
+		return op.Code.IsDelta() && bytes.Equal(op.Key, c.row.key) && op.Writes(c.field)
+	})
+}
+
+// Carried returns the effects by which values arrive that none of the transactions has made: two
+// sides that have merged each other crosswise may have decided the same ones, and ended apart.
+// disputed adds those in dispute, which a merge by theirs takes.
+func (r *Reconciler) Carried(disputed bool) []execution.Effect {
+	var out []execution.Effect
+	for _, row := range r.compared {
+		for _, c := range row.decided() {
+			if c.writer < 0 && (c.status == execution.CellTaken && !c.deltas || c.status == execution.CellDisputed && disputed) {
+				out = c.appendLeft(out)
+			}
+		}
+	}
+	return out
+}
+
+// ruling says what a transaction does of what has been decided.
+func (r *Reconciler) ruling(number int32) *execution.Ruling {
+	t := &r.txs[number]
+	out := &execution.Ruling{}
+	var done []*mergedRow
+	for i := range t.ops {
+		row := r.rows[string(t.ops[i].Key)]
+		if slices.Contains(done, row) {
+			continue
+		}
+		done = append(done, row)
+		if e := r.effect(row, number, out); e != nil && t.bad == nil {
+			e.Op = uint64(i)
+			out.Effects = append(out.Effects, *e)
+		}
+		if r.isLost(row, number) && out.Exclusion == nil {
+			out.Exclusion = t.exclusion(row.whole)
+		}
+		for _, c := range row.decided() {
+			if t.bad != nil && c.deltas && c.status == execution.CellTaken {
+				e := execution.Effect{Key: row.key, Kind: execution.EffectFields, Ensure: true}
+				if r.addDeltas(&e, c, number); len(e.Fields) > 0 {
+					out.Left = append(out.Left, e)
+				}
+			}
+			if c.writer != number || c.status != execution.CellDisputed {
+				continue
+			}
+			if out.Exclusion == nil {
+				out.Exclusion = t.exclusion(c)
+			}
+			out.Left = c.appendLeft(out.Left)
+		}
+	}
+	if t.bad != nil {
+		out.Exclusion, out.Wide = t.exclusion(t.bad), false
+	}
+	return out
+}
+
+// appendLeft appends the effect by which a cell becomes the source's, which follows those of the same row.
+func (c *mergedCell) appendLeft(dst []execution.Effect) []execution.Effect {
+	theirs := c.row.Theirs
+	if c.field != "" {
+		theirs = roweffect.Value(theirs, c.field)
+	}
+	if c.status == execution.CellTaken {
+		theirs = c.value // which may be merged
+	}
+	switch {
+	case c.field != "":
+		if n := len(dst); n == 0 || !bytes.Equal(dst[n-1].Key, c.row.key) || dst[n-1].Kind != execution.EffectFields || dst[n-1].Fields[0].Kind > execution.FieldUnset {
+			dst = append(dst, execution.Effect{Key: c.row.key, Kind: execution.EffectFields, Ensure: true})
+		}
+		roweffect.AddField(&dst[len(dst)-1], c.field, theirs)
+		return dst
+	case theirs == nil:
+		return append(dst, execution.Effect{Key: c.row.key, Kind: execution.EffectDelete})
+	}
+	return append(dst, execution.Effect{Key: c.row.key, Kind: execution.EffectPut, Row: theirs})
+}
+
+// effect returns what a transaction does to a row, nil for nothing.
+func (r *Reconciler) effect(row *mergedRow, number int32, out *execution.Ruling) *execution.Effect {
+	if c := row.whole; c != nil {
+		if c.writer != number || c.status != execution.CellTaken {
+			return nil
+		}
+		out.Wide = out.Wide || !r.txs[number].onWhole(row.key)
+		if c.value == nil {
+			return &execution.Effect{Key: row.key, Kind: execution.EffectDelete}
+		}
+		return &execution.Effect{Key: row.key, Kind: execution.EffectPut, Row: c.value}
+	}
+	e := &execution.Effect{Key: row.key, Kind: execution.EffectFields, Ensure: row.Ours == nil}
+	for _, c := range row.cells {
+		from := len(e.Fields)
+		if c.status == execution.CellTaken && c.writer == number {
+			out.Resolved = out.Resolved || c.resolved
+			out.Wide = out.Wide || c.resolved && len(c.value) > len(roweffect.Value(row.Theirs, c.field))
+			roweffect.AddField(e, c.field, c.value)
+			out.Wide = out.Wide || !r.txs[number].onField(row.key, c.field)
+		}
+		if c.deltas {
+			r.addDeltas(e, c, number)
+		}
+		if len(e.Fields) > from+1 && e.Fields[from].Kind <= execution.FieldUnset {
+			e.Fields = append(e.Fields[:from], fieldeffect.JoinSet(e.Fields[from:])...)
+		}
+	}
+	if len(e.Fields) == 0 {
+		return nil
+	}
+	out.Wide = out.Wide || e.Ensure // an addition does not make a row by itself
+	return e
+}
+
+// onWhole says whether a transaction has an operation on a row as one.
+func (t *mergedTx) onWhole(row []byte) bool {
+	return slices.ContainsFunc(t.ops, func(op operation.Op) bool { return op.Code.IsWholeRow() && bytes.Equal(op.Key, row) })
+}
+
+// onField says whether a transaction has an operation that sets a field.
+func (t *mergedTx) onField(row []byte, field string) bool {
+	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
+		return !op.Code.IsDelta() && bytes.Equal(op.Key, row) && op.Writes(field)
+	})
+}
+
+// addDeltas adds to an effect what a transaction adds to a field, and takes from it.
+func (r *Reconciler) addDeltas(e *execution.Effect, c *mergedCell, number int32) {
+	from := len(e.Fields)
+	ops := r.txs[number].ops
+	for n := range ops {
+		op := &ops[n]
+		at := opPlace{number, int32(n)}
+		if !bytes.Equal(op.Key, c.row.key) || !c.since.isBefore(at) && !at.isBefore(c.early) {
+			continue
+		}
+		for i := range op.Fields {
+			if arg := &op.Fields[i]; arg.Name == c.field && op.Code.IsDelta() && !c.gaveUp(op, arg) {
+				addOp(e, op, arg)
+			}
+		}
+	}
+	e.Fields = append(e.Fields[:from], fieldeffect.Join(e.Fields[from:])...)
+}
+
+// gaveUp says whether the source has taken back later what an operation did to a set.
+func (c *mergedCell) gaveUp(op *operation.Op, arg *operation.Arg) bool {
+	has, known := value.Holds(roweffect.Value(c.row.Theirs, c.field), arg.Value)
+	had, knew := value.Holds(roweffect.Value(c.row.baseOf(c.field), c.field), arg.Value)
+	isBack := c.since.tx < 0 && !c.row.Joined && knew && has == had
+	return op.Code != operation.Incr && known && (isBack || has != (op.Code == operation.Append))
+}
+
+// exclusion says that a transaction is left out, at least in part, because of a cell.
+func (t *mergedTx) exclusion(c *mergedCell) *object.Exclusion {
+	x := &object.Exclusion{Reason: c.reasonOr(object.ReasonFieldChanged), Key: c.row.key, Field: c.field}
+	if c.words != "" {
+		x.Found = []byte(c.words)
+	} else if c.field != "" {
+		x.Found = operation.Found(roweffect.Value(c.row.Ours, c.field))
+	} else if c.row.Ours != nil {
+		x.Found = rowcodec.VersionOf(c.row.Ours)
+	}
+	for i := range t.ops {
+		if bytes.Equal(t.ops[i].Key, c.row.key) && t.ops[i].Writes(c.field) {
+			x.Op = uint64(i)
+			break
+		}
+	}
+	return x
+}

@@ -1,0 +1,50 @@
+package table
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"unicode"
+
+	"aergo/repo/object"
+	"aergo/table/value"
+)
+
+// RefusedError means that a transaction does not apply even to the state that its author sees. The cause is
+// in the transaction or in the table's schema.
+type RefusedError struct {
+	Reason object.Reason
+	Op     int // index of the operation
+	Code   Code
+	Table  string
+	Field  string // empty if the error is about the key or the whole row
+	// Holds is the type of the refused value, or TypeAny if it is unknown.
+	Holds value.Type
+}
+
+func (e *RefusedError) Error() string {
+	if e.Field == "" {
+		return fmt.Sprintf("%v on table %q: %v", e.Code, e.Table, e.Reason)
+	}
+	return fmt.Sprintf("%v on table %q, field %q: %v", e.Code, e.Table, e.Field, e.Reason)
+}
+
+// RefusalHint returns the command that helps with the error.
+func (e *RefusedError) RefusalHint() string {
+	needsQuotes := func(c rune) bool {
+		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune(" _-.", c)
+	}
+	if e.Reason == object.ReasonNoColumn && e.Field != "" && !strings.ContainsFunc(e.Table+e.Field, needsQuotes) {
+		holds := e.Holds
+		if holds == value.TypeAny {
+			holds = value.TypeText
+		}
+		return "if " + e.Field + " is to be a column: aergo schema " + e.Table + " '" + e.Field + "=" + holds.String() + "'"
+	}
+
+	advice := "aergo schema " + cmp.Or(e.Table, "TABLE") + " shows what the table takes"
+	if e.Reason == object.ReasonType && e.Code == Incr {
+		return "incr adds a number to a number, and aergo put sets any other cell; " + advice
+	}
+	return advice
+}

@@ -1,0 +1,158 @@
+// Package rowcodec reads and writes encoded rows.
+//
+// A row is one flat array, [name, value, name, value, ...], whose names ascend strictly as bytes. It is what
+// the state holds under the row's key. A row may be empty.
+//
+// The package refuses to know tables, and what a value means.
+package rowcodec
+
+import (
+	"bytes"
+	"fmt"
+	"iter"
+
+	"aergo/internal/problem"
+	"aergo/repo/object"
+	"aergo/table/value"
+)
+
+// MaxBytes is the length of the longest encoded row, in which long values have their names alone.
+const MaxBytes = value.MaxBytes
+
+// ShortBytes is the length of the longest one that holds all of its values itself: see package largevalue.
+const ShortBytes = 63 << 10
+
+// ErrTooLarge is wrapped when a row is above a limit.
+var ErrTooLarge = problem.New("table.row-too-large", "row is too large")
+
+// Check says whether row is an encoded row within the limits.
+func Check(row []byte) error {
+	if len(row) > MaxBytes {
+		return fmt.Errorf("row of %d bytes: %w: at most %d", len(row), ErrTooLarge, MaxBytes)
+	}
+	r := object.ReaderOf(row)
+	n := r.Array(MaxBytes)
+	if n%2 != 0 {
+		r.Fail("row has a name without a value")
+	}
+	var last []byte
+	for i := 0; i < n && r.Err() == nil; i += 2 {
+		name := r.TextBytes(value.MaxNameBytes)
+		if i > 0 && bytes.Compare(last, name) >= 0 {
+			r.Fail("names of a row do not ascend")
+		}
+		if err := value.CheckName(string(name)); r.Err() == nil && err != nil {
+			r.Fail("%v", err)
+		}
+		last = name
+		value.ReadStored(&r)
+	}
+	if err := r.End(); err != nil {
+		return fmt.Errorf("row: %w", err)
+	}
+	return nil
+}
+
+// Append appends the encoded row of fields, which ascend by name. It fails with
+// ErrTooLarge, or if names do not ascend or values are no stored values.
+func Append(dst []byte, fields []value.Field) ([]byte, error) {
+	start := len(dst)
+	dst = object.AppendArray(dst, 2*len(fields))
+	for _, f := range fields {
+		dst = append(object.AppendText(dst, f.Name), f.Enc...)
+	}
+	if err := Check(dst[start:]); err != nil {
+		return dst[:start], err
+	}
+	return dst, nil
+}
+
+// Fields returns the names and encoded values of a row, in order, as slices of row.
+func Fields(row []byte) iter.Seq2[[]byte, []byte] {
+	return func(yield func(name, v []byte) bool) {
+		c := CursorOf(row)
+		for c.Next() && yield(c.Name, c.Value) {
+		}
+	}
+}
+
+// List returns the fields of a row, in order. Values are slices of row.
+func List(row []byte) []value.Field {
+	fields := make([]value.Field, 0, Count(row))
+	for name, v := range Fields(row) {
+		fields = append(fields, value.Field{Name: string(name), Enc: v})
+	}
+	return fields
+}
+
+// Count returns the number of fields of a row.
+func Count(row []byte) int {
+	return CursorOf(row).left
+}
+
+// Lookup returns the encoded value of a field, a slice of row, and whether it is there.
+func Lookup(row []byte, name string) ([]byte, bool) {
+	c := CursorOf(row)
+	for c.Next() {
+		if string(c.Name) >= name { // without a copy
+			if string(c.Name) == name {
+				return c.Value, true
+			}
+			break
+		}
+	}
+	return nil, false
+}
+
+// Version returns the hash by which preconditions name a row as a whole.
+func Version(row []byte) [value.HashSize]byte { return value.Seen(row) }
+
+// Cursor walks over a row that the state holds, or that Check has accepted, without
+// checking it again. A damaged row ends early.
+type Cursor struct {
+	rest []byte
+	left int
+	// Name and Value are where the cursor is.
+	Name, Value []byte
+	// Entry is the encoding of the name and the value together.
+	Entry []byte
+}
+
+// CursorOf returns a cursor before the first field of a row.
+func CursorOf(row []byte) Cursor {
+	if len(row) == 0 { // a reader would make an error of it, which takes long
+		return Cursor{}
+	}
+	r := object.ReaderOf(row)
+	n := r.Array(MaxBytes) / 2
+	return Cursor{rest: r.Rest(), left: n}
+}
+
+// Next goes on to the next field, and says whether there is one.
+func (c *Cursor) Next() bool {
+	if c.left == 0 {
+		return false
+	}
+	c.left--
+	head, size := object.ItemSize(c.rest)
+	if size == 0 {
+		c.left = 0
+		return false
+	}
+	_, valueSize := object.ItemSize(c.rest[size:])
+	if valueSize == 0 {
+		c.left = 0
+		return false
+	}
+	end := size + valueSize
+	c.Entry = c.rest[:end:end]
+	c.Name, c.Value = c.rest[head:size:size], c.rest[size:end:end]
+	c.rest = c.rest[end:]
+	return true
+}
+
+// VersionOf is Version as a slice.
+func VersionOf(row []byte) []byte {
+	h := Version(row)
+	return h[:]
+}

@@ -1,0 +1,151 @@
+// Package roweffect says what effects make of a row.
+//
+// The package refuses to know operations, schemas and where rows are kept.
+package roweffect
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"aergo/internal/problem"
+	"aergo/repo/object"
+	"aergo/table/execution"
+	"aergo/table/fieldeffect"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
+)
+
+// ErrNoRow is wrapped when an effect changes the fields of a row that is not there. An
+// effect that a Runner made on the same state never does.
+var ErrNoRow = problem.New("table.no-row", "row is not there")
+
+// Apply appends to dst the row that an effect makes of row, or of none if exists is false, and says whether
+// there is a row then; if not, nothing is appended. It is a pure function: the result shares no memory with
+// row or e. It fails with rowcodec.ErrTooLarge, and appends nothing then; other errors mean that e was not
+// made for this row.
+func Apply(dst, row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
+	return ApplyWithin(dst, row, exists, e, rowcodec.MaxBytes)
+}
+
+// ApplyWithin is Apply for rows of at most so many bytes.
+func ApplyWithin(dst, row []byte, exists bool, e *execution.Effect, most int) ([]byte, bool, error) {
+	start := len(dst)
+	switch e.Kind {
+	case execution.EffectDelete:
+		return dst, false, nil
+	case execution.EffectPut:
+		dst = append(dst, e.Row...)
+	case execution.EffectFields:
+		if !exists && !e.Ensure {
+			return dst, false, fmt.Errorf("row: %w", ErrNoRow)
+		}
+		if !exists {
+			row = nil
+		}
+		var err error
+		if dst, err = ApplyFields(dst, row, e.Fields); err != nil {
+			return dst[:start], exists, err
+		}
+	default:
+		return dst, exists, fmt.Errorf("effect of kind %d", e.Kind)
+	}
+	if size := len(dst) - start; size > most {
+		return dst[:start], exists, fmt.Errorf("row of %d bytes: %w: at most %d", size, rowcodec.ErrTooLarge, most)
+	}
+	return dst, true, nil
+}
+
+// maxHeadBytes is the size of the longest head of an array, a name or a value.
+const maxHeadBytes = 9
+
+// ApplyFields merges the fields of a row with effects, both ascending by name.
+func ApplyFields(dst, row []byte, effects []execution.FieldEffect) ([]byte, error) {
+	room := len(row) + maxHeadBytes
+	for i := range effects {
+		room += len(effects[i].Name) + len(effects[i].Value) + 2*maxHeadBytes
+	}
+	w := newRowWriter(slices.Grow(dst, room), rowcodec.Count(row)+len(effects))
+	c := rowcodec.CursorOf(row)
+	ok := c.Next()
+	for len(effects) > 0 {
+		name := effects[0].Name
+		for ok && string(c.Name) < name {
+			w.copy(c.Entry)
+			ok = c.Next()
+		}
+		var current []byte
+		if ok && string(c.Name) == name {
+			current = c.Value
+			ok = c.Next()
+		}
+		n := 1
+		for n < len(effects) && effects[n].Name == name {
+			n++
+		}
+		if err := w.change(name, current, effects[:n]); err != nil {
+			return w.buf, fmt.Errorf("field %q: %w", name, err)
+		}
+		effects = effects[n:]
+	}
+	for ; ok; ok = c.Next() {
+		w.copy(c.Entry)
+	}
+	return w.end(), nil
+}
+
+// rowWriter appends a row whose number of fields is not known before its end.
+type rowWriter struct {
+	buf   []byte
+	start int
+	head  int // bytes left for the head
+	count int
+}
+
+// newRowWriter begins a row of about n fields.
+func newRowWriter(dst []byte, n int) rowWriter {
+	start := len(dst)
+	dst = object.AppendArray(dst, 2*n)
+	return rowWriter{buf: dst, start: start, head: len(dst) - start}
+}
+
+// copy appends an encoded name and value.
+func (w *rowWriter) copy(entry []byte) {
+	w.buf = append(w.buf, entry...)
+	w.count++
+}
+
+// change appends a field as effects leave it, if they do.
+func (w *rowWriter) change(name string, current []byte, effects []execution.FieldEffect) error {
+	before := len(w.buf)
+	w.buf = object.AppendText(w.buf, name)
+	buf, ok, err := fieldeffect.Value(w.buf, current, effects)
+	w.buf = buf
+	if !ok || err != nil {
+		w.buf = w.buf[:before]
+		return err
+	}
+	w.count++
+	return nil
+}
+
+// end closes the row, moving it if its head takes other than the bytes left for it.
+func (w *rowWriter) end() []byte {
+	size := object.HeadSize(uint64(2 * w.count))
+	if size != w.head {
+		body := bytes.Clone(w.buf[w.start+w.head:])
+		w.buf = append(object.AppendArray(w.buf[:w.start], 2*w.count), body...)
+		return w.buf
+	}
+	object.AppendArray(w.buf[:w.start], 2*w.count) // in place: there is room for it
+	return w.buf
+}
+
+// AddField adds the effect that sets a field to a value, or takes it away.
+func AddField(e *execution.Effect, name string, enc []byte) {
+	if value.Absent(enc) {
+		e.Fields = append(e.Fields, execution.FieldEffect{Name: name, Kind: execution.FieldUnset})
+	} else {
+		e.Fields = append(e.Fields, execution.FieldEffect{Name: name, Kind: execution.FieldSet, Value: enc})
+	}
+}

@@ -1,0 +1,243 @@
+package table
+
+import (
+	"bytes"
+	"strings"
+
+	"aergo/repo/object"
+	"aergo/table/execution"
+	"aergo/table/operation"
+	"aergo/table/rowcodec"
+	"aergo/table/roweffect"
+	"aergo/table/value"
+)
+
+// source is what a step reads: the view, or the overlay of the steps before it.
+type source interface {
+	execution.Reader
+	// kind returns the kind of a field's value, KindAbsent if there is none.
+	kind(key []byte, name string) (value.Kind, error)
+	// contains says whether the list in a field has an element, and whether that is known: see value.Holds.
+	contains(key []byte, name string, element []byte) (has, known bool, err error)
+}
+
+// step checks one operation and, unless it fails, appends its effect to out. In mode
+// converge it sets the verdict to no-op, without an effect, if all holds already.
+func (r *Runner) step(op *Op, src source, m mode, out *execution.Outcome) (failure, error) {
+	if op.Code == Define {
+		return r.stepFieldwise(op, nil, src, m, out)
+	}
+	schema, err := r.schema(op, src)
+	if err != nil {
+		return failure{}, err
+	}
+	if !schema.keyFits(op.Tuple) && (op.Code != Del || schema.strict) {
+		return failure{reason: object.ReasonBadKey}, nil
+	}
+	switch {
+	case op.Code.IsWholeRow():
+		return r.stepWholeRow(op, schema, src, m, out)
+	case op.Code.IsDelta():
+		return r.stepDelta(op, schema, src, out)
+	}
+	return r.stepFieldwise(op, schema, src, m, out)
+}
+
+func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m mode, out *execution.Outcome) (failure, error) {
+	guarded := m != forced && op.Flags&Force == 0
+	exists := false
+	if guarded {
+		var err error
+		if exists, err = src.Exists(op.Key); err != nil {
+			return failure{}, err
+		}
+	}
+	converged := guarded && exists && !op.SawRow // as far as existence goes
+	switch {
+	case guarded && op.SawRow && !exists:
+		return failure{reason: object.ReasonRowGone, precondition: true}, nil
+	case converged && m == strict:
+		fail := failure{reason: object.ReasonRowExists, precondition: true}
+		return r.insertResolved(op, schema, src, &fail, out)
+	}
+	held := exists
+	var resolved []resolvedArg
+	for i := range op.Fields {
+		arg := &op.Fields[i]
+		if reason := r.reasonOfArg(op, schema, arg); reason != object.ReasonNone {
+			return failure{reason: reason, field: arg.Name}, nil
+		}
+		if !guarded {
+			continue
+		}
+		var current []byte
+		if exists {
+			var err error
+			if current, _, err = src.Field(op.Key, arg.Name); err != nil {
+				return failure{}, err
+			}
+		}
+		equal := value.Same(current, arg.Value)
+		held = held && equal
+		if operation.SeenMatches(arg.Seen, current) {
+			continue
+		}
+		if m == strict || !equal {
+			fail := failure{reason: object.ReasonFieldChanged, field: arg.Name, found: operation.Found(current), precondition: true}
+			enc, fail, err := r.resolve(op, schema, arg, src, fail)
+			if err != nil || fail.failed() {
+				return fail, err
+			}
+			resolved = append(resolved, resolvedArg{i, enc})
+			held = false
+			continue
+		}
+		converged = true
+	}
+	if converged && held {
+		out.Verdict = object.VerdictNoop
+		return failure{}, nil
+	}
+	e := out.Add(op.Key, execution.EffectFields)
+	e.Ensure = m == forced || !op.SawRow
+	for i := range op.Fields {
+		enc := op.Fields[i].Value
+		if len(resolved) > 0 && resolved[0].index == i {
+			enc, resolved = resolved[0].value, resolved[1:]
+		}
+		roweffect.AddField(e, op.Fields[i].Name, enc)
+	}
+	return failure{}, nil
+}
+
+// reasonOfArg says why a field may not hold the value that op sets it to, or ReasonNone.
+func (r *Runner) reasonOfArg(op *Op, schema *Schema, arg *Arg) object.Reason {
+	if op.Code != Define {
+		return schema.reasonOf(arg.Name, arg.Value)
+	}
+	if strings.HasPrefix(arg.Name, schemaRuleMark) && r.schemas.edition > 0 {
+		r.ruled = true
+		return object.ReasonNone
+	}
+	if _, ok := parseIndex(arg.Name, arg.Value); ok && r.schemas.edition >= IndexEdition {
+		return object.ReasonNone
+	}
+	if !value.Absent(arg.Value) {
+		c, ok := parseCell(arg.Name, arg.Value)
+		if !ok || c.Edition() > r.schemas.edition {
+			return object.ReasonType
+		}
+	}
+	return object.ReasonNone
+}
+
+func (r *Runner) stepWholeRow(op *Op, schema *Schema, src source, m mode, out *execution.Outcome) (failure, error) {
+	if m != forced && op.Flags&Force == 0 {
+		row, exists, err := src.Row(op.Key)
+		if err != nil {
+			return failure{}, err
+		}
+		fail := failure{precondition: true}
+		switch {
+		case op.Code == Insert && exists:
+			fail.reason = object.ReasonRowExists
+		case op.Code != Insert && !exists:
+			fail.reason = object.ReasonRowGone
+		case op.Code != Insert && !bytes.Equal(op.RowSeen, rowcodec.VersionOf(row)):
+			fail.reason = object.ReasonRowChanged
+		}
+		if fail.failed() {
+			if exists {
+				fail.found = rowcodec.VersionOf(row)
+			}
+			if op.Code == Insert {
+				return r.insertResolved(op, schema, src, &fail, out)
+			}
+			return fail, nil
+		}
+	}
+	if op.Code == Del {
+		out.Add(op.Key, execution.EffectDelete)
+		return failure{}, nil
+	}
+	for i := range op.Fields {
+		arg := &op.Fields[i]
+		if reason := schema.reasonOf(arg.Name, arg.Value); reason != object.ReasonNone {
+			return failure{reason: reason, field: arg.Name}, nil
+		}
+	}
+	from := len(out.Memory)
+	out.Memory = object.AppendArray(out.Memory, 2*len(op.Fields))
+	for i := range op.Fields {
+		out.Memory = append(op.Fields[i].AppendName(out.Memory), op.Fields[i].Value...)
+	}
+	out.Add(op.Key, execution.EffectPut).Row = out.Memory[from:len(out.Memory):len(out.Memory)]
+	return failure{}, nil
+}
+
+func (r *Runner) stepDelta(op *Op, schema *Schema, src source, out *execution.Outcome) (failure, error) {
+	create := op.Flags&Create != 0
+	if !create {
+		exists, err := src.Exists(op.Key)
+		if err != nil {
+			return failure{}, err
+		}
+		if !exists {
+			return failure{reason: object.ReasonRowMissing}, nil
+		}
+	}
+	for i := range op.Fields {
+		if fail, err := r.checkDelta(op, schema, src, &op.Fields[i]); err != nil || fail.failed() {
+			return fail, err
+		}
+	}
+	kind := execution.FieldIncr
+	switch op.Code {
+	case Append:
+		kind = execution.FieldAdd
+	case Remove:
+		kind = execution.FieldRemove
+	}
+	e := out.Add(op.Key, execution.EffectFields)
+	e.Ensure = create
+	for i := range op.Fields {
+		arg := &op.Fields[i]
+		e.Fields = append(e.Fields, execution.FieldEffect{Name: arg.Name, Kind: kind, Value: arg.Value})
+	}
+	return failure{}, nil
+}
+
+// checkDelta uses nothing of the field but what no delta that runs beside it can change:
+// whether it holds a number, a list or neither, and whether an element is in it.
+func (r *Runner) checkDelta(op *Op, schema *Schema, src source, arg *Arg) (failure, error) {
+	kind, err := src.kind(op.Key, arg.Name)
+	if err != nil {
+		return failure{}, err
+	}
+	fail := failure{field: arg.Name}
+	if op.Code == Incr {
+		fail.reason = schema.reasonOfNumber(arg.Name, arg.Value)
+		number := kind == value.KindAbsent || kind == value.KindInteger || kind == value.KindDecimal || kind == value.KindNull && r.schemas.edition > 0
+		if fail.reason == object.ReasonNone && (!number || !value.IsNumber(arg.Value)) {
+			fail.reason = object.ReasonType
+		}
+		return fail, nil
+	}
+	fail.reason = schema.reasonOfElement(arg.Name)
+	if fail.reason == object.ReasonNone && kind != value.KindAbsent && kind != value.KindList {
+		fail.reason = object.ReasonType
+	}
+	if fail.failed() || op.Flags&Exact == 0 {
+		return fail, nil
+	}
+	present, known, err := src.contains(op.Key, arg.Name, arg.Value)
+	if err == nil && !known {
+		fail.reason = object.ReasonType // whoever executes blocks has no need of long values
+	} else if err == nil && present == (op.Code == Append) {
+		fail.reason = object.ReasonFieldChanged
+		if present {
+			fail.found = operation.Found(arg.Value)
+		}
+	}
+	return fail, err
+}

@@ -1,0 +1,237 @@
+package worktree
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/form"
+	"aergo/format/formats"
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
+)
+
+// begun returns a file's table, and a new record without a copy for the table's present state.
+func (t *Tree) begun(ctx context.Context, name, tableName string) (*importer.Table, *written, error) {
+	at, err := t.place(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	shown, err := t.table(ctx, tableName)
+	if err != nil {
+		return nil, nil, err
+	}
+	view := importer.View{Columns: change.NamesIn(shown.Schema), Reading: Reading{Format: formatOf(name)}}
+	return shown, &written{Table: tableName, Shows: at, View: view}, nil
+}
+
+// create writes a working file for the first time. An existing file is adopted if it matches the table, and
+// is otherwise left alone.
+func (t *Tree) create(ctx context.Context, out Written) (Written, error) {
+	shown, w, err := t.begun(ctx, out.Path, out.Table)
+	if err != nil {
+		return out, err
+	}
+	data, err := t.read(out.Path)
+	if err == nil && !t.isTable(ctx, w, shown, data) {
+		return out, fmt.Errorf("%w: another file of that name already exists", ErrUntied)
+	}
+	if err != nil {
+		if data, err = t.firstFile(ctx, &out, w, shown); err != nil {
+			return out, err
+		}
+		out.Created = true
+		if err := t.root.MkdirAll(path.Dir(out.Path), 0o755); err != nil {
+			return out, err
+		}
+		if err := t.put(out.Path, data); err != nil {
+			return out, err
+		}
+	}
+
+	if err = t.holds(out.Path, w, data); err == nil {
+		t.record.Files[out.Path] = w
+	}
+	return out, err
+}
+
+// isTable says whether a file has the columns and rows of a table, and no others.
+func (t *Tree) isTable(ctx context.Context, w *written, shown *importer.Table, data []byte) bool {
+	if t.identify(ctx, w, shown, data) != nil {
+		return false
+	}
+	file, err := w.Read(shown, w.Reading, data)
+	if err != nil || len(file.Rows.Columns()) != len(shown.Schema.Columns) || len(file.UnknownTo(shown.Schema)) > 0 {
+		return false
+	}
+	differ, err := shown.Beyond(ctx, file, importer.Since{})
+	return err == nil && len(differ) == 0
+}
+
+// formOf returns a file's shared form.
+func (t *Tree) formOf(ctx context.Context, name string) (form.Form, error) {
+	return form.In(t.tieRows[name], func(enc []byte) ([]byte, error) { return t.door.ReadValue(ctx, enc) })
+}
+
+// firstFile returns the table's file for a new clone, and records in w how to read it. If the table does not
+// fit the shared form, the file is a plain one and out gets a note.
+func (t *Tree) firstFile(ctx context.Context, out *Written, w *written, shown *importer.Table) (data []byte, err error) {
+	w.Form.Shared = t.sharedForm(out.Path)
+	if w.Form.Shared != t.sharedForm("") && form.Has(w.Reading.Format) {
+		f, err := t.formOf(ctx, out.Path)
+		var c importer.File
+		if err == nil {
+			c, err = t.fill(ctx, w, shown, f, nil)
+		}
+		if err == nil {
+			out.Rows = uint64(c.Rows.Len())
+			return c.Data, nil
+		}
+		w.Reading = Reading{Format: w.Reading.Format}
+		out.Notes = append(out.Notes, fmt.Sprintf("it is written without the shared form: %v", err))
+	}
+	data, out.Rows, err = t.plainFile(ctx, w, shown)
+	return data, err
+}
+
+// plainFile returns a table as a file without a form, and records the keys of its rows in w.
+func (t *Tree) plainFile(ctx context.Context, w *written, shown *importer.Table) (data []byte, rows uint64, err error) {
+	if data, rows, err = shown.Show(ctx, w.Reading.Format, form.Form{}); err != nil {
+		return nil, 0, err
+	}
+	return data, rows, t.identify(ctx, w, shown, data)
+}
+
+// fill writes a table in a form, records in w how to read it, and checks that it reads back as the table. The
+// rows come from the file from, in its order, or from the table if that is nil. It falls back to UTF-8 if the
+// encoding lacks a character.
+func (t *Tree) fill(ctx context.Context, w *written, shown *importer.Table, f form.Form, from *importer.File) (c importer.File, err error) {
+	var data []byte
+	for range 2 {
+		if from != nil {
+			data, err = rewrite(shown, f, *from)
+		} else {
+			data, _, err = shown.Show(ctx, w.Reading.Format, f)
+		}
+		if err == nil || f.Encoding == "" {
+			break
+		}
+		f.Encoding, f.Mark = "", true
+	}
+	if err != nil {
+		return c, err
+	}
+
+	if w.Reading.Encoding, w.Reading.HeaderRow = f.Encoding, f.HeaderRow; from == nil {
+		w.Reading = Reading{Format: w.Reading.Format, Encoding: f.Encoding, Decimal: f.Decimal, Sheet: f.Sheet, HeaderRow: f.HeaderRow, Below: f.Below}
+		w.Reading.Layouts = f.LayoutsIn(shown.Schema)
+		if !isUsual(f.Delimiter) {
+			w.Reading.Delimiter = f.Delimiter
+		}
+	}
+	w.Columns = change.NamesIn(shown.Schema)
+	if err := t.identify(ctx, w, shown, data); err != nil {
+		return c, err
+	}
+	if c, err = w.ReadOwn(shown, data); err != nil {
+		return c, err
+	}
+	// The results of formulas in a workbook are the spreadsheet's to compute.
+	differ, err := shown.Beyond(ctx, c, importer.Since{})
+	if added, changed, removed := differ.Count(); err == nil && (added+removed > 0 || changed > 0 && f.Workbook == nil) {
+		err = fmt.Errorf("row %s would not be read as the table has it", change.KeyText(differ[0].Tuple))
+	}
+	return c, err
+}
+
+// isUsual says whether a separator is found without being stated.
+func isUsual(delimiter string) bool {
+	return slices.Contains([]string{"", ",", ";", "\t", "|"}, delimiter)
+}
+
+// rewrite returns the rows and columns of a file in another form, and in the order that they have.
+func rewrite(shown *importer.Table, f form.Form, c importer.File) ([]byte, error) {
+	var out bytes.Buffer
+	columns := func() ([]format.Column, error) { return c.Rows.Columns(), nil }
+	w, err := f.NewWriter(c.Reading.Format, &out, format.Output{Table: shown.Name, Columns: columns}, shown.Schema)
+	if err != nil {
+		return nil, err
+	}
+	for _, i := range c.Rows.InputOrder() {
+		if err == nil {
+			err = c.Rows.EachIn(i, i+1, func(_ int, tuple, row []byte) error { return w.WriteRow(tuple, row) })
+		}
+	}
+	err = errors.Join(err, w.Close())
+	return out.Bytes(), err
+}
+
+// reform gives a file that has its table's rows the form that others have given it. It waits for edits to be
+// taken in, and for a decision where the file has a form of its own.
+func (t *Tree) reform(ctx context.Context, out *Written) error {
+	w := t.record.Files[out.Path]
+	if w == nil || !t.hasNewerForm(out.Path, w) {
+		return nil
+	}
+	e, err := t.edits(ctx, out.Path)
+	if err == nil {
+		err = t.readCopy(ctx, w, e)
+	}
+	isWorkbook := formats.HasForm(formatOf(out.Path))
+	switch {
+	case err != nil:
+		return err
+	case e.hasNewForm || w.Form.Shared == "" && isWorkbook:
+		out.Notes = append(out.Notes, "others have changed its form, and it keeps its own; to decide: aergo add FILE --form mine, or --form theirs")
+		return nil
+	case e.fault != nil || len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(w.Disputed) > 0:
+		out.Notes = append(out.Notes, "others have changed its form, which it gets once its edits are taken in")
+		return nil
+	}
+
+	now := *w // the record stays as it is unless the file is written
+	c, err := t.inNewForm(ctx, out.Path, &now, e)
+	if err != nil {
+		w.Form.Shared = t.sharedForm(out.Path) // so that it is said once
+		out.Notes = append(out.Notes, fmt.Sprintf("it keeps its form, since the one that others have given it does not fit: %v", err))
+		return ctx.Err()
+	}
+	d, err := form.Compare(e.Copy.File, c.File, e.Copy.Names, c.Names)
+	if err != nil {
+		return err
+	}
+	now.Form = formState{Shared: t.sharedForm(out.Path), Replaced: d.Before}
+	if !d.Changed && !isWorkbook {
+		w.Form.Shared = now.Form.Shared
+		return nil
+	}
+	now.Past = nil // which have the old form
+	if err := t.store(out.Path, &now, c.Data, c.Data); err != nil {
+		return err
+	}
+	*w, out.Notes = now, append(out.Notes, "it now has the new shared form")
+	return nil
+}
+
+// inNewForm returns a file's copy in the shared form, and records in w how to read it.
+func (t *Tree) inNewForm(ctx context.Context, name string, w *written, e *edits) (importer.File, error) {
+	f, err := t.formOf(ctx, name)
+	if err != nil {
+		return importer.File{}, err
+	}
+	if formats.HasForm(w.Reading.Format) {
+		return t.fill(ctx, w, e.Table, f, nil)
+	}
+	if w.Reading.Below > 0 {
+		return importer.File{}, errors.New("the lines below its table would be lost")
+	}
+	own, err := form.Of(e.Copy.File, e.Table.Schema)
+	if err != nil {
+		return importer.File{}, err
+	}
+	return t.fill(ctx, w, e.Table, f.Over(own, e.Table.Schema), &e.Copy)
+}

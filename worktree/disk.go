@@ -1,0 +1,205 @@
+package worktree
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+
+	"aergo/internal/problem"
+)
+
+// Working files are read and written while other programs hold them open, and save them.
+
+var (
+	// ErrOpen says that a file was not written because a spreadsheet has it open, and would save over it.
+	ErrOpen = problem.New("files.open", "file is open in a spreadsheet")
+	// ErrCut says that a file seems to be saved only in part.
+	ErrCut = problem.New("files.cut", "file ends in the middle of a line")
+)
+
+// openError names who has a file open. It matches ErrOpen.
+type openError struct{ Holder }
+
+func (e *openError) Error() string {
+	return fmt.Sprintf("%s has it open in a spreadsheet, as %s says", cmp.Or(e.Who, "somebody"), e.Lock)
+}
+
+func (e *openError) Unwrap() error { return ErrOpen }
+
+// checkClosed fails with ErrOpen if a spreadsheet has a file open.
+func (t *Tree) checkClosed(name string) error {
+	in, base, err := t.folder(name)
+	if err != nil {
+		return err
+	}
+	if holder, open := Of(in.FS(), base); open {
+		return &openError{holder}
+	}
+	return nil
+}
+
+// Stamp is the size and the time of a file.
+type Stamp struct{ Bytes, Time int64 }
+
+// Touched returns the files whose size or time has changed since aergo last saw them. It reads none of them.
+// A result that keeps changing means that a file is being saved.
+func (t *Tree) Touched() map[string]Stamp {
+	out := map[string]Stamp{}
+	for name, w := range t.record.Files {
+		now, _ := t.stamp(name) // a file is missing for a moment while some programs save
+		if now != (Stamp{w.Bytes, w.Time}) {
+			out[name] = now
+		}
+	}
+	return out
+}
+
+// CheckWhole fails with ErrCut if an edited CSV or TSV file has lost both rows and its final line end.
+// Truncated files of other formats fail to parse anyway.
+func (t *Tree) CheckWhole(e *Edited) error {
+	w := t.record.Files[e.Path]
+	if w == nil || e.Removed == 0 || !w.Reading.IsText() {
+		return nil
+	}
+	copied, err := t.kept(w.Copy)
+	if err != nil {
+		return err
+	}
+	data, err := t.read(e.Path)
+	if err == nil && isEnded(copied) && !isEnded(data) {
+		err = fmt.Errorf("%s: %w, and lacks rows", e.Path, ErrCut)
+	}
+	return err
+}
+
+// isEnded says whether a text in UTF-8, UTF-16 or a code page ends with the end of a line.
+func isEnded(text []byte) bool {
+	text = bytes.TrimSuffix(text, []byte{0})
+	return bytes.HasSuffix(text, []byte("\n")) || bytes.HasSuffix(text, []byte("\r"))
+}
+
+// folder returns where a working file lies, and its name there.
+func (t *Tree) folder(name string) (*os.Root, string, error) {
+	if !isElsewhere(name) {
+		return t.root, name, nil
+	}
+	at, base := filepath.Split(name)
+	if in := t.elsewhere[at]; in != nil {
+		return in, base, nil
+	}
+	in, err := os.OpenRoot(at)
+	if err == nil {
+		t.elsewhere[at] = in
+	}
+	return in, base, err
+}
+
+func (t *Tree) stat(name string) (fs.FileInfo, error) {
+	in, base, err := t.folder(name)
+	if err != nil {
+		return nil, err
+	}
+	return in.Stat(base)
+}
+
+func (t *Tree) read(name string) ([]byte, error) {
+	in, base, err := t.folder(name)
+	if err != nil {
+		return nil, err
+	}
+	return in.ReadFile(base)
+}
+
+// put writes a working file, which appears whole or not at all. It fails with ErrOpen under an open
+// spreadsheet.
+func (t *Tree) put(name string, data []byte) error {
+	if err := t.checkClosed(name); err != nil {
+		return err
+	}
+	if then, wasRead := t.seen[name]; wasRead {
+		if now, _ := t.stamp(name); now != then {
+			return errors.New("somebody is saving it")
+		}
+	}
+	delete(t.seen, name)
+	in, base, err := t.folder(name)
+	if err != nil {
+		return err
+	}
+	return replace(in, base, data)
+}
+
+// stamp returns the size and the time of a file.
+func (t *Tree) stamp(name string) (Stamp, error) {
+	info, err := t.stat(name)
+	if err != nil {
+		return Stamp{}, err
+	}
+	return Stamp{info.Size(), info.ModTime().UnixNano()}, nil
+}
+
+// file returns what a file holds now, and whether that may differ from what was written last.
+func (t *Tree) file(name string, w *written) (data []byte, edited bool, err error) {
+	now, err := t.stamp(name)
+	if err != nil {
+		return nil, false, err
+	}
+	if t.seen[name] = now; now == (Stamp{w.Bytes, w.Time}) {
+		return nil, false, nil
+	}
+	data, err = t.read(name)
+	return data, err == nil && nameOf(data) != w.Copy, err
+}
+
+// holds records data, which was just read from or written to a file, as its copy. If the file has been saved
+// since it was read, it counts as edited.
+func (t *Tree) holds(name string, w *written, data []byte) (err error) {
+	now, wasRead := t.seen[name]
+	if !wasRead {
+		if now, err = t.stamp(name); err != nil {
+			return err
+		}
+	}
+	id, err := t.keep(data)
+	if err == nil {
+		w.Copy, w.Bytes, w.Time = id, now.Bytes, now.Time
+	}
+	delete(t.found, name)
+	return err
+}
+
+// replace writes a file atomically. A file that is there keeps its permissions.
+func replace(in *os.Root, name string, data []byte) error {
+	mode := fs.FileMode(0o644)
+	old, missing := in.Stat(name)
+	if missing == nil {
+		mode = old.Mode().Perm()
+	}
+	temp := path.Join(path.Dir(name), "."+path.Base(name)+".new")
+	_ = in.Remove(temp) // a crash may have left one that is read-only
+	f, err := in.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
+	if err != nil {
+		return err
+	}
+	if missing == nil {
+		_ = f.Chmod(mode) // restores what the umask has removed; some file systems have no permissions
+	}
+
+	_, err = f.Write(data)
+	if err == nil {
+		err = f.Sync()
+	}
+	err = errors.Join(err, f.Close())
+	if err == nil {
+		err = in.Rename(temp, name)
+	}
+	if err != nil {
+		return errors.Join(err, in.Remove(temp))
+	}
+	return nil
+}

@@ -1,0 +1,141 @@
+package worktree
+
+import (
+	"context"
+
+	"aergo/format/keyless"
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
+)
+
+// edits are the user's changes to a file since it was written or taken in. Copy and File are read only when
+// needed. Changes is computed as if the file included unseen.
+type edits struct {
+	importer.Edits
+	missing bool  // the file is not there
+	fault   error // why it cannot be read
+
+	hasNewForm bool // somebody has changed the file's form
+	hasOldForm bool // it was saved with the one that aergo has replaced
+
+	saved    bool         // the file has other rows than aergo wrote last
+	unseen   change.List  // what aergo has written into the file, and it was saved without
+	dropped  change.Names // columns that aergo has taken out, and it was saved with, by field
+	kept     []string     // dropped columns that stay in the file because they have edits
+	disputed change.Cells // that aergo has written, and that are edited in the older version as well
+	returned change.Cell  // the one cell that was edited, if it goes back to what it was before aergo wrote it
+}
+
+// edits returns the cached result of compare.
+func (t *Tree) edits(ctx context.Context, name string) (e *edits, err error) {
+	if e = t.found[name]; e == nil {
+		if e, err = t.compare(ctx, name, false, true); err == nil {
+			t.found[name] = e
+		}
+	}
+	return e, err
+}
+
+// compare compares a file with what was written into it last. With asIs no column counts as renamed, and no
+// key as one that has lost its zeros. mayBeOld says that the file may descend from an earlier version.
+func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*edits, error) {
+	w, e := t.record.Files[name], &edits{}
+	if _, err := t.stat(name); err != nil {
+		e.missing = true
+		return e, nil
+	}
+	data, edited, err := t.file(name, w)
+	if err != nil || !edited && (w.Ahead == "" || data == nil) {
+		return e, err
+	}
+	if err := t.readCopy(ctx, w, e); err != nil {
+		return nil, err
+	}
+
+	r := e.Copy.Reading // which knows how dates were written, and the columns that do not fit
+	r.Order = w.Reading.Order
+	fault := e.Find(&w.View, r, data, asIs)
+	if fault == nil {
+		fault = e.compareForms(name, w, e.Copy)
+	}
+	if fault != nil {
+		return &edits{Edits: importer.Edits{Table: e.Table, Copy: e.Copy}, fault: fault}, nil
+	}
+	for _, column := range droppedIn(e.Copy) {
+		e.keepEdited(column)
+	}
+	if e.saved = true; !mayBeOld {
+		return e, nil
+	}
+	if err := t.descend(w, e); err != nil {
+		return nil, err
+	}
+	return e, t.findDropped(name, w, e)
+}
+
+// readCopy opens the table and reads the copy, unless that has been done.
+func (t *Tree) readCopy(ctx context.Context, w *written, e *edits) (err error) {
+	if e.Copy.Rows != nil {
+		return nil
+	}
+	if e.Table, err = t.table(ctx, w.Table); err != nil {
+		return err
+	}
+	if err := t.recall(w); err != nil {
+		return err
+	}
+	data, err := t.kept(w.Copy)
+	if err == nil {
+		e.Copy, err = w.ReadCopy(ctx, e.Table, data)
+	}
+	return err
+}
+
+// For a keyless file, the keys of the copy's rows are stored beside the copy. Each time the file is read, its
+// rows are matched with those and get their keys.
+
+// recall loads the keys of a copy's rows into the file's reading.
+func (t *Tree) recall(w *written) error {
+	if w.Rows == "" {
+		return nil
+	}
+	data, err := t.kept(w.Rows)
+	if err == nil {
+		w.Reading.Known, err = keyless.Parse(data)
+	}
+	return err
+}
+
+// remember stores the keys of a keyless file's next copy.
+func (t *Tree) remember(w *written, copied importer.File) (err error) {
+	if w.Rows = ""; !copied.HidesKey() {
+		return nil
+	}
+	if w.Reading.Known, err = keyless.Remember(copied.Rows); err == nil {
+		w.Rows, err = t.keep(w.Reading.Known.Bytes())
+	}
+	return err
+}
+
+// identify is like remember for a copy that has the table's present rows. If the user has given the order of
+// day and month, it also records the copy's date formats, so that the order is not needed again.
+func (t *Tree) identify(ctx context.Context, w *written, shown *importer.Table, data []byte) (err error) {
+	if w.Reading.Known, err = shown.Known(ctx, ""); err != nil {
+		return err
+	}
+	if w.Reading.Order != "" {
+		file, err := w.Read(shown, w.Reading, data)
+		if err != nil {
+			return err
+		}
+		w.Reading = file.Reading
+	}
+	if w.Reading.Known == nil {
+		return nil
+	}
+	copied, err := w.ReadOwn(shown, data)
+	if err != nil {
+		return err
+	}
+	return t.remember(w, copied)
+}

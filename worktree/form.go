@@ -1,0 +1,132 @@
+package worktree
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+
+	"aergo/format/form"
+	"aergo/internal/problem"
+	"aergo/ops/importer"
+	"aergo/table"
+)
+
+// A file's form is shared through its row in TiesTable. It is stored only when the file is added or its form
+// is changed, so edits of cells never conflict there. This file takes forms in; anew.go writes them.
+
+// ErrForm says that a file's form has changed both locally and in the shared version.
+var ErrForm = problem.New("files.form", "its form has changed both here and in the shared version")
+
+// Side says whose form a file is to have.
+type Side string
+
+// The sides. By default the side that has changed the form wins.
+const (
+	Mine   Side = "mine"   // others get the file's
+	Theirs Side = "theirs" // the file gets the shared one
+)
+
+// formState is what is remembered of a file's form.
+type formState struct {
+	// Shared names the shared form that the copy descends from. It is empty if that never had one: the file
+	// was there before its tie came, or before forms were shared.
+	Shared string `json:"shared,omitempty"`
+	// Replaced is the gist of the form that aergo has written another one over, until the file is saved with
+	// that.
+	Replaced string `json:"replaced,omitempty"`
+}
+
+// outdated is the name of no shared form, so that the next write brings the one there is.
+const outdated = "outdated"
+
+// sharedForm returns a hash of a file's shared form, as of the last call of ties.
+func (t *Tree) sharedForm(name string) string {
+	layout, _ := table.Lookup(t.tieRows[name], form.LayoutField)
+	workbook, _ := table.Lookup(t.tieRows[name], form.WorkbookField)
+	sum := sha256.Sum256(append(append([]byte{}, layout...), workbook...))
+	return hex.EncodeToString(sum[:16])
+}
+
+// hasNewerForm says whether others have given a file a form that it has not got yet.
+func (t *Tree) hasNewerForm(name string, w *written) bool {
+	if isElsewhere(name) || !form.Has(formatOf(name)) {
+		return false
+	}
+	if w.Form.Shared == "" {
+		return t.sharedForm(name) != t.sharedForm("") // which is the name of none
+	}
+	return w.Form.Shared != t.sharedForm(name)
+}
+
+// compareForms finds whether somebody has changed the form of a file since a version of it.
+func (e *edits) compareForms(name string, w *written, then importer.File) error {
+	if isElsewhere(name) {
+		return nil
+	}
+	before := then.Names.Clone()
+	for _, name := range e.Fresh { // one that comes back after a drop has kept its place
+		before[name] = name
+	}
+	d, err := form.Compare(then.File, e.File.File, before, e.File.Names)
+	e.hasOldForm = d.Before != d.After && d.After == w.Form.Replaced
+	e.hasNewForm = d.Changed && !e.hasOldForm
+	return err
+}
+
+// planForm adds the transaction that shares the form of a file, if that is to be done.
+func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) error {
+	switch {
+	case isElsewhere(p.Path) || !form.Has(formatOf(p.Path)):
+		return nil
+	case req.Form == Theirs, req.Form == "" && (e.hasOldForm || e.hasNewForm && req.Drops):
+		p.formSide, p.FormDropped = Theirs, req.Drops
+		if e.hasOldForm && !req.Drops {
+			p.Notes = append(p.Notes, "it was saved over a newer form, which it gets again; to share its own: aergo add FILE --form mine")
+		}
+		return nil
+	case req.Form == "" && !e.hasNewForm:
+		return nil
+	case req.Form == "" && t.hasNewerForm(p.Path, p.written):
+		return fmt.Errorf("%s: %w", p.Path, ErrForm)
+	}
+
+	if err := t.readCopy(ctx, p.written, e); err != nil || e.Table.Edition == 0 {
+		return err // whose rows hold no long values
+	}
+	file := e.File
+	if file.Rows == nil {
+		file = e.Copy
+	}
+	put, err := importer.FormPut(p.Path, t.tieRows[p.Path], file.File, columnsIn(file, e.Table.Schema))
+	if p.formSide = Mine; len(put.Fields)+len(put.Unset) > 0 {
+		p.transactions, p.Form = append(p.transactions, []table.Spec{put}), true
+		p.Transactions++
+	}
+	return err
+}
+
+// columnsIn returns a schema whose columns have the names that they have in the file.
+func columnsIn(file importer.File, schema *table.Schema) *table.Schema {
+	out, inFile := schema.Copy(), file.Names.Reversed()
+	for i := range out.Columns {
+		if name := inFile[out.Columns[i].Name]; name != "" {
+			out.Columns[i].Rename(name)
+		}
+	}
+	return out
+}
+
+// tookForm remembers what planForm has decided, once its transaction is pending.
+func (t *Tree) tookForm(ctx context.Context, p *plan) (err error) {
+	switch {
+	case p.formSide == Theirs:
+		p.written.Form.Shared = outdated
+	case p.formSide == Mine:
+		_, err = t.ties(ctx)
+		p.written.Form = formState{Shared: t.sharedForm(p.Path)}
+	case p.edits != nil:
+		p.written.Form.Replaced = ""
+	}
+	return err
+}

@@ -1,0 +1,158 @@
+package worktree_test
+
+import (
+	"errors"
+	"path/filepath"
+	"testing"
+
+	"github.com/xuri/excelize/v2"
+
+	"aergo/internal/test/must"
+	"aergo/repo"
+	"aergo/repo/local"
+	"aergo/worktree"
+)
+
+const workbook, sheet = "stock.xlsx", "Sheet1"
+
+// inBook opens the workbook as a spreadsheet does, and saves it.
+func (c *clone) inBook(fn func(book *excelize.File) error) {
+	c.t.Helper()
+	book, err := excelize.OpenFile(filepath.Join(c.folder, workbook))
+	must.Do(c.t, err)
+	must.Do(c.t, errors.Join(fn(book), book.Save(), book.Close()))
+}
+
+// has holds cells against their formulas, or else their values.
+func (c *clone) has(sheet string, cells map[string]string) {
+	c.t.Helper()
+	book, err := excelize.OpenFile(filepath.Join(c.folder, workbook))
+	must.Do(c.t, err)
+	defer book.Close()
+	for at, want := range cells {
+		got, err := book.GetCellFormula(sheet, at)
+		if got == "" && err == nil {
+			got, err = book.GetCellValue(sheet, at)
+		}
+		if got != want || err != nil {
+			c.t.Errorf("%s has %q in %s!%s, want %q: %v", filepath.Base(c.folder), got, sheet, at, want, err)
+		}
+	}
+}
+
+// commitBook takes the workbook in and commits it. It returns whether that has changed its form.
+func (c *clone) commitBook(side worktree.Side) (form bool, err error) {
+	c.t.Helper()
+	err = c.tree(func(w *worktree.Tree) error {
+		taken, err := w.Take(c.t.Context(), []string{workbook}, worktree.Request{Form: side})
+		form = err == nil && taken[0].Form
+		return err
+	})
+	if err == nil {
+		_, err = c.door.Commit(c.t.Context(), repo.CommitRequest{Message: "edit"})
+		c.writeBook()
+	}
+	return form, err
+}
+
+func (c *clone) writeBook() {
+	c.t.Helper()
+	must.Do(c.t, c.tree(func(w *worktree.Tree) error {
+		done, err := w.Write(c.t.Context())
+		for i := range done {
+			err = errors.Join(err, done[i].Left)
+		}
+		return err
+	}))
+}
+
+func (c *clone) pullBook(from *clone) {
+	c.t.Helper()
+	pulled, err := c.door.Pull(c.t.Context(), repo.PullRequest{Remote: filepath.Join(from.folder, ".aergo")})
+	if err != nil || len(pulled.Excluded) > 0 {
+		c.t.Fatalf("the pull leaves out %v: %v", pulled.Excluded, err)
+	}
+	c.writeBook()
+}
+
+// twoWithBook returns two clones with a workbook of these rows, below a title and beside a sheet that sums
+// them up.
+func twoWithBook(t *testing.T, rows ...[]any) (ada, ben *clone) {
+	t.Helper()
+	user := func(name string) local.User { return local.User{Home: t.TempDir(), Identity: name} }
+	ada, ben = &clone{t: t, folder: filepath.Join(t.TempDir(), "ada")}, &clone{t: t, folder: filepath.Join(t.TempDir(), "ben")}
+	var err error
+	ada.door, err = local.Init(t.Context(), ada.folder, user("ada"))
+	must.Do(t, err)
+	book := excelize.NewFile()
+	_, err = book.NewSheet("Sums")
+	must.Do(t, errors.Join(err, book.SetCellStr(sheet, "A1", "Our stock"), book.SetCellFormula("Sums", "A1", "SUM(Sheet1!C:C)")))
+	for i := range rows {
+		must.Do(t, book.SetSheetRow(sheet, "A"+string(rune('2'+i)), &rows[i]))
+	}
+	must.Do(t, errors.Join(book.SaveAs(filepath.Join(ada.folder, workbook)), book.Close()))
+	_, err = ada.commitBook("")
+	must.Do(t, err)
+
+	ben.door, _, err = local.Clone(t.Context(), ben.folder, user("ben"), repo.CloneRequest{From: filepath.Join(ada.folder, ".aergo")})
+	must.Do(t, err)
+	t.Cleanup(func() { must.Do(t, errors.Join(ada.door.Close(), ben.door.Close())) })
+	ben.writeBook()
+	return ada, ben
+}
+
+func TestTheFormOfAWorkbookTravels(t *testing.T) {
+	ada, ben := twoWithBook(t, []any{"name", "sku", "price"}, []any{"tea", "T", 2}, []any{"rye", "R", 3})
+	ben.has(sheet, map[string]string{"A1": "Our stock", "A2": "name", "A3": "tea", "C4": "3"})
+	ben.has("Sums", map[string]string{"A1": "SUM(Sheet1!C:C)"})
+	commit := func(c *clone, side worktree.Side, isForm bool) {
+		t.Helper()
+		if form, err := c.commitBook(side); form != isForm || err != nil {
+			t.Fatalf("the form has changed: %v, want %v: %v", form, isForm, err)
+		}
+	}
+
+	// Cells and rows are no part of it, nor is what another program makes of its looks.
+	ada.inBook(func(b *excelize.File) error { return b.SetSheetRow(sheet, "A5", &[]any{"oat", "O", 4}) })
+	ben.inBook(func(b *excelize.File) error {
+		return errors.Join(b.SetCellInt(sheet, "C3", 5), b.SetColWidth(sheet, "A", "C", 11.5), b.SetAppProps(&excelize.AppProperties{Application: "Other"}))
+	})
+	commit(ada, "", false)
+	commit(ben, "", false)
+	ada.pullBook(ben)
+
+	// A formula is. It waits for edits, and loses none.
+	ada.inBook(func(b *excelize.File) error { return b.SetCellFormula("Sums", "A2", "MAX(Sheet1!C:C)") })
+	commit(ada, "", true)
+	ben.inBook(func(b *excelize.File) error { return b.SetCellInt(sheet, "C4", 6) })
+	ben.pullBook(ada)
+	ben.has(sheet, map[string]string{"C4": "6", "A5": "oat"})
+	commit(ben, "", false)
+	ben.has(sheet, map[string]string{"C3": "5", "C4": "6", "A5": "oat"})
+	ben.has("Sums", map[string]string{"A2": "MAX(Sheet1!C:C)"})
+
+	// One's own stays until one decides.
+	ada.inBook(func(b *excelize.File) error { return b.SetCellStr(sheet, "A1", "Ada's") })
+	commit(ada, "", true)
+	ben.inBook(func(b *excelize.File) error { return b.SetCellStr(sheet, "A1", "Ben's") })
+	ben.pullBook(ada)
+	if _, err := ben.commitBook(""); !errors.Is(err, worktree.ErrForm) {
+		t.Fatalf("the error is %v", err)
+	}
+	commit(ben, worktree.Mine, true)
+	ada.pullBook(ben)
+	ada.has(sheet, map[string]string{"A1": "Ben's", "C4": "6"})
+}
+
+func TestAWorkbookWithoutAKeyHasAForm(t *testing.T) {
+	ada, ben := twoWithBook(t, []any{"day", "text", "amount"}, []any{"Mon", "tea", 2}, []any{"Mon", "tea", 2})
+	ben.has(sheet, map[string]string{"A1": "Our stock", "A2": "day", "B4": "tea", "D2": "", "D3": ""})
+	for _, c := range []*clone{ada, ben} {
+		c.inBook(func(b *excelize.File) error { return b.SetSheetRow(sheet, "A5", &[]any{"Tue", "rye", 3}) })
+		if form, err := c.commitBook(""); form || err != nil {
+			t.Fatalf("the form has changed: %v: %v", form, err)
+		}
+	}
+	ben.pullBook(ada)
+	ben.has(sheet, map[string]string{"B5": "rye", "B6": "rye", "B7": ""})
+}

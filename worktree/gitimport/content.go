@@ -1,0 +1,57 @@
+package gitimport
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// Why a revision of a file has no content. None of them stops an import.
+var (
+	errLFS     = errors.New("its content is in Git LFS and has not been fetched; git lfs fetch --all in a clone fetches it")
+	errLink    = errors.New("it is a symbolic link")
+	errMissing = errors.New("git does not have its content; git fsck says more")
+)
+
+// content returns what a revision of a file holds. An error that does not wrap ErrGit is about that revision
+// alone.
+func (s *source) content(b blob) ([]byte, error) {
+	if b.link {
+		return nil, errLink
+	}
+	id, data, err := s.object(b.id)
+	if err != nil {
+		return nil, err
+	}
+	if id == "" {
+		return nil, errMissing
+	}
+	hash, isPointer := lfsHash(data)
+	if !isPointer {
+		return data, nil
+	}
+	if raw, err := hex.DecodeString(hash); err == nil && len(raw) == sha256.Size {
+		data, err = os.ReadFile(filepath.Join(s.store, "lfs", "objects", hash[:2], hash[2:4], hash))
+		if sum := sha256.Sum256(data); err == nil && bytes.Equal(sum[:], raw) {
+			return data, nil
+		}
+	}
+	return nil, errLFS
+}
+
+// lfsPointerBytes bounds the files that stand for one in Git LFS.
+const lfsPointerBytes = 1024
+
+// lfsHash says whether a file stands for one in Git LFS, and returns the SHA-256 that it states, unchecked.
+func lfsHash(data []byte) (hash string, isPointer bool) {
+	if len(data) > lfsPointerBytes || !bytes.HasPrefix(data, []byte("version https://git-lfs.github.com/spec/")) {
+		return "", false
+	}
+	_, rest, _ := strings.Cut(string(data), "\noid sha256:")
+	hash, _, _ = strings.Cut(rest, "\n")
+	return strings.TrimSpace(hash), true
+}

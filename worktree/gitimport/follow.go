@@ -1,0 +1,157 @@
+package gitimport
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// place is where a data file is in a commit. Without a blob the file is not there, and the path is where it
+// is expected; without a path it is expected nowhere.
+type place struct {
+	path string
+	blob blob
+}
+
+func (p place) isThere() bool { return p.blob.id != "" }
+
+// follow finds the places of the data files in all commits, from those in the newest one. It goes back
+// through that commit's ancestors, and then forward into the branches that leave them. No two data files are
+// ever at one place.
+func (s *source) follow(commits []*commit, newest *commit) error {
+	for _, c := range slices.Backward(commits) {
+		if c.files == nil {
+			continue
+		}
+		for i, parent := range c.parents {
+			before, err := s.cross(c.files, c.steps[i], true)
+			if err != nil {
+				return err
+			}
+			parent.files = joined(parent.files, before)
+		}
+	}
+	expected := make([]place, len(newest.files))
+	for i, p := range newest.files {
+		expected[i].path = p.path
+	}
+	for _, c := range commits {
+		for i, st := range c.steps {
+			before := expected
+			if len(c.parents) > 0 {
+				before = c.parents[i].files
+			} else if c.files != nil {
+				break
+			}
+			after, err := s.cross(before, st, false)
+			if err != nil {
+				return err
+			}
+			c.files = joined(c.files, after)
+		}
+	}
+	return nil
+}
+
+// cross returns the places of files at the other end of a step: in the parent if back is set, else in the
+// child.
+func (s *source) cross(files []place, st *step, back bool) ([]place, error) {
+	if len(st.changes) == 0 {
+		return files, nil
+	}
+	near := func(path string) blob { return st.changes[path].side(!back) }
+	far := func(path string) blob { return st.changes[path].side(back) }
+	out := slices.Clone(files)
+	moved := map[string]bool{}
+	for i, p := range files {
+		if _, changed := st.changes[p.path]; !changed || near(p.path) != p.blob {
+			continue // it stays as it is, or another file is where it is expected
+		}
+		if out[i].blob = far(p.path); out[i].isThere() || !p.isThere() {
+			continue
+		}
+		if err := s.findRenames(st); err != nil {
+			return nil, err
+		}
+		if other := st.otherName(p.path, back); far(other).id != "" {
+			out[i], moved[other] = place{other, far(other)}, true
+		}
+	}
+	for i, p := range files {
+		if moved[p.path] { // another file had this name, or gets it
+			out[i] = place{}
+		}
+	}
+	if slices.Equal(out, files) {
+		return files, nil
+	}
+	return out, nil
+}
+
+func (c change) side(before bool) blob {
+	if before {
+		return c.before
+	}
+	return c.after
+}
+
+// joined returns the places that are known of a commit, with those of more for files that were not found yet.
+func joined(known, more []place) []place {
+	if known == nil {
+		return more
+	}
+	out := known
+	for i, p := range more {
+		if known[i].isThere() || !p.isThere() || slices.Contains(out, p) {
+			continue
+		}
+		out = slices.Clone(out)
+		out[i] = p
+	}
+	return out
+}
+
+// otherName returns the old path of a renamed file if back is set, else the new one; empty if there is none.
+func (st *step) otherName(path string, back bool) string {
+	if back {
+		return st.renamed[path]
+	}
+	for now, old := range st.renamed {
+		if old == path {
+			return now
+		}
+	}
+	return ""
+}
+
+// findRenames fills in which files a step has renamed: those that git finds, and those that have kept their
+// name and changed their folder or format, however little of their bytes is left.
+func (s *source) findRenames(st *step) (err error) {
+	if st.renamed != nil {
+		return nil
+	}
+	st.renamed = map[string]string{}
+	gone, added := map[string][]string{}, map[string][]string{} // by the name without folder and ending
+	for p, c := range st.changes {
+		if name := strings.ToLower(stemOf(p)); c.after.id == "" {
+			gone[name] = append(gone[name], p)
+		} else if c.before.id == "" {
+			added[name] = append(added[name], p)
+		}
+	}
+	if len(gone) == 0 || len(added) == 0 {
+		return nil
+	}
+	if st.renamed, err = s.similar(st); err != nil {
+		return err
+	}
+	for name, now := range added {
+		if old := gone[name]; len(now) == 1 && len(old) == 1 && st.renamed[now[0]] == "" && st.otherName(old[0], false) == "" {
+			st.renamed[now[0]] = old[0]
+		}
+	}
+	return nil
+}
+
+// stemOf returns the name of a file without its folder and its ending.
+func stemOf(file string) string { return strings.TrimSuffix(path.Base(file), path.Ext(file)) }

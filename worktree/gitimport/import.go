@@ -1,0 +1,306 @@
+package gitimport
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"aergo/format"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+)
+
+// importer makes one ledger.
+type importer struct {
+	ctx    context.Context
+	from   string // the git repository, as it was named
+	git    *source
+	door   repo.Door
+	files  []*dataFile
+	done   Done
+	lines  map[string]ref.Name    // branch that each commit becomes a part of
+	blocks map[string]object.Hash // that each commit has become; the root for the empty id
+	at     ref.Name               // branch that is checked out
+	made   map[ref.Name]bool
+}
+
+// Import turns a git repository into the history of an empty ledger.
+func Import(ctx context.Context, door repo.Door, req Request) (*Done, error) {
+	st, err := door.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if st.Height > 0 || st.Pending > 0 {
+		return nil, ErrNotEmpty
+	}
+	git, err := open(ctx, req.Folder, req.Environment)
+	if err != nil {
+		return nil, err
+	}
+	defer git.close()
+	im := &importer{
+		ctx: ctx, from: req.Folder, door: door, git: git,
+		done:   Done{Skipped: []Skip{}, LeftOut: []LeftOut{}, Notes: []string{}, Shallow: git.shallow},
+		blocks: map[string]object.Hash{"": st.Head}, at: st.Branch, made: map[ref.Name]bool{st.Branch: true},
+	}
+
+	pointers, err := im.pointers(st.Branch)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", req.Folder, err)
+	}
+	commits, err := im.plan(git.wantedBy(req), pointers)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := im.begin(pointers[0].name); err != nil {
+		return nil, err
+	}
+	for i, c := range commits {
+		if err := im.take(c); err != nil {
+			return nil, fmt.Errorf("commit %.8s of git: %w", c.id, err)
+		}
+		if req.Progress != nil {
+			req.Progress(i+1, len(commits))
+		}
+	}
+	if err := im.finish(pointers); err != nil {
+		return nil, err
+	}
+	im.report(commits)
+	return &im.done, nil
+}
+
+// plan returns the commits, parents first, with the places of the data files. It writes nothing.
+func (im *importer) plan(w wanted, pointers []pointer) ([]*commit, error) {
+	commits, err := im.git.commits(pointers)
+	if err != nil {
+		return nil, err
+	}
+	at := slices.IndexFunc(commits, func(c *commit) bool { return c.id == pointers[0].commit })
+	if at < 0 {
+		return nil, fmt.Errorf("%w: rev-list leaves out commit %.8s", ErrGit, pointers[0].commit)
+	}
+	if err := im.git.compare(commits, w.matters); err != nil {
+		return nil, err
+	}
+	if err := im.choose(w, commits, commits[at]); err != nil {
+		return nil, err
+	}
+	if err := im.git.follow(commits, commits[at]); err != nil {
+		return nil, err
+	}
+	if len(w.files) == 0 {
+		im.leaveOutGone(commits)
+	}
+	im.lines = linesOf(commits, pointers)
+	return commits, nil
+}
+
+// begin gives the ledger's branch the name of git's main one. Git may have another branch of the old name,
+// which does not begin at the root.
+func (im *importer) begin(main ref.Name) error {
+	first := im.at
+	if first == main {
+		return nil
+	}
+	if err := im.checkout(main, im.blocks[""]); err != nil {
+		return err
+	}
+	delete(im.made, first)
+	_, err := im.door.DeleteBranch(im.ctx, first, true)
+	return err
+}
+
+// take imports a commit's changes to data files as a merge, a batch, both or nothing.
+func (im *importer) take(c *commit) error {
+	head := im.blocks[c.steps[0].from]
+	var others []object.Hash
+	for _, st := range c.steps[1:] {
+		if b := im.blocks[st.from]; b != head && b != im.blocks[""] {
+			others = append(others, b)
+		}
+	}
+	var changed []int
+	for i, now := range c.files {
+		var before blob
+		if len(c.parents) > 0 {
+			before = c.parents[0].files[i].blob
+		}
+		if now.blob != before || len(others) > 0 { // a merge by cell may come to another result than git's
+			changed = append(changed, i)
+		}
+	}
+	if im.blocks[c.id] = head; len(changed) == 0 {
+		return nil
+	}
+
+	if err := im.checkout(im.lines[c.id], head); err != nil {
+		return err
+	}
+	for _, b := range others {
+		done, err := im.door.Merge(im.ctx, repo.MergeRequest{Source: b.String(), Mode: object.ModeOurs, Message: limited(c.message)})
+		if err != nil && !errors.Is(err, repo.ErrNothing) {
+			return err
+		}
+		if err == nil {
+			im.blocks[c.id] = done.Block
+		}
+	}
+	pending := false
+	for _, i := range changed {
+		some, err := im.update(im.files[i], c.files[i], c.id)
+		if err != nil {
+			return err
+		}
+		pending = pending || some
+	}
+	if !pending {
+		return nil
+	}
+	done, err := im.door.Commit(im.ctx, repo.CommitRequest{Message: limited(c.message), Author: authorOf(c.author), Date: c.date})
+	im.blocks[c.id] = done.Block
+	return err
+}
+
+// checkout continues a branch, or begins it at a block.
+func (im *importer) checkout(name ref.Name, from object.Hash) error {
+	if im.made[name] {
+		if im.at == name {
+			return nil
+		}
+		im.at = name
+		_, err := im.door.Checkout(im.ctx, name)
+		return err
+	}
+	im.made[name], im.at = true, name
+	_, err := im.door.CheckoutNew(im.ctx, name, from.String())
+	return err
+}
+
+// update makes a table what its file is in a commit, and says whether anything is pending.
+func (im *importer) update(f *dataFile, at place, commit string) (pending bool, err error) {
+	if !at.isThere() {
+		n, err := im.empty(f.table)
+		return n > 0, err
+	}
+	data, err := im.git.content(at.blob)
+	var done repo.Imported
+	if err == nil {
+		done, err = im.door.Import(im.ctx, bytes.NewReader(data), repo.ImportRequest{
+			Table: f.table, Format: cmp.Or(formatOf(at.path), formatOf(f.path)), Key: f.key, AddColumns: true, DeleteMissing: true,
+		})
+	}
+	if errors.Is(err, ErrGit) || err != nil && im.ctx.Err() != nil {
+		return false, err
+	}
+	if err != nil {
+		if f.skip == nil {
+			f.skip, f.skipped = &Skip{File: f.path, Commit: commit, Reason: err.Error()}, map[string]bool{}
+		}
+		f.skipped[at.blob.id] = true
+		return false, nil
+	}
+	f.wasRead = true
+	gone, err := im.dropColumns(f.table, done.Columns)
+	return done.Transactions > 0 || gone, err
+}
+
+// dropColumns drops the columns of a table that its file no longer has.
+func (im *importer) dropColumns(name string, has []format.Column) (bool, error) {
+	schema, err := im.door.Schema(im.ctx, name, "")
+	if err != nil || schema == nil {
+		return false, err
+	}
+	var gone []string
+	for _, c := range schema.Columns {
+		if !slices.ContainsFunc(has, func(h format.Column) bool { return h.Name == c.Name }) {
+			gone = append(gone, c.Name)
+		}
+	}
+	if len(gone) == 0 {
+		return false, nil
+	}
+	_, err = im.door.ChangeSchema(im.ctx, repo.SchemaChange{Table: name, Drop: gone})
+	return err == nil, err
+}
+
+// empty deletes the rows of a table whose file is gone, and returns their number.
+func (im *importer) empty(name string) (int, error) {
+	var all [][]table.Spec
+	err := im.door.Rows(im.ctx, name, "", func(row repo.Row) error {
+		key, err := rowkey.Decode(bytes.Clone(row.Tuple))
+		all = append(all, []table.Spec{{Code: table.Del, Table: name, Key: key}})
+		return err
+	})
+	if errors.Is(err, repo.ErrNoTable) {
+		return 0, nil
+	}
+	if err != nil || len(all) == 0 {
+		return 0, err
+	}
+	_, err = im.door.Apply(im.ctx, "import-git", all)
+	return len(all), err
+}
+
+// finish makes the branches and tags that are left, and removes those that only merges needed.
+func (im *importer) finish(pointers []pointer) error {
+	for _, p := range pointers {
+		var err error
+		head := im.blocks[p.commit].String()
+		if p.tag {
+			im.done.Tags++
+			_, err = im.door.CreateTag(im.ctx, p.name, head, "")
+		} else if im.done.Branches++; !im.made[p.name] {
+			_, err = im.door.CreateBranch(im.ctx, p.name, head)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", p.name, err)
+		}
+		delete(im.made, p.name)
+	}
+	if _, err := im.door.Checkout(im.ctx, pointers[0].name); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(im.made)) {
+		if _, err := im.door.DeleteBranch(im.ctx, name, true); err != nil {
+			return err
+		}
+	}
+	st, err := im.door.Status(im.ctx)
+	im.done.Branch, im.done.Blocks = string(st.Branch), st.Height
+	return err
+}
+
+// limited returns a message that a batch can have.
+func limited(message string) string {
+	if len(message) > object.MaxMessageBytes {
+		message = strings.ToValidUTF8(message[:object.MaxMessageBytes], "")
+	}
+	return strings.ToValidUTF8(message, "\uFFFD")
+}
+
+// authorMostBytes bounds the name of an author.
+const authorMostBytes = 100
+
+func authorOf(name string) string {
+	name = strings.TrimSpace(strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return -1
+		}
+		return r
+	}, strings.ToValidUTF8(name, "\uFFFD")))
+	if len(name) > authorMostBytes {
+		name = strings.ToValidUTF8(name[:authorMostBytes], "")
+	}
+	return name
+}

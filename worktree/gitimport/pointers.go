@@ -1,0 +1,151 @@
+package gitimport
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"aergo/repo/ref"
+)
+
+// pointer is a branch or a tag of git.
+type pointer struct {
+	name   ref.Name // that it has here
+	tag    bool
+	commit string
+}
+
+// pointers returns the branches and tags, the branch that is to be checked out first. Where git has commits
+// and no branch, that one has the name given.
+func (im *importer) pointers(fallback ref.Name) ([]pointer, error) {
+	out, err := im.git.run(nil, "for-each-ref", "--format=%(objectname) %(refname) %(HEAD) %(symref)", "refs/heads", "refs/remotes", "refs/tags")
+	if err != nil {
+		return nil, err
+	}
+	var all []pointer
+	var remote []string
+	var checkedOut ref.Name
+	taken, local := map[ref.Name]bool{}, map[string]bool{}
+	for line := range strings.Lines(string(out)) {
+		id, rest, _ := strings.Cut(line, " ")
+		full, rest, _ := strings.Cut(rest, " ")
+		kind, name, _ := strings.Cut(strings.TrimPrefix(full, "refs/"), "/")
+		if kind == "remotes" {
+			if _, branch, _ := strings.Cut(name, "/"); !local[branch] && strings.TrimSpace(rest) == "" {
+				remote = append(remote, branch)
+			}
+			continue
+		}
+		p := pointer{tag: kind == "tags"}
+		if p.commit, _, err = im.git.object(id + "^{commit}"); err != nil {
+			return nil, err
+		}
+		if p.commit == "" {
+			im.note("%s is left out: it names no commit", full)
+			continue
+		}
+		if p.name = nameOf(name, p.tag, taken); string(p.name) != name {
+			im.note("%s is called %s here", full, p.name)
+		}
+		if strings.HasPrefix(rest, "*") {
+			checkedOut = p.name
+		}
+		all, taken[p.name], local[name] = append(all, p), true, true
+	}
+	head, _, err := im.git.object("HEAD^{commit}")
+	if err != nil {
+		return nil, err
+	}
+	switch hasBranch := len(all) > 0 && !all[0].tag; {
+	case hasBranch:
+	case head != "":
+		all = slices.Insert(all, 0, pointer{name: nameOf(string(fallback), false, taken), commit: head})
+	case len(remote) > 0:
+		return nil, fmt.Errorf("%w: it has only remote branches; git checkout %s makes a local one", ErrNoData, remote[0])
+	case len(all) > 0:
+		all = slices.Insert(all, 0, pointer{name: nameOf(string(fallback), false, taken), commit: all[len(all)-1].commit})
+	default:
+		return nil, fmt.Errorf("%w: it has no commits", ErrNoData)
+	}
+	if len(remote) > 0 {
+		im.note("branches that only a remote has are left out: %s; git checkout %s makes a local one", some(remote), remote[0])
+	}
+	if all = mainFirst(all, checkedOut, head); head != "" && head != all[0].commit {
+		im.note("HEAD is on no branch: the files are those of %s; git switch -c NAME makes a branch of HEAD", all[0].name)
+	}
+	return all, nil
+}
+
+// mainFirst moves the branch that is checked out to the front; without one, a branch at HEAD or of a usual
+// name.
+func mainFirst(all []pointer, checkedOut ref.Name, head string) []pointer {
+	for _, is := range []func(p pointer) bool{
+		func(p pointer) bool { return p.name == checkedOut },
+		func(p pointer) bool { return p.commit == head },
+		func(p pointer) bool { return p.name == "main" || p.name == "master" },
+	} {
+		if at := slices.IndexFunc(all, func(p pointer) bool { return !p.tag && is(p) }); at >= 0 {
+			return slices.Concat(all[at:at+1], all[:at], all[at+1:])
+		}
+	}
+	return all
+}
+
+// some lists the first few names.
+func some(names []string) string {
+	const most = 5
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
+
+// nameOf returns a valid name for a branch or tag of git that is not taken yet.
+func nameOf(name string, tag bool, taken map[ref.Name]bool) ref.Name {
+	kind := "branch"
+	if tag {
+		kind = "tag"
+	}
+	clean := strings.Map(func(r rune) rune {
+		if unicode.IsSpace(r) || strings.ContainsRune(`\:~^?*[]{}@"'<>|`, r) {
+			return '-'
+		}
+		return r
+	}, name)
+	next := ref.Name(clean)
+	for n := 1; taken[next] || next.Check() != nil; n++ {
+		if next = ref.Name(kind + "-" + clean); n > 1 {
+			next = ref.Name(fmt.Sprint(kind, "-", n))
+		}
+	}
+	return next
+}
+
+// linesOf gives each commit the branch whose first parents it is among; a commit is on one branch only. Those
+// that no branch of git leads to by first parents get branches of their own.
+func linesOf(commits []*commit, pointers []pointer) map[string]ref.Name {
+	parent := map[string]string{}
+	for _, c := range commits {
+		parent[c.id] = c.steps[0].from
+	}
+	lines, taken := map[string]ref.Name{}, map[ref.Name]bool{}
+	follow := func(id string, name ref.Name) {
+		for ; id != "" && lines[id] == ""; id = parent[id] {
+			lines[id] = name
+		}
+	}
+	for _, p := range pointers {
+		if taken[p.name] = true; !p.tag {
+			follow(p.commit, p.name)
+		}
+	}
+	for i, c := range slices.Backward(commits) {
+		if lines[c.id] == "" {
+			name := nameOf(fmt.Sprint("merged-", i+1), false, taken)
+			taken[name] = true
+			follow(c.id, name)
+		}
+	}
+	return lines
+}

@@ -1,0 +1,26 @@
+package worktree_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/worktree"
+)
+
+func TestASaleInAFileWithHardLinksCountsOnce(t *testing.T) {
+	ada := newShop(t, pens(100))
+	ben := ada.branchOff()
+	ben.write()
+	own, link := filepath.Join(ada.folder, file), filepath.Join(t.TempDir(), file)
+	must.Do(t, os.Link(own, link))
+	wantProblem(t, ben.take(link, worktree.Request{}), worktree.OtherOwner)
+
+	// Ben replaces a file that he tracks already.
+	must.Do(t, os.Rename(link, filepath.Join(ben.folder, file)))
+	ada.save(pens(95))
+	must.Do(t, ada.add(worktree.Request{}))
+	wantProblem(t, ben.add(worktree.Request{}), worktree.OtherOwner)
+	ben.want("at last", "table", ben.inTable(), pens(100))
+}

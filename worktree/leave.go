@@ -1,0 +1,80 @@
+package worktree
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"aergo/format"
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
+	"aergo/repo/state/key"
+	"aergo/table/normalize"
+)
+
+// LeaveOut calls drop, which discards the pending changes of one row. Changes that came from a file stay in
+// it, as edits that are not taken in yet. No file is written.
+func (t *Tree) LeaveOut(ctx context.Context, tableName string, row []key.Component, drop func() error) error {
+	return t.update(ctx, func() error {
+		since, _ := importer.ChangedSince(ctx, t.door, tableName, "HEAD") // else drop fails
+		tuple := key.Append(nil, row...)
+		pending := slices.DeleteFunc(since.Changes, func(c format.Change) bool { return !bytes.Equal(c.Tuple, tuple) })
+		if err := drop(); err != nil || len(pending) == 0 {
+			return err
+		}
+
+		for _, name := range paths(t.record.Files) {
+			if w := t.record.Files[name]; w.Table == tableName {
+				if err := t.untake(ctx, w, pending); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// untake takes the change of one row out of a file's copy, as far as it has come from the file.
+func (t *Tree) untake(ctx context.Context, w *written, dropped change.List) error {
+	e := &edits{}
+	if err := t.readCopy(ctx, w, e); err != nil {
+		return err
+	}
+	back, err := e.Table.Beyond(ctx, e.Copy, importer.Since{Changes: dropped.Inverse(), IsAll: true})
+	if err != nil || len(back) == 0 {
+		return err
+	}
+	var wrote change.List
+	for _, name := range w.Since {
+		step, err := t.list(name, e)
+		if err != nil {
+			return err
+		}
+		wrote = step.Then(wrote)
+	}
+
+	// What put has changed is not in the copy, or aergo has written it. Of a counter it writes sums, too.
+	own, add := wrote.ByKey()[string(dropped[0].Tuple)], change.CountersOf(e.Table.Schema)
+	if own != nil && (own.Added && dropped[0].Added || own.Removed) {
+		return nil
+	}
+	back = back.Where(func(c *format.Change, f *format.FieldChange) bool {
+		was, put := change.FieldIn(&dropped[0], f.Name), change.FieldIn(own, f.Name)
+		isPut := put != nil && normalize.SamePlain(put.After, f.Before) && (!add.Columns[f.Name] || normalize.SamePlain(put.Before, f.After) && !w.Open)
+		return c.Added || c.Removed || was != nil && normalize.SamePlain(was.After, f.Before) && !isPut
+	})
+	data, _, err := edit(e.Copy, back)
+	if err != nil {
+		return err
+	}
+	ahead, err := t.list(w.Ahead, e)
+	if err != nil {
+		return err
+	}
+	if w.Ahead, err = t.keepList(back.Inverse().Then(ahead), e.Table.Schema); err != nil {
+		return err
+	}
+	w.Bytes, w.Time = 0, 0
+	w.Copy, err = t.keep(data)
+	return err
+}

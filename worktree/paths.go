@@ -1,0 +1,206 @@
+package worktree
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"aergo/format/formats"
+	"aergo/repo"
+)
+
+// A file outside the repository's parent folder is a working file in this clone only. It is identified by its
+// absolute path, and forgotten once it is deleted. Its tie is kept in the record and never shared. No other
+// clone may use it meanwhile (owner.go).
+
+func isElsewhere(name string) bool { return filepath.IsAbs(name) }
+
+// mayTie is check for a file that somebody has named, which may lie anywhere.
+func (t *Tree) mayTie(name string) error {
+	if !isElsewhere(name) || formatOf(name) == "" {
+		return t.check(name)
+	}
+	return checkElsewhere(name)
+}
+
+// check says whether a path from a repository may be written to: below the folder, outside of the
+// repository, through no link, and to a table's kind of file.
+func (t *Tree) check(name string) error {
+	refuse := func(why string) error { return fmt.Errorf("%s: %w: %s", name, ErrPath, why) }
+	if formatOf(name) == "" {
+		return refuse("only CSV, TSV, JSON, JSON lines, XLSX and ODS files are")
+	}
+	if isElsewhere(name) && t.record.Files[name] != nil {
+		return checkElsewhere(name)
+	}
+	if !filepath.IsLocal(name) || path.Clean(name) != name || strings.ContainsAny(name, "\\:") {
+		return refuse("it is not below the folder of the repository")
+	}
+	for part := name; part != "."; part = path.Dir(part) {
+		if strings.HasPrefix(path.Base(part), ".") {
+			return refuse(path.Base(part) + " begins with a dot")
+		}
+		info, err := t.root.Lstat(part)
+		if err == nil && info.Mode()&fs.ModeSymlink != 0 {
+			return refuse(part + " is a link")
+		}
+		if err == nil && part == name && !info.Mode().IsRegular() {
+			return refuse("it is not a regular file")
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// formatOf returns the format of a working file, by its name; empty if it can be none.
+func formatOf(name string) string {
+	if strings.EqualFold(path.Ext(name), ".txt") {
+		return "csv"
+	}
+	if f := formats.OfFile(name); f != nil && formats.CanEdit(f.Name()) {
+		return f.Name()
+	}
+	return ""
+}
+
+// Path turns an absolute path into a working file's name. The path of a file outside the folder stays
+// absolute.
+func (t *Tree) Path(absolute string) (string, error) {
+	if t.record.Files[absolute] != nil { // its folder may have become a link since it was added
+		return absolute, nil
+	}
+	folder, err := filepath.EvalSymlinks(t.root.Name())
+	if err != nil {
+		return "", err
+	}
+	if at, linkErr := filepath.EvalSymlinks(filepath.Dir(absolute)); linkErr == nil {
+		absolute = filepath.Join(at, filepath.Base(absolute))
+	}
+	name, err := filepath.Rel(folder, absolute)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w: %w", absolute, ErrPath, err)
+	}
+	if !filepath.IsLocal(name) {
+		return absolute, checkElsewhere(absolute)
+	}
+	name = filepath.ToSlash(name)
+	return name, t.check(name)
+}
+
+// checkElsewhere says whether a file elsewhere may be written to.
+func checkElsewhere(name string) error {
+	info, err := os.Lstat(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s: %w", name, fs.ErrNotExist)
+	}
+	if err == nil && !info.Mode().IsRegular() {
+		return fmt.Errorf("%s: %w: it is not a regular file", name, ErrPath)
+	}
+	return err
+}
+
+// forgetGone ends the ties of files elsewhere that somebody has removed. Where the whole folder is missing,
+// as that of a disk that is not connected, they stay.
+func (t *Tree) forgetGone() {
+	maps.DeleteFunc(t.record.Files, func(name string, _ *written) bool {
+		if !isElsewhere(name) {
+			return false
+		}
+		_, gone := os.Lstat(name)
+		_, noFolder := os.Stat(filepath.Dir(name))
+		return errors.Is(gone, fs.ErrNotExist) && noFolder == nil
+	})
+}
+
+// FilesIn returns the files in a folder that have something to take in: edited working files at any depth,
+// and new table files in the folder itself. folder is absolute. The error wraps repo.ErrNothing if there are
+// none.
+func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
+	if !isWithin(folder, t.root.Name()) { // files elsewhere are named one by one
+		name, err := t.Path(folder)
+		return []string{name}, err
+	}
+	edited, err := t.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ties, err := t.ties(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for i := range edited {
+		if e := &edited[i]; e.IsUsable() && t.isBelow(e.Path, folder) {
+			names = append(names, e.Path)
+		}
+	}
+	entries, err := os.ReadDir(folder)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		if !isTable(e) {
+			continue
+		}
+		name, err := t.Path(filepath.Join(folder, e.Name()))
+		if errors.Is(err, ErrPath) { // whose name cannot be that of a working file
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		if ties[name] == "" {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return nil, fmt.Errorf("%w: no CSV, TSV or XLSX file in %s is new or edited", repo.ErrNothing, folder)
+	}
+	return names, nil
+}
+
+// isBelow says whether a working file lies in a folder, an absolute path, or in one of its folders.
+func (t *Tree) isBelow(name, folder string) bool {
+	return isWithin(filepath.Dir(t.absolute(name)), folder)
+}
+
+// isWithin says whether a folder is another one or lies below it, links followed.
+func isWithin(folder, other string) bool {
+	folder, err := filepath.EvalSymlinks(folder)
+	if err != nil {
+		return false
+	}
+	if other, err = filepath.EvalSymlinks(other); err != nil {
+		return false
+	}
+	rel, err := filepath.Rel(other, folder)
+	return err == nil && filepath.IsLocal(rel)
+}
+
+// isTable says whether a file is surely a table: JSON and text may be anything. A spreadsheet that is open
+// keeps a file beside its own whose name begins with ~$.
+func isTable(e fs.DirEntry) bool {
+	switch strings.ToLower(path.Ext(e.Name())) {
+	case ".csv", ".tsv", ".xlsx":
+		return e.Type().IsRegular() && !strings.HasPrefix(e.Name(), ".") && !strings.HasPrefix(e.Name(), "~$")
+	}
+	return false
+}
+
+// TableOf returns the table of the working file at an absolute path, empty if there is none.
+func (t *Tree) TableOf(ctx context.Context, absolute string) (string, error) {
+	name, err := t.Path(absolute)
+	if err != nil {
+		return "", nil //nolint:nilerr // no working file can be there
+	}
+	ties, err := t.ties(ctx)
+	return ties[name], err
+}

@@ -1,0 +1,268 @@
+package worktree
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/klauspost/compress/zstd"
+
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
+	"aergo/repo/object"
+)
+
+const (
+	ownFolder  = "files"      // in the repository's folder
+	recordFile = "files.json" // in ownFolder
+	lockFile   = "lock"       // likewise
+	version    = 1            // of the record
+	// keptPast is how many earlier states of a file are remembered, so that it comes back as it was.
+	keptPast = 3
+)
+
+// record is what a clone remembers of its files. Others never see it.
+type record struct {
+	Version int                 `json:"version"`
+	None    bool                `json:"none,omitempty"`    // this clone has no working files
+	Files   map[string]*written `json:"files"`             // by path
+	Exports map[string]export   `json:"exports,omitempty"` // files elsewhere that were written once, by absolute path
+	Erased  []string            `json:"erased,omitempty"`  // tags of erasures that the lists of changes follow
+	Claims  map[string]claim    `json:"claims,omitempty"`  // on files that other clones can reach, by path
+}
+
+// written is what is remembered of one file.
+type written struct {
+	Table string   `json:"table"`
+	Copy  string   `json:"copy"`            // name of the content that was written or taken in last
+	Since []string `json:"since,omitempty"` // names of lists of what aergo has changed in it, the newest first
+	Bytes int64    `json:"bytes"`           // size and time of the file when it held that
+	Time  int64    `json:"time"`            // in nanoseconds since 1970
+	importer.View
+	Disputed change.Cells `json:"disputed,omitempty"`
+	Shows    place        `json:"shows"` // when the table was as the copy
+	// Past are copies of earlier blocks, the newest first.
+	Past []past    `json:"past,omitempty"`
+	Form formState `json:"form,omitzero"`
+	// Rows names what is known of the copy's rows, if the file shows no key.
+	Rows string `json:"rows,omitempty"`
+	// Ahead names the list of edits that the file held besides the copy's rows when aergo wrote it last.
+	Ahead string `json:"ahead,omitempty"`
+	// Open says that the oldest step in Since went into a file that somebody had just saved.
+	Open bool `json:"open,omitempty"`
+	// Wider are the copies from which aergo has taken columns since somebody saved the file, the newest
+	// first.
+	Wider []wider `json:"wider,omitempty"`
+	// Intent is nil unless a table or a file is being changed.
+	Intent *intent `json:"intent,omitempty"`
+}
+
+// past is what a file held when its table was as in a block.
+type past struct {
+	Block   string  `json:"block"`
+	Copy    string  `json:"copy"`
+	Reading Reading `json:"reading"`
+}
+
+// wider is a copy with columns that its table has dropped.
+type wider struct {
+	Copy string `json:"copy"`
+	importer.View
+}
+
+// export is a file that was written once, and from what.
+type export struct {
+	Table string `json:"table"`
+	Block string `json:"block"`
+}
+
+// keptExports is how many of them are remembered.
+const keptExports = 1000
+
+// load reads the record as it is now.
+func (t *Tree) load() error {
+	data, err := t.own.ReadFile(recordFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	r := record{Files: map[string]*written{}}
+	if err == nil {
+		err = json.Unmarshal(data, &r)
+	}
+	if err == nil && r.Version > version {
+		err = fmt.Errorf("record of working files: %w: version %d, this program reads version %d", object.ErrLater, r.Version, version)
+	}
+	if err == nil {
+		t.record, t.text, t.found = r, data, map[string]*edits{}
+		clear(t.seen)
+		t.forgetGone()
+	}
+	return err
+}
+
+// begin makes the folder of what is remembered.
+func (t *Tree) begin() error {
+	if t.own != nil {
+		return nil
+	}
+	repository, err := t.root.OpenRoot(".aergo")
+	if err != nil {
+		return err
+	}
+	err = repository.Mkdir(ownFolder, 0o755)
+	if err == nil || errors.Is(err, fs.ErrExist) {
+		t.own, err = repository.OpenRoot(ownFolder)
+	}
+	return errors.Join(err, repository.Close())
+}
+
+// writeRecord writes the record alone.
+func (t *Tree) writeRecord() error {
+	if err := t.begin(); err != nil {
+		return err
+	}
+	data, err := json.MarshalIndent(t.record, "", "\t")
+	if err != nil {
+		return err
+	}
+	data = append(data, '\n')
+	if err := replace(t.own, recordFile, data); err != nil {
+		return err
+	}
+	t.text = data
+	return nil
+}
+
+// save writes the record and the markers that follow it, and removes contents that no file has any more.
+func (t *Tree) save() error {
+	if err := t.writeRecord(); err != nil {
+		return err
+	}
+	if err := t.refreshMarkers(); err != nil {
+		return err
+	}
+	used := map[string]bool{recordFile: true, lockFile: true}
+	for _, w := range t.record.Files {
+		w.uses(used)
+	}
+	folder, err := t.own.Open(".")
+	if err != nil {
+		return err
+	}
+	names, err := folder.Readdirnames(-1)
+	for _, name := range names {
+		if !used[name] {
+			err = errors.Join(err, t.own.Remove(name))
+		}
+	}
+	return errors.Join(err, folder.Close())
+}
+
+// uses marks the names of the contents that are kept for a file.
+func (w *written) uses(used map[string]bool) {
+	for _, name := range append([]string{w.Copy, w.Ahead, w.Rows}, w.Since...) {
+		used[name] = true
+	}
+	for _, p := range w.Past {
+		used[p.Copy] = true
+	}
+	for _, v := range w.Wider {
+		used[v.Copy] = true
+	}
+	if w.Intent != nil && w.Intent.Then != nil {
+		w.Intent.Then.uses(used)
+	}
+}
+
+// keep stores a content, and returns its name.
+func (t *Tree) keep(data []byte) (string, error) {
+	if err := t.begin(); err != nil {
+		return "", err
+	}
+	name := nameOf(data)
+	if _, err := t.own.Stat(name); err == nil {
+		return name, nil
+	}
+	w, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest))
+	if err != nil {
+		return "", err
+	}
+	return name, errors.Join(replace(t.own, name, w.EncodeAll(data, nil)), w.Close())
+}
+
+// kept returns a content by its name.
+func (t *Tree) kept(name string) ([]byte, error) {
+	packed, err := t.own.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	r, err := zstd.NewReader(nil)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	data, err := r.DecodeAll(packed, nil)
+	if err == nil && nameOf(data) != name {
+		err = fmt.Errorf("copy %s of a working file is damaged", name[:8])
+	}
+	return data, err
+}
+
+// nameOf returns the name of a content.
+func nameOf(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:])
+}
+
+// Forget turns working files off for this clone. Existing files stay on disk.
+func (t *Tree) Forget() error {
+	return t.update(context.Background(), func() error {
+		t.record.None, t.record.Files = true, map[string]*written{}
+		return nil
+	})
+}
+
+// Erased discards the stored history of the files, which may hold erased values, if the tags of erasures have
+// changed. Call it after Write.
+func (t *Tree) Erased(tags []string) error {
+	if !t.Known() || slices.Equal(t.record.Erased, tags) {
+		return nil
+	}
+	return t.update(context.Background(), func() error {
+		for _, f := range t.record.Files {
+			f.Since, f.Past, f.Wider, f.Ahead = nil, nil, nil, ""
+		}
+		t.record.Erased = tags
+		return nil
+	})
+}
+
+// Exported records the table and the block from which the file at an absolute path was exported.
+func (t *Tree) Exported(absolute, tableName, block string) error {
+	return t.update(context.Background(), func() error {
+		if t.record.Exports == nil {
+			t.record.Exports = map[string]export{}
+		}
+		for at := range t.record.Exports { // those that are gone make room
+			if _, err := os.Lstat(at); err != nil || len(t.record.Exports) >= keptExports {
+				delete(t.record.Exports, at)
+			}
+		}
+		t.record.Exports[absolute] = export{tableName, block}
+		return nil
+	})
+}
+
+// BaseOf returns the block from which a file was exported, or "" if that is unknown.
+func (t *Tree) BaseOf(absolute, tableName string) string {
+	if x := t.record.Exports[absolute]; x.Table == tableName {
+		return x.Block
+	}
+	return ""
+}

@@ -1,0 +1,172 @@
+package worktree
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/format"
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
+	"aergo/repo"
+)
+
+// Edited says what somebody has changed in a file since it was written.
+type Edited struct {
+	Path     string             `json:"file"`
+	Table    string             `json:"table"`
+	Added    uint64             `json:"added"` // rows
+	Changed  uint64             `json:"changed"`
+	Removed  uint64             `json:"removed"`
+	Columns  []string           `json:"columns,omitempty"`  // that the table does not have
+	Renamed  []importer.Renamed `json:"renamed,omitempty"`  // columns that the table has under another name
+	Form     bool               `json:"form,omitempty"`     // titles, formulas or the like have changed
+	Missing  bool               `json:"missing,omitempty"`  // the file is not there
+	Unread   string             `json:"unread,omitempty"`   // why the file cannot be read
+	Disputed change.Cells       `json:"disputed,omitempty"` // that have changed in the table as well
+	// Back counts the newer cells and rows that the file was saved over, and Example is one of them. They are
+	// not edits.
+	Back    uint64      `json:"back,omitempty"`
+	Example change.Cell `json:"-"`
+	// TableDropped is set if the file has edits and its table was dropped. DroppedColumns are the Columns
+	// that were dropped, and stay in the file because they have edits.
+	TableDropped   bool     `json:"table_dropped,omitempty"`
+	DroppedColumns []string `json:"dropped_columns,omitempty"`
+	// NotOwned says why this clone does not use the file, whose edits are then not looked at.
+	NotOwned string `json:"not_owned,omitempty"`
+}
+
+// IsEdited says whether there is anything to take in.
+func (e *Edited) IsEdited() bool {
+	return e.Added+e.Changed+e.Removed > 0 || len(e.Columns)+len(e.Renamed) > 0 || e.Form || e.Unread != ""
+}
+
+// IsUsable reports whether the file exists, has a table and belongs to this clone.
+func (e *Edited) IsUsable() bool { return !e.Missing && !e.TableDropped && e.NotOwned == "" }
+
+// Status returns the working files that somebody has changed, and those that are missing, by path.
+func (t *Tree) Status(ctx context.Context) (out []Edited, err error) {
+	err = t.steady(ctx, func() (bool, error) {
+		out, err = t.status(ctx)
+		return len(out) == 0, err
+	})
+	return out, err
+}
+
+func (t *Tree) status(ctx context.Context) ([]Edited, error) {
+	var out []Edited
+	for _, name := range paths(t.record.Files) {
+		if dropped, err := t.isDropped(ctx, t.record.Files[name].Table); err != nil || dropped {
+			if err != nil {
+				return nil, err
+			}
+			if conflict := t.droppedTable(name); conflict != nil {
+				out = append(out, Edited{Path: name, Table: conflict.Table, TableDropped: true})
+			}
+			continue
+		}
+		if err := t.checkOwner(name); errors.Is(err, ErrOwned) {
+			out = append(out, Edited{Path: name, Table: t.record.Files[name].Table, NotOwned: err.Error()})
+			continue
+		}
+		e, err := t.edits(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		if s := e.summary(name, t.record.Files[name]); s.IsEdited() || s.Missing || s.Back > 0 || len(s.Disputed) > 0 {
+			out = append(out, s)
+		}
+	}
+	return out, nil
+}
+
+// isDropped says whether a table has been dropped: what is left of it has no key. Its files stay as they are.
+func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {
+	schema, err := t.door.Schema(ctx, tableName, "")
+	if errors.Is(err, repo.ErrNoTable) {
+		return false, nil
+	}
+	return schema != nil && len(schema.Key) == 0, err
+}
+
+// summary says in short what somebody has edited.
+func (e *edits) summary(name string, w *written) Edited {
+	out := Edited{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Form: e.hasNewForm || e.hasOldForm, Missing: e.missing}
+	out.Added, out.Changed, out.Removed = e.count(e.Changes)
+	out.DroppedColumns = e.kept
+	out.Disputed = w.Disputed.With(e.disputed)
+	if back := e.back(); len(back) > 0 {
+		out.Back, out.Example = uint64(len(back)), back[0]
+	}
+	if e.fault != nil {
+		out.Unread = e.fault.Error()
+	}
+	return out
+}
+
+// count is like List.Count, but ignores new columns, which are reported by name.
+func (e *edits) count(all change.List) (added, changed, removed uint64) {
+	return all.Where(func(_ *format.Change, f *format.FieldChange) bool { return !slices.Contains(e.Fresh, f.Name) }).Count()
+}
+
+// Changes calls fn for each row that somebody has changed in a file, ascending by key.
+func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) error) error {
+	var e *edits
+	err := t.steady(ctx, func() (_ bool, err error) {
+		if t.record.Files[name] == nil {
+			return false, fmt.Errorf("%s: %w", name, ErrUntied)
+		}
+		e, err = t.edits(ctx, name)
+		return err == nil && len(e.Changes) == 0, err
+	})
+	if err != nil {
+		return err
+	}
+	for _, c := range e.UnderNewNames(e.Changes) {
+		if err := fn(c); err != nil {
+			return err
+		}
+	}
+	return e.fault
+}
+
+// Behind is a file that does not show yet what others have changed in its table.
+type Behind struct {
+	Path  string `json:"file"`
+	Table string `json:"table"`
+	Rows  uint64 `json:"rows"` // that have changed; 0 if only the columns have
+}
+
+// Behind returns the files, sorted by path, that have not been written since others moved the branch, for
+// example by a push. It returns none while changes are pending, since the next commit updates the files.
+func (t *Tree) Behind(ctx context.Context) (out []Behind, err error) {
+	if len(t.record.Files) == 0 {
+		return nil, nil
+	}
+	at, err := t.place(ctx)
+	if err != nil || at.Block == "" {
+		return nil, err
+	}
+	for _, name := range paths(t.record.Files) {
+		w := t.record.Files[name]
+		if _, err := t.stat(name); err != nil || w.Shows.Block == "" || w.Shows.Block == at.Block || t.checkOwner(name) != nil {
+			continue
+		}
+		dropped, err := t.isDropped(ctx, w.Table)
+		if err != nil {
+			return nil, err
+		}
+		if current, err := t.isCurrent(ctx, w.Shows, at); err != nil || current || dropped {
+			if err != nil {
+				return nil, err
+			}
+			continue
+		}
+		since, err := importer.ChangedSince(ctx, t.door, w.Table, w.Shows.Block)
+		if err == nil && (len(since.Changes) > 0 || !since.IsAll) { // else the block may be gone, after an undo
+			out = append(out, Behind{name, w.Table, uint64(len(since.Changes))})
+		}
+	}
+	return out, nil
+}

@@ -1,0 +1,412 @@
+package worktree
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/format/formats"
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
+	"aergo/repo"
+	"aergo/table"
+)
+
+// Request says how a file is taken in.
+type Request struct {
+	Table string   // for a file that is not tied yet; empty for one of the file's name
+	Key   []string // columns of the key of a table that is not there yet; none to find it
+	// Reading overrides how the file is read; nil keeps the last settings.
+	Reading *Reading
+	// AsIs lets the file win: old values overwrite newer ones, and missing rows are deleted.
+	AsIs bool
+	// Form says whose form a working file gets; "" for the side that has changed it.
+	Form Side
+	// Unasked says that the user has not named the file. Disputed cells are then refused instead of being
+	// decided in its favour.
+	Unasked bool
+	// Unattended is set by sync. Edits in dropped columns are then refused instead of bringing the columns
+	// back.
+	Unattended bool
+	// Drops says that the new transactions are about to be discarded. Disputed cells are left out of them,
+	// since an undo would otherwise decide the dispute.
+	Drops bool
+	// TakeOver makes this clone the owner of a file that another clone uses.
+	TakeOver bool
+}
+
+// readingOf returns how a file is read that somebody has named.
+func (req *Request) readingOf(name string) (r Reading) {
+	if req.Reading != nil {
+		r = *req.Reading
+	}
+	r.Format = formatOf(name)
+	return r
+}
+
+// keepBelow turns a reading's LastRow into Below, which stays right when rows come and go.
+func keepBelow(r *Reading, data []byte) error {
+	if r.LastRow == 0 {
+		return nil
+	}
+	last, err := formats.LastLine(r.Format, r.Sheet, data)
+	r.Below, r.LastRow = max(last-r.LastRow, 0), 0
+	return err
+}
+
+// Taken says what became of a file's edits.
+type Taken struct {
+	Path         string             `json:"file"`
+	Table        string             `json:"table"`
+	Made         bool               `json:"made"` // the table is new
+	Tied         bool               `json:"tied"` // the file is a working file since now
+	Added        uint64             `json:"added"`
+	Changed      uint64             `json:"changed"`
+	Removed      uint64             `json:"removed"`
+	Transactions uint64             `json:"transactions"`
+	Key          []string           `json:"key,omitempty"`       // of a table that is new
+	KeyFound     bool               `json:"key_found,omitempty"` // nobody has stated it
+	MayCount     []string           `json:"may_count,omitempty"` // columns of a new table that seem to be counters
+	Notes        []string           `json:"notes,omitempty"`     // what people should know of how the file was read
+	Grown        []Grown            `json:"grown,omitempty"`
+	Renamed      []importer.Renamed `json:"renamed,omitempty"`
+	Form         bool               `json:"form,omitempty"` // others get the file's new form
+	FormDropped  bool               `json:"-"`              // the file loses a change of its form
+	Counters     table.Tallies      `json:"-"`              // what has become of the edits of counters
+	Dropped      int                `json:"-"`              // edits in dispute that the file loses
+}
+
+// Grown is a column whose type was widened to fit a value of the file.
+type Grown struct {
+	Table  string `json:"table"`
+	Column string `json:"column"`
+	From   string `json:"from"`
+	To     string `json:"to"`
+}
+
+// ReadError says that a file does not fit its table.
+type ReadError struct {
+	Path, Table string
+	Err         error
+}
+
+func (e *ReadError) Error() string { return e.Path + ": " + e.Err.Error() }
+
+// Unwrap returns what is wrong.
+func (e *ReadError) Unwrap() error { return e.Err }
+
+// plan is what taking a file in will do.
+type plan struct {
+	Taken
+	written      *written // nil for a file that is not tied yet
+	edits        *edits   // nil if there is nothing to remember
+	then         written  // what is to be remembered
+	after        uint64   // the last operation that the edits were merged with
+	isBehind     bool     // the table is to have more than the file
+	formSide     Side     // whose form the file has from now on; empty if nothing happens to it
+	transactions [][]table.Spec
+}
+
+// Take turns the edits in files into pending transactions: for all files, or for none if one is refused. A
+// file that is not tied to a table becomes a working file, and its table is created if necessary.
+func (t *Tree) Take(ctx context.Context, names []string, req Request) (out []Taken, err error) {
+	names = withoutRepeats(names)
+	for _, name := range names {
+		if err := t.mayTie(name); err != nil {
+			return nil, err
+		}
+	}
+	err = t.update(ctx, func() error {
+		plans, err := t.plans(ctx, names, req)
+		if err == nil {
+			err = t.apply(ctx, plans)
+		}
+		for i := 0; err == nil && i < len(plans); i++ {
+			if err = t.finish(ctx, &plans[i], req); err == nil {
+				out = append(out, plans[i].Taken)
+			}
+		}
+		return err
+	})
+	return out, err
+}
+
+// withoutRepeats returns each name once: the edits of a file that is named twice must not count twice.
+func withoutRepeats(names []string) []string {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		repeated := seen[name]
+		seen[name] = true
+		return repeated
+	})
+}
+
+// plans finds what is to be taken in of each file. It changes no table.
+func (t *Tree) plans(ctx context.Context, names []string, req Request) ([]plan, error) {
+	ties, err := t.ties(ctx)
+	plans := make([]plan, len(names))
+	for i := 0; err == nil && i < len(names); i++ {
+		p := &plans[i]
+		p.Path, p.Table = names[i], ties[names[i]]
+		if err := t.admit(ctx, p, req, names[:i]); err != nil {
+			return nil, fmt.Errorf("%s: %w", p.Path, err)
+		}
+		if p.Tied = p.Table == ""; !p.Tied {
+			p.Tied, err = t.isDropped(ctx, p.Table) // then its file makes it anew
+		}
+		if err == nil && !p.Tied && isElsewhere(p.Path) && !req.Unasked && !req.Drops {
+			// An undo of the first add removes the table, but not the record of a file elsewhere.
+			schema, missing := t.door.Schema(ctx, p.Table, "")
+			p.Tied = schema == nil && missing == nil || errors.Is(missing, repo.ErrNoTable)
+		}
+		switch {
+		case err != nil:
+		case !p.Tied:
+			err = t.plan(ctx, p, req)
+		case len(names) > 1: // look before anything is changed
+			_, err = t.importFile(ctx, &Taken{Path: p.Path}, req, true)
+		}
+	}
+	return plans, err
+}
+
+// finish follows apply. It remembers what has been taken in of a working file, or makes one of another file.
+func (t *Tree) finish(ctx context.Context, p *plan, req Request) (err error) {
+	switch {
+	case p.Tied:
+		p.Taken = Taken{Path: p.Path, Tied: true}
+		err = t.tie(ctx, p, req)
+	case p.edits != nil:
+		err = t.tookEdits(ctx, p)
+	}
+	if err == nil {
+		err = t.tookForm(ctx, p)
+	}
+	if err == nil && !p.Made && req.Reading != nil && req.Reading.Order != "" {
+		err = errors.Join(t.tookDates(ctx, p, req.Reading.Order), t.save())
+	}
+	return err
+}
+
+// addVerb is what the operation log calls the taking in of edits.
+const addVerb = "add"
+
+// apply makes the transactions of all plans pending.
+func (t *Tree) apply(ctx context.Context, plans []plan) error {
+	var transactions [][]table.Spec
+	for i := range plans {
+		transactions = append(transactions, plans[i].transactions...)
+	}
+	if len(transactions) == 0 {
+		return nil
+	}
+	for i := range plans {
+		if p := &plans[i]; p.edits != nil {
+			err := t.remember(&p.then, p.edits.File)
+			if err == nil {
+				err = t.intend(p.written, p.edits, p.then, p.edits.File.Data, intent{After: p.after})
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	done, err := t.door.Apply(ctx, addVerb, transactions)
+	for i := range plans {
+		plans[i].note(done)
+	}
+	return err
+}
+
+// note says which columns of the table have got another type, and what has become of its counters.
+func (out *Taken) note(done repo.Prepared) {
+	out.Counters = slices.DeleteFunc(slices.Clone(done.Counters), func(c table.Tally) bool { return c.Table != out.Table })
+	for _, g := range done.Grown {
+		if g.Table == out.Table {
+			out.Grown = append(out.Grown, Grown{g.Table, g.Column, g.From.String(), g.To.String()})
+		}
+	}
+}
+
+// plan finds what is to be taken in of a working file. It changes no file that is there.
+func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
+	if req.Table != "" && req.Table != p.Table {
+		return fmt.Errorf("%s: %w: it shows table %s", p.Path, ErrPath, p.Table)
+	}
+	if len(req.Key) > 0 {
+		schema, err := t.door.Schema(ctx, p.Table, "")
+		if err := cmp.Or(err, importer.CheckKey(p.Table, schema, req.Key)); err != nil {
+			return fmt.Errorf("%s: %w", p.Path, err)
+		}
+	}
+	if t.record.Files[p.Path] == nil && req.AsIs {
+		if err := t.adopt(ctx, p.Path, p.Table); err != nil {
+			return err
+		}
+	}
+	if w := t.record.Files[p.Path]; w != nil && req.Reading != nil {
+		layouts := w.Reading.Layouts
+		w.Reading = req.readingOf(p.Path)
+		w.Reading.Layouts = layouts
+		delete(t.found, p.Path)
+		data, err := t.read(p.Path)
+		if err == nil {
+			err = keepBelow(&w.Reading, data)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", p.Path, err)
+		}
+	}
+	if _, err := t.stat(p.Path); err != nil || t.record.Files[p.Path] == nil {
+		if _, err := t.write(ctx, p.Path, p.Table); err != nil {
+			return fmt.Errorf("%s: %w", p.Path, err)
+		}
+	}
+	p.written = t.record.Files[p.Path]
+	err := t.find(ctx, p, req)
+	if saved := t.save(); saved != nil { // which remembers what was asked, too
+		return saved
+	}
+	return err
+}
+
+// find makes transactions of a working file's edits, unless there is something to ask first.
+func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
+	w := p.written
+	e, err := t.edits(ctx, p.Path)
+	if req.AsIs && err == nil {
+		e, err = t.compare(ctx, p.Path, true, req.Drops)
+	}
+	switch {
+	case err != nil:
+		return err
+	case e.fault != nil:
+		return &ReadError{p.Path, p.Table, e.fault}
+	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm:
+		w.Disputed = nil
+		return t.planForm(ctx, p, e, req)
+	}
+	if conflict := e.droppedColumns(p.Path, p.Table); conflict != nil && req.Unattended {
+		return fmt.Errorf("%s: %w", p.Path, conflict)
+	}
+	if err := e.Question(); err != nil && !req.AsIs {
+		// The answer may be to take the file as it is, which is not to be said of keys that have lost their
+		// zeros.
+		w.Reading.Dates = e.File.Reading.Dates
+		return fmt.Errorf("%s: %w", p.Path, err)
+	}
+
+	m, at, err := t.merge(ctx, w, e)
+	if err != nil {
+		return err
+	}
+	// Naming a file decides disputes in its favour, once the user has been shown the table's values.
+	untold := !w.Disputed.Tell(m.Disputed)
+	w.Disputed = w.Disputed.With(m.Disputed)
+	if req.Drops {
+		p.Dropped, m.ForTable = len(w.Disputed), m.ForTable.Without(w.Disputed)
+	} else if untold || req.Unasked && len(w.Disputed) > 0 {
+		return w.Disputed.Refusal(p.Path)
+	}
+
+	var grown []repo.Grown
+	if p.transactions, grown, err = e.Transactions(m.ForTable, change.CountersOf(e.Table.Schema)); err != nil {
+		return err
+	}
+	p.note(repo.Prepared{Grown: grown})
+	p.Added, p.Changed, p.Removed = e.count(m.ForTable)
+	p.Notes, p.Renamed, p.Transactions = slices.Concat(p.Notes, e.noteOnVersion(), e.Notes()), e.Renamed, uint64(len(p.transactions))
+	p.edits, p.isBehind = e, len(m.ForFile)+len(e.unseen)+p.Dropped > 0
+	if err := t.planForm(ctx, p, e, req); err != nil {
+		return err
+	}
+
+	p.then, p.after = *w, at.Operation
+	p.then.Reading, p.then.Disputed, p.then.Ahead = e.File.Reading, nil, ""
+	if e.saved {
+		p.then.Since, p.then.Was, p.then.Wider, p.then.Open = nil, nil, nil, p.isBehind
+	}
+	return nil
+}
+
+// merge merges the edits of a file with what its table has changed since the copy.
+func (t *Tree) merge(ctx context.Context, w *written, e *edits) (m change.Merged, at place, err error) {
+	if at, err = t.place(ctx); err != nil {
+		return m, at, err
+	}
+	since := importer.Since{}
+	if since.IsAll, err = t.isCurrent(ctx, w.Shows, at); err != nil {
+		return m, at, err
+	}
+	if !since.IsAll {
+		since, _ = importer.ChangedSince(ctx, t.door, w.Table, w.Shows.Block) // else all rows tell
+	}
+	m, err = e.Merge(ctx, since, change.CountersOf(e.Table.Schema))
+	m.Disputed = e.disputed.With(m.Disputed)
+	return m, at, err
+}
+
+// tookEdits remembers that a table has the edits of its file.
+func (t *Tree) tookEdits(ctx context.Context, p *plan) error {
+	w, e := p.written, p.edits
+	*w = p.then
+	schema, err := t.door.Schema(ctx, p.Table, "")
+	if err != nil {
+		return err
+	}
+	// The file keeps its own columns and names until it is written.
+	w.Columns = w.Columns.Clone()
+	maps.DeleteFunc(w.Columns, func(field, name string) bool {
+		return e.File.Names[name] != "" || e.misses(change.NamesIn(schema)[field])
+	})
+	maps.Copy(w.Columns, e.dropped)
+	for name, before := range e.File.Names {
+		column, _ := schema.Column(before)
+		if slices.Contains(e.Fresh, name) || slices.Contains(e.Renamed, importer.Renamed{From: before, To: name}) {
+			column, _ = schema.Column(name)
+		}
+		w.Columns[column.Field()] = name
+	}
+	if err := t.remember(w, e.File); err != nil {
+		return err
+	}
+	return t.took(ctx, p.Path, w, e.File.Data, !p.isBehind && maps.Equal(w.Columns, change.NamesIn(schema)))
+}
+
+// took makes what a file holds its copy. isAll says that the table has nothing else.
+func (t *Tree) took(ctx context.Context, name string, w *written, data []byte, isAll bool) (err error) {
+	w.leave()
+	if w.Shows = (place{}); isAll {
+		if w.Shows, err = t.place(ctx); err != nil {
+			return err
+		}
+	}
+	return t.holds(name, w, data)
+}
+
+// tookDates is importer.SettleDates for a working file whose edits have been taken in.
+func (t *Tree) tookDates(ctx context.Context, p *plan, order string) error {
+	w, e := p.written, &edits{}
+	if err := t.readCopy(ctx, w, e); err != nil {
+		return err
+	}
+	done := repo.Imported{Columns: e.Copy.Rows.Columns()}
+	done.Unchanged = uint64(e.Copy.Rows.Len())
+	if err := importer.SettleDates(ctx, t.door, repo.ImportRequest{Table: p.Table, Dates: order}, &done); err != nil || done.Transactions == 0 {
+		return err
+	}
+	done.Counters = p.Counters
+	p.note(done.Prepared)
+	p.Changed, p.Transactions, p.Notes = max(p.Changed, done.Changed), p.Transactions+done.Transactions, append(p.Notes, done.Notes...)
+
+	shown, err := t.table(ctx, p.Table)
+	if err != nil {
+		return err
+	}
+	delete(t.found, p.Path)
+	w.Reading.Order = order
+	return t.identify(ctx, w, shown, e.Copy.Data)
+}

@@ -1,0 +1,224 @@
+package worktree
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/format"
+	"aergo/format/formats"
+	"aergo/internal/problem"
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
+	"aergo/repo"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// admit checks that this clone may take in the file of a plan, and claims it. earlier are the files that the
+// same command has named before. After a takeover the plan has the file's table.
+func (t *Tree) admit(ctx context.Context, p *plan, req Request, earlier []string) error {
+	if req.TakeOver {
+		return t.takeOver(ctx, p, req)
+	}
+	if p.Table != "" {
+		return t.acquire(ctx, p.Path, !req.Unasked && !req.Drops)
+	}
+
+	if other := t.otherName(p.Path, earlier); other != "" {
+		return sameFileError(other)
+	}
+	err := t.checkUnlinked(ctx, p.Path, cmp.Or(req.Table, tableNameOf(p.Path)))
+	if err == nil {
+		err = t.acquire(ctx, p.Path, true)
+	}
+	var refusal *OwnerError
+	if errors.As(err, &refusal) {
+		refusal.IsNew = true
+	}
+	return err
+}
+
+func sameFileError(other string) error {
+	return fmt.Errorf("%w: it is the same file as %s, and its edits would count twice", ErrPath, other)
+}
+
+// takeOver makes this clone the owner of a file. It rebuilds the last owner's base, so that the edits which
+// that clone has not taken in count here, and no others.
+func (t *Tree) takeOver(ctx context.Context, p *plan, req Request) error {
+	name, old := p.Path, t.record.Files[p.Path]
+	other := t.otherName(name, nil)
+	if other != "" && !isElsewhere(other) {
+		return sameFileError(other)
+	}
+	var refusal *OwnerError
+	if err := t.checkOwner(name); err != nil && !errors.As(err, &refusal) {
+		return err
+	}
+	if refusal == nil && old != nil && !t.needsMarker(name) { // the file belongs to this clone already
+		return nil
+	}
+
+	last := describe("", old)
+	last.Block = "" // this clone's own base is not to be trusted
+	if refusal != nil && refusal.owner != nil {
+		last = *refusal.owner
+		if old != nil && t.record.Claims[name].Token == "" && t.isThisClone(&last) {
+			last.Block = "" // an earlier release may have dropped the claim, and gone on without updating the marker
+		}
+	}
+	tableName := cmp.Or(p.Table, req.Table, last.Table, tableNameOf(name))
+	w, err := t.rebuildBase(ctx, name, tableName, last, req)
+	if errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey) { // the file makes a new table
+		w, err = nil, nil
+	}
+	if err != nil {
+		return err
+	}
+
+	if w != nil {
+		if err := t.track(ctx, p, w); err != nil {
+			return err
+		}
+	}
+	delete(t.record.Files, other)
+	return t.seize(name)
+}
+
+// track makes w the record of a plan's file, and shares the tie if that is new.
+func (t *Tree) track(ctx context.Context, p *plan, w *written) error {
+	if p.Table == "" && !isElsewhere(p.Path) {
+		put := table.Spec{Code: table.Put, Table: repo.TiesTable, Key: []key.Component{key.Text(p.Path)}}
+		put.Fields = []value.Field{{Name: repo.TieField, Enc: value.AppendText(nil, w.Table)}}
+		if _, err := t.door.Apply(ctx, addVerb, [][]table.Spec{{put}}); err != nil {
+			return err
+		}
+	}
+	if !isElsewhere(p.Path) {
+		w.Form.Shared = t.sharedForm(p.Path)
+	}
+	p.Table = w.Table
+	t.record.Files[p.Path] = w
+	delete(t.found, p.Path)
+	return t.untieMoved(ctx, p)
+}
+
+// seize replaces the marks of a file's last owner, which stops using the file when it sees that.
+func (t *Tree) seize(name string) error {
+	info, err := t.stat(name)
+	if err != nil {
+		return err
+	}
+	if hasLinks(info) || t.checkLinkTag(name) != nil {
+		t.writeLinkTag(name, info)
+	}
+	if isElsewhere(name) || t.enclosingOwner(name, false) != nil {
+		return t.writeMarker(name, t.needsMarker(name))
+	}
+	delete(t.record.Claims, name)
+	if err := t.writeRecord(); err != nil {
+		return err
+	}
+	return t.removeMarker(name)
+}
+
+// rebuildBase returns a record whose copy is the file with the rows that the table had in the last owner's
+// block. Without that block the base is the table as it is now, which is right only if the file agrees with
+// the table or the user says that the file wins.
+func (t *Tree) rebuildBase(ctx context.Context, name, tableName string, last marker, req Request) (*written, error) {
+	rev := last.Block
+	then, err := importer.Open(ctx, t.door, tableName, rev)
+	if err != nil || req.AsIs || last.Table != tableName {
+		rev = ""
+		if then, err = t.table(ctx, tableName); err != nil {
+			return nil, err
+		}
+	}
+	data, err := t.read(name)
+	if err != nil {
+		return nil, err
+	}
+
+	w := &written{Table: tableName, View: importer.View{Columns: change.NamesIn(then.Schema), Reading: last.Reading}}
+	if req.Reading != nil {
+		w.Reading = *req.Reading
+	}
+	w.Reading.Format = formatOf(name)
+	if err := keepBelow(&w.Reading, data); err != nil {
+		return nil, err
+	}
+	if w.Reading.Known, err = then.Known(ctx, rev); err != nil {
+		return nil, err
+	}
+	file, err := w.readKnownColumns(then, data)
+	if err != nil {
+		return nil, err
+	}
+
+	back, err := then.Beyond(ctx, file, importer.Since{})
+	if err != nil {
+		return nil, err
+	}
+	if len(back) > 0 && rev == "" && !req.AsIs {
+		reason := fmt.Sprintf("cannot tell which of its edits have been counted: it differs from table %s, first in row %s",
+			tableName, change.KeyText(back[0].Tuple))
+		return nil, &OwnerError{Path: name, Reason: reason, Problem: UnknownBase}
+	}
+	if data, _, err = edit(file, back); err != nil {
+		return nil, err
+	}
+	if file, err = w.ReadOwn(then, data); err != nil {
+		return nil, err
+	}
+	if err := t.remember(w, file); err != nil {
+		return nil, err
+	}
+	w.Copy, err = t.keep(data)
+	return w, err
+}
+
+// readKnownColumns reads a file without the columns that a table lacks.
+func (w *written) readKnownColumns(shown *importer.Table, data []byte) (importer.File, error) {
+	file, err := w.Read(shown, w.Reading, data)
+	if err != nil {
+		return file, err
+	}
+	w.Reading = file.Reading
+	fresh := file.UnknownTo(shown.Schema)
+	if len(fresh) == 0 {
+		return file, nil
+	}
+	if data, err = formats.Reshape(file.Reading.Format, data, file.Rows, format.Shape{Drop: fresh}, file.Options); err != nil {
+		return file, err
+	}
+	return w.ReadOwn(shown, data)
+}
+
+// Untrack makes this clone stop using files, and leaves them and their tables as they are. A file in the
+// clone's own folder can be untracked only while it belongs to another clone, since its tie is shared.
+func (t *Tree) Untrack(ctx context.Context, names []string) error {
+	return t.update(ctx, func() error {
+		ties, err := t.ties(ctx)
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			if ties[name] == "" {
+				return fmt.Errorf("%s: %w", name, ErrUntied)
+			}
+			if !isElsewhere(name) {
+				if !errors.Is(t.checkOwner(name), ErrOwned) {
+					return fmt.Errorf("%s: %w", name, ErrSharedTie)
+				}
+				t.setClaim(name, claim{Lost: true, Untracked: true})
+			}
+			delete(t.record.Files, name)
+		}
+		return nil
+	})
+}
+
+// ErrSharedTie reports that a file cannot be untracked in one clone, because all clones have it.
+var ErrSharedTie = problem.New("files.shared-tie", "it is a working file of every clone")

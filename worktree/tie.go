@@ -1,0 +1,189 @@
+package worktree
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"aergo/format/findkey"
+	"aergo/format/formats"
+	"aergo/format/keyless"
+	"aergo/ops/importer"
+	"aergo/repo"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// adopt takes a file that is there already for a working file, as if its table had been written into it now.
+func (t *Tree) adopt(ctx context.Context, name, tableName string) error {
+	shown, w, err := t.begun(ctx, name, tableName)
+	if err != nil {
+		return err
+	}
+	data, _, err := t.plainFile(ctx, w, shown)
+	if err != nil {
+		return err
+	}
+	if w.Copy, err = t.keep(data); err == nil {
+		t.record.Files[name] = w
+	}
+	return err
+}
+
+// tie makes a working file of one that no table knows. It has no copy yet, so it is imported without a base.
+func (t *Tree) tie(ctx context.Context, p *plan, req Request) error {
+	file, err := t.importFile(ctx, &p.Taken, req, false)
+	if err != nil {
+		return err
+	}
+	p.noteSheets(file, req.readingOf(p.Path).Sheet)
+	p.formSide = Mine // which the import has stored
+
+	shown, w, err := t.begun(ctx, p.Path, p.Table)
+	if err != nil {
+		return err
+	}
+	w.Reading, w.Shows = file.reading, place{}
+	if err := keepBelow(&w.Reading, file.data); err != nil {
+		return err
+	}
+	if err := t.identify(ctx, w, shown, file.data); err != nil {
+		return err
+	}
+	if t.record.Files[p.Path], p.written = w, w; p.Made {
+		p.MayCount = mayCount(shown)
+	}
+	if err := t.took(ctx, p.Path, w, file.data, p.Made); err != nil {
+		return err
+	}
+	if err := t.untieMoved(ctx, p); err != nil {
+		return err
+	}
+
+	_, err = t.write(ctx, p.Path, p.Table) // for the rows that the file did not have
+	return err
+}
+
+// imported is a file as an import has read it.
+type imported struct {
+	data    []byte
+	reading Reading
+}
+
+// importFile imports a file into its table and ties the two, or only looks whether it can.
+func (t *Tree) importFile(ctx context.Context, out *Taken, req Request, look bool) (file imported, err error) {
+	out.Table, file.reading = cmp.Or(req.Table, tableNameOf(out.Path)), req.readingOf(out.Path)
+	if file.data, err = t.read(out.Path); errors.Is(err, fs.ErrNotExist) {
+		return file, fmt.Errorf("%s: %w", out.Path, fs.ErrNotExist)
+	} else if err != nil {
+		return file, err
+	}
+	schema, err := t.door.Schema(ctx, out.Table, "")
+	if err != nil && !errors.Is(err, repo.ErrNoTable) {
+		return file, err
+	}
+	if out.Made = !importer.HasKey(schema); out.Made && len(req.Key) > 0 {
+		if err := file.findSheet(req.Key); err != nil {
+			return file, fmt.Errorf("%s: %w", out.Path, err)
+		}
+		out.Key = req.Key
+	}
+
+	once := file.reading.Request()
+	once.Table, once.Key, once.Types = out.Table, req.Key, map[string]value.Type{}
+	once.AddColumns, once.DeleteMissing, once.DryRun = true, req.AsIs, look
+	if !isElsewhere(out.Path) {
+		once.File = out.Path
+	}
+	for _, c := range schema.Copy().Columns {
+		if req.AsIs && slices.Contains(schema.Key, c.Name) { // keys are what the file has, zeros or not
+			once.Types[c.Name] = c.Type
+		}
+	}
+	done, err := t.door.Import(ctx, bytes.NewReader(file.data), once)
+	if errors.Is(err, repo.ErrColumns) && out.Made && len(req.Key) == 0 { // rows that were put there have keys already
+		return file, fmt.Errorf("%s: %w", out.Path, ErrKey)
+	} else if err != nil {
+		return file, &ReadError{out.Path, out.Table, err}
+	}
+
+	if done.FoundKey != "" {
+		out.Key, out.KeyFound, file.reading.Sheet = []string{done.FoundKey}, true, done.Sheet
+	}
+	out.Added, out.Changed, out.Removed, out.Transactions, out.Notes = done.Added, done.Changed, done.Removed, done.Transactions, done.Notes
+	out.note(done.Prepared)
+	return file, nil
+}
+
+// findSheet selects the workbook's sheet that has the key's columns, if exactly one has them.
+func (f *imported) findSheet(key []string) error {
+	headings, err := formats.Headings(f.reading.Format, f.data)
+	headings = slices.DeleteFunc(headings, func(h formats.Heading) bool {
+		return slices.ContainsFunc(key, func(name string) bool { return !slices.Contains(h.Texts, name) })
+	})
+	if len(headings) == 1 && f.reading.Sheet == "" {
+		f.reading.Sheet = headings[0].Sheet
+	}
+	return err
+}
+
+// mayCount returns the columns of a new table that seem to be counters, if the repository can have any.
+func mayCount(t *importer.Table) (names []string) {
+	// The balance in a statement is a record, and counts nothing.
+	if t.Edition < table.TypesEdition || keyless.Is(t.Schema.Key) {
+		return nil
+	}
+	for _, c := range t.Schema.Columns {
+		if c.Type.IsNumber() && !c.Counter && !slices.Contains(t.Schema.Key, c.Name) && findkey.IsCount(c.Name) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// noteSheets says what becomes of the sheets of a workbook that has several. asked is the one that was named.
+func (out *Taken) noteSheets(file imported, asked string) {
+	if sheets, err := formats.Headings(file.reading.Format, file.data); err != nil || len(sheets) < 2 {
+		return
+	}
+	if asked == "" && file.reading.Sheet != "" {
+		out.Notes = append(out.Notes, fmt.Sprintf("the table is on sheet %q; for another one: aergo undo, then aergo add FILE --sheet NAME", file.reading.Sheet))
+	}
+	if !isElsewhere(out.Path) {
+		out.Notes = append(out.Notes, "clones get the workbook with all its sheets; aergo import takes the table alone")
+	}
+}
+
+// untieMoved unties a missing file whose table another file shows now: the file was moved.
+func (t *Tree) untieMoved(ctx context.Context, out *plan) error {
+	ties, err := t.ties(ctx)
+	if err != nil {
+		return err
+	}
+	for _, name := range paths(ties) {
+		if _, err := t.stat(name); name == out.Path || ties[name] != out.Table || !errors.Is(err, fs.ErrNotExist) || t.record.Files[name] == nil {
+			continue
+		}
+		if del := (table.Spec{Code: table.Del, Table: repo.TiesTable, Key: []key.Component{key.Text(name)}}); !isElsewhere(name) {
+			if _, err := t.door.Apply(ctx, addVerb, [][]table.Spec{{del}}); err != nil {
+				return err
+			}
+		}
+		delete(t.record.Files, name)
+		out.Notes = append(out.Notes, fmt.Sprintf("%s shows table %s in place of %s, which is not there any more", out.Path, out.Table, name))
+	}
+	return nil
+}
+
+// tableNameOf returns the name that a table gets from its file.
+func tableNameOf(name string) string {
+	base := strings.TrimSuffix(path.Base(name), path.Ext(name))
+	return cmp.Or(strings.Trim(base, " ."), "table")
+}

@@ -1,0 +1,389 @@
+package worktree_test
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/repo"
+	"aergo/repo/local"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+	"aergo/worktree"
+)
+
+// item is a row of the tests' table. Left is a counter.
+type item struct {
+	name, place string
+	left        int
+}
+
+// items are rows by their keys.
+type items map[int]item
+
+func (all items) csv() string {
+	lines := []string{"id,name,place,left"}
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		lines = append(lines, fmt.Sprintf("%d,%s,%s,%d", id, all[id].name, all[id].place, all[id].left))
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+// shop is a repository with one working file, whose table has a counter.
+type shop struct{ clone }
+
+func newShop(t *testing.T, rows items) *shop {
+	t.Helper()
+	s := &shop{clone{t: t, folder: filepath.Join(t.TempDir(), "ada")}}
+	var err error
+	s.door, err = local.Init(t.Context(), s.folder, local.User{Home: t.TempDir(), Identity: "ada"})
+	must.Do(t, err)
+	t.Cleanup(func() { must.Do(t, s.door.Close()) })
+	s.save(rows)
+	must.Do(t, s.add(worktree.Request{}))
+	schema, err := s.door.Schema(t.Context(), "people", "")
+	must.Do(t, err)
+	left, _ := schema.Column("left")
+	left.Counter = true
+	s.apply(table.Spec{Code: table.Define, Table: "people", Fields: []value.Field{left.Cell()}})
+	s.commit()
+	s.write()
+	return s
+}
+
+func (s *shop) save(rows items) {
+	s.t.Helper()
+	must.Do(s.t, os.WriteFile(filepath.Join(s.folder, file), []byte(rows.csv()), 0o644))
+}
+
+func (s *shop) add(req worktree.Request) error {
+	return s.tree(func(w *worktree.Tree) error {
+		_, err := w.Take(s.t.Context(), []string{file}, req)
+		return err
+	})
+}
+
+func (s *shop) write() {
+	s.t.Helper()
+	must.Do(s.t, s.tree(func(w *worktree.Tree) error {
+		done, err := w.Write(s.t.Context())
+		for i := range done {
+			err = errors.Join(err, done[i].Left)
+		}
+		return err
+	}))
+}
+
+func (s *shop) commit() {
+	s.t.Helper()
+	if _, err := s.door.Commit(s.t.Context(), repo.CommitRequest{Message: "edit"}); !errors.Is(err, repo.ErrNothing) {
+		must.Do(s.t, err)
+	}
+}
+
+func (s *shop) apply(specs ...table.Spec) {
+	s.t.Helper()
+	_, err := s.door.Apply(s.t.Context(), "put", slices.Collect(slices.Chunk(specs, 1)))
+	must.Do(s.t, err)
+}
+
+// become changes the table to other rows, as other people do.
+func (s *shop) become(rows items) {
+	s.t.Helper()
+	var specs []table.Spec
+	for id, was := range s.inTable() {
+		if _, stays := rows[id]; !stays {
+			specs = append(specs, table.Spec{Code: table.Del, Table: "people", Key: []key.Component{key.Int(int64(id))}})
+		} else if rows[id] == was {
+			rows = maps.Clone(rows)
+			delete(rows, id)
+		}
+	}
+	for id, r := range rows {
+		left, err := value.ParsePlain(nil, value.TypeInteger, []byte(strconv.Itoa(r.left)))
+		must.Do(s.t, err)
+		specs = append(specs, table.Spec{Code: table.Put, Table: "people", Key: []key.Component{key.Int(int64(id))}, Fields: []value.Field{
+			{Name: "name", Enc: value.AppendText(nil, r.name)}, {Name: "place", Enc: value.AppendText(nil, r.place)}, {Name: "left", Enc: left},
+		}})
+	}
+	s.apply(specs...)
+}
+
+func (s *shop) number(text string) int {
+	s.t.Helper()
+	n, err := strconv.Atoi(text)
+	must.Do(s.t, err)
+	return n
+}
+
+func (s *shop) inFile() items {
+	all := items{}
+	for _, r := range s.records()[1:] {
+		all[s.number(r[0])] = item{r[1], r[2], s.number(r[3])}
+	}
+	return all
+}
+
+func (s *shop) inTable() items {
+	all := items{}
+	must.Do(s.t, s.door.Rows(s.t.Context(), "people", "", func(row repo.Row) error {
+		cell := func(name string) string {
+			enc, _ := table.Lookup(row.Data, name)
+			return string(value.AppendPlain(nil, enc))
+		}
+		comps, err := key.Decode(row.Tuple)
+		all[s.number(comps[0].String())] = item{cell("name"), cell("place"), s.number(cell("left"))}
+		return err
+	}))
+	return all
+}
+
+func (s *shop) want(step, what string, got, want items) {
+	s.t.Helper()
+	if !maps.Equal(got, want) {
+		s.t.Fatalf("%s: the %s has\n%swant\n%s", step, what, got.csv(), want.csv())
+	}
+}
+
+// TestWhichVersionAFileDescendsFrom has others change the table, aergo write the file, and somebody save it.
+func TestWhichVersionAFileDescendsFrom(t *testing.T) {
+	first := items{1: {"a", "x", 100}, 2: {"b", "y", 100}}
+	with := func(one, two item) items { return items{1: one, 2: two} }
+	for _, c := range []struct {
+		name                string
+		others, saved, want items // want is nil for what was saved
+	}{
+		{"one value goes back", with(item{"A", "x", 100}, first[2]), first, nil},
+		{"one of two goes back", with(item{"A", "x", 100}, item{"B", "y", 100}), with(first[1], item{"B", "y", 100}), nil},
+		{"a counter goes back", with(item{"a", "x", 95}, first[2]), first, nil},
+		{"a counter is edited in the new version", with(item{"A", "x", 95}, first[2]), with(item{"A", "x", 90}, first[2]), nil},
+		{"an edit in the old version", with(item{"A", "x", 100}, first[2]), with(first[1], item{"B", "y", 100}), with(item{"A", "x", 100}, item{"B", "y", 100})},
+		{"no edit in the old version", with(item{"A", "X", 100}, first[2]), first, with(item{"A", "X", 100}, first[2])},
+		{"a new row is not deleted", items{1: first[1], 2: first[2], 3: {"c", "z", 1}}, first, items{1: first[1], 2: first[2], 3: {"c", "z", 1}}},
+		{"a deleted row does not come back", items{1: first[1]}, first, items{1: first[1]}},
+		{"both sell five", with(item{"A", "x", 95}, first[2]), with(item{"a", "x", 95}, first[2]), with(item{"A", "x", 90}, first[2])},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := newShop(t, first)
+			s.become(c.others)
+			s.write()
+			s.save(c.saved)
+			must.Do(t, s.add(worktree.Request{Unasked: true}))
+			s.write()
+			if c.want == nil {
+				c.want = c.saved
+			}
+			s.want("then", "table", s.inTable(), c.want)
+			s.want("then", "file", s.inFile(), c.want)
+		})
+	}
+}
+
+// TestASaleCountsOnce saves the same 95 again and again, from a program that never shows what aergo writes.
+func TestASaleCountsOnce(t *testing.T) {
+	for _, writesFirst := range []bool{false, true} {
+		s := newShop(t, items{1: {"a", "x", 100}})
+		sold := items{1: {"a", "x", 95}}
+		s.save(sold)
+		s.become(sold)
+		for round := range 3 {
+			if writesFirst {
+				s.write()
+				s.save(sold)
+			}
+			must.Do(t, s.add(worktree.Request{Unasked: true}))
+			s.write()
+			s.want(fmt.Sprint("round ", round), "table", s.inTable(), items{1: {"a", "x", 90}})
+			s.save(sold)
+		}
+	}
+}
+
+// TestWhatWasSeenMayGoBack has somebody save the newest version first: then no older one is open any more.
+func TestWhatWasSeenMayGoBack(t *testing.T) {
+	s := newShop(t, items{1: {"a", "x", 100}, 2: {"b", "y", 100}})
+	s.become(items{1: {"A", "X", 100}, 2: {"b", "y", 100}})
+	s.write()
+	s.save(items{1: {"A", "X", 100}, 2: {"mine", "y", 100}})
+	s.become(items{1: {"A", "X", 100}, 2: {"b", "Y", 100}})
+	s.write()
+
+	back := items{1: {"a", "x", 100}, 2: {"mine", "Y", 100}}
+	s.save(back)
+	must.Do(t, s.add(worktree.Request{Unasked: true}))
+	s.want("then", "table", s.inTable(), back)
+}
+
+// TestAFileMayBeOpenForLong has aergo write a file more often than it tells versions apart.
+func TestAFileMayBeOpenForLong(t *testing.T) {
+	rows := items{0: {"a", "x", 100}}
+	s := newShop(t, rows)
+	for id := 1; id <= 35; id++ {
+		rows[id] = item{"n", "p", id}
+		s.become(rows)
+		s.write()
+	}
+	rows[0] = item{"mine", "x", 100}
+	s.save(items{0: rows[0]})
+	must.Do(t, s.add(worktree.Request{Unasked: true}))
+	s.want("then", "table", s.inTable(), rows)
+}
+
+// model knows what aergo has to find out: what a person sees in his spreadsheet when he edits a cell.
+type model struct {
+	r      *rand.Rand
+	table  items
+	file   items        // the table with the edits that are not taken in
+	window items        // what the spreadsheet shows
+	asks   map[int]bool // rows in conflict; false where both have deleted the row since
+	behind bool         // aergo has not written the file since the table has changed
+	unique int
+}
+
+// witnesses is where the keys begin of rows that nobody edits.
+const witnesses = 1_000_000
+
+// edit returns a key of some rows, and what somebody makes of its row; nil to delete it.
+func (m *model) edit(rows items) (int, *item) {
+	m.unique++
+	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(rows)), func(id int) bool { return id >= witnesses })
+	if len(ids) < 3 || m.r.IntN(10) == 0 {
+		return m.unique, &item{"new", "here", 1000}
+	}
+	id := ids[m.r.IntN(len(ids))]
+	row := rows[id]
+	switch m.r.IntN(9) {
+	case 0:
+		return id, nil
+	case 1, 2:
+		row.name = fmt.Sprint("n", m.unique)
+	case 3, 4:
+		row.place = fmt.Sprint("p", m.unique)
+	default:
+		row.left -= 1 + m.r.IntN(2)
+	}
+	return id, &row
+}
+
+// change edits a row of the table or of the window, and says what that does to the file.
+func (m *model) change(rows items, isPerson bool) {
+	id, now := m.edit(rows)
+	if now == nil && !isPerson && m.behind { // which would take changes along that the file has never had
+		return
+	}
+	saw, was := rows[id]
+	has, is := m.file[id]
+	switch {
+	case now == nil && !is:
+		if m.asks[id] {
+			m.asks[id] = false
+		}
+	case now == nil:
+		if has != saw {
+			m.asks[id] = true
+		}
+		if isPerson || has == saw {
+			delete(m.file, id)
+		}
+	case !is:
+		if was {
+			m.asks[id] = true
+		}
+		if isPerson || !was {
+			m.file[id] = *now
+		}
+	default:
+		has.left += now.left - saw.left
+		for _, c := range [][3]*string{{&has.name, &saw.name, &now.name}, {&has.place, &saw.place, &now.place}} {
+			if *c[1] != *c[2] && *c[0] != *c[1] {
+				m.asks[id] = true
+			}
+			if *c[1] != *c[2] && (isPerson || *c[0] == *c[1]) {
+				*c[0] = *c[2]
+			}
+		}
+		m.file[id] = has
+	}
+	if delete(rows, id); now != nil {
+		rows[id] = *now
+	}
+}
+
+// others change the table. They add rows as well, more than a person edits at once, so that the rows of a
+// saved file leave no doubt about its version. It says whether they have deleted a row.
+func (m *model) others() bool {
+	before := len(m.table)
+	m.change(m.table, false)
+	deleted := len(m.table) < before
+	for i := range 4 {
+		id := witnesses + 4*m.unique + i
+		m.table[id], m.file[id] = item{"w", "w", 0}, item{"w", "w", 0}
+	}
+	return deleted
+}
+
+// take has aergo take the file in. It has to ask if there is a conflict, and not otherwise.
+func (m *model) take(s *shop, step string) {
+	s.t.Helper()
+	err := s.add(worktree.Request{Unasked: true})
+	asked := errors.Is(err, worktree.ErrDisputed)
+	if asked && len(m.asks) == 0 || !asked && slices.Contains(slices.Collect(maps.Values(m.asks)), true) {
+		s.t.Fatalf("%s: got %v with conflicts in rows %v", step, err, m.asks)
+	}
+	if asked {
+		s.want(step, "table", s.inTable(), m.table)
+		err = s.add(worktree.Request{})
+	}
+	must.Do(s.t, err)
+	m.table, m.asks = maps.Clone(m.file), map[int]bool{}
+}
+
+func TestSavedFilesAgainstAModel(t *testing.T) { savedFiles(t, random.New(t), 60) }
+
+// savedFiles lets a person edit in a spreadsheet that he opens anew only now and then, while others change
+// the table. No edit is lost or counts twice, and nothing of the others' is taken back.
+func savedFiles(t *testing.T, r *rand.Rand, steps int) {
+	t.Helper()
+	m := &model{r: r, table: items{witnesses: {"w", "w", 0}, witnesses + 1: {"w", "w", 0}}, asks: map[int]bool{}, unique: 4}
+	for id := range 4 {
+		m.table[id] = item{"n", "p", 1000}
+	}
+	m.file, m.window = maps.Clone(m.table), maps.Clone(m.table)
+	s := newShop(t, m.table)
+	for i := range steps {
+		step, saves, writes := fmt.Sprint("step ", i), r.IntN(2) == 0, r.IntN(4) > 0
+		if saves {
+			for range 1 + r.IntN(2) {
+				m.change(m.window, true)
+			}
+			s.save(m.window)
+		}
+		if r.IntN(2) == 0 {
+			m.take(s, step)
+		} else {
+			writes = m.others() || saves || writes
+			s.become(m.table)
+		}
+		if r.IntN(2) == 0 {
+			s.commit()
+		}
+		s.want(step, "table", s.inTable(), m.table)
+		if m.behind = !writes; writes {
+			s.write()
+			s.want(step, "file", s.inFile(), m.file)
+		}
+		if r.IntN(4) == 0 {
+			m.window = s.inFile()
+		}
+	}
+}

@@ -1,0 +1,344 @@
+package worktree
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/form"
+	"aergo/format/formats"
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
+	"aergo/repo"
+)
+
+// Written says what became of a file when the tables had changed.
+type Written struct {
+	Path, Table string
+	Rows        uint64 // that have changed in the file
+	Created     bool
+	Disputed    change.Cells  // that the file keeps as somebody has them there
+	Dropped     *DroppedError // columns that the file keeps because they have edits
+	Left        error         // why the file was left as it is
+	Notes       []string      // what people should know of it
+	Recoded     string        // the encoding that it had and has no longer, as that lacks a character
+}
+
+// Write updates the files to match their tables, and keeps edits that are not taken in yet. It returns the
+// files that it has changed or had to skip.
+func (t *Tree) Write(ctx context.Context) (out []Written, err error) {
+	if t.record.None {
+		return nil, nil
+	}
+	if ties, err := t.ties(ctx); err != nil || len(ties)+len(t.record.Files)+len(t.record.Claims) == 0 {
+		return nil, err
+	}
+	err = t.update(ctx, func() error {
+		ties, err := t.ties(ctx) // somebody may have added a file while this one waited
+		if err != nil {
+			return err
+		}
+		// A file that has lost its tie stays, and is nobody's any more.
+		maps.DeleteFunc(t.record.Files, func(name string, w *written) bool { return ties[name] != w.Table })
+
+		for _, name := range paths(ties) {
+			if t.record.Claims[name].Untracked {
+				continue
+			}
+			w := Written{Path: name, Table: ties[name]}
+			err := t.check(name)
+			if err == nil {
+				err = t.acquire(ctx, name, false)
+			}
+			if err == nil {
+				w, err = t.write(ctx, name, ties[name])
+			}
+			if err == nil {
+				err = t.reform(ctx, &w)
+			}
+			if t.record.Files[name] != nil && (errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey)) {
+				// This branch has other tables, or the table has been dropped.
+				if conflict := t.droppedTable(name); conflict != nil && errors.Is(err, ErrKey) {
+					out = append(out, Written{Path: name, Table: ties[name], Left: conflict})
+				}
+				continue
+			}
+			if w.Left = err; w.Rows > 0 || w.Created || w.Left != nil || w.Dropped != nil || len(w.Disputed)+len(w.Notes) > 0 {
+				out = append(out, w)
+			}
+		}
+		return nil
+	})
+	return out, err
+}
+
+// write brings one file to what its table has now. If the file's encoding does not have a character of it,
+// the file is in UTF-8 from then on.
+func (t *Tree) write(ctx context.Context, name, tableName string) (out Written, err error) {
+	out, err = t.writeAs(ctx, name, tableName)
+	w := t.record.Files[name]
+	if w == nil || w.Reading.Encoding == "" || !errors.Is(err, format.ErrEncoding) {
+		return out, err
+	}
+	before := w.Reading.Encoding
+	if err := t.recode(name, w); err != nil {
+		return out, err
+	}
+	out, err = t.writeAs(ctx, name, tableName)
+	out.Recoded = before
+	return out, err
+}
+
+// recode writes a file, and the copy of it, in UTF-8 with a mark by which spreadsheets know it.
+func (t *Tree) recode(name string, w *written) error {
+	enc, _, _ := format.Named(w.Reading.Encoding)
+	if enc == nil {
+		return fmt.Errorf("%w: %s", format.ErrEncoding, w.Reading.Encoding)
+	}
+	recoded := func(data []byte) ([]byte, error) {
+		if importer.ShowsUnicode(data) {
+			return data, nil
+		}
+		text, err := enc.NewDecoder().Bytes(data)
+		return append([]byte("\ufeff"), text...), err
+	}
+	copied, err := t.kept(w.Copy)
+	if err != nil {
+		return err
+	}
+	if copied, err = recoded(copied); err != nil {
+		return err
+	}
+	data, err := t.read(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		data, err = nil, nil
+	} else if err == nil {
+		data, err = recoded(data)
+	}
+	if err != nil {
+		return err
+	}
+	w.Reading.Encoding = ""
+	if data == nil {
+		w.Copy, err = t.keep(copied)
+		return err
+	}
+	return t.store(name, w, copied, data)
+}
+
+func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out Written, err error) {
+	out = Written{Path: name, Table: tableName}
+	if err := t.check(name); err != nil {
+		return out, err
+	}
+	w := t.record.Files[name]
+	if w == nil {
+		return t.create(ctx, out)
+	}
+	at, err := t.place(ctx)
+	if err != nil {
+		return out, err
+	}
+	_, missing := t.stat(name)
+	out.Created = errors.Is(missing, fs.ErrNotExist)
+	if !out.Created {
+		current, err := t.isCurrent(ctx, w.Shows, at)
+		if current {
+			w.Shows = at
+		}
+		if err != nil || current {
+			return out, err
+		}
+	}
+	since, _ := importer.ChangedSince(ctx, t.door, w.Table, w.Shows.Block) // else all rows tell
+	if out.Created || !since.IsAll || len(since.Changes) > 0 {
+		err = t.catchUp(ctx, &out, w, at.Block, since)
+	}
+	if err == nil {
+		w.Shows = at
+	}
+	return out, err
+}
+
+// catchUp brings a file and its copy to what the table has at a block, which is empty if something is
+// pending.
+func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block string, since importer.Since) error {
+	e, err := t.edits(ctx, out.Path)
+	if err != nil {
+		return err
+	}
+	if err := t.readCopy(ctx, w, e); err != nil {
+		return err
+	}
+	base, err := w.shaped(e.Table, e.Copy, &edits{})
+	if err != nil {
+		return err
+	}
+	theirs, err := e.Table.Beyond(ctx, e.Copy, since, base)
+	if err != nil {
+		return err
+	}
+	if !out.Created && len(theirs)+len(e.unseen)+len(e.dropped) == 0 && bytes.Equal(base.Data, e.Copy.Data) {
+		delete(t.found, out.Path)
+		return t.remember(w, e.Copy) // whose cells may be of other types by now
+	}
+	if e.fault != nil {
+		return e.fault
+	}
+
+	copied, notes, err := edit(base, theirs)
+	if err != nil {
+		return err
+	}
+	m := change.Merge(e.Changes, theirs, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: t.Own})
+	wrote, reading := e.unseen.Then(m.ForFile), base.Reading
+	var file []byte
+	if e.File.Rows == nil {
+		copied, reading, err = t.inOrder(ctx, w, block, e, copied, reading)
+		file = copied
+	} else if base, err = w.shaped(e.Table, e.File, e); err == nil {
+		wrote = base.Within(wrote)
+		file, notes, err = edit(base, wrote)
+	}
+	if err != nil {
+		return err
+	}
+
+	now := *w // the record stays as it is unless the file is written
+	now.leave()
+	if err := t.step(&now, e, wrote, m.ForTable); err != nil {
+		return err
+	}
+	now.Reading, now.Columns = reading, change.NamesIn(e.Table.Schema)
+	if err := t.identify(ctx, &now, e.Table, copied); err != nil {
+		return err
+	}
+	disputed := e.disputed.With(m.Disputed)
+	now.Disputed = w.Disputed.With(disputed)
+	if err = t.intend(w, e, now, copied, intent{File: nameOf(file)}); err == nil {
+		err = t.store(out.Path, &now, copied, file)
+	}
+	if w.Intent = nil; err != nil {
+		return err
+	}
+	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), disputed, append(e.noteOnVersion(), notes...)
+	out.Dropped = e.droppedColumns(out.Path, w.Table)
+	if added, _, removed := theirs.Count(); out.Created {
+		out.Rows = uint64(e.Copy.Rows.Len()) + added - removed
+	}
+	*w = now
+	return nil
+}
+
+// inOrder returns what a file that nobody has edited is to hold, and how that is read. next has the right
+// rows and columns; they get the order that they had at the block, if that is remembered. In a file that is
+// as aergo writes new ones, new columns stand where the table has them.
+func (t *Tree) inOrder(ctx context.Context, w *written, block string, e *edits, next []byte, r Reading) ([]byte, Reading, error) {
+	if i := slices.IndexFunc(w.Past, func(p past) bool { return p.Block == block }); i >= 0 {
+		data, err := t.kept(w.Past[i].Copy)
+		return data, w.Past[i].Reading, err
+	}
+	var fresh []string
+	for _, column := range e.Table.Schema.Columns {
+		if w.Columns[column.Field()] == "" {
+			fresh = append(fresh, column.Name)
+		}
+	}
+	if len(fresh) == 0 {
+		return next, r, nil
+	}
+
+	plain := importer.View{Reading: Reading{Format: w.Reading.Format}}
+	data, _, err := e.Table.Show(ctx, w.Reading.Format, form.Form{})
+	if now, bad := plain.ReadOwn(e.Table, data); err == nil && bad == nil && len(data) > 0 {
+		narrow, bad := formats.Reshape(now.Reading.Format, data, now.Rows, format.Shape{Drop: fresh}, now.Options)
+		if bad == nil && bytes.Equal(narrow, e.Copy.Data) {
+			next = data
+		}
+	}
+	return next, r, err
+}
+
+// leave remembers what the file held at a block, before that changes.
+func (w *written) leave() {
+	if at := w.Shows.Block; at != "" {
+		w.Past = append([]past{{Block: at, Copy: w.Copy, Reading: w.Reading}}, slices.DeleteFunc(slices.Clone(w.Past), func(p past) bool { return p.Block == at })...)
+		w.Past = w.Past[:min(len(w.Past), keptPast)]
+	}
+}
+
+// store writes a file, and remembers what its table has. The copy is kept first: a file without one
+// would count as edited.
+func (t *Tree) store(name string, w *written, base, file []byte) error {
+	delete(t.found, name)
+	id, err := t.keep(base)
+	if err != nil {
+		return err
+	}
+	if err := t.put(name, file); err != nil {
+		return err
+	}
+	if string(base) == string(file) {
+		return t.holds(name, w, base)
+	}
+	w.Copy = id
+	w.Bytes, w.Time = 0, 0
+	return nil
+}
+
+// edit returns the file with some rows changed, and notes for the user. Except for CSV, it reads the result
+// back to check that no other rows have changed.
+func edit(c importer.File, all change.List) (data []byte, notes []string, err error) {
+	all = c.AsWritten(all)
+	data, notes, err = formats.Edit(c.Reading.Format, c.Data, c.Rows, all, c.Options)
+	if err != nil || len(all) == 0 || c.Reading.IsText() {
+		return data, notes, err
+	}
+	now, err := c.Again(data)
+	if err != nil {
+		return nil, nil, err
+	}
+	done, err := importer.Between(c, now)
+	// Without a key, a row of which most has changed reads as one that is removed and one that is added.
+	if err == nil && len(done) > len(all) && (!c.HidesKey() || len(done) > 2*len(all)) {
+		err = fmt.Errorf("%w: its rows cannot be changed one by one", ErrPath)
+	}
+	return data, notes, err
+}
+
+// shaped returns a version of the file with the columns that its table has now: under their present names,
+// with those that are new, and without those that are gone. What somebody has left out stays out, and the
+// columns that they have renamed keep their names.
+func (w *written) shaped(t *importer.Table, c importer.File, e *edits) (importer.File, error) {
+	schema := t.Schema
+	shape, has := format.Shape{Names: map[string]string{}, Drop: droppedIn(c)}, c.Names.Reversed()
+	for i, name := range schema.Key {
+		has[name] = c.Rows.Columns()[i].Name
+	}
+	now := importer.View{Columns: change.NamesIn(schema)}
+	for _, column := range schema.Columns {
+		switch old := has[column.Name]; {
+		case old == "" && (w.Columns[column.Field()] == "" || e.misses(column.Name)):
+			shape.Add = append(shape.Add, column.Name)
+		case slices.Contains(e.Renamed, importer.Renamed{From: column.Name, To: old}):
+			now.Columns[column.Field()] = old
+		case old != "" && old != column.Name:
+			shape.Names[old] = column.Name
+		}
+	}
+	if shape.IsNone() {
+		return c, nil
+	}
+
+	data, err := formats.Reshape(c.Reading.Format, c.Data, c.Rows, shape, c.Options)
+	if err != nil {
+		return c, err
+	}
+	now.Reading = c.Reading.Renamed(shape.Names)
+	return now.ReadOwn(t, data)
+}
