@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/consensus/directory"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -52,7 +53,7 @@ func (l *Ledger) checkFollowed(ctx context.Context, p *prepared) error {
 	if err != nil {
 		return err
 	}
-	if edition >= directory.KeepsNames && p.cited.Upstream != nil {
+	if editions.Of(edition).FollowsUpstream && p.cited.Upstream != nil {
 		source, err := l.DirectoryAt(ctx, p.Absorbed)
 		if err != nil || p.cited.MayFollow(source) {
 			return err

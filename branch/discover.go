@@ -10,6 +10,7 @@ import (
 	"aergo/branch/accesslist"
 	"aergo/branch/dirtyrows"
 	"aergo/dtt"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/table/execution"
@@ -18,9 +19,6 @@ import (
 // A call that cannot tell what it touches runs alone. Where a stage has many of them, its proposer finds out
 // by running it (package accesslist), keeps the results, and publishes what each call has touched. Validators
 // use these lists in place of what the calls declare, so that they run side by side there, too.
-
-// AccessEdition is the first edition whose blocks may publish access lists.
-const AccessEdition = 2
 
 // sharedTransactions is the fewest transactions that a tree shares among workers: two of the smallest leaves
 // of package dtt.
@@ -39,8 +37,8 @@ func CheckAccess(b Block) error {
 		return nil
 	}
 	edition, err := EditionOf(b)
-	if err == nil && (edition < AccessEdition || b.Branch.IsZero()) {
-		err = fmt.Errorf("%w: it has access lists, which blocks of branches have from edition %d on", FaultReserved, AccessEdition)
+	if err == nil && (!editions.Of(edition).AccessLists || b.Branch.IsZero()) {
+		err = fmt.Errorf("%w: it has access lists, which blocks of branches have from edition %d on", FaultReserved, editions.Edition2)
 	}
 	return err
 }
@@ -70,7 +68,7 @@ func (x *Executor) hasDisputes() bool { return x.book != nil && x.book.Count() >
 // isWorthDiscovery says whether the stage is to be run by discover.
 func (x *Executor) isWorthDiscovery() bool {
 	s := x.scratch
-	if x.edition < AccessEdition || s.alone < x.discoveryCalls || x.hasDisputes() {
+	if !editions.Of(x.edition).AccessLists || s.alone < x.discoveryCalls || x.hasDisputes() {
 		return false
 	}
 	calls := 0

@@ -13,6 +13,7 @@ import (
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
@@ -147,7 +148,7 @@ func (c *ramble) step() (err error) {
 func rambling(t *testing.T, rng *rand.Rand, rows, calls int) (*book, Block, *Pending) {
 	t.Helper()
 	b, head := seeded(t, rng)
-	b.Edition, b.Runtime = AccessEdition, rambler{table.RuntimeOf(AccessEdition), rows}
+	b.Edition, b.Runtime = editions.Edition2, rambler{table.RuntimeOf(editions.Edition2), rows}
 	p := NewPending(head)
 	b.write(func(w store.Writer) {
 		people := &crowd{rng: rng, rows: rows, hot: 1}
@@ -351,7 +352,7 @@ func TestWhoGetsLists(t *testing.T) {
 		edition uint64
 		calls   int
 		has     bool
-	}{{AccessEdition, discoveryCalls, true}, {AccessEdition, discoveryCalls - 1, false}, {1, discoveryCalls, false}} {
+	}{{editions.Edition2, discoveryCalls, true}, {editions.Edition2, discoveryCalls - 1, false}, {1, discoveryCalls, false}} {
 		b, head, p := rambling(t, random.New(t), 100, test.calls)
 		b.Edition = test.edition
 		batch := b.sign(b.ada, head, p, nil)
@@ -390,7 +391,7 @@ func TestNoListsBesideDisputes(t *testing.T) {
 	head = b.commit(head, put("disputed", num("a", 2)))
 	head = b.make(plan{parent: &head, spans: []Span{{Batch: disputed, Count: 1}}})
 
-	b.Edition = AccessEdition
+	b.Edition = editions.Edition2
 	batch := b.sign(b.ada, head, calls, nil)
 	spans := []Span{{Batch: batch, Count: batch.Count}}
 	if block := b.make(plan{parent: &head, spans: spans}); !block.Header.Access.IsZero() {

@@ -7,6 +7,7 @@ import (
 
 	"aergo/consensus/directory"
 	"aergo/internal/problem"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 )
@@ -19,13 +20,10 @@ import (
 // Rules that differ from one edition to the next ask for the edition where they differ.
 
 // Edition is the newest edition that this program knows.
-const Edition = 2
+const Edition = editions.Latest
 
 // ErrUpgrade says that a block is of a later edition than the repository that receives it.
 var ErrUpgrade = problem.New("branch.upgrade", "it has to be upgraded first")
-
-// LawEdition is the first edition whose merges follow package cellmerge.
-const LawEdition = 2
 
 // EditionOf returns the edition of the rules that a block was made by. The error wraps
 // object.ErrLater if this program does not know it.
@@ -39,7 +37,7 @@ func EditionOf(b Block) (uint64, error) {
 	switch err := r.End(); {
 	case err != nil:
 		return 0, fmt.Errorf("%w: edition: %w", FaultEdition, err)
-	case edition == 0:
+	case !editions.Of(edition).NamedInHeader:
 		return 0, fmt.Errorf("%w: it names edition 0, which a block has that names none", FaultEdition)
 	case edition > Edition:
 		return 0, FaultLater.Of(fmt.Errorf("%w: its rules are those of edition %d, this version knows them up to edition %d", object.ErrLater, edition, Edition))
@@ -89,7 +87,7 @@ func (x *Executor) by(l *Ledger, edition uint64) {
 
 // rowBytesOf returns how long a row may be in the state of a block of an edition.
 func rowBytesOf(edition uint64) int {
-	if edition == 0 {
+	if !editions.Of(edition).LongValues {
 		return 64 << 10
 	}
 	return state.MaxValueBytes
@@ -97,7 +95,7 @@ func rowBytesOf(edition uint64) int {
 
 // withEdition adds what a header says of its edition to its other extensions.
 func withEdition(extensions []object.Extension, edition uint64) []object.Extension {
-	if edition == 0 {
+	if !editions.Of(edition).NamedInHeader {
 		return extensions
 	}
 	said := object.Extension{ID: object.ExtensionEdition, Critical: true, Data: object.AppendUint(nil, edition)}

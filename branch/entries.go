@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch/runset"
 	"aergo/consensus/directory"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/table/cellmerge"
@@ -253,9 +254,9 @@ func (a *admission) ordered(batch *admitted, e *object.Entry, order *object.Orde
 // again, what it excluded or dropped is taken over. source is its verdicts, ascending.
 func (a *admission) merged(ctx context.Context, batch *admitted, e *object.Entry, order *object.Order, source []object.Run) error {
 	have := batch.have
-	if a.edition >= LawEdition { // the law says what a merge decides again: see prepared.followLaw
+	if editions.Of(a.edition).CellMerge { // the law says what a merge decides again: see prepared.followLaw
 		have = nil
-	} else if a.edition > 0 { // a merge may decide again what was excluded: see checkAgain
+	} else if editions.Of(a.edition).RevisitsExclusions { // a merge may decide again what was excluded: see checkAgain
 		have = runset.Subtract(have, slices.Concat(runset.Only(have, object.VerdictExcluded), runset.Only(have, object.VerdictPartial)))
 	}
 	if err := undecided(runset.Sorted(e.Runs), have); err != nil {
@@ -275,7 +276,7 @@ func (a *admission) merged(ctx context.Context, batch *admitted, e *object.Entry
 			}
 			var err error
 			switch {
-			case a.edition >= LawEdition:
+			case editions.Of(a.edition).CellMerge:
 				a.add(span)
 			case there.Verdict == object.VerdictExcluded && run.Verdict == there.Verdict:
 				from := there.First - run.First

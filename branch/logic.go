@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch/founding"
 	"aergo/internal/problem"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -78,7 +79,7 @@ func (l *Ledger) Found(ctx context.Context, w store.Writer, parent Block, f Foun
 	if err := ready.Close(); err != nil {
 		return Block{}, err
 	}
-	if edition, err := l.EditionFor(&parent, nil); err != nil || logic.Language != 0 && edition == 0 {
+	if edition, err := l.EditionFor(&parent, nil); err != nil || logic.Language != 0 && !editions.Of(edition).LogicLanguages {
 		return Block{}, errors.Join(err, fmt.Errorf("merge logic %q: %w: edition 0 does not know its language", logic.Name, ErrNoLogic))
 	}
 	if _, err := founding.Decode(f.Encode()); err != nil {
@@ -110,7 +111,7 @@ func CheckExtensions(b Block) error {
 		return err
 	}
 	known := []uint64{object.ExtensionFounding, object.ExtensionGrounds, object.ExtensionEdition}
-	if edition >= LawEdition {
+	if editions.Of(edition).CellMerge {
 		known = append(known, object.ExtensionHorizon, object.ExtensionOpaque)
 	}
 	if id, found := object.UnknownCritical(b.Extensions, known...); found {
@@ -143,7 +144,7 @@ func (l *Ledger) checkFounding(p *prepared) (*Founding, error) {
 		return nil, fmt.Errorf("%w: it founds another branch than its own", FaultFounding)
 	case len(p.body.Entries) > 0 || len(p.body.Orders) > 0:
 		return nil, fmt.Errorf("%w: it founds a branch and takes transactions", FaultFounding)
-	case f.Logic.Language != 0 && p.edition == 0:
+	case f.Logic.Language != 0 && !editions.Of(p.edition).LogicLanguages:
 		return nil, fmt.Errorf("%w: its merge logic is in a language that edition 0 does not know", FaultFounding)
 	}
 	ready, err := l.compile(&f.Logic)

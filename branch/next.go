@@ -10,9 +10,6 @@ import (
 	"aergo/table/execution"
 )
 
-// TimeEdition is the first edition whose calls see the height and the time of their block.
-const TimeEdition = 2
-
 // Next is a block before anything has run in it: what it follows, and when it is made. Calls of contracts see
 // its height and time, so both are fixed before the first transaction, and Seal takes them from the executor.
 type Next struct {

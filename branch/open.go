@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch/conflicts"
 	"aergo/branch/conflictsv1"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/table/cellmerge"
@@ -24,7 +25,7 @@ func (x *Executor) Merges(r *Reconciled) { x.merging = r }
 func (x *Executor) openBook(ctx context.Context) (err error) {
 	found := x.merging
 	x.merging = nil
-	if x.edition == 0 {
+	if !editions.Of(x.edition).RecordsConflicts {
 		return nil
 	}
 	if found != nil {
@@ -40,7 +41,7 @@ func (x *Executor) openBook(ctx context.Context) (err error) {
 	if found != nil {
 		found.begin(x.book)
 	}
-	if x.edition >= LawEdition && x.open == nil {
+	if editions.Of(x.edition).CellMerge && x.open == nil {
 		x.open, err = conflicts.Open(ctx, x.tree)
 	}
 	return err
@@ -89,7 +90,7 @@ func (x *Executor) note(span *Span, i int) {
 	s := x.scratch
 	it, d := &s.items[i], &s.decisions[i]
 	x.isTimed = x.isTimed || d.isTimed
-	x.isOpaque = x.isOpaque || d.hasDeltas && !span.Decided && x.edition >= LawEdition
+	x.isOpaque = x.isOpaque || d.hasDeltas && !span.Decided && editions.Of(x.edition).CellMerge
 	if x.book != nil && (x.open == nil || x.book.Count() > 0 && d.exclusion == nil) {
 		s.note(x.book, span, i)
 	}

@@ -7,6 +7,7 @@ import (
 	"aergo/branch/chain"
 	"aergo/consensus/directory"
 	"aergo/internal/parallel"
+	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -129,7 +130,7 @@ func (l *Ledger) checkRecord(ctx context.Context, batch Batch, edition uint64, m
 		return fmt.Errorf("%w: %w: lineage %s", FaultBatchLineage, ErrForeign, batch.Lineage.Short())
 	}
 	var known []uint64
-	if edition > 0 {
+	if editions.Of(edition).BatchExtensions {
 		known = append(known, object.ExtensionValues, object.ExtensionMerge)
 	}
 	if id, found := object.UnknownCritical(batch.Extensions, known...); found {

@@ -9,6 +9,7 @@ import (
 	"aergo/branch/conflictsv1"
 	"aergo/dtt"
 	"aergo/internal/problem"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -65,7 +66,7 @@ func NewPending(base Block) *Pending {
 // SetTime makes the pending transactions run at now, which is also the signing time of calls that are added
 // next. A stored result is discarded if it may depend on the time.
 func (l *Ledger) SetTime(p *Pending, now uint64) {
-	if l.Edition >= TimeEdition {
+	if editions.Of(l.Edition).BlockTime {
 		*p = *p.at(now)
 	}
 }

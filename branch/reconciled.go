@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch/conflictsv1"
 	"aergo/consensus/directory"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/table/cellmerge"
@@ -40,7 +41,7 @@ func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Recon
 	if l.Mergers == nil || l.Mergers(edition) == nil {
 		return nil, fmt.Errorf("the ledger has no merger of edition %d", edition)
 	}
-	if edition >= LawEdition && edition != l.Edition {
+	if editions.Of(edition).CellMerge && edition != l.Edition {
 		// A clone that is being made has no edition yet. The merger has to try calls as the block runs them.
 		later := *l
 		later.Edition, later.Runtime = edition, l.RuntimeOf(edition)

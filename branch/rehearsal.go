@@ -8,7 +8,7 @@ import (
 	"aergo/branch/chain"
 	"aergo/branch/dirtyrows"
 	"aergo/branch/runset"
-	"aergo/consensus/directory"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 )
@@ -50,7 +50,7 @@ func (l *Ledger) Rehearse(ctx context.Context, branch object.Hash, head Block) *
 // CheckSteps fails with a *StepsError if the calls of the batch that was run last do not fit a block of their
 // own.
 func (r *Rehearsal) CheckSteps() error {
-	if limit := r.ledger.Directory.Limits().BlockSteps; r.ledger.Edition >= directory.KeepsNames && r.steps > limit {
+	if limit := r.ledger.Directory.Limits().BlockSteps; editions.Of(r.ledger.Edition).StepLimits && r.steps > limit {
 		return &StepsError{Steps: r.steps, Limit: limit}
 	}
 	return nil

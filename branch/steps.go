@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"aergo/consensus/directory"
 	"aergo/internal/problem"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -86,7 +86,7 @@ func stepsOf(ctx context.Context, c Chain, entries []object.Entry, receipts *obj
 // checkSteps fails with a *StepsError if the calls that an executor has run take more steps than a block may
 // have. c has their batches.
 func (x *Executor) checkSteps(ctx context.Context, c Chain) error {
-	if x.edition < directory.KeepsNames {
+	if !editions.Of(x.edition).StepLimits {
 		return nil
 	}
 

@@ -12,6 +12,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/dtt"
 	"aergo/internal/problem"
+	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -205,14 +206,14 @@ func (l *Ledger) finish(ctx context.Context, p *prepared, executor func() (*Exec
 // It returns the spans to run. The block begins with base; nodes reads other states.
 func (l *Ledger) foresee(ctx context.Context, p *prepared, base state.Tree, nodes state.NodeReader, spans []Span) ([]Span, *Resolving, error) {
 	resolving, err := l.foreseeResolver(ctx, p, base, spans)
-	if err != nil || p.edition == 0 || p.parent == nil {
+	if err != nil || !editions.Of(p.edition).ComparesStates || p.parent == nil {
 		return spans, resolving, err
 	}
 	m := Sides{Next: p.next(), Target: *p.parent, Source: *p.parent, Mode: p.MergeMode, Spans: spans, Resolving: resolving, Nodes: nodes, Directory: p.cited}
 	if p.merges() {
 		m.Source, err = l.mergedIn(ctx, p)
 	}
-	if err == nil && p.edition >= LawEdition {
+	if err == nil && editions.Of(p.edition).CellMerge {
 		spans, err = p.followLaw(ctx, l, m)
 	} else if err == nil && p.merges() {
 		if p.merging, err = l.Reconcile(ctx, p.edition, m); err == nil {
@@ -256,7 +257,7 @@ func checkAgain(want, spans []Span) error {
 // foreseeResolver finds what the merge of a block by a resolver needs to know, and what one of
 // edition 0 settles.
 func (l *Ledger) foreseeResolver(ctx context.Context, p *prepared, base state.Tree, spans []Span) (*Resolving, error) {
-	if p.edition == 0 {
+	if !editions.Of(p.edition).ComparesStates {
 		if err := SettleSpans(ctx, l.Chain, l.RuntimeOf(0), base, spans, l.Workers.Workers()); err != nil {
 			return nil, err
 		}
@@ -320,7 +321,7 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *prepared, spans []
 		}
 	}
 	spans, resolving, err := l.foresee(ctx, p, x.State(), x.Nodes(l.Objects), spans)
-	if errors.Is(err, execution.ErrResolver) && p.edition >= LawEdition {
+	if errors.Is(err, execution.ErrResolver) && editions.Of(p.edition).CellMerge {
 		return fmt.Errorf("%w: %w", FaultLogic, err)
 	}
 	if err != nil {

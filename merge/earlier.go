@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table/execution"
 )
@@ -23,7 +24,7 @@ func (m *making) mergeEarlier(ctx context.Context, p *Plan) error {
 	}
 	l.LeaveOut(spans)
 
-	if l.Edition == 0 {
+	if !editions.Of(l.Edition).ComparesStates {
 		if err := branch.SettleSpans(ctx, l.Chain, l.Runtime, m.draft.Run.State(), spans, l.Workers.Workers()); err != nil {
 			return err
 		}
@@ -34,7 +35,7 @@ func (m *making) mergeEarlier(ctx context.Context, p *Plan) error {
 	}
 	defer func() { _ = resolving.Close() }()
 	var found *branch.Reconciled
-	if l.Edition > 0 {
+	if editions.Of(l.Edition).ComparesStates {
 		if spans, found, err = m.compare(ctx, p, spans, resolving); err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 
 	"aergo/branch"
 	"aergo/merge/edition2"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -23,7 +24,7 @@ func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger, branchID object
 		return false, err
 	}
 
-	if l.Edition < branch.LawEdition {
+	if !editions.Of(l.Edition).CellMerge {
 		return true, nil
 	}
 	return edition2.MayForward(ctx, l, p.Target, p.Source)

@@ -4,14 +4,15 @@ import (
 	"aergo/branch"
 	"aergo/merge/edition1"
 	"aergo/merge/edition2"
+	"aergo/repo/editions"
 )
 
 // Mergers returns the merger of an edition, nil if there is none. It is the value for branch.Ledger.Mergers.
 func Mergers(edition uint64) branch.Merger {
 	switch edition {
-	case 1:
+	case editions.Edition1:
 		return edition1.Merger{}
-	case 2:
+	case editions.Edition2:
 		return edition2.Merger{}
 	}
 	return nil

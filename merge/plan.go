@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/runset"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -56,7 +57,7 @@ func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source
 	p.Overruled = disputed.overruled
 	if len(sourceOnly) == 0 {
 		// From edition 2 on each merge tries again what waits.
-		if p.UpToDate = edition == 0 || len(p.Overruled) == 0; !p.UpToDate && edition < branch.LawEdition {
+		if p.UpToDate = !editions.Of(edition).RevisitsExclusions || len(p.Overruled) == 0; !p.UpToDate && !editions.Of(edition).RetriesWaiting {
 			p.UpToDate, err = hasMerged(ctx, c, target, source)
 		}
 		return p, err
@@ -76,9 +77,9 @@ func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source
 		g.apart[e.Batch] = slices.Concat(g.apart[e.Batch], e.Runs)
 	}
 	if p.hasBase(target) {
-		p.FastForward = !disputed.any || edition >= branch.LawEdition
+		p.FastForward = !disputed.any || editions.Of(edition).CellMerge
 		// What was left out may come in all the same, if the source has decided what it was about.
-		mayDecide := edition > 0
+		mayDecide := editions.Of(edition).RevisitsExclusions
 		if p.UpToDate = disputed.any && len(g.needed) == 0 && !mayDecide; p.UpToDate {
 			return p, nil
 		}

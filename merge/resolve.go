@@ -5,6 +5,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/ancestry"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -62,7 +63,7 @@ func (m *making) resolve(ctx context.Context, p *Plan, spans []branch.Span) (*br
 	l := m.ledger
 	m.draft.Resolver = m.Logic.Hash()
 	var grounds []branch.Block
-	if l.Edition == 0 { // later ones look at the common state
+	if !editions.Of(l.Edition).ComparesStates { // later ones look at the common state
 		var err error
 		if grounds, err = p.grounds(ctx, l.Chain); err != nil {
 			return nil, err

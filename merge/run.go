@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/problem"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/store"
 	"aergo/table/execution"
@@ -86,7 +87,7 @@ func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req R
 	m := begin(l, w, p.Target, &p.Source, req)
 	m.draft.Mode = req.Mode
 	merge := m.mergeByLaw
-	if l.Edition < branch.LawEdition {
+	if !editions.Of(l.Edition).CellMerge {
 		merge = m.mergeEarlier
 	}
 	err := merge(ctx, p)
@@ -142,7 +143,7 @@ func (m *making) carry(ctx context.Context, effects []execution.Effect, message 
 // runOwn signs pending transactions as a batch of the order's signer, and runs it. The result counts it apart
 // from the source's transactions.
 func (m *making) runOwn(ctx context.Context, p *branch.Pending, message string) error {
-	signed := branch.Commitment{Head: m.target, Author: m.Signer, Message: message, Authored: m.Now, IsByMerge: m.ledger.Edition > 0}
+	signed := branch.Commitment{Head: m.target, Author: m.Signer, Message: message, Authored: m.Now, IsByMerge: editions.Of(m.ledger.Edition).BatchExtensions}
 	batch, err := m.ledger.SignPending(m.writer, p, signed, object.Hash{})
 	if err != nil {
 		return err

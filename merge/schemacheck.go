@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/repo/editions"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -77,7 +78,7 @@ func (m *making) checkResult(ctx context.Context, p *Plan) error {
 	if err != nil {
 		return err
 	}
-	if p != nil && m.ledger.Edition >= branch.LawEdition {
+	if p != nil && editions.Of(m.ledger.Edition).CellMerge {
 		hidden, err := hiddenEditConflicts(ctx, m.ledger, p, result)
 		if err != nil {
 			return err

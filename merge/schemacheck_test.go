@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/test/must"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/store"
 	"aergo/table"
@@ -24,7 +25,7 @@ func defineColumn(change func(*table.Column)) []table.Spec {
 func newSides(t *testing.T) (ours, theirs *line) {
 	t.Helper()
 	b := newBook(t)
-	b.Edition = branch.LawEdition
+	b.Edition = editions.Edition2
 	ours = b.line(1, b.root)
 	ours.commit(defineColumn(func(*table.Column) {}), put("r", num("n", 1)))
 	return ours, b.line(2, ours.head)

@@ -7,6 +7,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/internal/hint"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
@@ -38,7 +39,7 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selected, r
 
 	m := begin(l, w, s.Target, nil, req)
 	found := &branch.Reconciled{Spans: spans}
-	if s.Kind != object.OrderReplay || l.Edition < branch.LawEdition {
+	if s.Kind != object.OrderReplay || !editions.Of(l.Edition).CellMerge {
 		l.LeaveOut(spans)
 	} else if found, err = m.reconcile(ctx, branch.Sides{Target: s.Target, Source: s.Target, Spans: spans}); err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/editions"
 )
 
 // stoppedWorld returns a world of an edition whose clock stands still, at what the pointer says.
@@ -50,7 +51,7 @@ func TestBlocksFromTheFutureStayOut(t *testing.T) {
 
 		// What a release has made is cloned as it was, and who has a history goes on with it.
 		_, _, err = w.TryClone("d", "ada", repo.CloneRequest{From: "c"})
-		if isNew := edition >= branch.TimeEdition; errors.Is(err, repo.ErrAhead) != isNew || err != nil && !isNew {
+		if isNew := editions.Of(edition).BlockTime; errors.Is(err, repo.ErrAhead) != isNew || err != nil && !isNew {
 			t.Errorf("edition %d, clone: %v", edition, err)
 		}
 		_, err = c.Verify(ctx, repo.VerifyRequest{All: true})

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/repo/editions"
 	"aergo/table/value"
 )
 
@@ -47,7 +48,7 @@ type Column struct {
 // "name" if it is not the ID, "open", and "was". Edition 0 knows the first two elements alone.
 
 // TypesEdition is the first edition whose columns may be dates or counters, or take exceptions.
-const TypesEdition = 2
+const TypesEdition = editions.Edition2
 
 // Edition returns the first edition that knows all that the column says.
 func (c *Column) Edition() uint64 {
@@ -64,7 +65,7 @@ func (c *Column) Edition() uint64 {
 // Readers use value.Type.IsException instead, since a merge can leave an exception in a column whose type the
 // other side has declared.
 func (c *Column) TakesExceptions(edition uint64) bool {
-	return edition >= TypesEdition && c.Found && c.Type.HasExceptions()
+	return editions.Of(edition).ExtendedTypes && c.Found && c.Type.HasExceptions()
 }
 
 // CanCount says whether the column's type lets it be a counter.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/repo/editions"
 	"aergo/table/value"
 )
 
@@ -13,7 +14,7 @@ import (
 const schemaIndexMark = "index."
 
 // IndexEdition is the first edition whose schemas declare indexes.
-const IndexEdition = 2
+const IndexEdition = editions.Edition2
 
 // MaxIndexColumns bounds the columns of an index.
 const MaxIndexColumns = 32

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table/execution"
@@ -80,7 +81,7 @@ func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver execution.
 		h.access = declareLooks(ops, resolver, rt.rules.RowBytes, h.access)
 	}
 	for i := range h.access {
-		if rt.rules.Edition == 0 {
+		if !editions.Of(rt.rules.Edition).SchemaDependencies {
 			h.access[i].Premise = 0
 		}
 		add(h.access[i])

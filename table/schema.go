@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table/value"
@@ -231,7 +232,7 @@ func (s *Schema) reasonOf(name string, v []byte) object.Reason {
 		return object.ReasonNone
 	case !ok || use.inKey || use.dropped:
 		return object.ReasonNoColumn
-	case use.lenient && s.edition >= TypesEdition && value.NatureOf(v) == value.KindText:
+	case use.lenient && editions.Of(s.edition).ExtendedTypes && value.NatureOf(v) == value.KindText:
 		return object.ReasonNone
 	case !use.typ.Fits(v) && (s.strict || use.typ != value.TypeText || !isScalar(v)):
 		return object.ReasonType
@@ -341,7 +342,7 @@ func (c *schemaCache) parse(table string, row []byte) (*Schema, error) {
 		if err != nil {
 			return nil, fmt.Errorf("table %q: %w", table, err)
 		}
-		s.strict, s.edition = c.edition == 0, c.edition
+		s.strict, s.edition = !editions.Of(c.edition).ScalarsInText, c.edition
 		if c.byTable == nil || len(c.byTable) >= maxCachedSchemas {
 			c.byTable = map[string]cachedSchema{}
 		}

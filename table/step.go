@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table/execution"
 	"aergo/table/operation"
@@ -115,11 +116,11 @@ func (r *Runner) reasonOfArg(op *Op, schema *Schema, arg *Arg) object.Reason {
 	if op.Code != Define {
 		return schema.reasonOf(arg.Name, arg.Value)
 	}
-	if strings.HasPrefix(arg.Name, schemaRuleMark) && r.schemas.edition > 0 {
+	if strings.HasPrefix(arg.Name, schemaRuleMark) && editions.Of(r.schemas.edition).TableRules {
 		r.ruled = true
 		return object.ReasonNone
 	}
-	if _, ok := parseIndex(arg.Name, arg.Value); ok && r.schemas.edition >= IndexEdition {
+	if _, ok := parseIndex(arg.Name, arg.Value); ok && editions.Of(r.schemas.edition).Indexes {
 		return object.ReasonNone
 	}
 	if !value.Absent(arg.Value) {
@@ -217,7 +218,7 @@ func (r *Runner) checkDelta(op *Op, schema *Schema, src source, arg *Arg) (failu
 	fail := failure{field: arg.Name}
 	if op.Code == Incr {
 		fail.reason = schema.reasonOfNumber(arg.Name, arg.Value)
-		number := kind == value.KindAbsent || kind == value.KindInteger || kind == value.KindDecimal || kind == value.KindNull && r.schemas.edition > 0
+		number := kind == value.KindAbsent || kind == value.KindInteger || kind == value.KindDecimal || kind == value.KindNull && editions.Of(r.schemas.edition).IncrementsNull
 		if fail.reason == object.ReasonNone && (!number || !value.IsNumber(arg.Value)) {
 			fail.reason = object.ReasonType
 		}

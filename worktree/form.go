@@ -9,6 +9,7 @@ import (
 	"aergo/format/form"
 	"aergo/internal/problem"
 	"aergo/ops/importer"
+	"aergo/repo/editions"
 	"aergo/table"
 )
 
@@ -91,7 +92,7 @@ func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) err
 		return fmt.Errorf("%s: %w", p.Path, ErrForm)
 	}
 
-	if err := t.readCopy(ctx, p.written, e); err != nil || e.Table.Edition == 0 {
+	if err := t.readCopy(ctx, p.written, e); err != nil || !editions.Of(e.Table.Edition).LongValues {
 		return err // whose rows hold no long values
 	}
 	file := e.File

@@ -16,6 +16,7 @@ import (
 	"aergo/format/keyless"
 	"aergo/ops/importer"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -137,7 +138,7 @@ func (f *imported) findSheet(key []string) error {
 // mayCount returns the columns of a new table that seem to be counters, if the repository can have any.
 func mayCount(t *importer.Table) (names []string) {
 	// The balance in a statement is a record, and counts nothing.
-	if t.Edition < table.TypesEdition || keyless.Is(t.Schema.Key) {
+	if !editions.Of(t.Edition).ExtendedTypes || keyless.Is(t.Schema.Key) {
 		return nil
 	}
 	for _, c := range t.Schema.Columns {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
 	"aergo/table/value"
 )
@@ -196,7 +197,7 @@ func (d *Directory) checkAmendments(edition, timeMillis uint64, after *View) err
 	switch n := after.network; {
 	case n == nil:
 		return nil
-	case edition < KeepsNames && (len(after.amendments) > 0 || !n.isOfFirstEditions()):
+	case !editions.Of(edition).Amendments && (len(after.amendments) > 0 || !n.isOfFirstEditions()):
 		return fmt.Errorf("a block of edition %d has an amendment, or the engine %s", edition, n.EngineName())
 	case d.network == nil && (len(after.amendments) > 0 || n.Governor != ""):
 		return fmt.Errorf("a network is founded without amendments and without a governor")

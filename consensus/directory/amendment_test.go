@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/repo/editions"
 )
 
 // voting is a network whose delegates are ada and hal, at height 9, with an amendment that ada has proposed
@@ -79,7 +80,7 @@ func TestAmendmentRules(t *testing.T) {
 		after.amendments, after.network = slices.Clone(d.amendments), &network
 		test.after(&after)
 
-		err := d.CheckAmendments(KeepsNames, test.at, &after)
+		err := d.CheckAmendments(editions.Edition2, test.at, &after)
 		if test.says == "" && err != nil || test.says != "" && (!errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), test.says)) {
 			t.Errorf("%s: %v", test.name, err)
 		}

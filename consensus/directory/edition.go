@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -14,7 +15,7 @@ import (
 
 // AutomaticEdition is the last edition to which repositories and networks go over by themselves. A later one
 // is chosen by the owner, or voted for by the candidates.
-const AutomaticEdition = 1
+const AutomaticEdition = editions.Edition1
 
 // editionName is the repository name of these rows. It resolves to no repository.
 const editionName = "aergo.edition"
@@ -87,7 +88,7 @@ func (d *Directory) Edition() uint64 {
 	if edition == math.MaxUint64 {
 		edition = 0 // the current delegates stay, and the Directory does not know them
 	}
-	if d.MadeBy > AutomaticEdition {
+	if editions.Of(d.MadeBy).NeedsUpgrade {
 		return max(edition, d.MadeBy)
 	}
 	return edition

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/repo/editions"
 )
 
 func kept(r KeyRecord) KeyRecord {
@@ -35,10 +36,10 @@ func TestFurtherAndKeptKeysNeedTheirEdition(t *testing.T) {
 		"a further one": viewOf(held(3, "ben", Current), ben), "another first one": viewOf(ben, held(3, "ben", Current)),
 		"a kept one": viewOf(ben, kept(held(3, "cyd", Current))),
 	} {
-		if err := d.CheckEdition(KeepsNames, after); err != nil {
+		if err := d.CheckEdition(editions.Edition2, after); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		if err := d.CheckEdition(KeepsNames-1, after); !errors.Is(err, ErrInvalid) {
+		if err := d.CheckEdition(editions.Edition1, after); !errors.Is(err, ErrInvalid) {
 			t.Errorf("%s, in edition 1: error is %v", name, err)
 		}
 	}

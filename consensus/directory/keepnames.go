@@ -4,15 +4,12 @@ import (
 	"fmt"
 
 	"aergo/internal/problem"
+	"aergo/repo/editions"
 )
 
 // Contracts know people by their names, so a name carries all that it owns. From KeepsNames on a name
 // stays with its first holder: it takes a rotation, or a further key beside one that counts, to give it
 // another key. Either is an administrator's word that the person is the same.
-
-// KeepsNames is the first edition whose blocks of a Directory give no name to another person, may set limits,
-// and may follow the upstream Directory.
-const KeepsNames = 2
 
 // ErrEdition says that a change needs a later edition than the repository has.
 var ErrEdition = problem.New("directory.edition", "the repository has to be upgraded first")
@@ -32,7 +29,7 @@ func (e hinted) Hint() string { return e.hint }
 // It says beforehand, and with a hint, what CheckEdition would refuse. The error wraps ErrNameTaken,
 // ErrBadChange or ErrEdition.
 func (d *Directory) Allows(edition uint64, c Change) error {
-	if edition >= KeepsNames {
+	if editions.Of(edition).PermanentNames {
 		if c.Add == nil || c.Add.Key == (Key{}) {
 			return nil
 		}
@@ -109,11 +106,11 @@ func (d *Directory) clash(v *View, name string, k Key) string {
 // next block, which is of an edition and has passed Check, may not lead to a view. The error wraps
 // ErrInvalid.
 func (d *Directory) CheckEdition(edition uint64, after *View) error {
-	if edition < KeepsNames && after.limits != (Limits{}) {
+	if !editions.Of(edition).StepLimits && after.limits != (Limits{}) {
 		return fmt.Errorf("%w: a block of edition %d sets a limit of steps", ErrInvalid, edition)
 	}
 
-	if edition < KeepsNames && len(after.protections) > 0 {
+	if !editions.Of(edition).ProtectedBranches && len(after.protections) > 0 {
 		return fmt.Errorf("%w: a block of edition %d protects a branch", ErrInvalid, edition)
 	}
 
@@ -123,11 +120,11 @@ func (d *Directory) CheckEdition(edition uint64, after *View) error {
 	}
 	for k, r := range after.keys {
 		switch {
-		case edition < KeepsNames && r.Replaces != Key{}:
+		case !editions.Of(edition).PermanentNames && r.Replaces != Key{}:
 			return fmt.Errorf("%w: key %x replaces another one in a block of edition %d", ErrInvalid, k[:4], edition)
-		case edition < KeepsNames && (r.Kept || after.isFurther(r)):
+		case !editions.Of(edition).AdditionalKeys && (r.Kept || after.isFurther(r)):
 			return fmt.Errorf("%w: key %x is kept, or a further one, in a block of edition %d", ErrInvalid, k[:4], edition)
-		case edition < KeepsNames, d.keys[k] != nil:
+		case !editions.Of(edition).PermanentNames, d.keys[k] != nil:
 			continue
 		}
 		if why := d.misgiven(after, r, held[r.Identity]); why != "" {

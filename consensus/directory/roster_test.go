@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -60,7 +61,7 @@ func TestNoNameGoesToAnotherPerson(t *testing.T) {
 		{"of somebody who left upstream", source, nil, keys{held(3, "gone", Current)}, "cloned from"},
 	} {
 		d, after := foundedBy(1, "ada", test.upstream, test.before...), viewOf(test.after...)
-		switch err := d.CheckEdition(KeepsNames, after); {
+		switch err := d.CheckEdition(editions.Edition2, after); {
 		case test.says == "" && err != nil:
 			t.Errorf("%s: %v", test.name, err)
 		case test.says != "" && (!errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), test.says)):
@@ -68,7 +69,7 @@ func TestNoNameGoesToAnotherPerson(t *testing.T) {
 		}
 
 		isNew := test.after[len(test.after)-1].Replaces != Key{}
-		if err := d.CheckEdition(KeepsNames-1, after); (err != nil) != isNew {
+		if err := d.CheckEdition(editions.Edition1, after); (err != nil) != isNew {
 			t.Errorf("%s, in edition 1: error is %v", test.name, err)
 		}
 	}
@@ -78,19 +79,19 @@ func TestAllowsSaysWhyANameIsTaken(t *testing.T) {
 	d := foundedBy(1, "ada", foundedBy(7, "olga", nil), held(2, "ben", Revoked))
 	for _, name := range []string{"ada", "Ada", "ben", "BEN", "olga"} {
 		add := Change{Add: &Identity{Name: name, Key: keyOf(3)}}
-		if err := d.Allows(KeepsNames, add); !errors.Is(err, ErrNameTaken) {
+		if err := d.Allows(editions.Edition2, add); !errors.Is(err, ErrNameTaken) {
 			t.Errorf("%s: error is %v", name, err)
 		}
-		if err := d.Allows(KeepsNames-1, add); err != nil {
+		if err := d.Allows(editions.Edition1, add); err != nil {
 			t.Errorf("%s, in edition 1: %v", name, err)
 		}
 	}
 
 	rotate, limit := Change{Rotate: &Rotation{Name: "ben", Key: keyOf(3)}}, Change{Limit: &Limit{CallSteps, 5}}
-	if err := errors.Join(d.Allows(KeepsNames, rotate), d.Allows(KeepsNames, limit)); err != nil {
+	if err := errors.Join(d.Allows(editions.Edition2, rotate), d.Allows(editions.Edition2, limit)); err != nil {
 		t.Error(err)
 	}
-	if !errors.Is(d.Allows(KeepsNames-1, rotate), ErrBadChange) || !errors.Is(d.Allows(KeepsNames-1, limit), ErrEdition) {
+	if !errors.Is(d.Allows(editions.Edition1, rotate), ErrBadChange) || !errors.Is(d.Allows(editions.Edition1, limit), ErrEdition) {
 		t.Error("edition 1 allows what it does not know")
 	}
 }
@@ -165,7 +166,7 @@ func TestACloneHasTheLimitsOfItsSource(t *testing.T) {
 	if got := clone.Limits(); got != (Limits{CallSteps: 5, BlockSteps: 70}) {
 		t.Errorf("the clone has %+v", got)
 	}
-	if err := origin.CheckEdition(KeepsNames-1, &origin.View); !errors.Is(err, ErrInvalid) {
+	if err := origin.CheckEdition(editions.Edition1, &origin.View); !errors.Is(err, ErrInvalid) {
 		t.Errorf("limits in edition 1: error is %v", err)
 	}
 }

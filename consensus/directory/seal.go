@@ -3,12 +3,10 @@ package directory
 import (
 	"context"
 
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
-
-// WritersSeal is the first edition in which others than the owner seal blocks of branches without a network.
-const WritersSeal = 2
 
 // Produces says whether a key is a delegate's at a time: one that may seal every block that cites this
 // Directory, the next one of the Directory included. Without a network that is the owner's. In a network it
@@ -25,7 +23,7 @@ func (d *Directory) Produces(k Key, atMillis uint64) bool {
 // Seals says whether a key may seal blocks of branches that cite this Directory, at a time and by an edition:
 // a delegate's may, and from WritersSeal on a writer's.
 func (d *Directory) Seals(k Key, edition, atMillis uint64) bool {
-	return d.Produces(k, atMillis) || edition >= WritersSeal && d.isWriter(k, atMillis)
+	return d.Produces(k, atMillis) || editions.Of(edition).WritersSeal && d.isWriter(k, atMillis)
 }
 
 // isWriter says whether a key is a current one of a client who may write on every branch, where there is no
@@ -49,7 +47,7 @@ func (d *Directory) ByWriter(h *object.Header) bool {
 // OwnerFor returns who has the role "owner" for the merge logic of a block that cites this Directory. It is
 // the block's producer, unless that is a writer: sealing a merge wins no conflicts.
 func (d *Directory) OwnerFor(producer object.Identity, edition uint64) object.Identity {
-	if d.network == nil && edition >= WritersSeal {
+	if d.network == nil && editions.Of(edition).WritersSeal {
 		return d.Owner
 	}
 	return producer

@@ -6,6 +6,7 @@ import (
 
 	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
+	"aergo/repo/editions"
 )
 
 // To foresee is to run with rows unknown. Each search is taken to find one row, of which the key alone is
@@ -18,7 +19,7 @@ import (
 // Foresee implements lang.Foreseer.
 func (p *Program) Foresee(l lang.Ledger, in lang.Invocation) (known bool, steps int, err error) {
 	m := p.machine(l, in)
-	m.foresees, m.wary = true, m.isSecond() || in.Edition >= waryEdition
+	m.foresees, m.wary = true, m.isSecond() || editions.Of(in.Edition).CautiousPrediction
 	_, err = m.enter(p.tree.Function(in.Function.Name), in.Args)
 	if m.steps > m.limit || errors.Is(err, errAnyContract) {
 		return false, m.steps, nil
@@ -28,9 +29,6 @@ func (p *Program) Foresee(l lang.Ledger, in lang.Invocation) (known bool, steps 
 	}
 	return true, m.steps, err
 }
-
-// waryEdition is the first edition of blocks in which the first language is foreseen as the second is.
-const waryEdition = 2
 
 // doubts says whether an error is a refusal that a wary machine passes over, and counts the steps for that.
 func (m *machine) doubts(err error) bool {

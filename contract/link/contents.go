@@ -10,6 +10,7 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/relation"
 	"aergo/contract/rule"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -135,13 +136,13 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 }
 
 // Edition is the first edition of the rules that has the contract.
-const Edition = 2
+const Edition = editions.Edition2
 
 // isBuiltIn says whether the contract has closed a table, as of a block.
 func isBuiltIn(there *relation.Table, h *object.Header) bool {
 	edition, _ := object.FindExtension(h.Extensions, object.ExtensionEdition)
 	rules := rule.Of(there.Name, there.Schema)
-	return object.NewReader(edition).Uint() >= Edition && rules != nil && rules.By == Contract
+	return editions.Of(object.NewReader(edition).Uint()).BuiltinContracts && rules != nil && rules.By == Contract
 }
 
 // Describe returns the table that Open will if it does not refuse, nil if p is of none. p is from

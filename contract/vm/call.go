@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"aergo/contract/lang"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table"
 	"aergo/table/execution"
@@ -112,7 +113,7 @@ func (c *Call) values(to *Contract) ([]lang.Value, error) {
 // limit returns how many steps a transaction may take: what it states, within what the repository allows.
 func (rt *Runtime) limit(tx *object.Transaction, view execution.View) int {
 	allowed := uint64(0)
-	if rt.Edition() >= guardEdition {
+	if editions.Of(rt.Edition()).StepLimits {
 		allowed = view.CallSteps()
 	}
 	stated := cmp.Or(tx.CostLimit, allowed, lang.DefaultSteps)

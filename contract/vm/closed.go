@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"aergo/contract/rule"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -21,7 +22,7 @@ const OnlyAdministrators = "so that only an administrator"
 
 // IsClosed says whether only an administrator changes a contract.
 func (rt *Runtime) IsClosed(view execution.Reader, c *Contract) (bool, error) {
-	if c.builtin != nil || rt.Edition() >= guardEdition && isMarkedClosed(c.row) {
+	if c.builtin != nil || editions.Of(rt.Edition()).GuardedContracts && isMarkedClosed(c.row) {
 		return true, nil
 	}
 	for _, made := range c.Tables {
@@ -162,7 +163,7 @@ func (rt *Runtime) closes(view execution.View, k, tuple []byte) (why string, err
 	if rt.IsBuiltin(comps[0].String()) {
 		return fmt.Sprintf("%s: contract %s %s, and no other one has its name", ContractTable, comps[0], BuiltIn), nil
 	}
-	if rt.Edition() >= guardEdition && !view.Administers() {
+	if editions.Of(rt.Edition()).GuardedContracts && !view.Administers() {
 		row, _, err := view.Row(k)
 		if err != nil {
 			return "", err

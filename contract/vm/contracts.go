@@ -8,6 +8,7 @@ import (
 	"aergo/contract/builtin"
 	"aergo/contract/lang"
 	"aergo/contract/languages"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -35,9 +36,6 @@ const (
 	// upgradesField lists the upgrade functions that have run.
 	upgradesField = "upgrades"
 )
-
-// guardEdition is the first edition in which contracts have languages, and calls a time.
-const guardEdition = 2
 
 // Contract is a contract with functions, as its row has it. It is immutable.
 type Contract struct {
@@ -87,7 +85,7 @@ func (rt *Runtime) Find(view execution.Reader, name string) (*Contract, error) {
 func (rt *Runtime) compile(name string, row []byte) *Contract {
 	c := &Contract{Name: name, row: row}
 	number := uint64(languages.First)
-	if enc, ok := table.Lookup(row, LanguageField); ok && rt.Edition() >= guardEdition {
+	if enc, ok := table.Lookup(row, LanguageField); ok && editions.Of(rt.Edition()).ContractLanguages {
 		number, _ = value.AsUint(enc)
 	}
 	language, known := rt.languages.Numbered(number)
@@ -122,7 +120,7 @@ func (rt *Runtime) isSound(before, row []byte) bool {
 		return bytes.Equal(was, now)
 	}
 	source, _ := table.Lookup(row, SourceField)
-	if _, isPacked := value.AsBytes(source); isPacked && isKept(SourceField) && rt.Edition() >= guardEdition {
+	if _, isPacked := value.AsBytes(source); isPacked && isKept(SourceField) && editions.Of(rt.Edition()).ContractLanguages {
 		return isKept(KindField) && isKept(LanguageField) && isKept(ChecksumField)
 	}
 	return rt.compile("", row).program != nil

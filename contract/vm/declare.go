@@ -8,6 +8,7 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/rule"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -93,7 +94,7 @@ func (d *declarer) Declare(tx *object.Transaction, dict any, resolver execution.
 		if a.Part == execution.PartRow && a.Mode != execution.Read && isSchema(a.Key) {
 			add(execution.Access{Key: a.Key, Part: execution.PartField, Field: closedField(), Mode: execution.Read})
 		}
-		if a.Part == execution.PartField && a.Field == table.KeyField && isSchema(a.Key) && d.rt.Edition() >= guardEdition {
+		if a.Part == execution.PartField && a.Field == table.KeyField && isSchema(a.Key) && editions.Of(d.rt.Edition()).Handovers {
 			add(execution.Access{Key: a.Key, Part: execution.PartField, Field: handoverField(), Mode: execution.Read})
 		}
 		add(a)

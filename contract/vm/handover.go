@@ -8,6 +8,7 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/relation"
 	"aergo/contract/rule"
+	"aergo/repo/editions"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
@@ -85,7 +86,7 @@ func (rt *Runtime) keepsHandovers(view execution.View, name string, e *execution
 	changes := func(field string) bool {
 		return slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Name == field })
 	}
-	if rt.Edition() < guardEdition || !changes(handoverField()) && !changes(table.KeyField) {
+	if !editions.Of(rt.Edition()).Handovers || !changes(handoverField()) && !changes(table.KeyField) {
 		return "", nil
 	}
 

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/languages"
 	"aergo/contract/rule"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table"
 	"aergo/table/execution"
@@ -37,7 +38,7 @@ func over(tables *table.Runtime) *Runtime {
 	edition := tables.Edition()
 	return &Runtime{
 		Runtime: tables, languages: languages.Of(edition), builtins: languages.Builtins(edition),
-		book: rule.Book{AllowsMixed: edition >= 2},
+		book: rule.Book{AllowsMixed: editions.Of(edition).MixedTransactions},
 	}
 }
 
@@ -129,7 +130,7 @@ func (w *work) call(call *Call, limit int, out *execution.Outcome) error {
 	if f.Digest != call.Digest {
 		return refuse(Changed)
 	}
-	if at := w.view.Block().TimeMillis; w.rt.Edition() >= guardEdition && at != 0 && call.TimeMillis > at {
+	if at := w.view.Block().TimeMillis; editions.Of(w.rt.Edition()).BlockTime && at != 0 && call.TimeMillis > at {
 		return refuse(SignedLater)
 	}
 	caller, isTimed, err := w.rt.callerName(w.view, call)
@@ -195,7 +196,7 @@ func (rt *Runtime) callerName(view execution.View, c *Call) (name string, isTime
 		return "", false, refuse("the call names another key than the one that has signed it")
 	}
 
-	if rt.Edition() >= guardEdition {
+	if editions.Of(rt.Edition()).PermanentNames {
 		var until uint64
 		name, until = view.Bearer(c.Caller)
 		if isTimed = until != math.MaxUint64; view.Block().TimeMillis > until {

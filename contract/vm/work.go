@@ -9,6 +9,7 @@ import (
 	"aergo/contract/relation"
 	"aergo/contract/rule"
 	"aergo/contract/wasm"
+	"aergo/repo/editions"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
@@ -126,7 +127,7 @@ func (w *work) at(t *opened, tuple []byte) (*workRow, error) {
 
 // change gives a row other fields, or with nil ends it.
 func (w *work) change(t *opened, r *workRow, now []byte) error {
-	if t.Name == ContractTable && w.rt.Edition() >= guardEdition {
+	if t.Name == ContractTable && editions.Of(w.rt.Edition()).GuardedContracts {
 		return refuse("no function changes contracts")
 	}
 	if t.set != nil && t.set.By != "" && t.set.By != w.top().Name {

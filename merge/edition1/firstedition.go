@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/ancestry"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -26,7 +27,7 @@ func (c *common) undecidedBefore(ctx context.Context, alone map[object.Hash]ance
 		if err != nil {
 			return nil, err
 		}
-		if edition, err := branch.EditionOf(b); err != nil || edition > 0 {
+		if edition, err := branch.EditionOf(b); err != nil || editions.Of(edition).ComparesStates {
 			if err != nil {
 				return nil, err
 			}

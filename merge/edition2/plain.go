@@ -11,6 +11,7 @@ import (
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -127,7 +128,7 @@ func (p *planner) opaqueBatches() []branch.Batch {
 	batches := map[object.Hash]branch.Batch{}
 	for id := range alone {
 		b := p.header(id)
-		if edition, err := branch.EditionOf(b); p.fail(err) || edition >= branch.LawEdition && !branch.IsOpaque(b) {
+		if edition, err := branch.EditionOf(b); p.fail(err) || editions.Of(edition).CellMerge && !branch.IsOpaque(b) {
 			continue
 		}
 		p.reach(b.TimeMillis)

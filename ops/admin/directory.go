@@ -11,6 +11,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table"
 )
@@ -79,7 +80,7 @@ func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, erro
 		out.Identities = append(out.Identities, *i)
 		out.Keys = append(out.Keys, d.Keys(i.Name)...)
 	}
-	if l.Edition >= directory.KeepsNames {
+	if editions.Of(l.Edition).StepLimits {
 		limits := d.Limits()
 		out.Limits = &limits
 	}

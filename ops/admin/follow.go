@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"aergo/branch"
-	"aergo/consensus/directory"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -19,7 +19,7 @@ import (
 // of its own. Follow can tell once the block is here.
 func MayFollow(l *branch.Ledger, shown object.Hash) bool {
 	d := l.Directory
-	return l.Edition >= directory.KeepsNames && d.Network() == nil && d.Upstream != nil && d.Source().ID != shown
+	return editions.Of(l.Edition).FollowsUpstream && d.Network() == nil && d.Upstream != nil && d.Source().ID != shown
 }
 
 // Follow brings the Directory up to a block that a change has received and checked. It

@@ -11,6 +11,7 @@ import (
 	"aergo/contract/vm"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -122,7 +123,7 @@ func checkClaims(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) 
 		if err != nil {
 			return err
 		}
-		if edition, _ := branch.EditionOf(head); edition >= branch.LawEdition {
+		if edition, _ := branch.EditionOf(head); editions.Of(edition).BuiltinContracts {
 			continue
 		}
 

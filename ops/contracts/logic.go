@@ -16,6 +16,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
@@ -96,7 +97,7 @@ func languageOf(source []byte, edition uint64) (languages.Language, bool) {
 // languageOfRules returns the language for new rules: the delegates of a network may not know the newest one
 // yet.
 func languageOfRules(edition uint64) uint64 {
-	if edition == 0 {
+	if !editions.Of(edition).LogicLanguages {
 		return resolver.LanguageSQLite
 	}
 	return resolver.LanguageExact

@@ -15,6 +15,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state"
@@ -126,7 +127,8 @@ func Prepare(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, ou
 // checkMixed refuses, in edition 1, a transaction that changes tables with and without rules. Only executing
 // it shows that, and once it was pending, no row could be read.
 func checkMixed(ctx context.Context, l *branch.Ledger, p *branch.Pending, head branch.Block) error {
-	if l.Edition != 1 || p.Count()-p.Done.Count > branch.MaterialiseTransactions || len(p.Closed) > 0 {
+	rules := editions.Of(l.Edition)
+	if !rules.TableRules || rules.MixedTransactions || p.Count()-p.Done.Count > branch.MaterialiseTransactions || len(p.Closed) > 0 {
 		return nil // Prepare executes larger pools anyway
 	}
 

@@ -7,6 +7,7 @@ import (
 	"aergo/branch/ancestry"
 	"aergo/contract/link"
 	"aergo/contract/vm"
+	"aergo/repo/editions"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 )
@@ -17,7 +18,7 @@ import (
 // the last word, and bypass nothing.
 func bypassesClosing(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
 	runtime, ok := l.Runtime.(*vm.Runtime)
-	if !ok || l.Edition < branch.LawEdition {
+	if !ok || !editions.Of(l.Edition).GuardedContracts {
 		return false, nil
 	}
 	cited, err := l.DirectoryAt(ctx, source.Header.Directory)
@@ -60,7 +61,7 @@ func beginning(ctx context.Context, l *branch.Ledger, target, source branch.Bloc
 // these have decided: elsewhere a message may have run that has timed out here, or have been sent under
 // another number. A clone still moves to what it pulls from the repository that it was cloned from.
 func leavesItsChain(ctx context.Context, l *branch.Ledger, target, source branch.Block, isPushed bool) (bool, error) {
-	if l.Edition < link.Edition || source.Branch == target.Branch && !isPushed {
+	if !editions.Of(l.Edition).BuiltinContracts || source.Branch == target.Branch && !isPushed {
 		return false, nil
 	}
 	schema, _ := rowkey.Schema(link.Table) // whose name is sound

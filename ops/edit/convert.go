@@ -9,6 +9,7 @@ import (
 
 	"aergo/format"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/normalize"
@@ -102,7 +103,7 @@ func (ch *schemaChanger) convert() ([][]table.Spec, error) {
 			return nil, fmt.Errorf("table %s: %w: values of %s that are not of type %s: %s", ch.req.Table, ErrColumns, name, c.Type, m)
 		}
 	}
-	if ch.before.IsOpen() && ch.edition > 0 {
+	if ch.before.IsOpen() && editions.Of(ch.edition).ColumnMetadata {
 		for _, name := range slices.Sorted(maps.Keys(others)) {
 			ch.next = ch.next.With(table.Column{Name: name, Type: others[name], Position: ch.next.Next(), Found: true})
 		}

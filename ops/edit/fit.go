@@ -8,6 +8,7 @@ import (
 	"aergo/format/locale"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/normalize"
@@ -69,7 +70,7 @@ func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte
 		s.exceptions = table.AddException(s.exceptions, spec.Table, &column, rowkey.Append(nil, spec.Key...), enc)
 		return enc, nil
 	}
-	if !column.Found || s.edition == 0 || to == column.Type || spec.Code == table.Incr && to != value.TypeDecimal {
+	if !column.Found || !editions.Of(s.edition).ColumnMetadata || to == column.Type || spec.Code == table.Incr && to != value.TypeDecimal {
 		return enc, nil
 	}
 	fitted, _ = normalize.Fit(enc, to, int(column.Digits))

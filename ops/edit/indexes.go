@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/repo/editions"
 	"aergo/table"
 )
 
@@ -40,7 +41,7 @@ func (ch *schemaChanger) addIndex(want table.Index) error {
 		return fmt.Errorf("table %s: %w: %s", ch.req.Table, ErrColumns, fmt.Sprintf(format, args...))
 	}
 	switch {
-	case ch.edition < table.IndexEdition:
+	case !editions.Of(ch.edition).Indexes:
 		return fmt.Errorf("this repository is of edition %d, which declares no indexes: %w", ch.edition, branch.ErrUpgrade)
 	case ch.next.IsOpen() || len(ch.next.Key) == 0:
 		return refuse("only a table with declared columns and a key can have an index")

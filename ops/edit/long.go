@@ -9,6 +9,7 @@ import (
 	"aergo/contract/vm"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -58,7 +59,7 @@ func (s *Shortener) specs(overlay *branch.Overlay, specs []table.Spec) ([]table.
 			continue // encoding the operation reports it
 		}
 		row, _, err := overlay.Row(k)
-		if err == nil && s.edition > 0 && specs[i].Table != vm.ContractTable { // executing blocks needs the whole contract
+		if err == nil && editions.Of(s.edition).LongValues && specs[i].Table != vm.ContractTable { // executing blocks needs the whole contract
 			err = largevalue.ShortenSpec(&specs[i], row, s.put)
 		}
 		if err != nil {
@@ -71,7 +72,7 @@ func (s *Shortener) specs(overlay *branch.Overlay, specs []table.Spec) ([]table.
 // anew returns an operation that stores again the long lists that spec appends to or removes from; nil if
 // they can stay as they are.
 func (s *Shortener) anew(overlay *branch.Overlay, spec *table.Spec) (*table.Spec, error) {
-	if s.edition == 0 || spec.Code != table.Append && spec.Code != table.Remove {
+	if !editions.Of(s.edition).LongValues || spec.Code != table.Append && spec.Code != table.Remove {
 		return nil, nil
 	}
 	k, err := rowkey.Row(spec.Table, spec.Key...)
@@ -119,7 +120,7 @@ func fieldsBytes(fields []value.Field) int {
 
 // fits refuses a row that blocks of edition 0 cannot hold, if such are made.
 func (s *Shortener) fits(sizeBytes int) error {
-	if s.edition > 0 || sizeBytes <= table.ShortRowBytes {
+	if editions.Of(s.edition).LongValues || sizeBytes <= table.ShortRowBytes {
 		return nil
 	}
 	return fmt.Errorf("row of %d bytes: %w: at most %d, until all delegates know long values", sizeBytes, table.ErrRowTooLarge, table.ShortRowBytes)
@@ -130,7 +131,7 @@ func (s *Shortener) Spec(spec *table.Spec, row []byte) error {
 	if !hasLong(spec.Fields) {
 		return nil
 	}
-	if err := s.fits(fieldsBytes(spec.Fields)); err != nil || s.edition == 0 {
+	if err := s.fits(fieldsBytes(spec.Fields)); err != nil || !editions.Of(s.edition).LongValues {
 		return err
 	}
 	return largevalue.ShortenSpec(spec, row, s.put)

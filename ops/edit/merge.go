@@ -16,6 +16,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -108,7 +109,7 @@ type merging struct {
 // choosesSide says whether the merge decides conflicts by --ours or --theirs. In edition 0 that leaves
 // earlier exclusions alone.
 func (m *merging) choosesSide() bool {
-	return m.ledger.Edition > 0 && (m.Mode == object.ModeOurs || m.Mode == object.ModeTheirs)
+	return editions.Of(m.ledger.Edition).RevisitsExclusions && (m.Mode == object.ModeOurs || m.Mode == object.ModeTheirs)
 }
 
 // MergeBlock adds the merge of a block to a change of the repository, unless it is a dry run. sameBranch says
@@ -206,7 +207,7 @@ func (m *merging) conclude(ctx context.Context) error {
 	}
 
 	left := explain.Undecided{Fresh: uint64(len(out.Excluded)), Inherited: out.Inherited, Before: uint64(len(out.Overruled))}
-	if l.Edition >= branch.LawEdition {
+	if editions.Of(l.Edition).CellMerge {
 		after, err := l.Block(ctx, out.Block)
 		if err != nil {
 			return err
@@ -283,7 +284,7 @@ func (m *merging) mayForward(ctx context.Context, sameBranch bool) (bool, error)
 			return false, err
 		}
 	}
-	if !sameBranch && l.Edition < branch.LawEdition {
+	if !sameBranch && !editions.Of(l.Edition).CellMerge {
 		// A dispute of another branch must not change rows here: it has decided nothing yet.
 		if same, err := sameDisputes(ctx, l, head, source); err != nil || !same {
 			return false, err

@@ -13,6 +13,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/merge"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -38,7 +39,7 @@ type keyChange struct {
 
 // keyChanges returns the tables that have to be merged by the key that both sides had.
 func keyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode object.Mode) ([]keyChange, error) {
-	if l.Edition == 0 || len(p.Bases) == 0 {
+	if !editions.Of(l.Edition).ComparesStates || len(p.Bases) == 0 {
 		return nil, nil
 	}
 	base, ours, theirs := l.State(p.Bases[0]), l.State(p.Target), l.State(p.Source)

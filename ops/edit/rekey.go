@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/normalize"
@@ -63,11 +64,11 @@ func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 	}
 	if !ch.next.IsOpen() {
 		for _, name := range slices.Sorted(maps.Keys(others)) { // of old tables: they move with their rows
-			ch.next = ch.next.With(table.Column{Name: name, Position: ch.next.Next(), Found: ch.edition > 0})
+			ch.next = ch.next.With(table.Column{Name: name, Position: ch.next.Next(), Found: editions.Of(ch.edition).ColumnMetadata})
 		}
 		for _, name := range old {
 			if _, stated := ch.next.Column(name); !stated && !slices.Contains(ch.req.Key, name) {
-				ch.next = ch.next.With(table.Column{Name: name, ID: ch.next.NewID(name), Position: ch.next.Next(), Found: ch.edition > 0})
+				ch.next = ch.next.With(table.Column{Name: name, ID: ch.next.NewID(name), Position: ch.next.Next(), Found: editions.Of(ch.edition).ColumnMetadata})
 			}
 		}
 	}

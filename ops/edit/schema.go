@@ -13,6 +13,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -209,7 +210,7 @@ func (ch *schemaChanger) column(name string) (table.Column, error) {
 
 // needsEdition refuses what older delegates of a network would not understand.
 func (ch *schemaChanger) needsEdition(what string) error {
-	if ch.edition > 0 {
+	if editions.Of(ch.edition).ColumnMetadata {
 		return nil
 	}
 	return fmt.Errorf("table %s: %w: a delegate of the network runs a version of aergo that does not know how %s", ch.req.Table, ErrColumns, what)
@@ -217,7 +218,7 @@ func (ch *schemaChanger) needsEdition(what string) error {
 
 // needsTypes refuses dates and counters in a repository whose edition has none.
 func (ch *schemaChanger) needsTypes(what string) error {
-	if ch.edition >= table.TypesEdition {
+	if editions.Of(ch.edition).ExtendedTypes {
 		return nil
 	}
 	return fmt.Errorf("this repository is of edition %d, which has no %s: %w", ch.edition, what, branch.ErrUpgrade)
@@ -278,7 +279,7 @@ func (ch *schemaChanger) drop() error {
 		if err != nil {
 			return err
 		}
-		if ch.edition == 0 {
+		if !editions.Of(ch.edition).ColumnMetadata {
 			ch.unset = append(ch.unset, c.Cell().Name)
 		}
 		c.Dropped = true
@@ -289,7 +290,7 @@ func (ch *schemaChanger) drop() error {
 		})
 		ch.next.Indexes = slices.DeleteFunc(ch.next.Indexes, func(x table.Index) bool { return slices.Contains(x.Columns, c.Field()) })
 	}
-	if ch.edition == 0 {
+	if !editions.Of(ch.edition).ColumnMetadata {
 		ch.next.Dropped = nil
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"aergo/contract/rule"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -265,7 +266,7 @@ func (s *Script) DropColumns(tableName string) error {
 	}
 	spec := table.Spec{Code: table.Define, Table: tableName}
 	gone := schema
-	if s.ledger.Edition > 0 { // merges want to know which columns there were
+	if editions.Of(s.ledger.Edition).ColumnMetadata { // merges want to know which columns there were
 		gone = &table.Schema{Key: schema.Key, Rules: schema.Rules, Indexes: schema.Indexes}
 		for _, c := range schema.Columns {
 			c.Dropped = true

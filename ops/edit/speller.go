@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -78,7 +79,7 @@ func (s *Speller) spellDefine(spec *table.Spec) error {
 		return err
 	}
 	s.schemas.Forget(spec.Table)
-	if schema == nil || s.edition == 0 {
+	if schema == nil || !editions.Of(s.edition).ColumnMetadata {
 		return nil
 	}
 	spec.Fields = slices.Clone(spec.Fields)

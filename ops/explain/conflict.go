@@ -11,6 +11,7 @@ import (
 	"aergo/contract/vm"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -131,7 +132,7 @@ func conflictsOf(ctx context.Context, l *branch.Ledger, block object.Hash, list 
 	if err != nil {
 		return nil, err
 	}
-	compares := edition > 0 && !b.Absorbed.IsZero()
+	compares := editions.Of(edition).ComparesStates && !b.Absorbed.IsZero()
 	var disputed map[exchange.TxID][]branch.Dispute
 	if compares && deep {
 		if disputed, err = DisputedAt(ctx, l, b); err != nil {
@@ -147,7 +148,7 @@ func conflictsOf(ctx context.Context, l *branch.Ledger, block object.Hash, list 
 			d.Exclusion = exchange.ExclusionOf(x.Transaction.Batch, *own)
 			d.Block, d.found, d.Partial, d.Exclusion.Decided = block, own.Found, partial, x.Decided
 			d.compared, d.disputes = compares && isCompared(own.Reason), disputed[x.Transaction]
-			if edition >= branch.LawEdition && own.Reason.Conflict() {
+			if editions.Of(edition).RetriesWaiting && own.Reason.Conflict() {
 				d.compared, d.waits = false, true // it waits: all that is in its way counts
 			}
 			d.isOwn = true
@@ -168,7 +169,7 @@ func conflictsOf(ctx context.Context, l *branch.Ledger, block object.Hash, list 
 		if len(group) == 0 {
 			continue
 		}
-		s := &search{ledger: l, block: b, body: body, deep: deep, within: within, byLaw: compares && edition >= branch.LawEdition}
+		s := &search{ledger: l, block: b, body: body, deep: deep, within: within, byLaw: compares && editions.Of(edition).CellMerge}
 		if err := s.explain(ctx, group); err != nil {
 			return nil, err
 		}

@@ -11,6 +11,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
@@ -185,7 +186,7 @@ func (r *recorded) listing(ctx context.Context, l *branch.Ledger, tx exchange.Tx
 	if r.records == nil {
 		r.records = &Records{}
 		edition, err := branch.EditionOf(r.block)
-		if err != nil || edition < branch.LawEdition {
+		if err != nil || !editions.Of(edition).CellMerge {
 			return nil, err
 		}
 		records, err := RecordsAt(ctx, l, r.block)

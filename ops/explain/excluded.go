@@ -10,6 +10,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -262,7 +263,7 @@ func explainAt(ctx context.Context, l *branch.Ledger, b branch.Block, id exchang
 	if e.Block.IsZero() {
 		e.Block = b.ID
 	}
-	e.Decided = edition > 0 && e.Table != ""
+	e.Decided = editions.Of(edition).RevisitsExclusions && e.Table != ""
 	return e, nil
 }
 

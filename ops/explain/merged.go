@@ -9,6 +9,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 )
@@ -137,7 +138,7 @@ func (v verdicts) has(ctx context.Context, tx exchange.TxID) (bool, error) {
 // done already, so an error leaves the answer as it is.
 func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, hasFollowed bool, m *exchange.Merged) {
 	l, err := r.Ledger(ctx)
-	if err != nil || l.Edition < branch.LawEdition {
+	if err != nil || !editions.Of(l.Edition).CellMerge {
 		return
 	}
 	after, err := l.Block(ctx, m.Block)

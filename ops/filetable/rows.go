@@ -12,6 +12,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -97,7 +98,7 @@ func editRows(ctx context.Context, r *plumbing.Repository, verb string, req rowE
 
 // checkIn fails if the edits cannot be made in a state. It returns the table's schema there, nil for none.
 func (req *rowEdits) checkIn(ctx context.Context, s query.Snapshot) (*table.Schema, error) {
-	if s.Ledger.Edition == 0 {
+	if !editions.Of(s.Ledger.Edition).FileColumns {
 		return nil, notYet{fmt.Errorf("table %s: %w: files need blocks of edition 1, which not all delegates know yet", req.table, edit.ErrColumns)}
 	}
 	there, err := query.SchemaIn(ctx, s, req.table)

@@ -14,6 +14,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/keyless"
 	"aergo/format/locale"
+	"aergo/repo/editions"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -86,7 +87,7 @@ func moved[T any](of map[string]T, names map[string]string) map[string]T {
 func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Options, err error) {
 	opt = format.Options{
 		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},
-		Encoding: req.Encoding, HeaderRow: req.HeaderRow, LastRow: req.LastRow, Sheet: req.Sheet, Typed: edition >= table.TypesEdition,
+		Encoding: req.Encoding, HeaderRow: req.HeaderRow, LastRow: req.LastRow, Sheet: req.Sheet, Typed: editions.Of(edition).ExtendedTypes,
 	}
 	var ok bool
 	if opt.DateOrder, ok = locale.ParseOrder(req.Dates); !ok {

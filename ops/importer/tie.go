@@ -2,6 +2,7 @@ package importer
 
 import (
 	"aergo/format/form"
+	"aergo/repo/editions"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -35,7 +36,7 @@ func (im *importer) tie(schema *table.Schema) ([][]table.Spec, error) {
 		return nil, nil
 	}
 	put := tiePut(im.req.File)
-	if im.before.Edition > 0 { // else rows hold no long values
+	if editions.Of(im.before.Edition).LongValues { // else rows hold no long values
 		row, _, err := im.before.view.Row(key.RowFromEncoded(TiesTable, key.Append(nil, put.Key...)))
 		if err == nil {
 			put, err = FormPut(im.req.File, row, im.file.File, schema)

@@ -7,6 +7,7 @@ import (
 	"aergo/format"
 	"aergo/ops/edit"
 	"aergo/ops/importer/change"
+	"aergo/repo/editions"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -47,7 +48,7 @@ func (t *Table) grow(columns []format.Column, byHand map[string]value.Type) grow
 		if t.Schema != nil {
 			column.Position = next + uint64(len(g.fresh))
 		}
-		if t.Edition > 0 {
+		if editions.Of(t.Edition).ColumnMetadata {
 			column.ID, column.Found, column.Digits = t.Schema.NewID(c.Name), !isStated, uint64(c.Digits)
 		}
 		g.schema.Columns, g.fresh = append(g.schema.Columns, column), append(g.fresh, c.Name)

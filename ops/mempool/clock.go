@@ -3,6 +3,7 @@ package mempool
 import (
 	"aergo/branch"
 	"aergo/contract/vm"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -13,7 +14,7 @@ import (
 // SignedAt returns the latest time at which a call of a batch says that it was signed, in milliseconds since
 // the Unix epoch. It is 0 if the batch has no call, or if the ledger's blocks do not look at that time.
 func SignedAt(l *branch.Ledger, a *branch.Accepted) uint64 {
-	if l.Edition < branch.TimeEdition {
+	if !editions.Of(l.Edition).BlockTime {
 		return 0
 	}
 

@@ -15,6 +15,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/repo/durable"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -80,7 +81,7 @@ const InVolumes = "volumes"
 // may have blocks of edition 1.
 func (c *Config) FitVersion() {
 	switch {
-	case c.Edition > directory.AutomaticEdition:
+	case editions.Of(c.Edition).NeedsUpgrade:
 		c.Version = FormatVersion
 	case c.Values != "":
 		c.Version = valuesVersion

@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -87,7 +88,7 @@ func (r *Repository) create(ctx context.Context, creation Creation) error {
 		return err
 	}
 	l := r.NewLedger(disk, dir)
-	if l.Edition > 0 { // aergo 0.1 will not read the blocks either
+	if editions.Of(l.Edition).NamedInHeader { // aergo 0.1 will not read the blocks either
 		c.FitVersion()
 		r.SetConfig(c)
 		store.InColumns(w)

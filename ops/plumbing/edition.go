@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
@@ -39,7 +40,7 @@ func (r *Repository) chosen(d *directory.Directory) uint64 {
 	if d.Network() != nil {
 		edition = min(d.Edition(), NewEdition)
 	}
-	if edition <= directory.AutomaticEdition {
+	if !editions.Of(edition).NeedsUpgrade {
 		return 0
 	}
 	return edition
@@ -50,8 +51,8 @@ func (r *Repository) chosen(d *directory.Directory) uint64 {
 // count, too, since they are to accept blocks that are pushed to them. later has newer blocks of those
 // Directories, by genesis, since the ones above a clone are frozen when it is made.
 func (r *Repository) edition(d *directory.Directory, later map[object.Hash]*directory.Directory) uint64 {
-	if edition := r.chosen(d); edition > 0 {
-		return edition
+	if chosen := r.chosen(d); chosen != 0 {
+		return chosen
 	}
 	newest := r.AutomaticEdition()
 	for ; d != nil; d = d.Upstream {
@@ -67,7 +68,7 @@ func (r *Repository) edition(d *directory.Directory, later map[object.Hash]*dire
 // isOfEdition says whether a ledger is of the edition that the repository has now.
 func (r *Repository) isOfEdition(l *branch.Ledger) bool {
 	chosen := r.chosen(l.Directory)
-	return l.Edition == chosen || chosen == 0 && l.Edition <= directory.AutomaticEdition
+	return l.Edition == chosen || chosen == 0 && !editions.Of(l.Edition).NeedsUpgrade
 }
 
 // cited returns the newest blocks of Directories that the heads of branches name, here and of remotes, by
@@ -195,7 +196,7 @@ func (c *Change) keepEdition(ctx context.Context) error {
 		chain.Objects = r.Reader(c.Writer)
 	}
 	if !c.Delegated {
-		if newest, _ := newestOf(ctx, chain.Objects, heads); newest <= directory.AutomaticEdition {
+		if newest, _ := newestOf(ctx, chain.Objects, heads); !editions.Of(newest).NeedsUpgrade {
 			return nil
 		}
 	}

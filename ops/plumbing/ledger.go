@@ -10,6 +10,7 @@ import (
 	sql "aergo/contract/resolver"
 	"aergo/contract/vm"
 	"aergo/merge"
+	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -141,9 +142,9 @@ type runtimes struct {
 func (r *Repository) runtimeOf(edition uint64) branch.Runtime {
 	all := Shared(r, func(*Repository) *runtimes { return &runtimes{table.RuntimeOf(0), vm.Of(1), vm.New()} })
 	switch edition {
-	case 0:
+	case editions.Edition0:
 		return all.first
-	case 1:
+	case editions.Edition1:
 		return all.second
 	}
 	return all.newest
@@ -179,7 +180,7 @@ func (r *Repository) Sealer(ctx context.Context, l *branch.Ledger) (branch.Signe
 	}
 
 	own, failed := r.Signer(ctx, r.Opts.Identity)
-	if failed == nil && l.Edition >= directory.WritersSeal && l.Directory.Seals(own.Identity.Key, l.Edition, r.Now()) {
+	if failed == nil && editions.Of(l.Edition).WritersSeal && l.Directory.Seals(own.Identity.Key, l.Edition, r.Now()) {
 		return own, nil
 	}
 	return s, err

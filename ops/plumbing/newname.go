@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/repo/editions"
 	"aergo/repo/ref"
 )
 
@@ -42,4 +43,4 @@ func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
 
 // KnowsSlashes says whether everybody who runs the repository understands names with a slash. The edition of
 // a network shows which version its delegates have.
-func KnowsSlashes(l *branch.Ledger) bool { return l.Directory.Edition() > 0 }
+func KnowsSlashes(l *branch.Ledger) bool { return editions.Of(l.Directory.Edition()).SlashInNames }

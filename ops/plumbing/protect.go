@@ -10,6 +10,7 @@ import (
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
 	"aergo/internal/problem"
+	"aergo/repo/editions"
 	"aergo/repo/ref"
 )
 
@@ -43,7 +44,7 @@ func proposalsBranchError() error {
 // here, no matter who seals its blocks. Changes that delegates have agreed on were checked by them.
 func (c *Change) keepProtections(ctx context.Context, verb string) error {
 	r, moves := c.Repo, false
-	if c.Delegated || r.Config().Edition < branch.LawEdition && !r.Config().Network {
+	if c.Delegated || !editions.Of(r.Config().Edition).ProtectedBranches && !r.Config().Network {
 		return nil
 	}
 	for _, e := range c.Branches {

@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
@@ -85,7 +86,7 @@ func versionFor(ctx context.Context, chain branch.Chain, heads []object.Hash) (i
 		if err != nil {
 			return 0, err
 		}
-		if edition, err := branch.EditionOf(b); err != nil || edition > 0 {
+		if edition, err := branch.EditionOf(b); err != nil || editions.Of(edition).NamedInHeader {
 			return editionVersion, err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
@@ -86,7 +87,7 @@ func accept(ctx context.Context, c *plumbing.Change, act Act) (branch.Block, err
 }
 
 func checkEdition(l *branch.Ledger) error {
-	if l.Edition < branch.LawEdition {
+	if !editions.Of(l.Edition).Proposals {
 		return fmt.Errorf("a repository of edition %d has no proposals: %w", l.Edition, branch.ErrUpgrade)
 	}
 	return nil

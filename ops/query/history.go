@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"aergo/branch"
-	"aergo/consensus/directory"
 	"aergo/ops/exchange"
 	"aergo/ops/finality"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -199,7 +199,7 @@ func describeEntry(ctx context.Context, l *branch.Ledger, out *Block, e *object.
 // upgradeBy returns the edition of a block if that was chosen and its parent is of an earlier one; else 0.
 func upgradeBy(ctx context.Context, l *branch.Ledger, b branch.Block) uint64 {
 	edition, err := branch.EditionOf(b)
-	if err != nil || edition <= directory.AutomaticEdition {
+	if err != nil || !editions.Of(edition).NeedsUpgrade {
 		return 0
 	}
 	parent, err := l.Block(ctx, b.Parent)

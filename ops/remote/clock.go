@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -75,7 +76,7 @@ func (cl *cloning) checkTimes(ctx context.Context, r *plumbing.Repository, l *br
 			return err
 		}
 		edition, err := branch.EditionOf(b)
-		if err == nil && edition >= branch.TimeEdition && !b.Branch.IsZero() {
+		if err == nil && editions.Of(edition).BlockTime && !b.Branch.IsZero() {
 			err = branch.CheckTime(b, now)
 		}
 		if err != nil {

@@ -12,6 +12,7 @@ import (
 	"aergo/ops/admin"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 )
 
 // Directory is the Directory of a repository elsewhere. The owner of a key in it can read and change it from
@@ -70,7 +71,7 @@ func (d *Directory) take(ctx context.Context) error {
 		return err
 	}
 	c := plumbing.Config{Version: plumbing.FormatVersion, Directory: d.Newest.Genesis, Head: d.Newest.ID, Network: d.Newest.Network() != nil}
-	if c.Edition = d.scratch.Config().Edition; d.Newest.MadeBy > directory.AutomaticEdition {
+	if c.Edition = d.scratch.Config().Edition; editions.Of(d.Newest.MadeBy).NeedsUpgrade {
 		c.Edition = d.Newest.MadeBy
 	}
 	return d.configure(c)

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"aergo/branch"
-	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/ops/edit"
@@ -18,6 +17,7 @@ import (
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -132,13 +132,13 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	if errors.Is(err, branch.ErrInvalid) && strings.Contains(err.Error(), ofLaterVersion) {
 		err = hint.With(err, hintTooNew)
 	}
-	if errors.Is(err, branch.ErrUpgrade) || branch.FaultOf(err) == branch.FaultLater && r.Config().Edition > directory.AutomaticEdition {
+	if errors.Is(err, branch.ErrUpgrade) || branch.FaultOf(err) == branch.FaultLater && editions.Of(r.Config().Edition).NeedsUpgrade {
 		err = hint.With(err, hintNotUpgraded)
 	}
 	if errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), cannotMerge) {
 		err = hint.With(err, "merge it here first: aergo pull; then push again, once you have resolved what aergo excluded lists")
 	}
-	if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 && r.Config().Edition >= branch.LawEdition {
+	if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)
 	}
 	if err != nil {
@@ -244,7 +244,7 @@ func follow(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc 
 		return false, err
 	}
 	// From edition 2 on a branch goes on showing its own values, whatever the remote has made of them.
-	if answer.Merged.UpToDate || len(answer.Merged.Overruled) > 0 || rc.Ledger.Edition >= branch.LawEdition {
+	if answer.Merged.UpToDate || len(answer.Merged.Overruled) > 0 || editions.Of(rc.Ledger.Edition).CellMerge {
 		plan, err := merge.NewPlan(ctx, rc.Ledger.Chain, rc.Ledger.Edition, ours, head)
 		if err != nil {
 			return false, err

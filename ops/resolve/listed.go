@@ -13,6 +13,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table"
 	"aergo/table/cellmerge"
@@ -68,7 +69,7 @@ func excludedByLaw(ctx context.Context, l *branch.Ledger, head branch.Block, txs
 		if err != nil {
 			return nil, err
 		}
-		if edition >= branch.LawEdition {
+		if editions.Of(edition).CellMerge {
 			out = append(out, list[i].Transaction)
 		}
 	}

@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -74,7 +74,7 @@ func (o ordering) count(n int) {
 // run makes the blocks for the items. From edition 2 on a replay or a drop first decides listed values, and
 // reports what it gives up.
 func (o ordering) run(ctx context.Context, items []object.Selection) error {
-	if o.ledger.Edition < branch.LawEdition || o.kind == object.OrderPick {
+	if !editions.Of(o.ledger.Edition).CellMerge || o.kind == object.OrderPick {
 		return o.decide(ctx, items)
 	}
 

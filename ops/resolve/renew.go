@@ -17,6 +17,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table"
 )
@@ -49,7 +50,7 @@ type excludedCall struct {
 // excludedCalls returns the calls that are excluded at a block, by their batches and in their order. It
 // returns none in a repository whose edition cannot sign calls again.
 func excludedCalls(ctx context.Context, l *branch.Ledger, at branch.Block) (map[object.Hash][]excludedCall, error) {
-	if l.Edition < branch.LawEdition {
+	if !editions.Of(l.Edition).RenewsCalls {
 		return nil, nil
 	}
 	excluded, err := explain.ExcludedAt(ctx, l, at)

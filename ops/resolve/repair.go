@@ -13,6 +13,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -83,7 +84,7 @@ func (v Verbs) Repair(ctx context.Context, req RepairRequest) (Repaired, error) 
 // repaired returns the replacement of a transaction, and whether it replaces only some of its cells.
 func (d *deciding) repaired(ctx context.Context, from original, set []RowChange) (*branch.Pending, bool, error) {
 	l, tx, items := d.ledger, from.id(), []object.Selection{only(from.id())}
-	if l.Edition >= branch.LawEdition {
+	if editions.Of(l.Edition).CellMerge {
 		records, err := explain.RecordsAt(ctx, l, d.at)
 		if err != nil {
 			return nil, false, err

@@ -15,11 +15,11 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/branch"
-	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/ops/remote"
+	"aergo/repo/editions"
 	"aergo/repo/lock"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -67,7 +67,7 @@ func check(ctx context.Context, r *plumbing.Repository) error {
 		return hint.With(fmt.Errorf("%w: a network runs it", ErrUnfit), "others clone it from a daemon; aergo directory add NAME --key KEY --grant write lets them in")
 	case r.Lacking() != nil:
 		return hint.With(fmt.Errorf("%w: it is a partial clone", ErrUnfit), "share a whole clone; aergo fetch --unshallow makes one of a shallow one")
-	case l.Edition < directory.WritersSeal:
+	case !editions.Of(l.Edition).WritersSeal:
 		return fmt.Errorf("only the owner can merge in a repository of edition %d: %w", l.Edition, branch.ErrUpgrade)
 	}
 

@@ -10,6 +10,7 @@ import (
 	"aergo/branch/conflicts"
 	"aergo/branch/conflictsv1"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
@@ -47,7 +48,7 @@ func newGrounds(chain branch.Chain, s *Range) *grounds {
 // of finds the grounds of a block that merges a source; one that merges nothing has its parent for a source.
 func (g *grounds) of(ctx context.Context, b branch.Block, source object.Hash) error {
 	edition, err := branch.EditionOf(b)
-	if err != nil || edition < branch.LawEdition || b.Parent.IsZero() {
+	if err != nil || !editions.Of(edition).CellMerge || b.Parent.IsZero() {
 		return err
 	}
 	if source != b.Parent {

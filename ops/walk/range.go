@@ -10,6 +10,7 @@ import (
 	"aergo/merge/edition1"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -242,7 +243,8 @@ func (w *Walker) whole(ctx context.Context, g *grounds, b branch.Block) error {
 // comparedWith returns the blocks whose states a merge of edition 1 reads, none for any other block.
 func comparedWith(ctx context.Context, chain branch.Chain, b branch.Block) ([]object.Hash, error) {
 	edition, err := branch.EditionOf(b)
-	if err != nil || edition != 1 || b.Absorbed.IsZero() || b.Parent.IsZero() {
+	rules := editions.Of(edition)
+	if err != nil || !rules.ComparesStates || rules.CellMerge || b.Absorbed.IsZero() || b.Parent.IsZero() {
 		return nil, err
 	}
 	target, err := chain.Block(ctx, b.Parent)

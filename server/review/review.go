@@ -9,9 +9,9 @@ import (
 	"net/http"
 	"strconv"
 
-	"aergo/branch"
 	"aergo/ops/proposal"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/ref"
 	"aergo/server/daemon/service"
 	"aergo/server/gateway"
@@ -46,7 +46,7 @@ func Part(act Act) gateway.Part {
 
 func hasProposals(v gateway.Visit) bool {
 	r := v.Repository()
-	return r != nil && r.Inside().Config().Edition >= branch.LawEdition
+	return r != nil && editions.Of(r.Inside().Config().Edition).Proposals
 }
 
 // reading returns the handler of a list, and of each proposal below it. Proposals tell of all branches, so

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
@@ -16,12 +17,12 @@ type Rules struct {
 
 // Newest returns the rules of the newest edition.
 func Newest() Rules {
-	return Rules{Edition: 2, RowBytes: rowcodec.MaxBytes, Fields: MaxFields, Long: true}
+	return Rules{Edition: editions.Latest, RowBytes: rowcodec.MaxBytes, Fields: MaxFields, Long: true}
 }
 
 // RulesOf returns the rules of an edition.
 func RulesOf(edition uint64) Rules {
-	if edition == 0 {
+	if !editions.Of(edition).LongValues {
 		return Rules{RowBytes: rowcodec.ShortBytes, Fields: 4096}
 	}
 	rules := Newest()

@@ -6,6 +6,7 @@ import (
 	"aergo/branch"
 	"aergo/dtt"
 	"aergo/net/transfer"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -31,7 +32,7 @@ func entryOf(d *draft, batch branch.Batch) *object.Entry {
 // inEdition returns the first fault for edition 1, which holds a merge's verdicts to its source's one by one,
 // and the second for later ones, which compare all with what the law gives.
 func inEdition(edition uint64, first, byLaw branch.Fault) branch.Fault {
-	if edition < branch.LawEdition {
+	if !editions.Of(edition).CellMerge {
 		return first
 	}
 	return byLaw

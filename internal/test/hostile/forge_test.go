@@ -13,6 +13,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/net/transfer"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -390,7 +391,7 @@ func (f *forger) spansOf(at branch.Block, e *object.Entry, open map[object.Hash]
 func (f *forger) mergePlan(target, of branch.Block) plan {
 	f.t.Helper()
 	p := plan{parent: target, absorbed: &of, orders: []object.Hash{f.order(target, object.OrderMerge, f.ada, from(of))}}
-	if f.Edition < branch.LawEdition {
+	if !editions.Of(f.Edition).CellMerge {
 		p.spans = f.mergeSpans(target, of)
 		return p
 	}

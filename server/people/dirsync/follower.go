@@ -12,6 +12,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/ops/admin"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/lock"
 	"aergo/repo/object"
@@ -233,7 +234,7 @@ func (d *planner) plan(roll people.Roll, refused map[string]error) (steps []step
 		}
 	}
 
-	if d.edition < directory.KeepsNames && len(troubles) > 0 { // it would be said of everybody
+	if !editions.Of(d.edition).AdditionalKeys && len(troubles) > 0 { // it would be said of everybody
 		troubles = slices.DeleteFunc(troubles, func(t string) bool { return strings.HasSuffix(t, directory.ErrEdition.Error()) })
 		troubles = append(troubles, "its edition has no keys that a host keeps: aergo upgrade")
 	}

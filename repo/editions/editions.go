@@ -1,0 +1,193 @@
+// Package editions lists the behaviours that differ between editions.
+//
+// An edition is a version of the rules by which blocks are made and executed. A block is always executed by
+// its own edition, so a newer program never changes the meaning of an older block. Code that depends on the
+// edition asks for a behaviour by name, and does not compare numbers:
+//
+//	if editions.Of(edition).LongValues {
+//
+// To add an edition, add its constant, raise Latest, and add a row to the table with a new field for each
+// new behaviour. The row of a released edition never changes.
+package editions
+
+// The editions that this program knows.
+const (
+	Edition0 = iota // the rules of aergo 0.1
+	Edition1
+	Edition2
+
+	Latest = Edition2
+)
+
+// Rules holds one switch for each behaviour that some editions have and others lack.
+type Rules struct {
+	// Blocks and repositories.
+
+	// NamedInHeader is set if a block states its edition in a header extension. aergo 0.1 cannot read such
+	// blocks, so a repository that holds one needs a newer format version.
+	NamedInHeader bool
+	// NeedsUpgrade is set if a repository adopts the edition only when its owner asks for it, or its
+	// network votes for it. Repositories move to the other editions automatically.
+	NeedsUpgrade bool
+	// BatchExtensions lets a batch list the long values that it uses, and state that a merge created it.
+	BatchExtensions bool
+	// SlashInNames allows a slash in the name of a branch or tag.
+	SlashInNames bool
+	// AccessLists lets a block publish the rows that its calls touched, so that validators can run the calls
+	// in parallel.
+	AccessLists bool
+
+	// Tables.
+
+	// LongValues stores large values outside their row, and raises the limits on a row's size and on the
+	// number of fields in an operation.
+	LongValues bool
+	// FileColumns allows columns of type file.
+	FileColumns bool
+	// ColumnMetadata lets a schema record more than a column's type and position: an ID that survives
+	// renaming, whether the type was inferred, and whether the column was dropped.
+	ColumnMetadata bool
+	// ScalarsInText lets a text column accept numbers and booleans.
+	ScalarsInText bool
+	// IncrementsNull lets an increment treat NULL as zero, instead of failing.
+	IncrementsNull bool
+	// SchemaDependencies makes a transaction run alone if its access list was derived from a schema that an
+	// earlier transaction of the same block may change.
+	SchemaDependencies bool
+	// TableRules lets a schema hold rules that its rows must satisfy.
+	TableRules bool
+	// MixedTransactions lets one transaction change both tables with rules and tables without.
+	MixedTransactions bool
+	// ExtendedTypes adds date and counter columns, and lets a column with an inferred type hold text that
+	// does not fit the type.
+	ExtendedTypes bool
+	// Indexes lets a schema declare indexes.
+	Indexes bool
+
+	// Merges.
+
+	// ComparesStates makes a merge compare the states of both sides with the state that they have in common.
+	// Without it, a merge only replays the source's transactions on the target.
+	ComparesStates bool
+	// RecordsConflicts keeps the unresolved conflicts of a branch in its state.
+	RecordsConflicts bool
+	// RevisitsExclusions lets a merge apply a transaction that the target branch has excluded before.
+	RevisitsExclusions bool
+	// LogicLanguages lets a branch's merge logic name its language. Without it, the language is SQLite's.
+	LogicLanguages bool
+	// CellMerge merges rows cell by cell, as package cellmerge specifies. A conflicting cell lists the
+	// competing values, and a header says how much history its merge has read.
+	CellMerge bool
+	// RetriesWaiting makes every merge retry the transactions that wait because of a conflict, even if the
+	// source has no new blocks.
+	RetriesWaiting bool
+	// Proposals enables proposals to merge a branch, with their reviews.
+	Proposals bool
+
+	// Contracts.
+
+	// BlockTime lets a call see the height and time of its block, and refuses a call that was signed later.
+	BlockTime bool
+	// StepLimits lets the Directory limit the steps that a call and a block may take.
+	StepLimits bool
+	// ContractLanguages lets a contract name its language, and store its source in packed form.
+	ContractLanguages bool
+	// GuardedContracts protects the table of contracts: no function may write to it, a contract can be marked
+	// as closed, and a merge cannot bypass the closing by a fast-forward.
+	GuardedContracts bool
+	// CautiousPrediction stops assuming that a query finds a row, when it predicts the accesses of a program
+	// in the first version of AERGOSQL. Prediction for the second version never assumes that.
+	CautiousPrediction bool
+	// RenewsCalls lets the author of an excluded call sign it again.
+	RenewsCalls bool
+	// BuiltinContracts adds the contracts that are written in Go, such as the one that keeps links to other
+	// ledgers, and reserves their tables.
+	BuiltinContracts bool
+	// Handovers lets a table hand rows over to another ledger, and keeps a schema change from bringing them
+	// back.
+	Handovers bool
+
+	// The Directory.
+
+	// PermanentNames ties a name to its first holder: the name gets another key only by a rotation or as an
+	// additional key, and contracts identify a caller by that name across keys.
+	PermanentNames bool
+	// AdditionalKeys lets a client have several keys, including one that a host keeps for it.
+	AdditionalKeys bool
+	// FollowsUpstream lets a clone's Directory adopt names and limits from the Directory that it was forked
+	// from.
+	FollowsUpstream bool
+	// Amendments lets delegates change their network's settings by vote, and adds more consensus engines.
+	Amendments bool
+	// ProtectedBranches lets the Directory require approvals for merges into a branch.
+	ProtectedBranches bool
+	// WritersSeal lets every client who may write to all branches seal blocks, unless a network runs the
+	// repository. Without it, only the owner and delegates seal.
+	WritersSeal bool
+}
+
+// table has one row per edition. A row lists the behaviours that it inherits, then its new ones.
+var table = [Latest + 1]Rules{
+	Edition0: {},
+	Edition1: {
+		NamedInHeader:      true,
+		BatchExtensions:    true,
+		SlashInNames:       true,
+		LongValues:         true,
+		FileColumns:        true,
+		ColumnMetadata:     true,
+		ScalarsInText:      true,
+		IncrementsNull:     true,
+		SchemaDependencies: true,
+		TableRules:         true,
+		ComparesStates:     true,
+		RecordsConflicts:   true,
+		RevisitsExclusions: true,
+		LogicLanguages:     true,
+	},
+	Edition2: {
+		NamedInHeader:      true,
+		BatchExtensions:    true,
+		SlashInNames:       true,
+		LongValues:         true,
+		FileColumns:        true,
+		ColumnMetadata:     true,
+		ScalarsInText:      true,
+		IncrementsNull:     true,
+		SchemaDependencies: true,
+		TableRules:         true,
+		ComparesStates:     true,
+		RecordsConflicts:   true,
+		RevisitsExclusions: true,
+		LogicLanguages:     true,
+
+		NeedsUpgrade:       true,
+		AccessLists:        true,
+		MixedTransactions:  true,
+		ExtendedTypes:      true,
+		Indexes:            true,
+		CellMerge:          true,
+		RetriesWaiting:     true,
+		Proposals:          true,
+		BlockTime:          true,
+		StepLimits:         true,
+		ContractLanguages:  true,
+		GuardedContracts:   true,
+		CautiousPrediction: true,
+		RenewsCalls:        true,
+		BuiltinContracts:   true,
+		Handovers:          true,
+		PermanentNames:     true,
+		AdditionalKeys:     true,
+		FollowsUpstream:    true,
+		Amendments:         true,
+		ProtectedBranches:  true,
+		WritersSeal:        true,
+	},
+}
+
+// Of returns the rules of an edition. An edition after Latest gets the rules of Latest: callers that must not
+// work with an unknown edition check for it first, as branch.EditionOf does.
+func Of(edition uint64) Rules {
+	return table[min(edition, Latest)]
+}

@@ -1,0 +1,49 @@
+package editions
+
+import (
+	"math"
+	"reflect"
+	"slices"
+	"testing"
+)
+
+// introduced lists the behaviours that each edition adds. Stored blocks depend on these lists: an edition
+// that is released must keep its entry.
+var introduced = [Latest + 1][]string{
+	Edition1: {
+		"BatchExtensions", "ColumnMetadata", "ComparesStates", "FileColumns", "IncrementsNull", "LogicLanguages",
+		"LongValues", "NamedInHeader", "RecordsConflicts", "RevisitsExclusions", "ScalarsInText",
+		"SchemaDependencies", "SlashInNames", "TableRules",
+	},
+	Edition2: {
+		"AccessLists", "AdditionalKeys", "Amendments", "BlockTime", "BuiltinContracts", "CautiousPrediction",
+		"CellMerge", "ContractLanguages", "ExtendedTypes", "FollowsUpstream", "GuardedContracts", "Handovers",
+		"Indexes", "MixedTransactions", "NeedsUpgrade", "PermanentNames", "Proposals", "ProtectedBranches",
+		"RenewsCalls", "RetriesWaiting", "StepLimits", "WritersSeal",
+	},
+}
+
+func TestEachEditionHasItsBehaviours(t *testing.T) {
+	var enabled []string
+	for edition, added := range introduced {
+		enabled = append(enabled, added...)
+		rules := reflect.ValueOf(Of(uint64(edition)))
+		for i := range rules.NumField() {
+			name := rules.Type().Field(i).Name
+			if got, want := rules.Field(i).Bool(), slices.Contains(enabled, name); got != want {
+				t.Errorf("edition %d: %s is %t, want %t", edition, name, got, want)
+			}
+		}
+	}
+	if fields := reflect.TypeFor[Rules]().NumField(); fields != len(enabled) {
+		t.Errorf("Rules has %d fields, but the editions introduce %d", fields, len(enabled))
+	}
+}
+
+func TestUnknownEditionsHaveTheLatestRules(t *testing.T) {
+	for _, edition := range []uint64{Latest + 1, 1 << 32, math.MaxUint64} {
+		if got := Of(edition); got != Of(Latest) {
+			t.Errorf("edition %d has the rules %+v", edition, got)
+		}
+	}
+}
