@@ -5,7 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"aergo/branch/accesslist"
 	"aergo/branch/dirtyrows"
@@ -102,16 +103,18 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 
 	// The new state needs nothing of the tree, and is made beside it.
 	var after state.Tree
-	var failed error
-	var group sync.WaitGroup
-	group.Go(func() { after, failed = x.tree.Update(ctx, x.writer, rows.Edits(), x.pool.Workers()) })
+	var update errgroup.Group
+	update.Go(func() (err error) {
+		after, err = x.tree.Update(ctx, x.writer, rows.Edits(), x.pool.Workers())
+		return err
+	})
 	tree, err := x.buildTree(ctx)
 	if err == nil {
 		err = x.record(spans, tree)
 	}
-	group.Wait()
+	err = errors.Join(err, update.Wait())
 	x.tree = after
-	return errors.Join(err, failed)
+	return err
 }
 
 // listing returns the stage without its items, and a function that adds each again: a call with the list of

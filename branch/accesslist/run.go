@@ -5,7 +5,8 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"aergo/branch/dirtyrows"
 	"aergo/dtt"
@@ -45,9 +46,8 @@ func Run(
 	for i := range views {
 		views[i] = &View{before: before}
 	}
-	var noting sync.WaitGroup
-	var noted error
-	defer noting.Wait()
+	var noting errgroup.Group
+	defer func() { _ = noting.Wait() }() // on an early return, the error that caused it takes precedence
 
 	for first, size := 0, firstWindow; first < n; first, size = first+size, min(2*size, largestWindow) {
 		window := make([]Touched, min(size, n-first))
@@ -66,18 +66,20 @@ func Run(
 			return nil, err
 		}
 
-		if noting.Wait(); noted != nil {
-			return nil, noted
+		if err := noting.Wait(); err != nil {
+			return nil, err
 		}
-		noting.Go(func() {
-			for i := 0; i < len(window) && noted == nil; i++ {
-				noted = note(first+i, &window[i])
+		noting.Go(func() error {
+			for i := range window {
+				if err := note(first+i, &window[i]); err != nil {
+					return err
+				}
 			}
+			return nil
 		})
 		before.take(result, window)
 	}
-	noting.Wait()
-	return before.rows, noted
+	return before.rows, noting.Wait()
 }
 
 // failure takes the error of a transaction through the engine, which would number it by its place in a

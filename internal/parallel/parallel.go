@@ -1,52 +1,78 @@
-// Package parallel gives work to several goroutines.
+// Package parallel spreads loops and sorts over several goroutines.
 //
-// It refuses to know what the work is.
+// Unlike errgroup, it returns the error that a sequential loop would return, not the one that occurred
+// first in time. Validation relies on that: every node must reject a bad block for the same reason.
 package parallel
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
 	"sync/atomic"
 )
 
-// eachShare is how many calls are worth giving to another goroutine.
-const eachShare = 64
+// For calls fn for each i from 0 to n-1, on at most workers goroutines, including the caller's. The argument
+// worker identifies the goroutine and is less than max(workers, 1), so fn can use it to pick scratch space.
+//
+// For returns the error of the lowest i that failed, and starts no more calls after a failure or once ctx is
+// done. Indexes are handed out in ascending order, so when one call fails, every lower index has already
+// been handed out and still runs to its end.
+func For(ctx context.Context, workers, n int, fn func(worker, i int) error) error {
+	var (
+		next   atomic.Int64
+		failed atomic.Bool
 
-// Each calls fn for 0 to n-1, on up to workers goroutines if there is enough to share. The
-// error is that of the lowest number that failed, as if they had been called in order.
-func Each(ctx context.Context, workers, n int, fn func(i int) error) error {
-	shares := (n + eachShare - 1) / eachShare
-	errs := make([]error, shares)
-	var next atomic.Int64
-	var failed atomic.Bool
-	work := func() {
+		mu       sync.Mutex
+		firstErr error
+		errIndex int
+	)
+	run := func(worker int) {
 		for !failed.Load() {
-			share := int(next.Add(1)) - 1
-			if share >= shares {
+			i := int(next.Add(1)) - 1
+			if i >= n {
 				return
 			}
 			err := ctx.Err()
-			for i := share * eachShare; err == nil && i < min(n, (share+1)*eachShare); i++ {
-				err = fn(i)
+			if err == nil {
+				err = fn(worker, i)
 			}
 			if err != nil {
-				errs[share] = err
+				mu.Lock()
+				if firstErr == nil || i < errIndex {
+					firstErr, errIndex = err, i
+				}
+				mu.Unlock()
 				failed.Store(true)
 			}
 		}
 	}
+
 	var group sync.WaitGroup
-	for range min(workers, shares) - 1 {
-		group.Go(work)
+	for worker := 1; worker < min(workers, n); worker++ {
+		group.Go(func() { run(worker) })
 	}
-	work()
+	run(0)
 	group.Wait()
-	return cmp.Or(errs...)
+	return firstErr
 }
 
-// sortShare is how many elements are worth sorting on another goroutine.
+// eachShare is the number of consecutive indexes that Each hands to a goroutine at a time.
+const eachShare = 64
+
+// Each is like For, for calls that are too cheap to be handed out one by one.
+func Each(ctx context.Context, workers, n int, fn func(i int) error) error {
+	shares := (n + eachShare - 1) / eachShare
+	return For(ctx, workers, shares, func(_, share int) error {
+		for i := share * eachShare; i < min(n, (share+1)*eachShare); i++ {
+			if err := fn(i); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// sortShare is the smallest number of elements that is worth sorting on another goroutine.
 const sortShare = 2048
 
 // Sort sorts a slice as slices.SortFunc does, on up to workers goroutines if there is enough to share.
@@ -61,7 +87,8 @@ func Sort[T any](workers int, all []T, compare func(a, b T) int) {
 	Sort(workers-workers/2, high, compare)
 	group.Wait()
 
-	// What is left of the upper half is in its place, and is never overtaken.
+	// Merge the copy of the lower half with the upper half, which is still in all. The write position never
+	// passes the read position in high, and once low is used up, the rest of high is already in place.
 	for at := 0; len(low) > 0; at++ {
 		if len(high) > 0 && compare(high[0], low[0]) < 0 {
 			all[at], high = high[0], high[1:]

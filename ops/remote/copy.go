@@ -1,13 +1,15 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"runtime"
 	"slices"
-	"sync"
 	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 
 	"aergo/branch"
 	"aergo/ops/exchange"
@@ -130,28 +132,27 @@ func hasSeal(kind object.Kind) bool {
 
 // frames receives the frames that send gives. Their objects are checked on all cores.
 func (c *copying) frames(ctx context.Context, send func(fn func(frame []byte) error) error) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
 	came := make(chan []byte, framesAhead)
-	var workers sync.WaitGroup
+	workers, workCtx := errgroup.WithContext(ctx)
 	for range runtime.GOMAXPROCS(0) {
-		workers.Go(func() {
+		workers.Go(func() error {
 			for frame := range came {
 				objects, sizeBytes, err := c.to.PutFrame(frame)
 				if err != nil {
-					cancel(err)
+					return err
 				}
 				c.objects.Add(uint64(objects))
 				c.bytes.Add(uint64(sizeBytes))
 			}
+			return nil
 		})
 	}
 	count := uint64(0)
 	err := send(func(frame []byte) error {
 		select {
 		case came <- frame:
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		case <-workCtx.Done():
+			return context.Cause(workCtx)
 		}
 		if count++; count%progressEvery == 0 {
 			c.rc.progress(plumbing.Progress{Phase: "fetching", Done: c.rc.Objects + c.objects.Load()})
@@ -159,10 +160,7 @@ func (c *copying) frames(ctx context.Context, send func(fn func(frame []byte) er
 		return nil
 	})
 	close(came)
-	workers.Wait()
-	if cause := context.Cause(ctx); cause != nil {
-		err = cause
-	}
+	err = cmp.Or(workers.Wait(), context.Cause(ctx), err)
 	if errors.Is(err, store.ErrRefused) {
 		err = c.rc.From.blame(branch.FaultHash.Of(fmt.Errorf("%w: %w", store.ErrCorrupt, err)))
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"aergo/internal/parallel"
 	"aergo/repo/object"
 )
 
@@ -27,7 +28,7 @@ func (u *updater) write(ctx context.Context, p *planner, outcomes []outcome, reg
 		outcomes = append(outcomes, outcome{lo: r.lo, hi: r.hi, lastKey: keys[from:len(keys):len(keys)]})
 	}
 	tasks := (len(regions) + perTask - 1) / perTask
-	err := parallel(ctx, u.workers, tasks, func(worker, task int) error {
+	err := parallel.For(ctx, u.workers, tasks, func(worker, task int) error {
 		for i := task * perTask; i < min(len(regions), (task+1)*perTask); i++ {
 			r, o := regions[i], &outcomes[base+i]
 			var err error
@@ -78,7 +79,7 @@ func (u *updater) writeRegion(ctx context.Context, p *planner, r *region, buffer
 	puts := make([]Edit, len(ends))
 	const perTask = 16
 	tasks := (len(ends) + perTask - 1) / perTask
-	err = parallel(ctx, len(buffers), tasks, func(worker, task int) error {
+	err = parallel.For(ctx, len(buffers), tasks, func(worker, task int) error {
 		for j := task * perTask; j < min(len(ends), (task+1)*perTask); j++ {
 			begin := 0
 			if j > 0 {
@@ -194,7 +195,7 @@ func (p *planner) ends(ctx context.Context, r *region, items []item, workers int
 		priorities := make([]uint64, len(inside))
 		const perTask = 256
 		tasks := (len(inside) + perTask - 1) / perTask
-		err := parallel(ctx, workers, tasks, func(_, task int) error {
+		err := parallel.For(ctx, workers, tasks, func(_, task int) error {
 			for i := task * perTask; i < min(len(inside), (task+1)*perTask); i++ {
 				priorities[i] = priority(p.level, inside[i].key)
 			}

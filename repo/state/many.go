@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"aergo/internal/parallel"
 )
 
 // GetMany looks up keys, which ascend, and calls fn once for each index in keys with what
@@ -39,7 +41,7 @@ func (t Tree) GetMany(ctx context.Context, keys [][]byte, workers int, fn func(i
 			return nil
 		}
 	}
-	return parallel(ctx, workers, len(tasks), func(_, i int) error { return m.run(ctx, tasks[i]) })
+	return parallel.For(ctx, workers, len(tasks), func(_, i int) error { return m.run(ctx, tasks[i]) })
 }
 
 // GetAll returns the values of keys, which ascend, and nil for those that are not there. It reads as GetMany

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"aergo/internal/parallel"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
@@ -334,7 +335,7 @@ func (f failing) Put(object.Kind, object.Hash, []byte) error { return f.err }
 func TestOneCacheServesManyGoroutines(t *testing.T) {
 	tree, store, m, keys := randomTree(t, shapes()[0], 2000)
 	shared := New(NewCache(store, 50<<10), tree.Root())
-	err := parallel(t.Context(), 8, 8, func(_, w int) error {
+	err := parallel.For(t.Context(), 8, 8, func(_, w int) error {
 		for i := range keys {
 			k := keys[(i*7+w*13)%len(keys)]
 			v, ok, err := shared.Get(context.Background(), k)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/internal/parallel"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 )
@@ -207,7 +208,7 @@ func (r *region) isLevel() bool {
 
 func (u *updater) planWindow(ctx context.Context, p *planner, lo, hi int) ([]*region, error) {
 	chunks := make([][]*region, (hi-lo+u.chunkEdits-1)/u.chunkEdits)
-	err := parallel(ctx, u.workers, len(chunks), func(_, i int) (err error) {
+	err := parallel.For(ctx, u.workers, len(chunks), func(_, i int) (err error) {
 		from := lo + i*u.chunkEdits
 		chunks[i], err = p.plan(ctx, from, min(from+u.chunkEdits, hi))
 		return err

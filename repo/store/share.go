@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"runtime"
-	"sync"
 	"sync/atomic"
 
+	"aergo/internal/parallel"
 	"aergo/repo/store/packfile"
 )
 
@@ -175,26 +175,12 @@ func (p *pack) check(ctx context.Context, d *Disk, objects, sizeBytes *uint64) e
 	if end+packfile.CommitBytes != p.size {
 		return p.noFrame(n)
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	var next atomic.Int64
-	var workers sync.WaitGroup
-	for range runtime.GOMAXPROCS(0) {
-		workers.Go(func() {
-			for ctx.Err() == nil {
-				to := int(next.Add(checkedAtOnce))
-				if to-checkedAtOnce >= n {
-					return
-				}
-				some := extents[(to-checkedAtOnce)*packfile.ExtentBytes : min(to, n)*packfile.ExtentBytes]
-				if err := p.checkFrames(d, some, objects, sizeBytes); err != nil {
-					cancel(err)
-				}
-			}
-		})
-	}
-	workers.Wait()
-	return context.Cause(ctx)
+
+	groups := (n + checkedAtOnce - 1) / checkedAtOnce
+	return parallel.For(ctx, runtime.GOMAXPROCS(0), groups, func(_, i int) error {
+		from, to := i*checkedAtOnce, min((i+1)*checkedAtOnce, n)
+		return p.checkFrames(d, extents[from*packfile.ExtentBytes:to*packfile.ExtentBytes], objects, sizeBytes)
+	})
 }
 
 // checkFrames compares the checksums of neighbouring frames.
