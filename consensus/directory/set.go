@@ -4,7 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"sync"
+
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"aergo/internal/problem"
 	"aergo/repo/key"
@@ -26,12 +27,14 @@ const keptDirectories = 256
 // It verifies the seal of a genesis. Later blocks were validated before they were stored
 // (branch.Ledger.Validate).
 type Set struct {
-	mu    sync.Mutex
-	known map[object.Hash]*Directory
+	known *lru.Cache[object.Hash, *Directory]
 }
 
 // NewSet returns an empty Set.
-func NewSet() *Set { return &Set{known: map[object.Hash]*Directory{}} }
+func NewSet() *Set {
+	known, _ := lru.New[object.Hash, *Directory](keptDirectories) // fails only for a size below 1
+	return &Set{known: known}
+}
 
 // Load returns the Directory at a block, without a cache.
 func Load(ctx context.Context, objects store.Reader, id object.Hash) (*Directory, error) {
@@ -44,30 +47,15 @@ func (s *Set) At(ctx context.Context, objects store.Reader, id object.Hash) (*Di
 }
 
 func (s *Set) at(ctx context.Context, objects store.Reader, id object.Hash, forks int) (*Directory, error) {
-	if d := s.get(id); d != nil {
+	if d, ok := s.known.Get(id); ok {
 		return d, nil
 	}
 	d, err := s.load(ctx, objects, id, forks)
 	if err != nil {
 		return nil, fmt.Errorf("directory %s: %w", id.Short(), err)
 	}
-	s.put(d)
+	s.known.Add(d.ID, d)
 	return d, nil
-}
-
-func (s *Set) get(id object.Hash) *Directory {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.known[id]
-}
-
-func (s *Set) put(d *Directory) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.known) >= keptDirectories {
-		clear(s.known)
-	}
-	s.known[d.ID] = d
 }
 
 func (s *Set) load(ctx context.Context, objects store.Reader, id object.Hash, forks int) (*Directory, error) {
@@ -116,7 +104,7 @@ func (d *Directory) MayFollow(other *Directory) bool {
 // founding returns the block that founded a network. It walks back to it, or to a cached Directory.
 func (s *Set) founding(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, height uint64) (Block, error) {
 	for h.Height > height {
-		if d := s.get(h.Parent); d != nil && d.network != nil {
+		if d, ok := s.known.Get(h.Parent); ok && d.network != nil {
 			return d.Founding, nil
 		}
 		parent, err := header(ctx, objects, h.Parent)
@@ -143,7 +131,7 @@ func (v *View) Owner(founder object.Identity) object.Identity {
 func (s *Set) base(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int) (d *Directory, absorbed object.Hash, err error) {
 	for !h.Parent.IsZero() {
 		absorbed = cmp.Or(absorbed, h.Absorbed)
-		if d := s.get(h.Parent); d != nil {
+		if d, ok := s.known.Get(h.Parent); ok {
 			return d, absorbed, nil
 		}
 		parent, err := header(ctx, objects, h.Parent)

@@ -198,10 +198,7 @@ func WriteIdentity(fs billy.Filesystem, name string, i Identity) error {
 		return fmt.Errorf("create identity file: %w", err)
 	}
 	_, err = f.Write(text)
-	if err == nil {
-		err = durable.File(f)
-	}
-	err = errors.Join(err, f.Close())
+	err = durable.Close(f, err)
 	if err == nil {
 		if _, there := fs.Lstat(name); there == nil {
 			err = ErrIdentityExists

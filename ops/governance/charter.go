@@ -14,7 +14,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
+
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"aergo/branch/erasure"
 	"aergo/consensus"
@@ -51,9 +52,9 @@ type Charter struct {
 
 // At returns the charter at a block of the Directory and a head of the default branch.
 func At(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
-	kept := plumbing.Shared(r, func(*plumbing.Repository) *cache { return &cache{} })
+	kept := plumbing.Shared(r, newCache)
 	at := place{service, head, r.Erasures()}
-	if c := kept.get(at); c != nil {
+	if c, ok := kept.Get(at); ok {
 		return c, nil
 	}
 
@@ -61,7 +62,7 @@ func At(ctx context.Context, r *plumbing.Repository, service, head object.Hash) 
 	if err != nil {
 		return nil, fmt.Errorf("charter: %w", err)
 	}
-	kept.put(at, c)
+	kept.Add(at, c)
 	return c, nil
 }
 
@@ -269,22 +270,7 @@ type place struct {
 // keptCharters is enough for the blocks that are not final.
 const keptCharters = 128
 
-type cache struct {
-	mu    sync.Mutex
-	known map[place]*Charter
-}
-
-func (c *cache) get(at place) *Charter {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.known[at]
-}
-
-func (c *cache) put(at place, charter *Charter) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.known == nil || len(c.known) == keptCharters {
-		c.known = map[place]*Charter{}
-	}
-	c.known[at] = charter
+func newCache(*plumbing.Repository) *lru.Cache[place, *Charter] {
+	cache, _ := lru.New[place, *Charter](keptCharters) // fails only for a size below 1
+	return cache
 }

@@ -86,7 +86,7 @@ func (t *together) add(c *Cache, i int, it *signed) bool {
 
 // point returns the point that a key is, nil if it is none, or of small order. Nobody writes to it.
 func (c *Cache) point(pub Public) *curve.EdwardsPoint {
-	if point, known := c.points.get(pub); known {
+	if point, known := c.points.Get(pub); known {
 		return point
 	}
 	compressed := curve.CompressedEdwardsY(pub)
@@ -94,6 +94,6 @@ func (c *Cache) point(pub Public) *curve.EdwardsPoint {
 	if _, err := point.SetCompressedY(&compressed); err != nil || point.IsSmallOrder() {
 		return nil
 	}
-	c.points.add(pub, point)
+	c.points.Add(pub, point)
 	return point
 }

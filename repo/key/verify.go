@@ -8,11 +8,12 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"aergo/repo/object"
-
+	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/oasisprotocol/curve25519-voi/curve"
 	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
 	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519/extra/cache"
+
+	"aergo/repo/object"
 )
 
 // options returns the rules of this package: ZIP-215, less keys of small order.
@@ -40,38 +41,41 @@ func Verify(pub Public, d Domain, lineage, id object.Hash, sig Signature) error 
 // signatures were found to be good lately: a node of a network meets the same one again and again. It is
 // bounded and safe for concurrent use. Only keys that are points of the curve enter it.
 type Cache struct {
-	lru    cache.Cache
-	points recent[Public, *curve.EdwardsPoint]
-	good   recent[object.Hash, signed] // by what they sign
+	keys   cache.Cache
+	points *lru.Cache[Public, *curve.EdwardsPoint]
+	good   *lru.Cache[object.Hash, signed] // by what they sign
 }
 
-// maxGood is how many good signatures a generation holds, of about 200 bytes each.
+// maxGood is the number of good signatures that one Verifier adds to a Cache, which holds twice as many.
+// Each takes about 300 bytes.
 const maxGood = 1 << 13
 
 // NewCache returns a cache of at most keys expanded keys, and twice as many points; below 1 counts as 1.
 func NewCache(keys int) *Cache {
-	c := &Cache{lru: cache.NewLRUCache(max(keys, 1))}
-	c.points.most, c.good.most = max(keys, 1), maxGood
+	keys = max(keys, 1)
+	c := &Cache{keys: cache.NewLRUCache(keys)}
+	c.points, _ = lru.New[Public, *curve.EdwardsPoint](2 * keys) // fails only for a size below 1
+	c.good, _ = lru.New[object.Hash, signed](2 * maxGood)
 	return c
 }
 
 // knows says whether a signature is known to be good.
 func (c *Cache) knows(s *signed) bool {
-	known, is := c.good.get(s.id)
+	known, is := c.good.Get(s.id)
 	return is && known == *s
 }
 
 // expanded returns the expanded form of pub, or nil if pub is no point of the curve.
 func (c *Cache) expanded(pub Public) *ed25519.ExpandedPublicKey {
 	compressed := curve.CompressedEdwardsY(pub)
-	if key := c.lru.Get(&compressed); key != nil {
+	if key := c.keys.Get(&compressed); key != nil {
 		return key
 	}
 	key, err := ed25519.NewExpandedPublicKey(pub[:])
 	if err != nil {
 		return nil
 	}
-	c.lru.Put(&compressed, key)
+	c.keys.Put(&compressed, key)
 	return key
 }
 
@@ -85,7 +89,7 @@ func (c *Cache) Verify(pub Public, d Domain, lineage, id object.Hash, sig Signat
 	if !c.verify(&s) {
 		return fmt.Errorf("%s of %s by %s: %w", d, id.Short(), pub.Short(), ErrBadSignature)
 	}
-	c.good.add(id, s)
+	c.good.Add(id, s)
 	return nil
 }
 
@@ -203,7 +207,7 @@ func (v *Verifier) VerifyAll(ctx context.Context, workers int) error {
 		return &BatchError{Index: v.index[i], Public: it.pub, Domain: it.domain, ID: it.id}
 	}
 	for _, s := range v.items[max(0, len(v.items)-maxGood):] {
-		v.cache.good.add(s.id, s)
+		v.cache.good.Add(s.id, s)
 	}
 	return nil
 }

@@ -266,7 +266,7 @@ func BenchmarkVerifySingle(b *testing.B) {
 	})
 	b.Run("cached", func(b *testing.B) {
 		for b.Loop() {
-			cache.good.young = nil
+			cache.good.Purge()
 			must.Do(b, cache.Verify(priv.Public(), DomainBatch, testLineage, testID, sig))
 		}
 	})

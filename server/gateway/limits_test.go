@@ -167,7 +167,7 @@ func TestReachesAreForgotten(t *testing.T) {
 	for i := range 5 {
 		s.commit("ada", "more", repotest.PutLine(strconv.Itoa(i), 1))
 		get(t, g, "bob", "/api/v1/repositories/shared/-/log")
-		if n := len(g.reach.known); n == 0 || n > 2 {
+		if n := g.reach.known.Len(); n == 0 || n > 2 {
 			t.Errorf("%d sets of heads are remembered", n)
 		}
 	}

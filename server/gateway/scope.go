@@ -8,7 +8,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
+
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"aergo/branch"
 	"aergo/repo"
@@ -184,13 +185,12 @@ func (v *visit) story(what string) (repo.Story, error) {
 
 // reaches remembers what heads lead to, for those who may not read every branch.
 type reaches struct {
-	mu    sync.Mutex
-	known map[string]map[object.Hash]bool
-	most  int
+	known *lru.Cache[string, map[object.Hash]bool] // by the concatenated hashes of the heads
 }
 
-func newReaches(most int) *reaches {
-	return &reaches{known: map[string]map[object.Hash]bool{}, most: most}
+func newReaches(size int) *reaches {
+	known, _ := lru.New[string, map[object.Hash]bool](size) // fails only for a size below 1
+	return &reaches{known: known}
 }
 
 // of returns the blocks that the heads of branches lead to.
@@ -201,13 +201,11 @@ func (c *reaches) of(ctx context.Context, r Repository, branches []ref.Branch) (
 		key.Write(b.Head[:])
 		open = append(open, b.Head)
 	}
-	c.mu.Lock()
-	blocks := c.known[key.String()]
-	c.mu.Unlock()
-	if blocks != nil {
+	if blocks, ok := c.known.Get(key.String()); ok {
 		return blocks, nil
 	}
-	blocks = map[object.Hash]bool{}
+
+	blocks := map[object.Hash]bool{}
 	for len(open) > 0 {
 		id := open[len(open)-1]
 		open = open[:len(open)-1]
@@ -224,11 +222,6 @@ func (c *reaches) of(ctx context.Context, r Repository, branches []ref.Branch) (
 		blocks[id] = true
 		open = append(open, b.Parent, b.Absorbed)
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if len(c.known) >= c.most {
-		clear(c.known)
-	}
-	c.known[key.String()] = blocks
+	c.known.Add(key.String(), blocks)
 	return blocks, nil
 }
