@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"aergo/contract/link"
+	"aergo/internal/backoff"
 )
 
 // Chore is what is done for a link whenever its ledger may have changed.
@@ -60,7 +61,7 @@ func (p *Loop) Run(ctx context.Context, only ...string) {
 
 		select {
 		case <-p.Changed:
-			pause(ctx, lookEvery/5) // a busy repository changes all the time
+			_ = backoff.Sleep(ctx, lookEvery/5) // a busy repository changes all the time
 		case <-time.After(retryEvery):
 		case <-ctx.Done():
 		}
@@ -123,7 +124,7 @@ func (p *Loop) repeat(ctx context.Context, name string, chore Chore) {
 			_ = c.Close()
 		}
 		if err != nil {
-			pause(ctx, retryEvery)
+			_ = backoff.Sleep(ctx, retryEvery)
 		}
 	}
 }
@@ -141,13 +142,6 @@ func (c *Client) await(ctx context.Context, l *link.Link, known uint64) (uint64,
 			return changes, err
 		}
 	}
-	pause(ctx, lookEvery)
+	_ = backoff.Sleep(ctx, lookEvery)
 	return 0, nil
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

@@ -3,12 +3,12 @@ package gossip
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"aergo/internal/backoff"
 	"aergo/net/peer"
 )
 
@@ -119,20 +119,21 @@ func (m *member) state(now time.Time) State {
 
 // run keeps a stream to the member open until the member is removed.
 func (m *member) run() {
-	for wait := firstRetry; m.ctx.Err() == nil; {
+	for retries := 0; m.ctx.Err() == nil; {
 		began := time.Now()
 		err := m.runStream()
 		if time.Since(began) > lastRetry {
-			wait = firstRetry // the last stream was healthy
+			retries = 0 // the last stream was healthy
 		}
+		wait := backoff.Delay(firstRetry, lastRetry, retries)
 		m.net.log.Debug("no stream to member", "network", m.net.name, "peer", string(m.id), "error", err, "retry", wait)
 		// Jitter, since other nodes may have lost their streams at the same time.
-		timer := time.NewTimer(wait/2 + rand.N(wait/2))
+		timer := time.NewTimer(backoff.Jitter(wait))
 		select {
 		case <-timer.C:
-			wait = min(2*wait, lastRetry)
+			retries++
 		case <-m.wake:
-			wait = firstRetry
+			retries = 0
 		case <-m.ctx.Done():
 		}
 		timer.Stop()

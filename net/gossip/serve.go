@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"aergo/internal/backoff"
 	"aergo/net/peer"
 )
 
@@ -120,24 +121,11 @@ func (c *inboundStream) serve(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := pause(ctx, wait); err != nil {
-			return err
+		if wait > 0 { // the member exceeds its rate
+			if err := backoff.Sleep(ctx, wait); err != nil {
+				return err
+			}
 		}
-	}
-}
-
-// pause stops to read from a member that exceeds its rate.
-func pause(ctx context.Context, wait time.Duration) error {
-	if wait <= 0 {
-		return nil
-	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/contract/evm/ipc"
+	"aergo/internal/backoff"
 	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -330,7 +331,7 @@ func (n *Node) later(b *consensus.Block) {
 		n.retries = map[object.Hash]int{}
 	}
 	n.retries[b.ID]++
-	pause := min(firstFetchWait<<min(n.retries[b.ID], 10), maxFetchPause)
+	pause := backoff.Delay(firstFetchWait, maxFetchPause, n.retries[b.ID])
 	time.AfterFunc(pause, func() {
 		n.do(func() {
 			if n.positions[b.Parent] == nil {

@@ -9,6 +9,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
+	"aergo/internal/backoff"
 	"aergo/net/peer"
 	"aergo/net/statemachine"
 	"aergo/repo"
@@ -165,20 +166,21 @@ func (n *Node) completeFiles(ctx context.Context) {
 	if err := n.opts.Repo.FindLackingFiles(ctx); err != nil && ctx.Err() == nil {
 		n.log.Error("files not looked for", "error", err.Error())
 	}
-	pause := completeSlots * n.slot()
-	for timer := time.NewTimer(0); ; timer.Reset(pause) {
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			return
-		}
+	failures := 0
+	for {
 		if !n.opts.Repo.LacksFiles() {
-			pause = completeSlots * n.slot()
-			continue
-		}
-		if err := n.completeFrom(ctx); err != nil && ctx.Err() == nil {
+			failures = 0
+		} else if err := n.completeFrom(ctx); err != nil && ctx.Err() == nil {
 			n.log.Info("files are still missing", "error", err.Error())
-			pause = min(2*pause, maxCompletePause)
+			failures++
+		}
+
+		pause := completeSlots * n.slot()
+		if failures > 0 {
+			pause = backoff.Delay(pause, maxCompletePause, failures)
+		}
+		if backoff.Sleep(ctx, pause) != nil {
+			return
 		}
 	}
 }

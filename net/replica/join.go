@@ -9,6 +9,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
+	"aergo/internal/backoff"
 	"aergo/net/peer"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -23,12 +24,7 @@ const (
 
 // backOff waits after attempt number attempt, from 0. It returns an error if ctx is cancelled.
 func backOff(ctx context.Context, attempt int) error {
-	select {
-	case <-time.After(min(firstJoinPause<<min(attempt, 10), joinPause)):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return backoff.Sleep(ctx, backoff.Delay(firstJoinPause, joinPause, attempt))
 }
 
 // startingPoint is a snapshot from which an engine starts.

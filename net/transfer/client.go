@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/backoff"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -189,7 +190,7 @@ func (c *Client) again(ctx context.Context, attempt int, cause error) error {
 			return cause
 		}
 		if attempt > 1 {
-			if err := c.opts.Wait(ctx, backoff(attempt-2)); err != nil {
+			if err := c.opts.Wait(ctx, backoff.Delay(firstRetry, lastRetry, attempt-2)); err != nil {
 				return err
 			}
 		}
@@ -326,19 +327,16 @@ func (c *Client) Close() error {
 	return c.spool.close(c.keep)
 }
 
-// backoff is how long to wait before trying again after a cut.
-func backoff(attempt int) time.Duration {
-	return min(100*time.Millisecond<<min(attempt, 10), 10*time.Second)
-}
+// The pauses before reconnecting after a cut double from firstRetry to lastRetry.
+const (
+	firstRetry = 100 * time.Millisecond
+	lastRetry  = 10 * time.Second
+)
 
-// wait waits, or fails when ctx ends.
+// wait is the default of ClientOptions.Wait.
 func wait(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return fmt.Errorf("waiting to try again: %w", ctx.Err())
+	if err := backoff.Sleep(ctx, d); err != nil {
+		return fmt.Errorf("waiting to try again: %w", err)
 	}
+	return nil
 }

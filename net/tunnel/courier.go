@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"aergo/internal/backoff"
 )
 
 const (
@@ -186,10 +188,5 @@ func (p *pace) again(ctx context.Context, err error, began time.Time) bool {
 	if waited := time.Since(began); waited > minHold {
 		p.hold = min(p.hold, max(waited/2, minHold))
 	}
-	select {
-	case <-time.After(retryPause << (p.failures - 1)):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return backoff.Sleep(ctx, retryPause<<(p.failures-1)) == nil
 }

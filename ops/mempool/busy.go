@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/backoff"
 	"aergo/internal/problem"
 )
 
@@ -75,10 +76,8 @@ func Retry(ctx context.Context, patience time.Duration, waits func(*BusyError), 
 		}
 
 		// Those who were turned away together do not come back together.
-		select {
-		case <-time.After(busy.RetryAfter + rand.N(busy.RetryAfter/4+1)):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := backoff.Sleep(ctx, busy.RetryAfter+rand.N(busy.RetryAfter/4+1)); err != nil {
+			return err
 		}
 	}
 }

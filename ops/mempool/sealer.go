@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/internal/backoff"
 	"aergo/ops/plumbing"
 	"aergo/repo/ref"
 )
@@ -43,13 +44,15 @@ func KeepSealing(ctx context.Context, r *plumbing.Repository, policy SealPolicy)
 	}
 	p := Of(r)
 	defer p.AddSealer()()
-	pause := policy.Interval
+	failures := 0
 	for {
+		pause := policy.Interval
 		p.resetUnsealed()
 		if err := sealAll(ctx, r, policy.Report); err != nil {
-			pause = min(2*pause, maxSealPause)
+			failures++
+			pause = backoff.Delay(policy.Interval, maxSealPause, failures)
 		} else {
-			pause = policy.Interval
+			failures = 0
 		}
 		if err := p.awaitBatches(ctx, policy.Batches, pause, pause > policy.Interval); err != nil {
 			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastSealWait)

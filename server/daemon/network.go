@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/internal/backoff"
 	"aergo/net/gossip"
 	"aergo/net/monitor"
 	"aergo/net/peer"
@@ -132,21 +133,12 @@ func (n *networks) begin(name string) {
 				watcher.Fail(err)
 				n.ended(name)
 			}
-			pause(n.ctx, restartPause)
+			_ = backoff.Sleep(n.ctx, restartPause)
 		}
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		delete(n.open, name)
 	})
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }
 
 // run takes part in a network as long as the repository is there.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"aergo/internal/backoff"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -82,7 +83,7 @@ const firstRetry = 10 * time.Second
 // plan sets the time of the next run. It is never further away than one period, whatever the clock has done.
 func (s *State) plan(every time.Duration, now time.Time) {
 	if s.Failures > 0 {
-		every = min(every, firstRetry<<min(s.Failures-1, 20))
+		every = backoff.Delay(firstRetry, every, s.Failures-1)
 	}
 
 	switch {

@@ -10,6 +10,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/contract/languages"
+	"aergo/internal/backoff"
 	"aergo/repo"
 	"aergo/repo/shape"
 )
@@ -57,10 +58,8 @@ func (a Commands) events(ctx context.Context, r repo.Door, req repo.EventsReques
 		if err := a.UI.Flush(); err != nil || !follow { // a reader gets each event before the next one is awaited
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(followEvery):
+		if err := backoff.Sleep(ctx, followEvery); err != nil {
+			return err
 		}
 	}
 }

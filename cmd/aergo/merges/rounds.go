@@ -14,6 +14,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/tables"
+	"aergo/internal/backoff"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
@@ -122,19 +123,9 @@ func (s *syncer) watch(ctx context.Context, every time.Duration) error {
 			}
 			s.tell(ctx)
 		}
-		if !rest(ctx, every) {
+		if backoff.Sleep(ctx, every) != nil {
 			return nil
 		}
-	}
-}
-
-// rest waits, and returns false if it is interrupted.
-func rest(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }
 
@@ -144,7 +135,7 @@ func (s *syncer) isQuiet(ctx context.Context, d time.Duration) bool {
 	if err != nil || len(before) == 0 {
 		return true // the round says what is wrong
 	}
-	if !rest(ctx, d) {
+	if backoff.Sleep(ctx, d) != nil {
 		return false
 	}
 	after, err := tables.Of(s.App).TouchedFiles()

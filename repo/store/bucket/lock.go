@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"aergo/internal/backoff"
 	"aergo/repo/lock"
 )
 
@@ -87,7 +88,7 @@ func (l *storeLock) reserve(ctx context.Context, tell func(string)) (string, err
 	mine := holder{ID: randomName(), Who: f.who(), Place: f.place()}
 	var seen holder // and how it was for how long
 	var since time.Time
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+	for retries := 0; ; retries++ {
 		err := f.publish(ctx, func(string) bool { return false }, func(next *root) error {
 			now, taken := next.Locks[l.name]
 			dead := now.Place == mine.Place || now == seen && time.Since(since) > f.opts.Patience
@@ -109,9 +110,8 @@ func (l *storeLock) reserve(ctx context.Context, tell func(string)) (string, err
 			seen, since = busy.by, time.Now()
 		}
 		tell(busy.by.Who)
-		wait(ctx, pause)
-		if ctx.Err() != nil {
-			return "", fmt.Errorf("repository: %w: %w", lock.ErrBusy, ctx.Err())
+		if err := backoff.Sleep(ctx, backoff.Delay(firstPause, lastPause, retries)); err != nil {
+			return "", fmt.Errorf("repository: %w: %w", lock.ErrBusy, err)
 		}
 		if err := f.Refresh(ctx); err != nil {
 			return "", err

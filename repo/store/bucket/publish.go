@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"aergo/internal/backoff"
 )
 
 const (
@@ -175,7 +177,7 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 		case err != nil && errors.Is(err, ErrDamaged), err != nil && ctx.Err() != nil:
 			return err
 		case err != nil: // the condition of the next try tells whether this one has come through
-			wait(ctx, time.Duration(unanswered)*100*time.Millisecond)
+			_ = backoff.Sleep(ctx, time.Duration(unanswered)*100*time.Millisecond)
 			continue
 		case slices.Contains(now.root.Changes, change):
 			return f.adopt(now, took) // the answer was lost, or the request came twice
@@ -186,14 +188,6 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 		if err := f.take(now); err != nil {
 			return err
 		}
-	}
-}
-
-// wait returns after a while, or when ctx ends.
-func wait(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"aergo/internal/backoff"
 	"aergo/server/notify"
 )
 
@@ -80,7 +81,7 @@ func (q *Queue) note(a Attempt, keep int) Outcome {
 	q.Recent = slices.Insert(q.Recent[:min(len(q.Recent), keep-1)], 0, a)
 
 	if a.Outcome == Failed {
-		q.Next = a.Time.Add(min(lastRetry, firstRetry<<min(q.Failures, 20)))
+		q.Next = a.Time.Add(backoff.Delay(firstRetry, lastRetry, q.Failures))
 		q.Failures++
 	} else {
 		q.Waiting, q.Failures, q.Next = q.Waiting[1:], 0, time.Time{}

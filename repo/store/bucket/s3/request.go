@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/url"
@@ -17,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"aergo/internal/backoff"
 	"aergo/repo/store/bucket"
 )
 
@@ -75,10 +75,8 @@ func (c *Client) do(ctx context.Context, r request, read func(*http.Response) er
 			return cmp.Or(ctx.Err(), c.explain(r, keys, err))
 		}
 
-		select {
-		case <-time.After(pause/2 + rand.N(pause/2+1)): // writers that have collided must not stay in step
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := backoff.Sleep(ctx, backoff.Jitter(pause)); err != nil {
+			return err
 		}
 	}
 }
