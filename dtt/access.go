@@ -6,25 +6,25 @@ import (
 	"slices"
 )
 
-// Unit is the number of one thing that a transaction can touch: the existence of a row,
-// a field, a range. Numbers are dense, from 0: memory is taken by the largest one.
+// Unit identifies something that a transaction can access, such as a field or the existence of a row. Units
+// should be numbered densely from 0, because memory use grows with the largest unit.
 type Unit uint32
 
-// Mode is how a transaction touches a unit. The values are bits: what two accesses of
-// one unit amount to is their OR, and they conflict exactly when that is Write.
+// Mode is the way a transaction accesses a unit. Modes are bit sets: two accesses of a unit combine by OR,
+// and conflict exactly if the result is Write.
 type Mode uint8
 
-// The modes. Reads go beside reads and deltas beside deltas; all else conflicts.
+// The access modes. Reads commute with reads and deltas with deltas; every other pair conflicts.
 const (
 	Read  Mode = 1
 	Delta Mode = 2 // a change that commutes with the other deltas of its unit
 	Write Mode = 3 // any other change, and any mixture of a read and a change
 )
 
-// Valid says whether m is one of the three modes.
+// Valid reports whether m is Read, Delta or Write.
 func (m Mode) Valid() bool { return m >= Read && m <= Write }
 
-// Conflicts says whether accesses of one unit in modes m and o must keep their order.
+// Conflicts reports whether two accesses of a unit in modes m and o must keep their order.
 func (m Mode) Conflicts(o Mode) bool { return m|o == Write }
 
 func (m Mode) String() string {
@@ -46,7 +46,7 @@ const (
 	MaxUnits        = 1 << 26   // a Unit is below it
 )
 
-// ErrAccess is wrapped by every error in the use of a ListBuilder or of an order.
+// ErrAccess is wrapped by errors about invalid access lists and invalid permutations.
 var ErrAccess = errors.New("bad access list")
 
 // Access is one access of one transaction: a unit and a mode.
@@ -62,9 +62,8 @@ func (a Access) Mode() Mode { return Mode(a & 3) }
 
 func (a Access) String() string { return fmt.Sprintf("%v of %d", a.Mode(), a.Unit()) }
 
-// Lists are the access lists of n transactions, by position. Within a transaction the
-// accesses are in the order of their units, one for each unit. Lists do not change once
-// made, and any number of goroutines may read them.
+// Lists holds the access lists of a block's transactions, indexed by position. Each list is sorted by unit
+// and names a unit at most once. Lists are immutable and safe for concurrent use.
 type Lists struct {
 	starts   []uint32 // the accesses of transaction i are accesses[starts[i]:starts[i+1]]
 	accesses []Access
@@ -85,13 +84,11 @@ func (l *Lists) Accesses() int { return len(l.accesses) }
 // Units returns one more than the largest unit, or 0.
 func (l *Lists) Units() int { return l.units }
 
-// At returns the accesses of transaction i, which must be in 0..Len()-1. The result is
-// shared: it is not to be changed.
+// At returns the accesses of transaction i. The caller must not modify the result.
 func (l *Lists) At(i int) []Access { return l.accesses[l.starts[i]:l.starts[i+1]] }
 
-// Reorder returns the lists in another order: transaction i of the result is transaction
-// order[i] of l. The order must name every transaction once; nil is the order of l itself,
-// and the result then l.
+// Reorder returns the lists permuted, so that transaction i of the result is transaction order[i] of l. If
+// order is nil, it returns l.
 func (l *Lists) Reorder(order []uint32) (*Lists, error) {
 	if order == nil {
 		return l, nil
@@ -117,25 +114,25 @@ func (l *Lists) Reorder(order []uint32) (*Lists, error) {
 	return out, nil
 }
 
-// ListBuilder makes Lists. The zero ListBuilder is ready:
+// ListBuilder builds Lists. The zero value is ready to use:
 //
 //	b.Reset()
 //	for each transaction { b.Begin(); b.Add(unit, mode) ... }
 //	lists, err := b.Lists()
 //
-// The first mistake sticks and comes out of Lists.
+// Errors are sticky: the Lists method returns the first one.
 type ListBuilder struct {
 	lists Lists
 	err   error
 }
 
-// Reset empties the builder and keeps its memory: Lists made before are void.
+// Reset empties the builder and reuses its memory, which invalidates the Lists built before.
 func (b *ListBuilder) Reset() {
 	b.lists = Lists{starts: b.lists.starts[:0], accesses: b.lists.accesses[:0]}
 	b.err = nil
 }
 
-// Grow makes room for that many more transactions and accesses.
+// Grow reserves capacity for that many more transactions and accesses.
 func (b *ListBuilder) Grow(transactions, accesses int) {
 	b.lists.starts = slices.Grow(b.lists.starts, max(transactions, 0)+1)
 	b.lists.accesses = slices.Grow(b.lists.accesses, max(accesses, 0))
@@ -143,7 +140,7 @@ func (b *ListBuilder) Grow(transactions, accesses int) {
 
 // Begin starts the next transaction.
 func (b *ListBuilder) Begin() {
-	b.seal()
+	b.endTransaction()
 	if len(b.lists.starts) > MaxTransactions {
 		b.fail("more than %d transactions", MaxTransactions)
 		return
@@ -151,17 +148,17 @@ func (b *ListBuilder) Begin() {
 	b.lists.starts = append(b.lists.starts, uint32(len(b.lists.accesses)))
 }
 
-// Add notes that the current transaction accesses unit u in mode m. A unit may be added
-// more than once: a read and a change of it, or two unlike changes, make a write.
+// Add records that the current transaction accesses unit u in mode m. Adding a unit again combines the modes:
+// two different modes make a Write.
 func (b *ListBuilder) Add(u Unit, m Mode) {
 	if u >= MaxUnits || !m.Valid() || len(b.lists.starts) == 0 || len(b.lists.accesses) == MaxAccesses {
-		b.refuse(u, m)
+		b.failAdd(u, m)
 		return
 	}
 	b.lists.accesses = append(b.lists.accesses, access(u, m))
 }
 
-func (b *ListBuilder) refuse(u Unit, m Mode) {
+func (b *ListBuilder) failAdd(u Unit, m Mode) {
 	switch {
 	case u >= MaxUnits:
 		b.fail("unit %d is above the limit of %d", u, MaxUnits-1)
@@ -180,10 +177,9 @@ func (b *ListBuilder) fail(format string, args ...any) {
 	}
 }
 
-// Lists returns what was built. It is valid until the next Reset; after Lists, only Reset
-// may be called.
+// Lists returns the finished lists, valid until the next Reset. No other method may be called before Reset.
 func (b *ListBuilder) Lists() (*Lists, error) {
-	b.seal()
+	b.endTransaction()
 	if b.err != nil {
 		return nil, b.err
 	}
@@ -195,9 +191,8 @@ func (b *ListBuilder) Lists() (*Lists, error) {
 	return &out, nil
 }
 
-// seal puts the accesses of the current transaction in the order of their units and
-// joins those of one unit.
-func (b *ListBuilder) seal() {
+// endTransaction sorts the accesses of the current transaction and merges duplicates.
+func (b *ListBuilder) endTransaction() {
 	if len(b.lists.starts) == 0 {
 		return
 	}
@@ -206,15 +201,15 @@ func (b *ListBuilder) seal() {
 	if len(run) == 0 {
 		return
 	}
-	if !increasing(run) {
+	if !isSortedByUnit(run) {
 		slices.Sort(run)
-		run = join(run)
+		run = mergeDuplicates(run)
 		b.lists.accesses = b.lists.accesses[:int(start)+len(run)]
 	}
 	b.lists.units = max(b.lists.units, int(run[len(run)-1].Unit())+1)
 }
 
-func increasing(run []Access) bool {
+func isSortedByUnit(run []Access) bool {
 	for i := 1; i < len(run); i++ {
 		if run[i-1].Unit() >= run[i].Unit() {
 			return false
@@ -223,8 +218,8 @@ func increasing(run []Access) bool {
 	return true
 }
 
-// join joins neighbours of one unit, in place: their modes are ORed.
-func join(run []Access) []Access {
+// mergeDuplicates merges adjacent accesses of the same unit in place, by ORing their modes.
+func mergeDuplicates(run []Access) []Access {
 	out := run[:1]
 	for _, a := range run[1:] {
 		last := &out[len(out)-1]

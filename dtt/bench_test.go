@@ -81,7 +81,7 @@ func tenMicroseconds(n int) ([]uint32, Options) {
 // work divided by them, or the longest chain of conflicts.
 func report(b *testing.B, l *Lists, tree Tree, costs []uint32) {
 	var p Planner
-	p.begin(l, costs, Options{})
+	p.reset(l, costs, Options{})
 	chain := p.longestChain(0, l.Len())
 	for _, workers := range []int{2, 8, 16} {
 		bound := max(chain, tree.Work(costs)/uint64(workers))

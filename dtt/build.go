@@ -7,23 +7,23 @@ import (
 	"sort"
 )
 
-// Options steer the builders. The zero Options are the defaults. They never come from
-// the machine at hand: the same lists, costs and options give the same tree everywhere.
+// Options configures a Planner. The zero value selects the defaults. No default depends on the machine, so
+// the same lists, costs and options give the same tree everywhere.
 type Options struct {
-	// MinLeaf is the smallest cost that is worth a leaf of its own; 0 means 64. Choose it
-	// so that it takes 5 microseconds or more.
+	// MinLeaf is the smallest cost that is worth a leaf of its own; 0 means 64. It should correspond to at
+	// least 5 microseconds of work.
 	MinLeaf uint64
-	// Workers is the number of workers to make room for; 0 means 16. A tree made for
-	// more workers is good for fewer, not the other way round.
+	// Workers is the number of workers to plan for; 0 means 16. A tree planned for many workers also runs
+	// well on fewer, but not the other way round.
 	Workers int
-	// FreeOrder lets BuildReordering turn conflicting transactions around.
+	// FreeOrder allows BuildReordering to swap conflicting transactions.
 	//
-	// Deprecated: it makes no use of that.
+	// Deprecated: it has no effect.
 	FreeOrder bool
-	// MaxClaims is how many units a cut may claim at most; 0 means 64.
+	// MaxClaims is the maximum number of units that a cut may claim; 0 means 64.
 	MaxClaims int
-	// Claimable says which units a cut may claim; nil means all. A unit that stands for a
-	// range has no one value, so that most executors cannot claim it.
+	// Claimable reports whether a cut may claim a unit; nil allows all. A unit that stands for a key range
+	// has no single value, so most executors cannot claim it.
 	Claimable func(Unit) bool
 }
 
@@ -34,9 +34,8 @@ func (o *Options) minLeaf() uint64 {
 	return min(o.MinLeaf, maxMinLeaf)
 }
 
-// small says whether a block of n transactions is too small to share: it is not worth two
-// leaves.
-func (o *Options) small(costs []uint32, n int) bool {
+// tooSmall reports whether a block of n transactions costs less than two leaves.
+func (o *Options) tooSmall(costs []uint32, n int) bool {
 	least := 2 * o.minLeaf()
 	sum := uint64(max(n-len(costs), 0))
 	for part := range slices.Chunk(costs[:min(len(costs), n)], 64) {
@@ -48,7 +47,7 @@ func (o *Options) small(costs []uint32, n int) bool {
 	return sum < least
 }
 
-// total adds up costs. Two sums take half the time of one.
+// total adds up costs. Two independent accumulators make the loop twice as fast.
 func total(costs []uint32) uint64 {
 	even, odd := uint64(0), uint64(0)
 	for len(costs) >= 2 {
@@ -68,78 +67,86 @@ const (
 	maxWorkers     = 1 << 12
 	maxMinLeaf     = 1 << 58 // some multiples of it fit in 64 bits
 
-	branchesPerWorker = 4       // of a P, so that uneven ones even out
-	visitsPerTx       = 16      // by scans, on the average; then the rest is serial
-	maxLeaves         = 1 << 19 // about as many leaves as a tree gets at most
-	buildLevels       = 2       // how often a P is looked for inside a branch of a P
-	firstBudget       = 8       // smallest leaves to look at for a segment that pays
-	leafBlock         = 1 << 10 // leaves that take their memory at once
-	vainSearches      = 2       // of a whole range for one
+	branchesPerWorker = 4       // a P has more branches than workers, to balance the load
+	visitsPerTx       = 16      // average scan budget; when it is spent, the rest runs serially
+	maxLeaves         = 1 << 19 // approximate limit on the leaves of a tree
+	buildLevels       = 2       // maximum nesting of Ps
+	firstBudget       = 8       // cost, in minimum leaves, of the first search for a segment
+	leafBlock         = 1 << 10 // leaves per allocation
+	maxFailedSearches = 2       // failed searches that may scan to the end of a range
 )
 
-// Build is Planner.Build with a planner of its own.
+// Build calls Planner.Build on a new Planner.
 func Build(l *Lists, costs []uint32, opt Options) Tree {
 	var p Planner
 	return p.Build(l, costs, opt)
 }
 
-// Planner builds trees and keeps its memory, up to 40 bytes for each unit and about 25 for
-// each transaction, from one build to the next. The zero Planner is ready. It is for one
-// goroutine.
+// Planner builds trees. It reuses its memory between builds: up to 40 bytes per unit and about 25 per
+// transaction. The zero value is ready to use. It is not safe for concurrent use.
 type Planner struct {
-	lists   *Lists // reduced
+	lists   *Lists // only the contended units; see reducer
 	reducer reducer
 	weights weights
 	minLeaf uint64
 	workers uint64
 
-	visits, visitsMax int // of transactions, by scans
+	visits, visitsMax int // transactions scanned so far, and the limit
 
-	units  []touched
+	units  []unitScan
 	stamp  uint32   // of the current scan
-	ranges []uint32 // of the current scan: where each range starts
-	sums   []uint64 // memory of the weights
+	ranges []uint32 // start of each range in the current scan
+	sums   []uint64 // storage for weights
 	chains chains
-	leaves []node // memory for leaves
+	leaves []node // storage for leaves
 }
 
-// touched is what a scan knows of a unit.
-type touched struct {
-	tag   uint32 // the scan's stamp above the OR of the modes so far
+// unitScan is the state of a unit during a scan.
+type unitScan struct {
+	tag   uint32 // stamp<<2 | OR of the modes so far; stale if the stamp is old
 	first uint32 // the position of the first access
 }
 
 const maxStamp = 1<<30 - 1
 
-// Build returns a tree for the transactions in the order they have. Costs are by
-// position; nil stands for 1 each, and so does a missing one. The tree always passes the
-// check with the same lists.
+// Build returns a tree for the transactions in their given order. The tree always passes Check with the same
+// lists. Costs are indexed by position; a missing cost counts as 1.
 //
-// It takes the block apart from the top. A scan finds the finest division into ranges
-// such that every two conflicting transactions are in one range: the ranges make a P. A
-// range that is too large for a leaf is cut into segments, each as long as its own
-// division pays, which make an S; and so on inside, a few levels deep. The time is in
-// proportion to the number of accesses: what is left when the scans have taken their
-// share runs serially.
+// Build works top-down. A scan splits the block into the shortest contiguous ranges such that no conflict
+// crosses a range boundary; these ranges can be the children of a P. A range that is too large for a leaf
+// becomes an S of segments. Each segment is chosen to be as long as possible while it still splits into
+// ranges profitably, and is then treated like the block, to a small depth. Every P is thus conflict-free by
+// construction, and an S is always correct.
+//
+// For example, let six expensive transactions write the units
+//
+//	position   0   1   2   3     4   5
+//	writes     a   b   c   abc   a   b
+//
+// Transaction 3 ties the whole block into one range. But the segments 0-2 and 4-5 split into independent
+// transactions, which gives S(P(1,1,1),1,P(1,1)).
+//
+// The running time is linear in the number of accesses: once the scans have spent their budget, the remaining
+// transactions become serial leaves.
 func (p *Planner) Build(l *Lists, costs []uint32, opt Options) Tree {
-	if opt.small(costs, l.Len()) {
+	if opt.tooSmall(costs, l.Len()) {
 		return Serial(l.Len())
 	}
-	p.begin(l, costs, opt)
-	t := p.divide(0, p.lists.Len(), buildLevels)
+	p.reset(l, costs, opt)
+	t := p.buildParallel(0, p.lists.Len(), buildLevels)
 	if t.Nodes() == 1 && t.Len() > MaxNodes/4 && p.minLeaf < maxMinLeaf {
-		// So many leaves that a tree cannot hold them: larger ones.
+		// The tree may have fallen back to serial because it exceeded MaxNodes. Retry with larger leaves.
 		p.minLeaf *= 2
 		p.visits = 0
-		t = p.divide(0, p.lists.Len(), buildLevels)
+		t = p.buildParallel(0, p.lists.Len(), buildLevels)
 	}
 	return t
 }
 
-func (p *Planner) begin(l *Lists, costs []uint32, opt Options) {
+func (p *Planner) reset(l *Lists, costs []uint32, opt Options) {
 	l = p.reducer.reduce(l)
 	p.lists = l
-	p.weights = weigh(p.sums, costs, l.Len())
+	p.weights = newWeights(p.sums, costs, l.Len())
 	if p.weights.sums != nil {
 		p.sums = p.weights.sums
 	}
@@ -150,13 +157,13 @@ func (p *Planner) begin(l *Lists, costs []uint32, opt Options) {
 	p.minLeaf = max(opt.minLeaf(), p.weights.between(0, l.Len())/maxLeaves+1)
 	p.visits, p.visitsMax = 0, visitsPerTx*l.Len()
 	if len(p.units) < l.Units() {
-		p.units, p.stamp = make([]touched, l.Units()+l.Units()/4), 0
+		p.units, p.stamp = make([]unitScan, l.Units()+l.Units()/4), 0
 	}
 }
 
-// divide returns the tree of the transactions a..b-1 as a P of the ranges that conflicts
-// divide them into, if there are several.
-func (p *Planner) divide(a, b, levels int) Tree {
+// buildParallel returns the tree for the transactions [a, b) as a P of their independent ranges. It packs
+// small ranges into shared leaves, and passes large ranges to buildSeries.
+func (p *Planner) buildParallel(a, b, levels int) Tree {
 	if p.weights.between(a, b) < 2*p.minLeaf {
 		return Serial(b - a)
 	}
@@ -164,7 +171,7 @@ func (p *Planner) divide(a, b, levels int) Tree {
 	starts := slices.Clone(p.ranges)
 	total := p.weights.between(a, b)
 	target := max(p.minLeaf, total/(p.workers*branchesPerWorker))
-	large := max(2*p.minLeaf, total/p.workers) // smaller ranges do not hold the P up
+	large := max(2*p.minLeaf, total/p.workers) // smaller ranges do not delay the P
 	var branches []Tree
 	from := a // the start of the leaf being gathered
 	flush := func(to int) {
@@ -180,7 +187,7 @@ func (p *Planner) divide(a, b, levels int) Tree {
 		}
 		if p.weights.between(int(start), end) >= large && end-int(start) > 1 {
 			flush(int(start))
-			branches = append(branches, p.segment(int(start), end, levels-1))
+			branches = append(branches, p.buildSeries(int(start), end, levels-1))
 			from = end
 		} else if p.weights.between(from, end) >= target {
 			flush(end)
@@ -190,7 +197,7 @@ func (p *Planner) divide(a, b, levels int) Tree {
 	return Par(branches...)
 }
 
-// leaf is Serial for a count that is right, with memory taken for many leaves at once.
+// leaf is like Serial for a valid count, but allocates leaves in bulk.
 func (p *Planner) leaf(count int) Tree {
 	if len(p.leaves) == cap(p.leaves) {
 		p.leaves = make([]node, 0, leafBlock)
@@ -199,17 +206,17 @@ func (p *Planner) leaf(count int) Tree {
 	return Tree{nodes: p.leaves[len(p.leaves)-1 : len(p.leaves) : len(p.leaves)]}
 }
 
-// segment returns the tree of the transactions a..b-1, which are one range, as an S of
-// segments that pay, each a P, and leaves between them.
-func (p *Planner) segment(a, b, levels int) Tree {
+// buildSeries returns the tree for the single range [a, b) as an S of profitable segments, each a P, with
+// leaves between them. It gives up if a chain of conflicts makes up more than 7/8 of the cost.
+func (p *Planner) buildSeries(a, b, levels int) Tree {
 	total := p.weights.between(a, b)
 	if levels == 0 || total < 2*p.minLeaf || p.visits > p.visitsMax || p.longestChain(a, b) > total-total/8 {
 		return p.leaf(b - a)
 	}
 	var s series
-	p.walk(a, b, p.weights, p.scan, func(start, end int, pays bool) {
+	p.findSegments(a, b, p.weights, p.scan, func(start, end int, pays bool) {
 		if pays {
-			s.add(p.divide(start, end, levels))
+			s.add(p.buildParallel(start, end, levels))
 		} else {
 			s.add(p.leaf(end - start))
 		}
@@ -217,10 +224,10 @@ func (p *Planner) segment(a, b, levels int) Tree {
 	return s.tree()
 }
 
-// series gathers the parts of an S and joins neighbouring leaves.
+// series collects the children of an S and merges adjacent leaves.
 type series struct {
 	parts  []Tree
-	serial int // transactions that wait to become a leaf
+	serial int // transactions pending for the next leaf
 }
 
 func (s *series) add(part Tree) {
@@ -234,18 +241,17 @@ func (s *series) add(part Tree) {
 
 func (s *series) tree() Tree { return Seq(append(s.parts, Serial(s.serial))...) }
 
-// walk goes through the transactions a..b-1 and yields the segments that pay and what is
-// between them. A segment starts where the last one ended or just behind, since the
-// transaction at which that ended may be one that conflicts with all. The budget to
-// find one grows by doubling, so that the time it takes is in proportion to the segment.
-// After a few searches in vain up to the end it grows from one place to the next only,
-// and the time is in proportion to what is passed over.
-func (p *Planner) walk(a, b int, line weights, scan scanner, yield func(start, end int, pays bool)) {
+// findSegments yields, in order, the profitable segments of [a, b) and the gaps between them.
+//
+// The search budget doubles until a segment is found, so the time spent is proportional to the segment's
+// length. After maxFailedSearches searches have reached b in vain, the budget doubles only as the start
+// advances, so the time is proportional to the transactions skipped.
+func (p *Planner) findSegments(a, b int, line weights, scan scanner, yield func(start, end int, pays bool)) {
 	first := firstBudget * p.minLeaf
 	budget, vain := first, 0
 	for a < b && p.visits <= p.visitsMax {
 		start, end, pays := p.search(a, b, budget, scan)
-		for total := line.between(a, b); !pays && vain < vainSearches && budget < total; {
+		for total := line.between(a, b); !pays && vain < maxFailedSearches && budget < total; {
 			budget *= 2
 			start, end, pays = p.search(a, b, budget, scan)
 		}
@@ -255,7 +261,7 @@ func (p *Planner) walk(a, b int, line weights, scan scanner, yield func(start, e
 			a, budget = end, first
 			continue
 		}
-		if vain++; vain <= vainSearches {
+		if vain++; vain <= maxFailedSearches {
 			budget = first
 		}
 		end = a + 1 + sort.Search(b-a-1, func(i int) bool { return line.between(a, a+1+i) >= budget/2 })
@@ -265,7 +271,8 @@ func (p *Planner) walk(a, b int, line weights, scan scanner, yield func(start, e
 	yield(a, b, false)
 }
 
-// search looks for a segment that starts at a or just behind.
+// search looks for a segment that starts at a or at a+1. The transaction at a ended the previous segment, and
+// may conflict with everything.
 func (p *Planner) search(a, b int, budget uint64, scan scanner) (start, end int, pays bool) {
 	for start = a; start < min(a+2, b) && !pays; start++ {
 		end, pays = scan(start, b, budget)
@@ -273,25 +280,22 @@ func (p *Planner) search(a, b int, budget uint64, scan scanner) (start, end int,
 	return start - 1, end, pays
 }
 
-// scanner looks for the end of a segment that starts at a and ends at b at the latest. It
-// gives up when no end that pays was found at a cost of budget. It returns the best
-// end, and whether it pays.
+// scanner finds the best end, at most b, for a segment that starts at a, and reports whether running that
+// segment in parallel is profitable. It gives up after a cost of budget without a profitable end.
 type scanner func(a, b int, budget uint64) (end int, pays bool)
 
-// unbounded is the budget of a scan of everything.
+// unbounded is the budget that makes a scan run to the end.
 const unbounded = math.MaxUint64
 
-// maxBudget can be doubled.
+// maxBudget is the largest budget that can still be doubled.
 const maxBudget = 1 << 62
 
-// scan goes through the transactions from a on and keeps in p.ranges where the ranges of
-// those seen so far start. It is a scanner; with unbounded budget it goes to b.
+// scan is a scanner that also leaves in p.ranges the starts of the independent ranges it has seen.
 //
-// When a transaction conflicts with an earlier one, everything from there on becomes one
-// range. For this it is enough to know, for each unit, its first access and the OR of its
-// modes: when the OR becomes Write, the last access conflicts with some, and those with
-// the first, so that all are in one range; and any later access conflicts with one of
-// them.
+// When a transaction conflicts with an earlier one, all ranges from there on merge. It suffices to track each
+// unit's first access and the OR of its modes. When the OR becomes Write, the current access conflicts with
+// every earlier access of the unit, including the first, so all fall into one range. Any later access
+// conflicts with at least one of them, and joins that range.
 func (p *Planner) scan(a, b int, budget uint64) (end int, pays bool) {
 	if p.stamp == maxStamp {
 		clear(p.units)
@@ -300,14 +304,14 @@ func (p *Planner) scan(a, b int, budget uint64) (end int, pays bool) {
 	p.stamp++
 	p.ranges = p.ranges[:0]
 	largest := uint64(0) // cost of the largest range
-	best := bestEnd{minLeaf: p.minLeaf, workers: p.workers, end: b}
+	best := endChooser{minLeaf: p.minLeaf, workers: p.workers, end: b}
 	for tx := a; tx < b; tx++ {
 		p.visits++
-		start := p.touch(tx)
+		start := p.recordAccesses(tx)
 		if start < tx && budget != unbounded {
 			total := p.weights.between(a, tx)
 			best.consider(tx, total, largest)
-			if best.passed(total, budget) {
+			if best.shouldStop(total, budget) {
 				return best.end, best.total > 0
 			}
 		}
@@ -324,14 +328,13 @@ func (p *Planner) scan(a, b int, budget uint64) (end int, pays bool) {
 	return best.end, best.total > 0
 }
 
-// touch notes the accesses of a transaction and returns the first position that has to be
-// in one range with it.
-func (p *Planner) touch(tx int) int {
+// recordAccesses records the accesses of tx, and returns the earliest position that must share its range.
+func (p *Planner) recordAccesses(tx int) int {
 	start := uint32(tx)
 	for _, a := range p.lists.At(tx) {
 		u, mode := &p.units[a.Unit()], uint32(a.Mode())
 		if u.tag>>2 != p.stamp {
-			*u = touched{tag: p.stamp<<2 | mode, first: uint32(tx)}
+			*u = unitScan{tag: p.stamp<<2 | mode, first: uint32(tx)}
 			continue
 		}
 		u.tag |= mode
@@ -342,22 +345,22 @@ func (p *Planner) touch(tx int) int {
 	return int(start)
 }
 
-// bestEnd looks for the end of a segment: the last one whose division saves nearly as
-// large a part of the segment's time as the best does.
-type bestEnd struct {
+// endChooser picks the end of a segment: the last candidate at which parallel execution saves nearly as large
+// a fraction of the time as at the best candidate.
+type endChooser struct {
 	minLeaf, workers uint64
-	end              int    // the best so far, or where the range ends
-	total            uint64 // its cost; 0 as long as none pays
-	share            uint64 // the largest part saved, in units of 1/shareUnit
+	end              int    // the best end so far, or else the end of the range
+	total            uint64 // cost up to end; 0 until an end is profitable
+	share            uint64 // largest fraction of time saved, in units of 1/shareUnit
 }
 
 const (
 	shareUnit = 1 << 12
-	minShare  = shareUnit / 8 // less does not pay
+	minShare  = shareUnit / 8 // the least saving that counts as profitable
 )
 
-// consider accounts for a possible end, the cost up to it and that of its largest range.
-func (e *bestEnd) consider(end int, total, largest uint64) {
+// consider evaluates a candidate end, given the total cost up to it and the cost of its largest range.
+func (e *endChooser) consider(end int, total, largest uint64) {
 	time := max(largest, total/e.workers, e.minLeaf)
 	if total < time+e.minLeaf {
 		return
@@ -370,9 +373,8 @@ func (e *bestEnd) consider(end int, total, largest uint64) {
 	e.end, e.total, e.share = end, total, max(share, e.share)
 }
 
-// passed says whether the scan has gone so far beyond the best end, or so far without
-// one, that it should stop.
-func (e *bestEnd) passed(total, budget uint64) bool {
+// shouldStop reports whether the scan is far past the best end, or has spent its budget without finding one.
+func (e *endChooser) shouldStop(total, budget uint64) bool {
 	if e.total == 0 {
 		return total > budget
 	}

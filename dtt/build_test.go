@@ -263,7 +263,7 @@ func TestSmallBlocks(t *testing.T) {
 			{make([]uint32, 900), 1, true},
 		} {
 			opt := Options{MinLeaf: tt.least}
-			if got := opt.small(tt.costs, l.Len()); got != tt.small {
+			if got := opt.tooSmall(tt.costs, l.Len()); got != tt.small {
 				t.Errorf("%d costs, least %d: small is %v", len(tt.costs), tt.least, got)
 			}
 			tree, order := BuildReordering(l, tt.costs, opt)

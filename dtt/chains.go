@@ -1,13 +1,14 @@
 package dtt
 
-// chains finds the longest chain of conflicts among transactions that are added in
-// order: no tree with them in this order, and no number of workers, is faster.
+// chains computes the longest chain of conflicts among transactions that are added in order. Its cost is a
+// lower bound on the running time of any tree without cuts, on any number of workers.
 type chains struct {
 	units []chain
 	pass  uint32
 }
 
-// chain is what is known of a unit. An epoch is one write, or reads or deltas in a row.
+// chain is the state of a unit. An epoch is a single write, or a run of reads, or a run of deltas; the
+// accesses within an epoch can run in parallel.
 type chain struct {
 	pass    uint32
 	mode    Mode   // of the last epoch
@@ -15,7 +16,7 @@ type chain struct {
 	current uint64 // when the last epoch ends
 }
 
-// reset forgets all transactions and makes room for the given number of units.
+// reset forgets all transactions and allocates state for the given number of units.
 func (c *chains) reset(units int) {
 	if len(c.units) < units {
 		c.units, c.pass = make([]chain, units), 0
@@ -47,7 +48,7 @@ func (c *chains) add(run []Access, cost uint64) uint64 {
 	return end
 }
 
-// longestChain returns the length of the longest chain among the transactions a..b-1.
+// longestChain returns the cost of the longest chain of conflicts among the transactions [a, b).
 func (p *Planner) longestChain(a, b int) uint64 {
 	p.chains.reset(p.lists.Units())
 	p.visits += b - a

@@ -6,21 +6,21 @@ import (
 	"slices"
 )
 
-// ErrConflict is wrapped by the error of a tree that may not run with its lists.
+// ErrConflict is wrapped when a tree runs conflicting transactions in parallel.
 var ErrConflict = errors.New("tree hides a conflict")
 
-// ErrClaim is wrapped by the error of a cut that claims a unit which no list names.
+// ErrClaim is wrapped when a cut claims a unit beyond the units of the access lists.
 var ErrClaim = errors.New("claim of an unknown unit")
 
-// ErrLength is wrapped by the error of a tree, list or costs of differing lengths.
+// ErrLength is wrapped when a tree and its access lists differ in the number of transactions.
 var ErrLength = errors.New("tree and access lists differ in length")
 
-// ConflictError names two conflicting transactions that a tree puts side by side.
+// ConflictError names two conflicting transactions that a tree runs in parallel.
 type ConflictError struct {
 	First, Second int // positions in block order
 	Unit          Unit
-	// Cut says that not both of the transactions need the unit: a cut right before one
-	// of them claims it.
+	// Cut is set if the conflict involves a cut: one of the two positions is that of a cut that claims the
+	// unit, rather than of a transaction that accesses it.
 	Cut bool
 }
 
@@ -34,45 +34,49 @@ func (e *ConflictError) Error() string {
 // Unwrap returns ErrConflict.
 func (e *ConflictError) Unwrap() error { return ErrConflict }
 
-// Check is Checker.Check with a checker of its own.
+// Check calls Checker.Check on a new Checker.
 func Check(l *Lists, t Tree) error {
 	var c Checker
 	return c.Check(l, t)
 }
 
-// Checker checks trees against access lists and keeps its memory, 12 bytes for each unit,
-// from one check to the next. The zero Checker is ready. It is for one goroutine.
+// Checker checks trees against access lists. It reuses its memory, 12 bytes per unit, between checks. The
+// zero value is ready to use. It is not safe for concurrent use.
 type Checker struct {
-	units  []seen
-	shifts []uint32 // by unit: what the cuts around that claim it add to a mark; only with cuts
+	units  []maxMarks
+	shifts []uint32 // by unit: mark correction from the enclosing cuts that claim it
 	marks  []uint32 // by node
-	base   uint32   // every mark of earlier checks is at most this
+	base   uint32   // upper bound on the marks of earlier checks
 
-	fetched uint32 // the units of the transactions before it are likely to be in the cache
+	fetched uint32 // the units of transactions before this one have been prefetched
 	sum     uint32
 }
 
-// seen holds, for each mode, the largest mark of the accesses so far.
-type seen struct{ read, delta, write uint32 }
+// maxMarks holds the largest mark among a unit's accesses so far, for each mode.
+type maxMarks struct{ read, delta, write uint32 }
 
-// Check returns nil if every two conflicting transactions are in order in the tree, or on
-// the two sides of a cut that claims the unit. If not, it returns a *ConflictError that
-// names the first access in block order, and in the order of its transaction's units,
-// that conflicts with an earlier one beside it. A tree of another length than the lists
-// is refused with ErrLength, and a claim of a unit beyond l.Units() with ErrClaim.
+// Check returns nil if the tree orders every pair of conflicting transactions, or separates it by a cut that
+// claims the unit. Otherwise it returns a *ConflictError for the first offending access, by position and then
+// by unit. It returns ErrLength if the tree and the lists differ in length, and ErrClaim if a cut claims a
+// unit beyond l.Units().
 //
-// The rule is SP-order (Bender, Fineman, Gilbert and Leiserson, 2004): let e be a
-// transaction's position in the tree's order and h its position when the children of
-// every P are reversed; then x precedes y in the tree exactly if both of x's numbers are
-// smaller. Going through the accesses in the order of e, it is enough to know the
-// largest h of each unit's reads, deltas and writes so far. A cut is a series for the
-// units that it claims and writes them in its middle; for all others it is a P.
+// The test is SP-order (Bender, Fineman, Gilbert and Leiserson, 2004). A transaction's mark is its position
+// when the children of every P are reversed. Two transactions keep their relative order under that reversal
+// exactly if their lowest common ancestor is not a P. So Check visits the accesses in block order, and tracks
+// the largest mark per unit and mode: an earlier conflicting access with a larger mark runs in parallel with
+// the current one. One pass suffices.
+//
+// In S(P(1,1),1) the transactions 0, 1 and 2 have the marks 1, 0 and 2. If 0 and 1 write the same unit,
+// transaction 1 finds the mark 1 above its own, and the check fails. Transaction 2 may conflict with both.
+//
+// For the units that it claims, a cut acts as an S with a write between its halves. For all other units it
+// acts as a P.
 func (c *Checker) Check(l *Lists, t Tree) error {
 	if t.Len() != l.Len() {
 		return fmt.Errorf("tree of %d for access lists of %d transactions: %w", t.Len(), l.Len(), ErrLength)
 	}
 	if t.Nodes() <= 1 {
-		return nil // all in order
+		return nil // a single leaf is serial
 	}
 	for i := range t.cuts {
 		claims := t.cuts[i].claims
@@ -89,12 +93,12 @@ func (c *Checker) Check(l *Lists, t Tree) error {
 		shifts = c.shifts
 	}
 	c.fetched = 0
-	c.marks = t.reversed(c.marks)
-	marks, turns := c.marks, t.turns()
+	c.marks = t.reversedPositions(c.marks)
+	marks, turns := c.marks, t.cutEvents()
 	for i := range t.nodes {
 		for len(turns) > 0 && turns[0].node == uint32(i) {
-			if bad := c.turn(t, turns[0], c.base+1+marks[i]); bad != none {
-				return c.conflict(l, t, marks, int(t.nodes[i].first), access(Unit(bad), Write))
+			if bad := c.applyCutEvent(t, turns[0], c.base+1+marks[i]); bad != none {
+				return c.conflictError(l, t, marks, int(t.nodes[i].first), access(Unit(bad), Write))
 			}
 			turns = turns[1:]
 		}
@@ -102,28 +106,28 @@ func (c *Checker) Check(l *Lists, t Tree) error {
 		if leaf.kind != Leaf {
 			continue
 		}
-		// A mark is h plus what sets it above the marks of earlier checks.
+		// Adding base puts the marks above those of earlier checks, so c.units needs no clearing.
 		mark := c.base + 1 + marks[i]
 		for tx := leaf.first; tx < leaf.first+leaf.count; tx, mark = tx+1, mark+1 {
 			if tx >= c.fetched {
-				c.fetch(l, tx)
+				c.prefetch(l, tx)
 			}
 			if bad := c.visit(l.At(int(tx)), mark, shifts); bad >= 0 {
-				return c.conflict(l, t, marks, int(tx), l.At(int(tx))[bad])
+				return c.conflictError(l, t, marks, int(tx), l.At(int(tx))[bad])
 			}
 		}
 	}
 	for _, last := range turns {
-		c.turn(t, last, 0)
+		c.applyCutEvent(t, last, 0)
 	}
 	c.base += uint32(t.Len())
 	return nil
 }
 
-// prepare makes room for the units and makes all marks of earlier checks look like none.
+// prepare allocates state for the units, and resets it if the marks could overflow.
 func (c *Checker) prepare(l *Lists) {
 	if len(c.units) < l.Units() {
-		c.units, c.base = make([]seen, l.Units()), 0
+		c.units, c.base = make([]maxMarks, l.Units()), 0
 	} else if c.base > MaxTransactions {
 		clear(c.units)
 		c.base = 0
@@ -131,13 +135,14 @@ func (c *Checker) prepare(l *Lists) {
 }
 
 const (
-	fetchUnits = 1 << 16 // fewer are in the cache anyway
+	fetchUnits = 1 << 16 // fewer units fit in the CPU cache anyway
 	fetchAhead = 32      // transactions
 )
 
-// fetch reads what is known of the units of the next transactions. Nothing waits for what
-// it reads, so that the processor fetches many at a time; visit would wait for each.
-func (c *Checker) fetch(l *Lists, tx uint32) {
+// prefetch loads the state of the next transactions' units into the CPU cache. No branch depends on these
+// loads, so the CPU overlaps them, whereas visit would stall on each. Storing the sum keeps the compiler from
+// removing the loop.
+func (c *Checker) prefetch(l *Lists, tx uint32) {
 	if c.fetched = none; l.Units() < fetchUnits {
 		return
 	}
@@ -149,8 +154,8 @@ func (c *Checker) fetch(l *Lists, tx uint32) {
 	c.fetched, c.sum = end, sum
 }
 
-// visit accounts for a transaction's accesses and returns the index of the first that
-// conflicts with an earlier transaction beside it, or -1.
+// visit records a transaction's accesses. It returns the index of the first access that conflicts with an
+// earlier, parallel transaction, or -1.
 func (c *Checker) visit(run []Access, mark uint32, shifts []uint32) int {
 	for i, a := range run {
 		s := &c.units[a.Unit()]
@@ -179,9 +184,9 @@ func (c *Checker) visit(run []Access, mark uint32, shifts []uint32) int {
 	return -1
 }
 
-// conflict makes the error for the bad access of transaction tx, or of the cut before it,
-// by finding whose mark was the largest, and forgets all marks.
-func (c *Checker) conflict(l *Lists, t Tree, marks []uint32, tx int, bad Access) error {
+// conflictError builds the error for the access bad of transaction tx, or of the cut before it, by finding
+// the owner of the largest conflicting mark. It resets the checker.
+func (c *Checker) conflictError(l *Lists, t Tree, marks []uint32, tx int, bad Access) error {
 	s := c.units[bad.Unit()]
 	largest := s.write
 	if bad.Mode().Conflicts(Read) {
@@ -192,20 +197,20 @@ func (c *Checker) conflict(l *Lists, t Tree, marks []uint32, tx int, bad Access)
 	}
 	h := largest - c.base - 1
 	c.units, c.shifts, c.base = nil, nil, 0
-	first := t.holder(bad.Unit(), marks, h)
+	first := t.transactionAt(bad.Unit(), marks, h)
 	found := &ConflictError{First: first, Second: tx, Unit: bad.Unit()}
 	one, other := l.mode(first, bad.Unit()), l.mode(tx, bad.Unit())
 	switch {
 	case one == 0 || !one.Conflicts(bad.Mode()):
 		found.Cut = true
-		found.First = t.middle(bad.Unit(), marks, h)
+		found.First = t.cutAt(bad.Unit(), marks, h)
 	case other == 0 || !one.Conflicts(other):
 		found.Cut = true
 	}
 	return found
 }
 
-// mode returns how transaction i accesses a unit, or 0.
+// mode returns the mode in which transaction i accesses u, or 0.
 func (l *Lists) mode(i int, u Unit) Mode {
 	if i < 0 {
 		return 0
@@ -218,9 +223,9 @@ func (l *Lists) mode(i int, u Unit) Mode {
 	return 0
 }
 
-// reversed returns, for each node, the position of its first transaction when the
-// children of every P are reversed. It uses the memory given.
-func (t Tree) reversed(memory []uint32) []uint32 {
+// reversedPositions returns, for each node, the position of its first transaction when the children of every
+// P and cut are reversed. It reuses memory.
+func (t Tree) reversedPositions(memory []uint32) []uint32 {
 	at := slices.Grow(memory[:0], len(t.nodes))[:len(t.nodes)]
 	at[0] = 0
 	for i := range t.nodes {

@@ -7,14 +7,12 @@ import (
 	"fmt"
 )
 
-// ErrCheckpoint is wrapped by the error of a cut with a claim that does not hold, and of a
-// run that cannot compare.
+// ErrCheckpoint is wrapped when the claim of a cut is false, or cannot be verified.
 var ErrCheckpoint = errors.New("checkpoint does not hold")
 
-// CheckpointError names a false claim: the transactions before the position leave another
-// value in the unit.
+// CheckpointError reports a false claim: the transactions before Position leave a different value in Unit.
 type CheckpointError struct {
-	Position int // of the first transaction behind the cut
+	Position int // of the first transaction after the cut
 	Unit     Unit
 }
 
@@ -25,48 +23,48 @@ func (e *CheckpointError) Error() string {
 // Unwrap returns ErrCheckpoint.
 func (e *CheckpointError) Unwrap() error { return ErrCheckpoint }
 
-// Space is a set of values of the units. In space 0 is what is there before a run and
-// after it. The right half of each cut has a space of its own, which differs from that of
-// the cut by the claimed units alone: all other units are the same in both.
+// Space identifies a version of the units' values. Space 0 holds the real values, before and after a run. The
+// right half of each cut runs in a space of its own, which overrides the claimed units and shares all other
+// units with the enclosing space.
 type Space uint32
 
-// Checkpointer runs the transactions of trees with cuts. Its methods are called by the
-// workers of a pool, also at the same time for different spaces and leaves.
+// Checkpointer executes the transactions of a tree with cuts. The workers of a pool call its methods
+// concurrently, for different spaces and leaves.
 //
-// It keeps values by space: an access of a unit in space s goes to the copy that Install
-// made there; if there is none, to the copy in the space outer of s, and so on up to
-// space 0. Since trees run only when checked, the order of calls makes sure that no call comes
-// beside an access of a unit that it concerns, commuting deltas included.
+// An access in space s must use the copy of the unit that Install made there, or else the copy in the nearest
+// enclosing space, down to space 0. In a checked tree, no call of Install, Snapshot or Adopt is concurrent
+// with an access of the values it concerns, not even a delta.
 type Checkpointer interface {
-	// RunLeaf runs transactions in a space; else it is as LeafFunc.
+	// RunLeaf is like a LeafFunc that runs in space s.
 	RunLeaf(ctx context.Context, worker int, s Space, first, count int) error
-	// Install gives a space its copies of the claimed units, with the claimed values. It
-	// is called before anything runs there. A value that cannot be is an error.
+	// Install creates the copies of the claimed units in s, with the claimed values. It is called before
+	// anything runs in s, and must fail if a value is invalid.
 	Install(s, outer Space, claims []Claim) error
-	// Snapshot appends to b the value of a unit in a space, as a claim states it. Equal
-	// values must give equal bytes.
+	// Snapshot appends to b the value of u in s, encoded as in a claim. Equal values must give equal bytes.
 	Snapshot(b []byte, s Space, u Unit) ([]byte, error)
-	// Adopt makes the copies in a space the values of the outer one. Nothing runs in the
-	// space any more.
+	// Adopt moves the copies in s to the outer space. Nothing runs in s afterwards.
 	Adopt(s, outer Space, claims []Claim) error
 }
 
-// RunCheckpoints is Run for trees with cuts. The halves of a cut run at the same time, the
-// right one in a space of its own; when both are done, the left one's values are compared
-// with the claims and the right one's adopted. If a claim is false the error is a
-// *CheckpointError: whatever ran behind it counts for nothing, the error is as it would
-// be in a serial run that compares between the halves. After any error the executor's
-// values are undefined.
+// RunCheckpoints is like Run for a tree with cuts, which must have passed Check.
 //
-// The tree must have passed the check. A single worker runs everything in space 0 and
-// compares on the way.
+// The halves of a cut run concurrently, the right half in its own space. When both are done, the values that
+// the left half produced are compared with the claims. If they match, the right half started from the values
+// that a serial run would have given it, and its results are adopted. If not, the error is a
+// *CheckpointError, which takes precedence over any error after the cut, as in a serial run. After any error
+// the executor's values are undefined.
+//
+// For example, let 100 transfers each take 1 from an account that holds 500. A cut after the first 50 claims
+// the balance 450. One worker runs from 500 to 450, which confirms the claim, while another runs from 450 to
+// 400.
+//
+// With a single worker everything runs in space 0, and claims are compared on the way.
 func (p *Pool) RunCheckpoints(ctx context.Context, t Tree, x Checkpointer) error {
 	return p.start(ctx, job{tree: t, checkpoints: x})
 }
 
-// Record runs a tree without regard to what its cuts claim, the right halves after the
-// left ones, and returns the tree with the claims that hold. This is how a proposer, who
-// has to run a block once before the values are known, makes its checkpoints.
+// Record runs t with the halves of each cut in sequence, ignoring the claimed values, and returns the tree
+// with the true values filled in. A proposer uses it to make the checkpoints of a new block.
 func (p *Pool) Record(ctx context.Context, t Tree, x Checkpointer) (Tree, error) {
 	filled := Tree{nodes: t.nodes, cuts: make([]cut, len(t.cuts))}
 	for i := range t.cuts {
@@ -100,7 +98,7 @@ func (t Tree) spaces() []Space {
 	return spaces
 }
 
-// job is what a run is to do: either leaf or checkpoints is given.
+// job describes a run. Exactly one of leaf and checkpoints is set.
 type job struct {
 	tree        Tree
 	leaf        LeafFunc
@@ -108,10 +106,10 @@ type job struct {
 	record      bool
 }
 
-// run runs a leaf.
-func (j *job) run(ctx context.Context, worker int, s Space, n *node) error {
+// runLeaf runs the transactions of leaf n.
+func (j *job) runLeaf(ctx context.Context, worker int, s Space, n *node) error {
 	first, count := int(n.first), int(n.count)
-	return guard(first, count, func() error {
+	return catchPanic(first, count, func() error {
 		if j.leaf != nil {
 			return j.leaf(ctx, worker, first, count)
 		}
@@ -119,11 +117,12 @@ func (j *job) run(ctx context.Context, worker int, s Space, n *node) error {
 	})
 }
 
-// between compares or records, between the halves of a cut.
-func (j *job) between(number int, s Space) error {
+// checkClaims compares the claims of a cut with the values in s, or fills them in when recording. The left
+// half must be done.
+func (j *job) checkClaims(number int, s Space) error {
 	c := &j.tree.cuts[number]
 	right := &j.tree.nodes[j.tree.right(c)]
-	return guard(int(right.first), int(right.count), func() error {
+	return catchPanic(int(right.first), int(right.count), func() error {
 		var value []byte
 		for i := range c.claims {
 			claim := &c.claims[i]
@@ -148,7 +147,7 @@ func (j *job) between(number int, s Space) error {
 func (j *job) install(number int, outer Space) error {
 	c := &j.tree.cuts[number]
 	right := &j.tree.nodes[j.tree.right(c)]
-	return guard(int(right.first), int(right.count), func() error {
+	return catchPanic(int(right.first), int(right.count), func() error {
 		if err := j.checkpoints.Install(Space(number+1), outer, c.claims); err != nil {
 			return fmt.Errorf("cut before transaction %d: %w: %w", right.first, ErrCheckpoint, err)
 		}
@@ -156,11 +155,11 @@ func (j *job) install(number int, outer Space) error {
 	})
 }
 
-// adopt ends the space of the right half of a cut.
+// adopt merges the space of the right half of a cut into outer.
 func (j *job) adopt(number int, outer Space) error {
 	c := &j.tree.cuts[number]
 	right := &j.tree.nodes[j.tree.right(c)]
-	return guard(int(right.first), int(right.count), func() error {
+	return catchPanic(int(right.first), int(right.count), func() error {
 		return j.checkpoints.Adopt(Space(number+1), outer, c.claims)
 	})
 }

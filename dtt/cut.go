@@ -13,14 +13,13 @@ const (
 	MaxClaimBytes = 1 << 20 // of a value
 )
 
-// Claim says which value a unit has at a cut. What the bytes mean, and how they tell that
-// there is no value, is the executor's business.
+// Claim states the value of a unit at a cut. The executor defines the encoding, including that of absence.
 type Claim struct {
 	Unit  Unit
 	Value []byte
 }
 
-// cut is what belongs to a node of kind Cut.
+// cut holds the claims of a node of kind Cut.
 type cut struct {
 	node   uint32
 	claims []Claim // in the order of the units
@@ -32,21 +31,19 @@ func (c *cut) equal(o *cut) bool {
 	})
 }
 
-// Halves returns the tree that runs the right tree after the left one, or at the same
-// time from the values that are claimed: a checkpoint. The claims hold, for each unit on
-// which the halves conflict, the value that it has between them; the caller that runs the tree
-// compares. The order of the claims does not matter, and their values are shared.
+// Halves returns a cut: a tree in which right follows left, but may start early from claimed values. The
+// claims must give the value between the halves of each unit on which they conflict; running the tree
+// verifies them. Claims may be in any order, and their values are not copied.
 //
-// Without claims, and with claims that no tree may have (a unit twice or beyond
-// MaxUnits, a value beyond MaxClaimBytes), the result is that of Seq, which is always
-// right. A result beyond the limits of trees is serial, as with Seq.
+// If the claims are empty or invalid (a duplicate unit, or a limit exceeded), Halves returns Seq(left,
+// right), which is always correct. Like Seq, it returns a serial tree if the result would be too large.
 func Halves(left, right Tree, claims []Claim) Tree {
 	claims = slices.Clone(claims)
 	slices.SortFunc(claims, func(a, b Claim) int { return cmp.Compare(a.Unit, b.Unit) })
 	if left.Len() == 0 || right.Len() == 0 || len(claims) == 0 || !validClaims(claims) {
 		return Seq(left, right)
 	}
-	if left.claimed()+right.claimed()+len(claims) > MaxClaims {
+	if left.claimCount()+right.claimCount()+len(claims) > MaxClaims {
 		return Seq(left, right)
 	}
 	t := compose(Cut, []Tree{left, right})
@@ -68,8 +65,8 @@ func validClaims(claims []Claim) bool {
 // Cuts returns the number of cuts.
 func (t Tree) Cuts() int { return len(t.cuts) }
 
-// claimed returns the number of claims.
-func (t Tree) claimed() int {
+// claimCount returns the number of claims in all cuts.
+func (t Tree) claimCount() int {
 	claims := 0
 	for i := range t.cuts {
 		claims += len(t.cuts[i].claims)
@@ -77,8 +74,7 @@ func (t Tree) claimed() int {
 	return claims
 }
 
-// cutsBefore returns the number of cuts among the nodes before the given one, which is
-// the number of the cut that it is.
+// cutsBefore returns the number of cuts before a node. For a cut node, that is its index in t.cuts.
 func (t Tree) cutsBefore(node uint32) int {
 	return sort.Search(len(t.cuts), func(i int) bool { return t.cuts[i].node >= node })
 }

@@ -5,27 +5,25 @@ import (
 	"slices"
 )
 
-// BuildReordering is Planner.BuildReordering with a planner of its own.
+// BuildReordering calls Planner.BuildReordering on a new Planner.
 //
-// Deprecated: use Build, whose tree is for the block in the order that it has.
+// Deprecated: use Build, which keeps the order of the block.
 func BuildReordering(l *Lists, costs []uint32, opt Options) (Tree, []uint32) {
 	var p Planner
 	return p.BuildReordering(l, costs, opt)
 }
 
-// BuildReordering returns a tree for the transactions in an order of its own choice, and
-// that order: the transaction at position i of the tree is transaction order[i] of the
-// lists, and the tree passes the check with l.Reorder(order). If the order is the given one
-// it is nil. Conflicting transactions keep their relative order, so that the serial result is
-// the same.
+// BuildReordering chooses an order for the transactions, and returns a tree that passes Check with
+// l.Reorder(order). The order is nil if it is unchanged. Conflicting transactions keep their relative order,
+// so the serial result is the same.
 //
-// Deprecated: use Build, whose tree is for the block in the order that it has.
+// Deprecated: use Build, which keeps the order of the block.
 func (p *Planner) BuildReordering(l *Lists, costs []uint32, opt Options) (Tree, []uint32) {
 	tree, order := p.Build(l, costs, opt), []uint32(nil)
-	if opt.small(costs, l.Len()) {
+	if opt.tooSmall(costs, l.Len()) {
 		return tree, nil
 	}
-	p.begin(l, costs, opt)
+	p.reset(l, costs, opt)
 	starts, w := make([]uint64, l.Len()), p.weights
 	p.chains.reset(p.lists.Units())
 	chain := uint64(0)
@@ -33,9 +31,9 @@ func (p *Planner) BuildReordering(l *Lists, costs []uint32, opt Options) (Tree, 
 		end := p.chains.add(p.lists.At(tx), w.between(tx, tx+1))
 		starts[tx], chain = end-w.between(tx, tx+1), max(chain, end)
 	}
-	// Together stands what conflicts: in the whole block, or of what could start at one time.
-	together := gathered(p.lists, starts, chain+1)
-	atOnce := gathered(p.lists, starts, 1)
+	// Try two orders: group related transactions across the block, or among those with the same start time.
+	together := groupByConflict(p.lists, starts, chain+1)
+	atOnce := groupByConflict(p.lists, starts, 1)
 	path := tree.CriticalPath(costs)
 	for _, moved := range [][]uint32{together, atOnce} {
 		if slices.IsSorted(moved) {
@@ -43,7 +41,7 @@ func (p *Planner) BuildReordering(l *Lists, costs []uint32, opt Options) (Tree, 
 		}
 		lists, err := l.Reorder(moved)
 		if err != nil {
-			continue // gathered returns each transaction once
+			continue // unreachable: groupByConflict returns a permutation
 		}
 		itsCosts := make([]uint32, len(moved))
 		for i, tx := range moved {
@@ -60,9 +58,9 @@ func (p *Planner) BuildReordering(l *Lists, costs []uint32, opt Options) (Tree, 
 	return tree, order
 }
 
-// gathered returns the transactions by the slice of time, of the given width, in which they
-// start; in a slice those that conflict, directly or through others, stand together.
-func gathered(l *Lists, starts []uint64, width uint64) []uint32 {
+// groupByConflict orders the transactions by the time slot, of the given width, in which they can start.
+// Within a slot, transactions that are connected through shared units are adjacent.
+func groupByConflict(l *Lists, starts []uint64, width uint64) []uint32 {
 	order, group := make([]uint32, l.Len()), make([]uint32, l.Len())
 	for tx := range order {
 		order[tx], group[tx] = uint32(tx), uint32(tx)
@@ -91,12 +89,12 @@ func gathered(l *Lists, starts []uint64, width uint64) []uint32 {
 	return order
 }
 
-// Merge joins what costs less than leastCost together: everything below a node, and
-// neighbouring leaves of a P. Costs are as for Tree.Work.
+// Merge collapses every subtree that costs less than leastCost into a leaf, and merges adjacent small leaves.
+// Costs are as for Tree.Work.
 //
-// Deprecated: set Options.MinLeaf, and Build makes no leaves that are too small.
+// Deprecated: set Options.MinLeaf, which keeps Build from making small leaves.
 func Merge(t Tree, costs []uint32, leastCost uint64) Tree {
-	w := weigh(nil, costs, t.Len())
+	w := newWeights(nil, costs, t.Len())
 	var merge func(n Node) Tree
 	merge = func(n Node) Tree {
 		if n.Kind() == Leaf || w.between(n.First(), n.First()+n.Len()) < leastCost {
@@ -123,15 +121,15 @@ func Merge(t Tree, costs []uint32, leastCost uint64) Tree {
 	return merge(t.Root())
 }
 
-// Split is Planner.Split with a planner of its own.
+// Split calls Planner.Split on a new Planner.
 //
 // Deprecated: use Build.
 func Split(t Tree, l *Lists, costs []uint32, opt Options) Tree {
 	return new(Planner).Split(t, l, costs, opt)
 }
 
-// Split returns what Build makes of the lists, or t if that should take no longer by its critical
-// path or is of another length.
+// Split returns the result of Build if that has a shorter critical path than t, and otherwise t. It also
+// returns t if its length differs from that of the lists.
 //
 // Deprecated: use Build.
 func (p *Planner) Split(t Tree, l *Lists, costs []uint32, opt Options) Tree {
@@ -144,14 +142,14 @@ func (p *Planner) Split(t Tree, l *Lists, costs []uint32, opt Options) Tree {
 	return t
 }
 
-// Balance is Planner.Balance with a planner of its own.
+// Balance calls Planner.Balance on a new Planner.
 //
 // Deprecated: use Build.
 func Balance(t Tree, l *Lists, costs []uint32, opt Options) Tree {
 	return new(Planner).Split(t, l, costs, opt)
 }
 
-// Balance does what Split does.
+// Balance is the same as Split.
 //
 // Deprecated: use Build.
 func (p *Planner) Balance(t Tree, l *Lists, costs []uint32, opt Options) Tree {

@@ -8,7 +8,7 @@ import (
 
 const formatVersion = 1
 
-// The first element of an inner node. Other numbers are for later formats.
+// The tag is the first element of an encoded inner node. Other values are reserved.
 const (
 	tagSeries   = 0
 	tagParallel = 1
@@ -26,18 +26,18 @@ func (t Tree) Append(b []byte) []byte {
 	if len(t.nodes) == 0 {
 		return object.AppendUint(b, 0)
 	}
-	a := appender{Tree: t, b: b}
+	a := encoder{Tree: t, b: b}
 	a.node(0)
 	return a.b
 }
 
-type appender struct {
+type encoder struct {
 	Tree
 	b    []byte
 	done int // cuts
 }
 
-func (a *appender) node(i uint32) {
+func (a *encoder) node(i uint32) {
 	n := &a.nodes[i]
 	if n.kind == Leaf {
 		a.b = object.AppendUint(a.b, uint64(n.count))
@@ -71,8 +71,8 @@ func (a *appender) node(i uint32) {
 	}
 }
 
-// Decode reads a record made by Append, and nothing else: what it accepts, Append turns
-// into the same bytes. Errors wrap object.ErrMalformed. The tree shares nothing with b.
+// Decode parses a tree. It accepts only the canonical encoding that Append produces; errors wrap
+// object.ErrMalformed. The result does not point into b.
 func Decode(b []byte) (Tree, error) {
 	r := object.NewReader(b)
 	r.ArrayOf(4)

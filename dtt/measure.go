@@ -2,14 +2,13 @@ package dtt
 
 import "slices"
 
-// weights are the costs of a block's transactions, summed up. The zero weights are all 1.
+// weights holds the prefix sums of transaction costs. In the zero value every transaction costs 1.
 type weights struct {
 	sums []uint64 // sums[i] is the cost of the transactions before i
 }
 
-// weigh sums up the costs of n transactions. Costs that are missing count as 1, those too
-// many not at all.
-func weigh(sums []uint64, costs []uint32, n int) weights {
+// newWeights returns the weights of n transactions, reusing sums. A missing cost counts as 1.
+func newWeights(sums []uint64, costs []uint32, n int) weights {
 	if costs == nil {
 		return weights{}
 	}
@@ -26,7 +25,7 @@ func weigh(sums []uint64, costs []uint32, n int) weights {
 	return weights{sums}
 }
 
-// between returns the cost of the transactions a..b-1.
+// between returns the cost of the transactions [a, b).
 func (w weights) between(a, b int) uint64 {
 	if w.sums == nil {
 		return uint64(b - a)
@@ -34,8 +33,8 @@ func (w weights) between(a, b int) uint64 {
 	return w.sums[b] - w.sums[a]
 }
 
-// from returns the weights of the transactions a..b-1 alone.
-func (w weights) from(a, b int) weights {
+// slice returns the weights of the transactions [a, b), renumbered from 0.
+func (w weights) slice(a, b int) weights {
 	if w.sums == nil {
 		return w
 	}
@@ -44,23 +43,25 @@ func (w weights) from(a, b int) weights {
 
 func (w weights) of(n *node) uint64 { return w.between(int(n.first), int(n.first+n.count)) }
 
-// Work returns the cost of all transactions together: the time of one worker. Costs are
-// by position; nil stands for 1 each, and so does a missing one.
-func (t Tree) Work(costs []uint32) uint64 { return weigh(nil, costs, t.Len()).between(0, t.Len()) }
+// Work returns the total cost of the transactions, which is the running time on one worker. Costs are indexed
+// by position; a missing cost counts as 1.
+func (t Tree) Work(costs []uint32) uint64 { return newWeights(nil, costs, t.Len()).between(0, t.Len()) }
 
-// CriticalPath returns the time that no number of workers can beat: the costs of a series
-// added up, the largest of a parallel or cut. Costs are as for Work.
-func (t Tree) CriticalPath(costs []uint32) uint64 { return t.criticalPath(weigh(nil, costs, t.Len())) }
+// CriticalPath returns the running time on unlimited workers: the sum over the children of an S, and the
+// maximum over those of a P or cut. Costs are as for Work.
+func (t Tree) CriticalPath(costs []uint32) uint64 {
+	return t.criticalPath(newWeights(nil, costs, t.Len()))
+}
 
 func (t Tree) criticalPath(w weights) uint64 {
 	if len(t.nodes) == 0 {
 		return 0
 	}
-	return t.paths(w)[0]
+	return t.criticalPaths(w)[0]
 }
 
-// paths returns the critical path of each node.
-func (t Tree) paths(w weights) []uint64 {
+// criticalPaths returns the critical path of each node.
+func (t Tree) criticalPaths(w weights) []uint64 {
 	times := make([]uint64, len(t.nodes))
 	for i := len(t.nodes) - 1; i >= 0; i-- {
 		n := &t.nodes[i]
@@ -79,12 +80,11 @@ func (t Tree) paths(w weights) []uint64 {
 	return times
 }
 
-// Makespan returns the time that the given number of workers takes if a free worker always takes the
-// first leaf in block order that is ready, and nothing but leaves costs anything. It is
-// within twice the best possible (Graham, 1966). Costs are as for Work; fewer workers
-// than 1 count as 1.
+// Makespan simulates a run on the given number of workers, at least one, and returns its duration. An idle
+// worker takes the first ready leaf in block order, and scheduling is free. The result is within twice the
+// optimum (Graham, 1966). Costs are as for Work.
 func (t Tree) Makespan(costs []uint32, workers int) uint64 {
-	return newPlan(t).makespan(weigh(nil, costs, t.Len()), workers)
+	return newPlan(t).makespan(newWeights(nil, costs, t.Len()), workers)
 }
 
 func (p plan) makespan(w weights, workers int) uint64 {
@@ -113,13 +113,13 @@ func (p plan) makespan(w weights, workers int) uint64 {
 	}
 }
 
-// event is the end of a leaf.
+// event is the completion of a leaf in a simulation.
 type event struct {
 	time uint64
 	leaf uint32
 }
 
-// schedule follows which leaves are ready.
+// schedule tracks the leaves that are ready in a simulation.
 type schedule struct {
 	plan
 	pending []uint32 // the unfinished children of each open P or cut
@@ -162,7 +162,7 @@ func (s *schedule) done(i uint32) {
 	}
 }
 
-// heap is a binary heap: the least comes out first.
+// heap is a binary min-heap.
 type heap[T any] struct {
 	items []T
 	less  func(a, b T) bool

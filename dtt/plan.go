@@ -3,8 +3,8 @@ package dtt
 // none stands for no node.
 const none = ^uint32(0)
 
-// plan is a tree with what is needed to follow its run: from child to parent, and to the
-// children of a P or cut by number.
+// plan is a tree with the indexes that a run needs: each node's parent, and random access to the children of
+// each P and cut.
 type plan struct {
 	Tree
 	links  []link

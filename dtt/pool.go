@@ -16,7 +16,7 @@ var ErrClosed = errors.New("pool is closed")
 // PanicError is the error of a leaf that panicked.
 type PanicError struct {
 	First, Count int // the leaf
-	Value        any // what it panicked with
+	Value        any // the argument of panic
 	Stack        []byte
 }
 
@@ -24,27 +24,24 @@ func (e *PanicError) Error() string {
 	return fmt.Sprintf("transactions %d to %d panicked: %v", e.First, e.First+e.Count-1, e.Value)
 }
 
-// LeafFunc runs the count transactions from position first on, in order. It runs on the
-// worker of the given number, below the pool's Workers: no two leaves of one run have the
-// same worker at the same time, so it may index scratch memory by it. What it did is seen
-// by every leaf that comes after it in the tree. It must not call runtime.Goexit, nor
-// Run of the same pool.
+// LeafFunc runs the transactions [first, first+count) in order. The worker number is below Pool.Workers and
+// is never used by two leaves at once, so it can index scratch memory. The effects of a leaf are visible to
+// every leaf that the tree orders after it. A LeafFunc must not call runtime.Goexit, or Run on the same pool.
 type LeafFunc func(ctx context.Context, worker, first, count int) error
 
-// Pool is a set of persistent workers that run trees, one tree at a time. It is safe for
-// use by any number of goroutines.
+// Pool is a set of persistent workers that run one tree at a time. It is safe for concurrent use.
 type Pool struct {
 	wake    []chan struct{} // one for each worker but the first, which is the caller of Run
-	turn    chan struct{}   // held by the goroutine that runs a tree
+	running chan struct{}   // semaphore, held for the duration of a run
 	current atomic.Pointer[run]
 	stopped sync.WaitGroup
-	closed  bool // guarded by turn
+	closed  bool // guarded by running
 }
 
 // NewPool starts a pool with the given number of workers, at least one. The caller of Run is one of
 // them, so that a pool of one has no goroutine.
 func NewPool(workers int) *Pool {
-	p := &Pool{turn: make(chan struct{}, 1)}
+	p := &Pool{running: make(chan struct{}, 1)}
 	for id := 1; id < workers; id++ {
 		wake := make(chan struct{}, 1)
 		p.wake = append(p.wake, wake)
@@ -56,10 +53,10 @@ func NewPool(workers int) *Pool {
 // Workers returns the number of workers.
 func (p *Pool) Workers() int { return len(p.wake) + 1 }
 
-// Close waits for the run under way and stops the workers. Later runs fail.
+// Close waits for the current run and stops the workers. Later runs fail with ErrClosed.
 func (p *Pool) Close() {
-	p.turn <- struct{}{}
-	defer func() { <-p.turn }()
+	p.running <- struct{}{}
+	defer func() { <-p.running }()
 	if p.closed {
 		return
 	}
@@ -70,8 +67,8 @@ func (p *Pool) Close() {
 	p.stopped.Wait()
 }
 
-// serve helps with one run after another. Between two it looks out for the next for a
-// while before it goes to sleep: a block often follows at once.
+// serve is the main loop of a worker. It spins briefly between runs, since the next block often follows at
+// once.
 func (p *Pool) serve(id int, wake <-chan struct{}) {
 	for {
 		for i := 0; i < spins && len(wake) == 0; i++ {
@@ -81,20 +78,19 @@ func (p *Pool) serve(id int, wake <-chan struct{}) {
 			return
 		}
 		if r := p.current.Load(); r != nil {
-			r.help(id)
+			r.work(id)
 		}
 	}
 }
 
-// Run runs every leaf of a tree: the children of an S in order, those of a P side by
-// side. It returns when no leaf is running any more.
+// Run runs every leaf of t: the children of an S in order, and the children of a P in parallel. It returns
+// when no leaf is running.
 //
-// The error is that of the failed leaf which comes first in block order, as it would be
-// in a serial run: after a failure, leaves that come later are no longer started, those
-// that come earlier are. A panic in a leaf becomes a *PanicError. Once ctx is done no
-// leaf is started; if that left any out, the error wraps ctx's.
+// If leaves fail, Run returns the error of the first in block order, as a serial run would. To that end it
+// still starts earlier leaves after a failure, but no later ones. A panic in a leaf becomes a *PanicError.
+// Once ctx is done no leaf starts; if any was skipped, the error wraps ctx.Err().
 //
-// A tree with cuts is refused with ErrCheckpoint: see RunCheckpoints.
+// A tree with cuts fails with ErrCheckpoint; use RunCheckpoints.
 func (p *Pool) Run(ctx context.Context, t Tree, leaf LeafFunc) error {
 	if t.Cuts() > 0 {
 		return fmt.Errorf("run of %d transactions: %w: nothing to compare %d cuts with", t.Len(), ErrCheckpoint, t.Cuts())
@@ -105,13 +101,13 @@ func (p *Pool) Run(ctx context.Context, t Tree, leaf LeafFunc) error {
 func (p *Pool) start(ctx context.Context, j job) error {
 	t := j.tree
 	if ctx.Err() != nil {
-		return stopped(ctx, t)
+		return canceledError(ctx, t)
 	}
 	select {
-	case p.turn <- struct{}{}:
-		defer func() { <-p.turn }()
+	case p.running <- struct{}{}:
+		defer func() { <-p.running }()
 	case <-ctx.Done():
-		return stopped(ctx, t)
+		return canceledError(ctx, t)
 	}
 	if p.closed {
 		return ErrClosed
@@ -128,28 +124,28 @@ func (p *Pool) start(ctx context.Context, j job) error {
 	for _, wake := range p.wake[:min(len(p.wake), leaves-1)] {
 		select {
 		case wake <- struct{}{}:
-		default: // the worker is on its way already, and finds the current run
+		default: // a wake-up is already pending, and the worker will find this run
 		}
 	}
-	r.lead()
+	r.runRoot()
 	p.current.Store(nil)
 	return r.result()
 }
 
-func stopped(ctx context.Context, t Tree) error {
+func canceledError(ctx context.Context, t Tree) error {
 	return fmt.Errorf("run of %d transactions stopped: %w", t.Len(), ctx.Err())
 }
 
 // runInline runs the leaves one after another.
 func (j *job) runInline(ctx context.Context) error {
 	t := j.tree
-	middles := map[uint32]int{} // the cut whose right half a node is
+	middles := map[uint32]int{} // right half's node -> index of its cut
 	for k := range t.cuts {
 		middles[t.right(&t.cuts[k])] = k
 	}
 	for i := range t.nodes {
 		if k, ok := middles[uint32(i)]; ok {
-			if err := j.between(k, 0); err != nil {
+			if err := j.checkClaims(k, 0); err != nil {
 				return err
 			}
 		}
@@ -158,18 +154,17 @@ func (j *job) runInline(ctx context.Context) error {
 			continue
 		}
 		if ctx.Err() != nil {
-			return stopped(ctx, t)
+			return canceledError(ctx, t)
 		}
-		if err := j.run(ctx, 0, 0, n); err != nil {
+		if err := j.runLeaf(ctx, 0, 0, n); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// guard calls a function that does something for some transactions, and turns a panic
-// into an error.
-func guard(first, count int, do func() error) (err error) {
+// catchPanic calls do, and turns a panic into a PanicError for the given transactions.
+func catchPanic(first, count int, do func() error) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = &PanicError{First: first, Count: count, Value: v, Stack: debug.Stack()}

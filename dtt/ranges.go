@@ -8,28 +8,25 @@ import (
 	"sort"
 )
 
-// MaxRangeBounds is how many different bounds the ranges of a block may have together.
+// MaxRangeBounds is the maximum number of distinct bounds among the ranges of a block.
 //
 // Deprecated: see Ranges.
 const MaxRangeBounds = 1 << 23
 
-// Ranges gives units to intervals of an ordered space of keys, so that an access of an
-// interval conflicts with what happens inside. First all intervals of a block are
-// declared, then the accesses are added to a ListBuilder: those of intervals, and of each
-// single key besides the key's own unit.
+// Ranges maps key intervals to units, so that accessing an interval conflicts with accessing any key in it.
+// First declare all intervals of a block. Then add the accesses to a ListBuilder, calling AddPoint for each
+// single key in addition to adding the key's own unit.
 //
 //	r.Reset()
 //	for each range { r.Declare(from, to, mode) }
 //	next, err := r.Number(unit)
 //	for each transaction { b.Begin(); r.AddRange(&b, from, to, mode) ...; r.AddPoint(&b, key, mode) ... }
 //
-// The bounds cut the keys into segments, and each node of a binary tree over these has two
-// units; FORMAT.md says how they are accessed. So an access adds a logarithm of the number of
-// intervals, however these overlap. The zero Ranges is ready. After Number any number of
-// goroutines may add, each to a builder of its own.
+// The bounds form a segment tree with two units per node; FORMAT.md says how they are accessed. An access
+// adds a number of units that is logarithmic in the number of intervals, however they overlap. The zero value
+// is ready to use. After Number, goroutines may add concurrently to separate builders.
 //
-// Deprecated: number the units of what transactions access yourself. Nothing in this module
-// accesses intervals.
+// Deprecated: assign units yourself. No transaction in this module accesses intervals.
 type Ranges struct {
 	bounds [][]byte
 	spans  []span // declared
@@ -43,11 +40,11 @@ type span struct {
 	mode     Mode
 }
 
-// empty says whether no key is inside. There is no end if to is nil.
+// empty reports whether s contains no key. A nil to means no upper bound.
 func (s span) empty() bool { return s.to != nil && bytes.Compare(s.from, s.to) >= 0 }
 
-// wholly returns how a span accesses a node as a whole.
-func (s span) wholly() Mode {
+// wholeMode returns the bit that s sets in Ranges.whole for the nodes that it covers.
+func (s span) wholeMode() Mode {
 	if s.mode == Read {
 		return Read
 	}
@@ -57,9 +54,8 @@ func (s span) wholly() Mode {
 // Reset forgets all intervals.
 func (r *Ranges) Reset() { *r = Ranges{bounds: r.bounds[:0], spans: r.spans[:0], whole: r.whole[:0]} }
 
-// Declare notes that some transaction accesses the keys from the first bound on and below
-// the second; nil for that means no end. The bounds are not copied. An empty interval
-// counts for nothing.
+// Declare announces an access of the keys [from, to); a nil to means no upper bound. The bounds are not
+// copied. An empty interval is ignored.
 func (r *Ranges) Declare(from, to []byte, m Mode) {
 	s := span{from, to, m}
 	if s.empty() {
@@ -73,8 +69,8 @@ func (r *Ranges) Declare(from, to []byte, m Mode) {
 	}
 }
 
-// Number ends the declarations. The units of the ranges begin with the given one; it
-// returns the one after the last. Errors wrap ErrAccess.
+// Number ends the declarations and assigns units to the ranges, starting at first. It returns the next free
+// unit. Errors wrap ErrAccess.
 func (r *Ranges) Number(first Unit) (Unit, error) {
 	slices.SortFunc(r.bounds, bytes.Compare)
 	r.bounds = slices.CompactFunc(r.bounds, bytes.Equal)
@@ -88,14 +84,13 @@ func (r *Ranges) Number(first Unit) (Unit, error) {
 	}
 	r.whole = append(r.whole, make([]Mode, 2*r.leaves)...)
 	for _, s := range r.spans {
-		r.nodes(s, func(node int) { r.whole[node] |= s.wholly() })
+		r.cover(s, func(node int) { r.whole[node] |= s.wholeMode() })
 	}
 	return first + Unit(4*r.leaves), nil
 }
 
-// nodes yields the fewest nodes that cover an interval, or returns false if its bounds were
-// not declared.
-func (r *Ranges) nodes(s span, yield func(node int)) bool {
+// cover yields the minimal set of nodes that covers s. It returns false if the bounds were not declared.
+func (r *Ranges) cover(s span, yield func(node int)) bool {
 	from, declared := slices.BinarySearchFunc(r.bounds, s.from, bytes.Compare)
 	end := len(r.bounds)
 	if s.to != nil {
@@ -118,32 +113,31 @@ func (r *Ranges) nodes(s span, yield func(node int)) bool {
 	return true
 }
 
-// AddRange adds the access of an interval to the current transaction. Its bounds must
-// have been declared, and it in this mode; if not, the error comes out of the builder. An
-// empty interval adds nothing. A delta counts as a write.
+// AddRange adds an access of an interval to the current transaction. The interval must have been declared in
+// this mode, or the builder fails. An empty interval adds nothing. A delta counts as a write.
 func (r *Ranges) AddRange(b *ListBuilder, from, to []byte, m Mode) {
 	s := span{from, to, m}
 	if s.empty() {
 		return
 	}
 	modeToo := true
-	declared := r.nodes(s, func(node int) {
-		modeToo = modeToo && r.whole[node]&s.wholly() != 0
+	declared := r.cover(s, func(node int) {
+		modeToo = modeToo && r.whole[node]&s.wholeMode() != 0
 		if m == Read {
 			b.Add(r.changes(node), Read)
 		} else {
 			b.Add(r.changes(node), Write)
 			b.Add(r.reads(node), Write)
 		}
-		r.inside(b, node/2, m)
+		r.addPartial(b, node/2, m)
 	})
 	if !declared || !modeToo {
 		b.fail("range from %x to %x in mode %v is not declared", from, to, m)
 	}
 }
 
-// AddPoint adds the access of a single key to the current transaction, as far as the
-// declared intervals are concerned.
+// AddPoint adds to the current transaction the accesses that make key conflict with the declared intervals
+// that contain it.
 func (r *Ranges) AddPoint(b *ListBuilder, key []byte, m Mode) {
 	if r.leaves == 0 && len(r.bounds) > 0 {
 		b.fail("key %x before the ranges are numbered", key)
@@ -151,12 +145,12 @@ func (r *Ranges) AddPoint(b *ListBuilder, key []byte, m Mode) {
 	}
 	segment := sort.Search(len(r.bounds), func(i int) bool { return bytes.Compare(r.bounds[i], key) > 0 }) - 1
 	if segment >= 0 {
-		r.inside(b, r.leaves+segment, m)
+		r.addPartial(b, r.leaves+segment, m)
 	}
 }
 
-// inside adds an access of something inside a node and of all above it.
-func (r *Ranges) inside(b *ListBuilder, node int, m Mode) {
+// addPartial adds an access of a part of node, and so of each of its ancestors.
+func (r *Ranges) addPartial(b *ListBuilder, node int, m Mode) {
 	for ; node > 0; node /= 2 {
 		if w := r.whole[node]; w != 0 && m != Read {
 			b.Add(r.changes(node), Delta)

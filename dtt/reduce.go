@@ -2,21 +2,20 @@ package dtt
 
 import "slices"
 
-// reducer leaves out of access lists what cannot carry a conflict: units that a single
-// transaction accesses, that all only read, or that all only change by deltas. The rest
-// gets new numbers in the order of the first access, so that what the builders know of
-// the units is small and near. Memory is kept from one use to the next.
+// reducer strips access lists of the units that cannot cause a conflict: units that only one transaction
+// accesses, that are only read, or that only receive deltas. It renumbers the rest in order of first access,
+// which makes the planner's tables small and cache-friendly. It reuses its memory.
 type reducer struct {
-	units    []contended
+	units    []unitUsage
 	stamp    uint32
 	starts   []uint32
 	accesses []Access
 }
 
-// contended is what is known of a unit.
-type contended struct {
-	tag uint32 // the stamp above the OR of the modes
-	id  uint32 // its new number; before that once or often
+// unitUsage is the state of a unit during a reduction.
+type unitUsage struct {
+	tag uint32 // stamp<<2 | OR of the modes
+	id  uint32 // the new number; until that is assigned, once or often
 }
 
 const (
@@ -24,17 +23,16 @@ const (
 	often = none
 )
 
-// reduce returns lists that conflict where the given ones do, in other units. Within a
-// transaction they are in no particular order.
+// reduce returns lists with the same conflicts as l. Unlike other Lists, they are not sorted by unit.
 func (r *reducer) reduce(l *Lists) *Lists {
 	if len(r.units) < l.units || r.stamp == maxStamp {
-		r.units, r.stamp = make([]contended, l.units), 0
+		r.units, r.stamp = make([]unitUsage, l.units), 0
 	}
 	r.stamp++
 	for _, a := range l.accesses {
 		u := &r.units[a.Unit()]
 		if u.tag>>2 != r.stamp {
-			*u = contended{r.stamp<<2 | uint32(a.Mode()), once}
+			*u = unitUsage{r.stamp<<2 | uint32(a.Mode()), once}
 			continue
 		}
 		u.tag |= uint32(a.Mode())

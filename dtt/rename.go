@@ -20,10 +20,9 @@ func (t Tree) Claims() iter.Seq[Claim] {
 	}
 }
 
-// Rename returns t with other numbers for the units of its claims. A caller that publishes a tree
-// beside access lists that readers derive for themselves names units by something that does
-// not depend on how they are numbered. It fails if name does, or gives two units of a cut
-// one number, or one beyond MaxUnits.
+// Rename returns t with the units of its claims mapped through name. It lets a caller publish a tree in terms
+// that do not depend on its own numbering of units. It fails if name fails, exceeds MaxUnits, or maps two
+// units of a cut to the same number.
 func (t Tree) Rename(name func(Unit) (Unit, error)) (Tree, error) {
 	out := Tree{nodes: t.nodes, cuts: make([]cut, len(t.cuts))}
 	for i := range t.cuts {

@@ -8,45 +8,50 @@ import (
 	"sync/atomic"
 )
 
-// spins is how often a worker without work looks for some before it goes to sleep: as long
-// as it takes to be woken up on a virtual machine, tens of microseconds. The branches of a P
-// end at about the same time, so that nobody sleeps in the middle of a block.
+// spins is the number of times an idle worker polls before it sleeps. That takes tens of microseconds, about
+// as long as a wake-up on a virtual machine. The branches of a P finish at about the same time, so workers
+// rarely sleep in the middle of a block.
 const spins = 512
 
-// run is one run of a tree. A worker carries a leaf out and then goes where the tree
-// leads: to the next child of an S, to the next unclaimed child of the P it is in, or,
-// as the last of a P, up. Only a worker that the tree leads nowhere has to look among
-// the open Ps. The counters of a P are the only thing shared on the way.
+// run is the state of one parallel execution of a tree.
+//
+// There is no central scheduler. The worker that finishes a node continues with its successor: the next child
+// of an S, or an unclaimed child of a P. The worker that finishes the last child of a P continues after the
+// P. So a node starts only when all its predecessors are done, and exactly one worker starts it. Only a
+// worker without a successor takes the lock, to look for work in the queue of open Ps.
+//
+// In S(P(a,b),c), worker 0 publishes the P and claims a, and worker 1 claims b from the queue. If a finishes
+// first, worker 0 goes idle. Worker 1 then raises the P's count of finished children to 2, and runs c.
 type run struct {
 	plan
 	job
-	ctx    context.Context
-	joints []joint // by node; only those of Ps and cuts are used
+	ctx   context.Context
+	forks []forkJoin // by node; only those of Ps and cuts are used
 
 	finished atomic.Bool
-	halted   atomic.Bool  // a leaf was left out because ctx was done
+	halted   atomic.Bool  // a leaf was skipped because ctx was done
 	failedAt atomic.Int64 // the first failure in block order, as a leafMark or cutMark
-	unclaim  atomic.Int32 // len(queue), to look at without the lock
+	queued   atomic.Int32 // len(queue), readable without the lock
 
 	mu       sync.Mutex
 	idle     sync.Cond
 	sleepers int
-	queue    []uint32 // Ps that may have unclaimed children, the one opened first in front
-	err      error    // of what is at failedAt
+	queue    []uint32 // Ps that may have unclaimed children, oldest first
+	err      error    // the failure at failedAt
 }
 
-// joint counts the children of a P.
-type joint struct {
+// forkJoin counts the claimed and the finished children of a P or cut.
+type forkJoin struct {
 	claimed  atomic.Uint32 // may exceed the number of children
 	finished atomic.Uint32
 }
 
-// A failure at a cut comes before one of the leaf behind it.
+// cutMark and leafMark order failures: a cut fails before the leaf that follows it.
 func cutMark(position uint32) int64 { return 2 * int64(position) }
 func leafMark(first uint32) int64   { return 2*int64(first) + 1 }
 
 func newRun(ctx context.Context, j job) *run {
-	r := &run{plan: newPlan(j.tree), job: j, ctx: ctx, joints: make([]joint, len(j.tree.nodes))}
+	r := &run{plan: newPlan(j.tree), job: j, ctx: ctx, forks: make([]forkJoin, len(j.tree.nodes))}
 	r.idle.L = &r.mu
 	r.failedAt.Store(math.MaxInt64)
 	return r
@@ -55,32 +60,32 @@ func newRun(ctx context.Context, j job) *run {
 // result returns the error of a finished run.
 func (r *run) result() error {
 	if r.halted.Load() {
-		return stopped(r.ctx, r.tree)
+		return canceledError(r.ctx, r.tree)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.err
 }
 
-// lead starts the run as worker 0 and returns when it is finished.
-func (r *run) lead() {
-	r.follow(0, 0)
-	r.help(0)
+// runRoot starts the run as worker 0 and returns when it is finished.
+func (r *run) runRoot() {
+	r.runFrom(0, 0)
+	r.work(0)
 }
 
-// help works until the run is finished.
-func (r *run) help(worker int) {
+// work takes nodes from the queue until the run is finished.
+func (r *run) work(worker int) {
 	for {
-		i := r.find()
+		i := r.awaitWork()
 		if i == none {
 			return
 		}
-		r.follow(worker, i)
+		r.runFrom(worker, i)
 	}
 }
 
-// follow runs node i and then whatever the tree leads to.
-func (r *run) follow(worker int, i uint32) {
+// runFrom runs node i and then its successors, for as long as this worker has one.
+func (r *run) runFrom(worker int, i uint32) {
 	for i != none {
 		switch r.nodes[i].kind {
 		case Series:
@@ -90,20 +95,20 @@ func (r *run) follow(worker int, i uint32) {
 				i++
 				continue
 			}
-			r.note(cutMark(r.middle(i)), r.install(r.cutsBefore(i), r.space(i)))
+			r.recordFailure(cutMark(r.middle(i)), r.install(r.cutsBefore(i), r.space(i)))
 			r.publish(i)
 			i = r.claim(i)
 		case Parallel:
 			r.publish(i)
 			i = r.claim(i)
 		default:
-			r.perform(worker, i)
+			r.executeLeaf(worker, i)
 			i = r.complete(i)
 		}
 	}
 }
 
-// complete notes that node i is done and returns what to run next, or none.
+// complete marks node i as done, and returns the worker's next node, or none.
 func (r *run) complete(i uint32) uint32 {
 	for {
 		p := r.links[i].parent
@@ -115,42 +120,42 @@ func (r *run) complete(i uint32) uint32 {
 		if kind == Series || kind == Cut && r.record {
 			if next := r.nodes[i].end; next != r.nodes[p].end {
 				if kind == Cut {
-					r.compare(p, 0)
+					r.verifyCut(p, 0)
 				}
 				return next
 			}
-		} else if r.joints[p].finished.Add(1) < r.links[p].count {
+		} else if r.forks[p].finished.Add(1) < r.links[p].count {
 			return r.claim(p)
 		} else if kind == Cut {
-			r.settle(p)
+			r.finishCut(p)
 		}
 		i = p
 	}
 }
 
-// middle returns the position of the first transaction behind a cut.
+// middle returns the position of the first transaction in the right half of a cut.
 func (r *run) middle(cut uint32) uint32 { return r.nodes[r.nodes[cut+1].end].first }
 
-// compare compares or records the values at a cut whose left half is done in the given
-// space, unless something failed before: then they say nothing.
-func (r *run) compare(i uint32, s Space) {
+// verifyCut checks or records the claims of cut i, whose left half has finished in space s. After an earlier
+// failure the values are meaningless, and it does nothing.
+func (r *run) verifyCut(i uint32, s Space) {
 	at := cutMark(r.middle(i))
 	if r.failedAt.Load() > at && !r.halted.Load() {
-		r.note(at, r.between(r.cutsBefore(i), s))
+		r.recordFailure(at, r.checkClaims(r.cutsBefore(i), s))
 	}
 }
 
-// settle ends a cut whose halves are done.
-func (r *run) settle(i uint32) {
-	r.compare(i, r.space(i))
+// finishCut verifies a cut whose halves are both done, and adopts the results of the right half.
+func (r *run) finishCut(i uint32) {
+	r.verifyCut(i, r.space(i))
 	n := &r.nodes[i]
 	if end := cutMark(n.first + n.count); r.failedAt.Load() >= end && !r.halted.Load() {
-		r.note(end-1, r.adopt(r.cutsBefore(i), r.space(i)))
+		r.recordFailure(end-1, r.adopt(r.cutsBefore(i), r.space(i)))
 	}
 }
 
-// note notes a failure, if err is one and it is the first in block order.
-func (r *run) note(at int64, err error) {
+// recordFailure records err if it is not nil and is the earliest failure in block order so far.
+func (r *run) recordFailure(at int64, err error) {
 	if err == nil {
 		return
 	}
@@ -164,7 +169,7 @@ func (r *run) note(at int64, err error) {
 
 // claim takes an unclaimed child of a P, or returns none.
 func (r *run) claim(p uint32) uint32 {
-	if k := r.joints[p].claimed.Add(1) - 1; k < r.links[p].count {
+	if k := r.forks[p].claimed.Add(1) - 1; k < r.links[p].count {
 		return r.children(p)[k]
 	}
 	return none
@@ -175,7 +180,7 @@ func (r *run) publish(p uint32) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.queue = append(r.queue, p)
-	r.unclaim.Store(int32(len(r.queue)))
+	r.queued.Store(int32(len(r.queue)))
 	if r.sleepers == 0 {
 		return
 	}
@@ -188,14 +193,13 @@ func (r *run) publish(p uint32) {
 	}
 }
 
-// find waits for a child of any P and claims it. It returns none when the run is
-// finished.
-func (r *run) find() uint32 {
+// awaitWork claims a child of any open P, waiting if necessary. It returns none when the run is finished.
+func (r *run) awaitWork() uint32 {
 	for range spins {
 		if r.finished.Load() {
 			return none
 		}
-		if r.unclaim.Load() > 0 {
+		if r.queued.Load() > 0 {
 			r.mu.Lock()
 			i := r.claimAny()
 			r.mu.Unlock()
@@ -218,15 +222,14 @@ func (r *run) find() uint32 {
 	return none
 }
 
-// claimAny claims a child of the first P that has one left, and drops those before it.
-// The lock is held.
+// claimAny claims a child of the oldest P that has one left, and dequeues exhausted Ps. r.mu must be held.
 func (r *run) claimAny() uint32 {
 	for len(r.queue) > 0 {
 		if i := r.claim(r.queue[0]); i != none {
 			return i
 		}
 		r.queue = r.queue[1:]
-		r.unclaim.Store(int32(len(r.queue)))
+		r.queued.Store(int32(len(r.queue)))
 	}
 	return none
 }
@@ -238,10 +241,9 @@ func (r *run) finish() {
 	r.idle.Broadcast()
 }
 
-// perform runs a leaf, unless an earlier one in block order failed or ctx is done. A leaf
-// before every failure is always run: whichever order the workers take, the failure that
-// a serial run meets first is found.
-func (r *run) perform(worker int, i uint32) {
+// executeLeaf runs a leaf, unless ctx is done or an earlier leaf in block order has failed. A leaf before all
+// known failures always runs, so every schedule finds the failure that a serial run would hit first.
+func (r *run) executeLeaf(worker int, i uint32) {
 	n := &r.nodes[i]
 	if leafMark(n.first) > r.failedAt.Load() {
 		return
@@ -254,5 +256,5 @@ func (r *run) perform(worker int, i uint32) {
 	if r.record {
 		s = 0
 	}
-	r.note(leafMark(n.first), r.job.run(r.ctx, worker, s, n))
+	r.recordFailure(leafMark(n.first), r.job.runLeaf(r.ctx, worker, s, n))
 }

@@ -8,14 +8,14 @@ const (
 	MaxNodes = 1 << 20 // leaves and inner nodes of a tree
 )
 
-// NodeKind says what a node of a tree is.
+// NodeKind is the type of a tree node.
 type NodeKind uint8
 
 // The kinds of node.
 const (
 	Leaf     NodeKind = iota // transactions one after another
 	Series                   // children one after another
-	Parallel                 // children side by side, in any order
+	Parallel                 // children in parallel
 	Cut                      // two halves in order that may run at once: see Halves
 )
 
@@ -33,24 +33,23 @@ func (k NodeKind) String() string {
 	return fmt.Sprintf("node kind %d", uint8(k))
 }
 
-// Tree is a transaction tree. It is immutable and in normal form: a series or parallel
-// has two children or more and none of its own kind, a cut has two children and claims,
-// and no leaf is empty, but for the tree of no transactions, which is the zero Tree.
+// Tree is an immutable transaction tree in normal form: an S or P has at least two children and none of its
+// own kind, a cut has two children and at least one claim, and no leaf is empty. The zero Tree has no
+// transactions.
 type Tree struct {
 	nodes []node // in depth-first order
 	cuts  []cut  // the claims of every cut, in the order of the nodes
 }
 
-// node is one node. Its children, if it is not a leaf, are the node after it, the node
-// at that one's end, and so on up to its own end.
+// node is an entry of Tree.nodes. The first child of an inner node follows it directly, and each further
+// child is at the end index of the previous child.
 type node struct {
 	first, count uint32 // the transactions below
 	end          uint32 // the index of the first node that is not below this one
 	kind         NodeKind
 }
 
-// Serial returns the tree of one leaf of n transactions. An n below 0 counts as 0, one
-// above MaxTransactions as MaxTransactions.
+// Serial returns a single leaf of n transactions, with n clamped to [0, MaxTransactions].
 func Serial(n int) Tree {
 	if n <= 0 {
 		return Tree{}
@@ -58,8 +57,8 @@ func Serial(n int) Tree {
 	return Tree{nodes: []node{{count: uint32(min(n, MaxTransactions)), end: 1, kind: Leaf}}}
 }
 
-// Even returns the tree that runs n transactions in that many leaves of even size side by
-// side, or in fewer if there are not enough transactions.
+// Even returns a P that spreads n transactions evenly over the given number of leaves, or over fewer if n is
+// smaller.
 func Even(n, leaves int) Tree {
 	n = min(max(n, 0), MaxTransactions)
 	leaves = min(max(leaves, 1), max(n, 1), MaxNodes-1)
@@ -71,13 +70,11 @@ func Even(n, leaves int) Tree {
 	return Par(parts...)
 }
 
-// Seq returns the tree that runs the given trees one after another. Empty trees vanish,
-// series inside the series are spliced in. A result beyond MaxDepth or MaxNodes falls
-// back to the serial tree of as many transactions, which is always right.
+// Seq returns the tree that runs the given trees in sequence. It drops empty trees and flattens nested
+// series. If the result would exceed MaxDepth or MaxNodes it returns a single leaf, which is always correct.
 func Seq(trees ...Tree) Tree { return compose(Series, trees) }
 
-// Par returns the tree that runs the given trees side by side, with the normalisation
-// and limits of Seq.
+// Par returns the tree that runs the given trees in parallel. It normalizes and falls back like Seq.
 func Par(trees ...Tree) Tree { return compose(Parallel, trees) }
 
 func compose(kind NodeKind, trees []Tree) Tree {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Node is a place in a tree, for walking it. The zero Node is an empty leaf.
+// Node is a read-only handle to a node of a Tree. The zero Node is an empty leaf.
 type Node struct {
 	tree  Tree
 	index uint32
@@ -22,7 +22,7 @@ func (n Node) node() node {
 	return n.tree.nodes[n.index]
 }
 
-// Kind returns what the node is.
+// Kind returns the type of the node.
 func (n Node) Kind() NodeKind { return n.node().kind }
 
 // First returns the position of the first transaction below the node.
@@ -46,8 +46,8 @@ func (n Node) Children() iter.Seq[Node] {
 	}
 }
 
-// Claims returns what a cut claims, in the order of the units; other nodes claim nothing.
-// The result is shared: it is not to be changed.
+// Claims returns the claims of a cut, sorted by unit, and nil for other nodes. The caller must not modify the
+// result.
 func (n Node) Claims() []Claim {
 	if n.Kind() != Cut {
 		return nil
@@ -55,8 +55,7 @@ func (n Node) Claims() []Claim {
 	return n.tree.cuts[n.tree.cutsBefore(n.index)].claims
 }
 
-// Tree returns the node and what is below it as a tree of its own, whose transactions are
-// numbered from 0.
+// Tree returns the subtree at n, with its transactions renumbered from 0.
 func (n Node) Tree() Tree {
 	if len(n.tree.nodes) == 0 {
 		return Tree{}
@@ -113,7 +112,7 @@ func (n Node) write(b *strings.Builder) {
 	b.WriteByte(')')
 }
 
-// Equal says whether two trees are the same, claims and all.
+// Equal reports whether t and o have the same structure and claims.
 func (t Tree) Equal(o Tree) bool {
 	if len(t.nodes) != len(o.nodes) || len(t.cuts) != len(o.cuts) {
 		return false

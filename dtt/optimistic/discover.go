@@ -6,44 +6,42 @@ import (
 	"aergo/dtt"
 )
 
-// State is a Ledger by key: the state before the block and what can be done to values. Its
-// methods are called by all workers at once, and must be pure functions while a block runs.
+// State is like Ledger, but addressed by key. Its methods are called concurrently, and must be pure functions
+// while a block runs.
 type State[K comparable, V any] interface {
-	// Load returns the value of a key before the block. What is read is only read.
+	// Load returns the value of a key before the block. The engine never modifies the value.
 	Load(key K) (V, error)
-	// Add returns a value after a delta, and one delta that stands for two; see Ledger.
+	// Add applies a delta to a value, or combines two deltas; see Ledger.
 	Add(value, delta V) V
-	// Equal says whether no transaction could tell two values from each other.
+	// Equal reports whether a and b are indistinguishable to every transaction.
 	Equal(a, b V) bool
 }
 
-// Discoverer runs blocks of transactions of which nobody knows beforehand what they touch,
-// on a state of arbitrary keys, and says what they touched and what came of it. It runs one
-// block at a time and keeps its memory, the engine's and that of Keys, from one to the next.
-// Byte keys are strings here: they must not change while the block runs.
+// Discoverer runs blocks on a state with arbitrary keys, and returns the keys that each transaction accessed
+// and the resulting changes. It runs one block at a time and reuses its memory. Use strings for byte keys,
+// since keys must not change while a block runs.
 type Discoverer[K comparable, V any] struct {
 	keys    *Keys[K]
 	engine  *Engine[V]
-	views   []keyViewOf[K, V] // by worker
+	views   []paddedKeyView[K, V] // by worker
 	builder dtt.ListBuilder
-	numbers []dtt.Unit // by unit of keys: that of the lists, or unnumbered
+	numbers []dtt.Unit // unit in keys -> unit in the result, or unnumbered
 }
 
-// keyViewOf keeps the views of two workers out of one cache line.
-type keyViewOf[K comparable, V any] struct {
+// paddedKeyView keeps the views of different workers on separate cache lines.
+type paddedKeyView[K comparable, V any] struct {
 	KeyView[K, V]
 	_ [48]byte
 }
 
-// Discovered is what a block came to. It is valid until the discoverer's next run.
+// Discovered is the result of a block. It is valid until the Discoverer's next run.
 type Discovered[K comparable, V any] struct {
-	// Lists are the exact access lists of the transactions: reads, deltas and writes. Units
-	// are numbered in the order in which the block touches them, whatever the workers did.
+	// Lists are the exact access lists of the transactions. Units are numbered in the order in which a serial
+	// run first touches them, regardless of scheduling.
 	Lists *dtt.Lists
 	// Keys are the keys by unit.
 	Keys []K
-	// Changes are the values after the block of all units that it changes, in the order in
-	// which it first changes them.
+	// Changes holds the final value of each changed unit, in the order of the first change.
 	Changes []Change[V]
 }
 
@@ -53,7 +51,7 @@ type Change[V any] struct {
 	Value V
 }
 
-// KeyView is a View by key, with its rules.
+// KeyView is like View, but addressed by key.
 type KeyView[K comparable, V any] struct {
 	view *View[V]
 	keys *Keys[K]
@@ -62,8 +60,8 @@ type KeyView[K comparable, V any] struct {
 // Worker returns the number of the worker: see View.Worker.
 func (v *KeyView[K, V]) Worker() int { return v.view.Worker() }
 
-// Read returns the value of a key: see View.Read. With more keys than there are units the
-// error is dtt.ErrAccess.
+// Read returns the value of a key: see View.Read. With more than dtt.MaxUnits keys it fails with
+// dtt.ErrAccess.
 func (v *KeyView[K, V]) Read(key K) (value V, err error) {
 	u, err := v.keys.Unit(key)
 	if err != nil {
@@ -74,12 +72,12 @@ func (v *KeyView[K, V]) Read(key K) (value V, err error) {
 }
 
 // Write sets the value of a key: see View.Write.
-func (v *KeyView[K, V]) Write(key K, value V) { v.change(key, written, value) }
+func (v *KeyView[K, V]) Write(key K, value V) { v.change(key, kindWrite, value) }
 
 // Delta changes the value of a key by a delta, without reading it: see View.Delta.
-func (v *KeyView[K, V]) Delta(key K, delta V) { v.change(key, changed, delta) }
+func (v *KeyView[K, V]) Delta(key K, delta V) { v.change(key, kindDelta, delta) }
 
-func (v *KeyView[K, V]) change(key K, k kind, value V) {
+func (v *KeyView[K, V]) change(key K, k versionKind, value V) {
 	u, err := v.keys.Unit(key)
 	if err != nil {
 		v.view.fail(err)
@@ -88,13 +86,13 @@ func (v *KeyView[K, V]) change(key K, k kind, value V) {
 	v.view.change(u, k, value)
 }
 
-// byKey is a State as a Ledger.
-type byKey[K comparable, V any] struct {
+// keyedLedger adapts a State to the Ledger interface.
+type keyedLedger[K comparable, V any] struct {
 	State[K, V]
 	keys *Keys[K]
 }
 
-func (l byKey[K, V]) Load(u dtt.Unit) (value V, err error) {
+func (l keyedLedger[K, V]) Load(u dtt.Unit) (value V, err error) {
 	key, ok := l.keys.Key(u)
 	if !ok {
 		return value, dtt.ErrAccess
@@ -102,20 +100,19 @@ func (l byKey[K, V]) Load(u dtt.Unit) (value V, err error) {
 	return l.State.Load(key)
 }
 
-// NewDiscoverer returns a discoverer for blocks on a state. The state may move on between
-// two blocks.
+// NewDiscoverer returns a Discoverer for the given state, which may change between blocks.
 func NewDiscoverer[K comparable, V any](state State[K, V]) *Discoverer[K, V] {
 	keys := NewKeys[K]()
-	return &Discoverer[K, V]{keys: keys, engine: New[V](byKey[K, V]{state, keys})}
+	return &Discoverer[K, V]{keys: keys, engine: New[V](keyedLedger[K, V]{state, keys})}
 }
 
-// Run runs a block of n transactions, as Engine.Run does, and returns what it came to.
+// Run runs a block of n transactions like Engine.Run, and returns its result.
 func (d *Discoverer[K, V]) Run(
 	ctx context.Context, pool *dtt.Pool, n int, execute func(ctx context.Context, tx int, view *KeyView[K, V]) error,
 ) (*Discovered[K, V], error) {
 	d.keys.Reset()
 	if len(d.views) != pool.Workers() {
-		d.views = make([]keyViewOf[K, V], pool.Workers())
+		d.views = make([]paddedKeyView[K, V], pool.Workers())
 	}
 	err := d.engine.Run(ctx, pool, n, func(ctx context.Context, tx int, view *View[V]) error {
 		v := &d.views[view.Worker()].KeyView
@@ -125,17 +122,17 @@ func (d *Discoverer[K, V]) Run(
 	if err != nil {
 		return nil, err
 	}
-	return d.found()
+	return d.result()
 }
 
-// Stats returns what the last run did.
+// Stats returns the statistics of the last run.
 func (d *Discoverer[K, V]) Stats() Stats { return d.engine.Stats() }
 
-// unnumbered is the number of a unit that speculation met but the block does not touch.
+// unnumbered marks a unit that no final execution has touched so far.
 const unnumbered = dtt.Unit(dtt.MaxUnits)
 
-// found reads the outcome of a run that went well.
-func (d *Discoverer[K, V]) found() (*Discovered[K, V], error) {
+// result collects the result of a successful run.
+func (d *Discoverer[K, V]) result() (*Discovered[K, V], error) {
 	out := &Discovered[K, V]{}
 	d.numbers = d.numbers[:0]
 	for range d.keys.Len() {

@@ -1,24 +1,22 @@
-// Package optimistic runs a block of transactions whose accesses nobody declared, on many
-// workers, with the result of running them one after another in block order, and finds out
-// what each accessed. A proposer makes access lists with it, and from these a tree; see
-// package dtt.
+// Package optimistic runs a block of transactions in parallel without declared access lists. The result is
+// that of serial execution, and includes the units that each transaction accessed. A proposer builds a
+// transaction tree from these lists; see package dtt.
 //
-// It is the Block-STM engine (Gelashvili, Spiegelman, Xiang, Danezis, Li, Malkhi, Xia and
-// Zhou, 2022). Transactions run speculatively. A memory with many versions keeps what each
-// one wrote, by position in the block; a transaction reads the highest version below its
-// own position. What it read is looked up again later, and if a lower transaction has
-// changed it meanwhile, the transaction runs again. Until then its versions are marked as
-// estimates: it will probably write there again, so a reader that meets one waits for it.
+// The algorithm is Block-STM (Gelashvili, Spiegelman, Xiang, Danezis, Li, Malkhi, Xia and Zhou, 2022).
+// Transactions run speculatively against a multi-version memory, in which each reads the latest version below
+// its own position. Its reads are validated later, and if a lower transaction has changed one of them, it
+// runs again as a new incarnation. Meanwhile its old versions are marked as estimates: it will probably write
+// the same units again, so a reader of an estimate waits.
 //
-// Beyond the paper, a version can be a delta, which does not read what it changes, so that
-// deltas of one unit never abort one another. And a read is valid as long as it would get an
-// equal value, regardless of its writer. Both keep the paper's proof: a transaction's reads are
-// those of the serial run once all lower transactions have come to rest.
+// For example, transaction 0 sets x to 5 and transaction 1 copies x to y. If 1 runs first, it reads the old
+// x. When 0 has written, 1 fails validation, its version of y becomes an estimate, and it runs again with x =
+// 5. Transaction 0 never needs to run again, so by induction every transaction ends with the reads of a
+// serial run.
 //
-// State is units of package dtt. For a state of arbitrary keys, which nobody knows beforehand,
-// a Discoverer numbers keys as they come, runs a block and returns its access lists, the
-// keys of their units, and the values after the block.
+// There are two extensions to the paper, and both preserve that argument. A version can be a delta, which
+// does not read the unit, so deltas never abort one another. And a read stays valid as long as it would
+// return an equal value, even from a different writer.
 //
-// The package refuses to know what a transaction is or what values mean, to touch the state
-// that a block starts from, and to keep a half-run block.
+// An [Engine] works on the units of package dtt, and a [Discoverer] on arbitrary keys. Transactions and
+// values are opaque to both. They never modify the underlying state, and a failed block leaves no result.
 package optimistic

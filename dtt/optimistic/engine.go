@@ -10,41 +10,38 @@ import (
 	"aergo/dtt"
 )
 
-// ErrNoResult is the error of asking for the result of a run that failed, or never was.
+// ErrNoResult is returned when results are requested without a preceding successful run.
 var ErrNoResult = errors.New("no block has run to its end")
 
-// Execute executes the transaction at position tx of the block on a view. It must be a
-// deterministic function of what it reads there. It is called any number of times for one
-// transaction, on any worker, but never twice at once; the last call is the one that counts,
-// so that it may leave an outcome in memory of the transaction's own. An error fails the
-// block: a transaction that has merely come to nothing makes no changes and returns nil.
+// Execute runs the transaction at position tx on a view. It must be a deterministic function of the values it
+// reads. It may be called many times for a transaction, on any worker, but never concurrently. The last call
+// counts, so it can store an outcome in a slot indexed by tx. An error fails the whole block; a transaction
+// that is merely rejected should change nothing and return nil.
 type Execute[V any] func(ctx context.Context, tx int, view *View[V]) error
 
-// Engine runs blocks, one at a time, and keeps its memory from one to the next: about 140
-// bytes for each transaction and 32 for each unit, and what was read and written. A unit
-// costs its part of a page even if only its neighbours are touched.
+// Engine runs one block at a time. It reuses its memory: about 140 bytes per transaction and 32 per unit,
+// allocated in pages, plus the values read and written.
 //
-// To read a unit takes time in proportion to the deltas that lower transactions left on it
-// since the last write.
+// Reading a unit takes time proportional to the number of deltas on it since the last write.
 type Engine[V any] struct {
-	ledger   Ledger[V]
-	memory   memory[V]
-	schedule schedule
-	records  []atomic.Pointer[record[V]] // of the transactions' last incarnations
-	workers  []worker[V]
-	ran      int  // transactions whose versions are in memory
-	complete bool // and are the result
+	ledger    Ledger[V]
+	memory    memory[V]
+	scheduler scheduler
+	records   []atomic.Pointer[record[V]] // by transaction: its last incarnation
+	workers   []worker[V]
+	ran       int  // transactions whose versions are in memory
+	complete  bool // the last run succeeded
 }
 
-// record is what an incarnation did. It never changes: others may still look at it when
-// the next incarnation has put its own in its place.
+// record holds the reads and changes of an incarnation. It is immutable, because a validator may still be
+// reading it after the next incarnation has replaced it.
 type record[V any] struct {
 	reads   []read[V]
 	changes []change[V]
 	err     error
 }
 
-// worker is what one worker needs. Workers do not share cache lines.
+// worker is the private state of a worker, padded to avoid false sharing.
 type worker[V any] struct {
 	view    View[V]
 	reads   arena[read[V]]
@@ -57,18 +54,17 @@ type worker[V any] struct {
 // New returns an engine for blocks on a ledger.
 func New[V any](ledger Ledger[V]) *Engine[V] { return &Engine[V]{ledger: ledger} }
 
-// Stats counts what a run did. Only the number of transactions is the same in every run.
+// Stats counts the work of a run. All counts but Transactions vary with scheduling.
 type Stats struct {
 	Transactions int
-	Executions   int // each time to the end
+	Executions   int // executions that ran to the end
 	Blocked      int // executions that met an estimate
 	Validations  int
 }
 
-// Run runs a block of n transactions on the workers of a pool. It returns the error of
-// the failed transaction that comes first in block order, as a serial run would meet it; a
-// panic counts as an error, a *dtt.PanicError. Once ctx is done no execution begins, and
-// the error wraps ctx's.
+// Run runs a block of n transactions on the workers of a pool. If transactions fail, it returns the error of
+// the first in block order, as a serial run would; a panic becomes a *dtt.PanicError. Once ctx is done no
+// execution begins, and the error wraps ctx.Err().
 func (e *Engine[V]) Run(ctx context.Context, pool *dtt.Pool, n int, execute Execute[V]) error {
 	e.clear()
 	if n < 0 || n > dtt.MaxTransactions {
@@ -116,7 +112,7 @@ func (e *Engine[V]) clear() {
 }
 
 func (e *Engine[V]) begin(n, workers int) {
-	e.schedule.begin(n, workers)
+	e.scheduler.begin(n, workers)
 	if len(e.records) < n {
 		e.records = make([]atomic.Pointer[record[V]], n)
 	}
@@ -130,16 +126,16 @@ func (e *Engine[V]) begin(n, workers int) {
 	e.ran = n
 }
 
-// work does tasks until the block is finished. If it fails, nobody goes on.
+// work performs tasks until the block is finished. If it fails, it stops the other workers too.
 func (e *Engine[V]) work(ctx context.Context, w *worker[V], execute Execute[V]) (err error) {
 	t := task{}
 	defer func() {
 		if p := recover(); p != nil { // from the ledger
-			err = panicked(t.tx, p)
+			err = newPanicError(t.tx, p)
 		}
-		e.schedule.finish()
+		e.scheduler.finish()
 	}()
-	for t = e.schedule.next(); t.job != idle; {
+	for t = e.scheduler.next(); t.job != idle; {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -149,27 +145,27 @@ func (e *Engine[V]) work(ctx context.Context, w *worker[V], execute Execute[V]) 
 			t = e.validate(w, t)
 		}
 		if t.job == idle {
-			t = e.schedule.next()
+			t = e.scheduler.next()
 		}
 	}
 	return nil
 }
 
-// execute executes an incarnation and returns what to do next, perhaps nothing.
+// execute runs an incarnation and returns the worker's next task, which may be idle.
 func (e *Engine[V]) execute(ctx context.Context, w *worker[V], t task, execute Execute[V]) task {
 	v := &w.view
 	for {
 		v.begin(t.tx)
 		err := call(ctx, execute, v)
-		if v.blocking == nobody {
+		if v.blocking == noTx {
 			w.stats.Executions++
 			if v.err == nil {
 				v.err = err
 			}
-			return e.schedule.executed(t, e.keep(w, t))
+			return e.scheduler.finishExecution(t, e.publish(w, t))
 		}
 		w.stats.Blocked++
-		if e.schedule.wait(t, v.blocking) {
+		if e.scheduler.addDependency(t, v.blocking) {
 			return task{}
 		}
 	}
@@ -179,19 +175,19 @@ func (e *Engine[V]) execute(ctx context.Context, w *worker[V], t task, execute E
 func call[V any](ctx context.Context, execute Execute[V], v *View[V]) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = panicked(v.tx, p)
+			err = newPanicError(v.tx, p)
 		}
 	}()
 	return execute(ctx, int(v.tx), v)
 }
 
-func panicked(tx uint32, value any) error {
+func newPanicError(tx uint32, value any) error {
 	return &dtt.PanicError{First: int(tx), Count: 1, Value: value, Stack: debug.Stack()}
 }
 
-// keep puts what an incarnation did in the place of what the last one did, and says
-// whether it wrote elsewhere. An incarnation that failed changes nothing.
-func (e *Engine[V]) keep(w *worker[V], t task) (elsewhere bool) {
+// publish replaces the versions and the record of the previous incarnation by this one's. It reports whether
+// this one changed a unit that the previous one did not. A failed incarnation publishes no changes.
+func (e *Engine[V]) publish(w *worker[V], t task) (wroteNew bool) {
 	v := &w.view
 	if v.err != nil {
 		v.changes.reset()
@@ -199,37 +195,37 @@ func (e *Engine[V]) keep(w *worker[V], t task) (elsewhere bool) {
 	for i := range v.changes.entries {
 		c := &v.changes.entries[i]
 		added := e.memory.cell(c.unit).put(version[V]{tx: t.tx, incarnation: t.incarnation, kind: c.kind, value: c.value})
-		elsewhere = elsewhere || added
+		wroteNew = wroteNew || added
 	}
 	if last := e.records[t.tx].Load(); last != nil {
 		for i := range last.changes {
 			e.memory.cell(last.changes[i].unit).drop(t.tx, t.incarnation)
 		}
 	}
-	r := w.records.one(record[V]{reads: w.reads.copy(v.reads.entries), changes: w.changes.copy(v.changes.entries), err: v.err})
+	r := w.records.alloc(record[V]{reads: w.reads.copy(v.reads.entries), changes: w.changes.copy(v.changes.entries), err: v.err})
 	e.records[t.tx].Store(r)
-	return elsewhere
+	return wroteNew
 }
 
-// validate looks whether an incarnation would read the same again, and returns what to do
-// next, perhaps nothing.
+// validate aborts an incarnation if its reads would now return other values. It returns the worker's next
+// task, which may be idle.
 func (e *Engine[V]) validate(w *worker[V], t task) task {
 	w.stats.Validations++
 	r := e.records[t.tx].Load()
-	stands := true
-	for i := 0; i < len(r.reads) && stands; i++ {
-		stands = w.view.stands(t.tx, &r.reads[i])
+	valid := true
+	for i := 0; i < len(r.reads) && valid; i++ {
+		valid = w.view.isStillValid(t.tx, &r.reads[i])
 	}
-	aborted := !stands && e.schedule.abort(t)
+	aborted := !valid && e.scheduler.abort(t)
 	if aborted {
 		for i := range r.changes {
 			e.memory.cell(r.changes[i].unit).estimate(t.tx)
 		}
 	}
-	return e.schedule.validated(t, aborted)
+	return e.scheduler.finishValidation(t, aborted)
 }
 
-// arena gives out memory that is never moved and taken back all at once.
+// arena allocates entries that never move and are freed all at once.
 type arena[T any] struct {
 	block []T
 	full  [][]T // earlier blocks of this run
@@ -237,7 +233,7 @@ type arena[T any] struct {
 
 const arenaBlock = 1 << 10
 
-// copy returns a copy of some entries.
+// copy returns a copy of from in the arena.
 func (a *arena[T]) copy(from []T) []T {
 	a.reserve(len(from))
 	start := len(a.block)
@@ -245,15 +241,14 @@ func (a *arena[T]) copy(from []T) []T {
 	return a.block[start:len(a.block):len(a.block)]
 }
 
-// one returns the address of a copy of one entry.
-func (a *arena[T]) one(x T) *T {
+// alloc returns a pointer to a copy of x in the arena.
+func (a *arena[T]) alloc(x T) *T {
 	a.reserve(1)
 	a.block = append(a.block, x)
 	return &a.block[len(a.block)-1]
 }
 
-// reserve makes room for n entries. Blocks double, so that a few runs leave one that is
-// large enough for all.
+// reserve ensures capacity for n more entries. Blocks double, so after a few runs a single block suffices.
 func (a *arena[T]) reserve(n int) {
 	if len(a.block)+n > cap(a.block) {
 		a.full = append(a.full, a.block)

@@ -10,9 +10,9 @@ import (
 
 const keyShards = 64
 
-// Keys numbers keys as they come, from 0, on any number of goroutines. Which key gets which
-// number depends on who comes first, and speculation may number keys that the block never
-// touches after all; Engine.Renumbered takes both away.
+// Keys assigns units to keys on first use, counting from 0. It is safe for concurrent use. The numbering
+// depends on scheduling, and may include keys that only aborted executions touched; Engine.Renumbered removes
+// both effects.
 type Keys[K comparable] struct {
 	seed   maphash.Seed
 	shards [keyShards]keyShard[K]
@@ -36,7 +36,7 @@ func NewKeys[K comparable]() *Keys[K] {
 	return k
 }
 
-// Reset forgets all keys and keeps the memory. Nobody else may use the numbering meanwhile.
+// Reset forgets all keys and reuses the memory. It must not run concurrently with other methods.
 func (k *Keys[K]) Reset() {
 	for i := range k.shards {
 		clear(k.shards[i].units)
@@ -45,8 +45,8 @@ func (k *Keys[K]) Reset() {
 	k.keys = k.keys[:0]
 }
 
-// Unit returns the number of a key, which gets one if it has none. It fails with
-// dtt.ErrAccess when there are dtt.MaxUnits keys.
+// Unit returns the unit of a key, assigning one if necessary. It fails with dtt.ErrAccess if all dtt.MaxUnits
+// units are taken.
 func (k *Keys[K]) Unit(key K) (dtt.Unit, error) {
 	shard := &k.shards[maphash.Comparable(k.seed, key)%keyShards]
 	shard.mu.RLock()

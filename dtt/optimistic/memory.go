@@ -9,38 +9,38 @@ import (
 	"aergo/dtt"
 )
 
-// kind is what a version does to the ones below it.
-type kind uint8
+// versionKind says how a version relates to the lower versions of its unit.
+type versionKind uint8
 
 const (
-	written   kind = iota // replaces them
-	changed               // is a delta on them
-	estimated             // is not known: its transaction is about to run again
+	kindWrite    versionKind = iota // replaces them
+	kindDelta                       // is a delta on them
+	kindEstimate                    // unknown: its transaction is about to run again
 )
 
-// version is what a transaction did to a unit.
+// version is one transaction's change to a unit.
 type version[V any] struct {
 	tx          uint32
 	incarnation uint32 // of the transaction
-	kind        kind
+	kind        versionKind
 	value       V // or delta
 }
 
-// cell is the versions of a unit.
+// cell holds the versions of a unit.
 type cell[V any] struct {
 	mu       sync.Mutex
-	touched  atomic.Bool  // once there are versions; most units never have any
-	versions []version[V] // in the order of their transactions, one for each
+	touched  atomic.Bool  // set once there are versions, so that most reads need no lock
+	versions []version[V] // sorted by transaction, at most one each
 }
 
-// nearby is how many versions are looked at one by one from the end. Work goes on near the
-// last versions of a unit, nearly always.
-const nearby = 8
+// linearProbes is the number of versions that countBelow tries from the end before it uses binary search.
+// Execution is nearly always close to the last versions of a unit.
+const linearProbes = 8
 
-// below returns how many versions belong to transactions below tx. The lock is held.
-func (c *cell[V]) below(tx uint32) int {
+// countBelow returns the number of versions from transactions below tx. c.mu must be held.
+func (c *cell[V]) countBelow(tx uint32) int {
 	n := len(c.versions)
-	for range nearby {
+	for range linearProbes {
 		if n == 0 || c.versions[n-1].tx < tx {
 			return n
 		}
@@ -49,32 +49,32 @@ func (c *cell[V]) below(tx uint32) int {
 	return sort.Search(n, func(i int) bool { return c.versions[i].tx >= tx })
 }
 
-// sight is what a transaction sees of a unit.
-type sight[V any] struct {
+// lookup is the state of a unit as one transaction sees it.
+type lookup[V any] struct {
 	value    V      // if found
-	found    bool   // or the value is the one before the block
-	deltas   []V    // on top of the value
-	blocking uint32 // the transaction whose estimate is in the way, or nobody
+	found    bool   // if false, the base is the value before the block
+	deltas   []V    // to apply to the base, latest first
+	blocking uint32 // the transaction whose estimate blocks the read, or noTx
 }
 
-// nobody is no transaction.
-const nobody = ^uint32(0)
+// noTx stands for no transaction.
+const noTx = ^uint32(0)
 
-// see returns what transaction tx sees. Deltas are gathered in the memory of room.
-func (c *cell[V]) see(tx uint32, room []V) sight[V] {
-	s := sight[V]{deltas: room[:0], blocking: nobody}
+// read returns the unit as transaction tx sees it. It collects the deltas in buf.
+func (c *cell[V]) read(tx uint32, buf []V) lookup[V] {
+	s := lookup[V]{deltas: buf[:0], blocking: noTx}
 	if !c.touched.Load() {
 		return s
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for i := c.below(tx) - 1; i >= 0; i-- {
+	for i := c.countBelow(tx) - 1; i >= 0; i-- {
 		v := &c.versions[i]
 		switch v.kind {
-		case written:
+		case kindWrite:
 			s.value, s.found = v.value, true
 			return s
-		case changed:
+		case kindDelta:
 			s.deltas = append(s.deltas, v.value)
 		default:
 			s.blocking = v.tx
@@ -84,11 +84,11 @@ func (c *cell[V]) see(tx uint32, room []V) sight[V] {
 	return s
 }
 
-// put sets the version of a transaction and says whether it had none.
+// put sets the version of a transaction and reports whether it is the transaction's first in this cell.
 func (c *cell[V]) put(v version[V]) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	i := c.below(v.tx)
+	i := c.countBelow(v.tx)
 	if i < len(c.versions) && c.versions[i].tx == v.tx {
 		c.versions[i] = v
 		return false
@@ -102,21 +102,21 @@ func (c *cell[V]) put(v version[V]) bool {
 func (c *cell[V]) estimate(tx uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if i := c.below(tx); i < len(c.versions) && c.versions[i].tx == tx {
-		c.versions[i].kind = estimated
+	if i := c.countBelow(tx); i < len(c.versions) && c.versions[i].tx == tx {
+		c.versions[i].kind = kindEstimate
 	}
 }
 
-// drop removes the version of a transaction if it is older than an incarnation.
+// drop removes the version of a transaction unless it is from the given incarnation.
 func (c *cell[V]) drop(tx, incarnation uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if i := c.below(tx); i < len(c.versions) && c.versions[i].tx == tx && c.versions[i].incarnation != incarnation {
+	if i := c.countBelow(tx); i < len(c.versions) && c.versions[i].tx == tx && c.versions[i].incarnation != incarnation {
 		c.versions = slices.Delete(c.versions, i, i+1)
 	}
 }
 
-// clear removes all versions and keeps the room, unless it is out of proportion.
+// clear removes all versions. It retains their storage unless that is unusually large.
 func (c *cell[V]) clear() {
 	c.touched.Store(false)
 	clear(c.versions)
@@ -130,7 +130,7 @@ const (
 	pageCells = 1 << pageBits
 )
 
-// memory is the cells of all units. Pages of cells come as they are touched.
+// memory is the multi-version memory: a cell for each unit, in pages that are allocated on first use.
 type memory[V any] struct {
 	pages [dtt.MaxUnits / pageCells]atomic.Pointer[[pageCells]cell[V]]
 }

@@ -2,15 +2,14 @@ package optimistic
 
 import "aergo/dtt"
 
-// Lists returns what the transactions of the last block accessed: reads, deltas, and
-// writes, by the builder given, which it resets.
+// Lists resets b and uses it to build the access lists of the last block.
 func (e *Engine[V]) Lists(b *dtt.ListBuilder) (*dtt.Lists, error) {
 	return e.lists(b, func(u dtt.Unit) dtt.Unit { return u })
 }
 
-// Renumbered returns the same lists with units numbered from 0 in the order in which the
-// block touches them, and by number the units that they are in the run. So the lists do not
-// depend on the numbers that Keys gave, and their numbers are dense.
+// Renumbered is like Lists, but numbers the units densely from 0 in the order in which the block first
+// touches them, which is independent of the numbering by Keys. It also returns the original unit of each
+// number.
 func (e *Engine[V]) Renumbered(b *dtt.ListBuilder) (*dtt.Lists, []dtt.Unit, error) {
 	var units []dtt.Unit
 	numbers := map[dtt.Unit]dtt.Unit{}
@@ -39,7 +38,7 @@ func (e *Engine[V]) lists(b *dtt.ListBuilder, number func(dtt.Unit) dtt.Unit) (*
 		}
 		for i := range r.changes {
 			mode := dtt.Write
-			if r.changes[i].kind == changed {
+			if r.changes[i].kind == kindDelta {
 				mode = dtt.Delta
 			}
 			b.Add(number(r.changes[i].unit), mode)
@@ -64,7 +63,7 @@ func (e *Engine[V]) Changes(fn func(u dtt.Unit, value V) error) error {
 			if cell.versions[0].tx != uint32(tx) {
 				continue
 			}
-			s := cell.see(nobody, v.deltas)
+			s := cell.read(noTx, v.deltas)
 			value, err := v.resolve(u, &s)
 			if err == nil {
 				err = fn(u, value)
@@ -77,7 +76,7 @@ func (e *Engine[V]) Changes(fn func(u dtt.Unit, value V) error) error {
 	return nil
 }
 
-// Stats returns what the last run did.
+// Stats returns the statistics of the last run.
 func (e *Engine[V]) Stats() Stats {
 	sum := Stats{Transactions: e.ran}
 	for i := range e.workers {

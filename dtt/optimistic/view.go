@@ -7,90 +7,87 @@ import (
 	"aergo/dtt"
 )
 
-// ErrBlocked is the error of a read that met the estimate of a lower transaction. The
-// execution counts for nothing and is repeated later, so that a transaction that gets it
-// had better return at once, with any error or none.
+// ErrBlocked is returned by a read of a value that a lower transaction is about to rewrite. The execution
+// will be discarded and repeated, so the transaction should return at once, with or without an error.
 var ErrBlocked = errors.New("value is about to change")
 
-// Ledger is the state before the block and what can be done to values. Its methods are
-// called by all workers at once, and must be pure functions while the block runs.
+// Ledger provides the state before the block and the operations on values. Its methods are called
+// concurrently, and must be pure functions while the block runs.
 type Ledger[V any] interface {
-	// Load returns the value of a unit before the block. What is read is only read.
+	// Load returns the value of a unit before the block. The engine never modifies the value.
 	Load(u dtt.Unit) (V, error)
-	// Add returns a value after a delta, and one delta that stands for two. So it is
-	// associative; and the deltas that are made on one unit commute.
+	// Add applies a delta to a value, or combines two deltas. It must be associative, and the deltas of a
+	// unit must commute.
 	Add(value, delta V) V
-	// Equal says whether no transaction could tell two values from each other.
+	// Equal reports whether a and b are indistinguishable to every transaction.
 	Equal(a, b V) bool
 }
 
-// read is a unit that an execution read, and what it saw there of lower transactions.
+// read records the value that an execution read from a unit, without its own changes.
 type read[V any] struct {
 	unit  dtt.Unit
 	fresh bool // no lower transaction had changed it
 	value V
 }
 
-// change is a unit that an execution changed. Its kind is written or changed.
+// change records a write or a delta of an execution.
 type change[V any] struct {
 	unit  dtt.Unit
-	kind  kind
+	kind  versionKind
 	value V // or delta
 }
 
-// View is the state as one execution of a transaction sees it: that before the block, what
-// lower transactions did to it as far as is known, and its own changes. It is for the
-// goroutine of the execution, until that ends.
+// View is the state as one execution of a transaction sees it: the state before the block, the changes of
+// lower transactions so far, and its own changes. It may be used only by that execution's goroutine.
 //
-// Speculation may show a transaction values that never stand side by side in a serial run.
-// Whatever it does then, an error or panic included, counts for nothing. But it must come
-// to an end.
+// A speculative execution can see a combination of values that no serial run produces. Its results, errors
+// and panics are then discarded, but it must still terminate.
 type View[V any] struct {
 	memory   *memory[V]
 	ledger   Ledger[V]
 	worker   int
 	tx       uint32
-	reads    trail[read[V]]
-	changes  trail[change[V]]
-	deltas   []V // memory of sights
+	reads    accessLog[read[V]]
+	changes  accessLog[change[V]]
+	deltas   []V // scratch buffer for lookups
 	blocking uint32
 	err      error // the first one
 }
 
 func (v *View[V]) begin(tx uint32) {
-	v.tx, v.blocking, v.err = tx, nobody, nil
+	v.tx, v.blocking, v.err = tx, noTx, nil
 	v.reads.reset()
 	v.changes.reset()
 }
 
-// Worker returns the number of the worker, below the pool's Workers: no two executions
-// have the same one at the same time, so it may index scratch memory.
+// Worker returns the number of the worker, below Pool.Workers. No two concurrent executions have the same
+// number, so it can index scratch memory.
 func (v *View[V]) Worker() int { return v.worker }
 
-// Read returns the value of a unit. The error is ErrBlocked, that of Ledger.Load, or one
-// of an earlier call.
+// Read returns the value of a unit. It fails with ErrBlocked, an error from Ledger.Load, or the view's
+// earlier error.
 func (v *View[V]) Read(u dtt.Unit) (V, error) {
 	i := v.changes.find(u)
-	if i >= 0 && v.changes.entries[i].kind == written && v.err == nil {
+	if i >= 0 && v.changes.entries[i].kind == kindWrite && v.err == nil {
 		return v.changes.entries[i].value, nil
 	}
-	value, err := v.under(u)
+	value, err := v.readBelow(u)
 	if i >= 0 && err == nil {
 		value = v.ledger.Add(value, v.changes.entries[i].value)
 	}
 	return value, err
 }
 
-// under returns what the lower transactions left in a unit, and keeps that it was read.
-func (v *View[V]) under(u dtt.Unit) (value V, err error) {
+// readBelow returns the value that the lower transactions left in a unit, and records the read.
+func (v *View[V]) readBelow(u dtt.Unit) (value V, err error) {
 	if !v.valid(u) {
 		return value, v.err
 	}
 	if i := v.reads.find(u); i >= 0 {
 		return v.reads.entries[i].value, nil
 	}
-	s := v.memory.cell(u).see(v.tx, v.deltas)
-	if s.blocking != nobody {
+	s := v.memory.cell(u).read(v.tx, v.deltas)
+	if s.blocking != noTx {
 		v.blocking, v.err = s.blocking, ErrBlocked
 		return value, v.err
 	}
@@ -102,11 +99,11 @@ func (v *View[V]) under(u dtt.Unit) (value V, err error) {
 	return value, nil
 }
 
-// fresh says whether no transaction has changed the unit.
-func (s *sight[V]) fresh() bool { return !s.found && len(s.deltas) == 0 }
+// fresh reports whether no lower transaction has changed the unit.
+func (s *lookup[V]) fresh() bool { return !s.found && len(s.deltas) == 0 }
 
-// resolve returns the value that a sight shows, and keeps the memory of its deltas.
-func (v *View[V]) resolve(u dtt.Unit, s *sight[V]) (value V, err error) {
+// resolve computes the value of a lookup, and retains its buffer of deltas for reuse.
+func (v *View[V]) resolve(u dtt.Unit, s *lookup[V]) (value V, err error) {
 	value = s.value
 	if !s.found {
 		if value, err = v.ledger.Load(u); err != nil {
@@ -121,13 +118,13 @@ func (v *View[V]) resolve(u dtt.Unit, s *sight[V]) (value V, err error) {
 }
 
 // Write sets the value of a unit. A unit out of range makes the transaction fail.
-func (v *View[V]) Write(u dtt.Unit, value V) { v.change(u, written, value) }
+func (v *View[V]) Write(u dtt.Unit, value V) { v.change(u, kindWrite, value) }
 
 // Delta changes a unit by a delta, without reading it. A unit out of range makes the
 // transaction fail.
-func (v *View[V]) Delta(u dtt.Unit, delta V) { v.change(u, changed, delta) }
+func (v *View[V]) Delta(u dtt.Unit, delta V) { v.change(u, kindDelta, delta) }
 
-func (v *View[V]) change(u dtt.Unit, k kind, value V) {
+func (v *View[V]) change(u dtt.Unit, k versionKind, value V) {
 	if !v.valid(u) {
 		return
 	}
@@ -137,8 +134,8 @@ func (v *View[V]) change(u dtt.Unit, k kind, value V) {
 		return
 	}
 	c := &v.changes.entries[i]
-	if k == changed {
-		c.value = v.ledger.Add(c.value, value) // it stays what it was
+	if k == kindDelta {
+		c.value = v.ledger.Add(c.value, value) // a write stays a write, and a delta a delta
 	} else {
 		c.kind, c.value = k, value
 	}
@@ -151,7 +148,7 @@ func (v *View[V]) fail(err error) {
 	}
 }
 
-// valid says whether the execution still counts and the unit exists.
+// valid fails the transaction if u is out of range, and reports whether it has no error.
 func (v *View[V]) valid(u dtt.Unit) bool {
 	if u >= dtt.MaxUnits {
 		v.fail(fmt.Errorf("unit %d is above the limit of %d: %w", u, dtt.MaxUnits-1, dtt.ErrAccess))
@@ -159,10 +156,10 @@ func (v *View[V]) valid(u dtt.Unit) bool {
 	return v.err == nil
 }
 
-// stands says whether a read of transaction tx would give an equal value now.
-func (v *View[V]) stands(tx uint32, r *read[V]) bool {
-	s := v.memory.cell(r.unit).see(tx, v.deltas)
-	if s.blocking != nobody {
+// isStillValid reports whether a read by transaction tx would return an equal value now.
+func (v *View[V]) isStillValid(tx uint32, r *read[V]) bool {
+	s := v.memory.cell(r.unit).read(tx, v.deltas)
+	if s.blocking != noTx {
 		return false
 	}
 	if r.fresh && s.fresh() {

@@ -1,18 +1,18 @@
 package object
 
-// Access holds the access lists that a block publishes: what calls of contracts have touched when the block
-// was made. Executing the block confines those calls to their lists.
+// Access holds the access lists that a block publishes: the rows that its contract calls touched when the
+// block was made. Executing the block confines each of these calls to its list.
 type Access struct {
-	Keys  [][]byte     // state keys and prefixes of them, to which the lists refer by index
-	Lists []AccessList // ascending by place
+	Keys  [][]byte     // state keys and key prefixes, which the lists refer to by index
+	Lists []AccessList // ascending by Place
 }
 
-// AccessList is what one call touches, as indices into Access.Keys.
+// AccessList lists the rows that one call touches, as indices into Access.Keys.
 type AccessList struct {
-	Place   uint64   // of the call in block order, from 0
+	Place   uint64   // position of the call in the block, from 0
 	Read    []uint64 // rows that it reads, or finds absent
-	Written []uint64 // rows that it may read, make, change and delete
-	Below   []uint64 // prefixes below which it may read all rows
+	Written []uint64 // rows that it may read, create, change and delete
+	Below   []uint64 // key prefixes under which it may read any row
 }
 
 // Limits of access lists.
@@ -22,7 +22,7 @@ const (
 	MaxAccessList     = 256 // entries of one list, of all three kinds together
 )
 
-// Encode returns the one encoding of a. It may be larger than an object: see Split.
+// Encode returns the canonical encoding of a. It may be larger than an object: see Split.
 func (a *Access) Encode() []byte {
 	out := AppendArray(appendRecord(nil, KindAccess, 2), len(a.Keys))
 	for _, k := range a.Keys {
@@ -43,16 +43,16 @@ func (a *Access) Encode() []byte {
 	return out
 }
 
-// The sizes of the smallest key and of the smallest list.
+// Minimum encoded sizes of a key and a list.
 const minAccessKeyBytes, minAccessListBytes = 2, 5
 
 // DecodeAccess reads access lists. The keys share the memory of data.
 func DecodeAccess(data []byte) (*Access, error) {
 	r := NewReader(data)
-	r.record(KindAccess, 2)
+	r.recordHeader(KindAccess, 2)
 	a := &Access{}
 
-	for n := r.counted(MaxAccessBytes, minAccessKeyBytes); n > 0 && r.err == nil; n-- {
+	for n := r.sizedArray(MaxAccessBytes, minAccessKeyBytes); n > 0 && r.err == nil; n-- {
 		k := r.Bytes(MaxAccessKeyBytes)
 		if r.err == nil && len(k) == 0 {
 			r.Fail("key %d is empty", len(a.Keys))
@@ -60,7 +60,7 @@ func DecodeAccess(data []byte) (*Access, error) {
 		a.Keys = append(a.Keys, k)
 	}
 
-	for n := r.counted(MaxAccessBytes, minAccessListBytes); n > 0 && r.err == nil; n-- {
+	for n := r.sizedArray(MaxAccessBytes, minAccessListBytes); n > 0 && r.err == nil; n-- {
 		l := r.accessList(len(a.Keys))
 		if i := len(a.Lists); r.err == nil && i > 0 && l.Place <= a.Lists[i-1].Place {
 			r.Fail("list %d does not ascend", i)
@@ -74,17 +74,17 @@ func DecodeAccess(data []byte) (*Access, error) {
 	return a, nil
 }
 
-// accessList reads a list that refers to so many keys.
+// accessList reads a list whose indices must be below keys.
 func (r *Reader) accessList(keys int) AccessList {
 	r.ArrayOf(4)
 	l := AccessList{Place: r.UintMax(MaxBatchItems - 1)}
-	room := MaxAccessList
+	remaining := MaxAccessList
 	for _, indices := range [...]*[]uint64{&l.Read, &l.Written, &l.Below} {
-		n := r.Array(room)
+		n := r.Array(remaining)
 		if n == 0 {
 			continue
 		}
-		room -= n
+		remaining -= n
 		*indices = make([]uint64, n)
 		for i := range *indices {
 			index := r.Uint()

@@ -1,7 +1,7 @@
 package object
 
-// Mark is a recent block that an author saw: a batch or order is void outside the
-// window around it.
+// Mark identifies a recent block that an author saw. A batch or order is valid only within a window of
+// heights around its mark.
 type Mark struct {
 	Block  Hash
 	Height uint64
@@ -13,9 +13,9 @@ type ChunkRef struct {
 	Count uint64
 }
 
-// Batch is a run of transactions signed together by one author. Its id is the hash of
-// this record, which covers the transactions through the hashes of their chunks; the
-// author's seal lies beside it. Transaction i of the batch is written id.i.
+// Batch is a sequence of transactions that one author signs together. Its id is the hash of this record,
+// which covers the transactions through the hashes of their chunks. The author's seal is stored separately.
+// Transaction i of the batch is written id.i.
 type Batch struct {
 	Lineage    Hash
 	Author     Identity
@@ -29,7 +29,7 @@ type Batch struct {
 	Extensions []Extension
 }
 
-// Encode returns the one encoding of b.
+// Encode returns the canonical encoding of b.
 func (b *Batch) Encode() []byte {
 	out := appendRecord(make([]byte, 0, 256+len(b.Message)+40*len(b.Chunks)), KindBatch, 10)
 	out = AppendHash(out, b.Lineage)
@@ -38,7 +38,7 @@ func (b *Batch) Encode() []byte {
 	out = AppendUint(out, b.TimeMillis)
 	out = appendMark(out, b.Mark)
 	out = AppendUint(out, b.Expiry)
-	out = appendOptional(out, b.Scope)
+	out = appendOptionalHash(out, b.Scope)
 	out = AppendUint(out, b.Count)
 	out = AppendArray(out, len(b.Chunks))
 	for _, c := range b.Chunks {
@@ -52,14 +52,14 @@ func (b *Batch) Encode() []byte {
 // DecodeBatch reads the record of a batch.
 func DecodeBatch(data []byte) (*Batch, error) {
 	r := NewReader(data)
-	r.record(KindBatch, 10)
+	r.recordHeader(KindBatch, 10)
 	b := &Batch{Lineage: r.Hash(), Author: r.identity(), Message: r.Text(MaxMessageBytes), TimeMillis: r.Uint()}
 	b.Mark = r.mark()
 	b.Expiry = r.Uint()
-	b.Scope = r.optional()
+	b.Scope = r.optionalHash()
 	b.Count = r.UintMax(MaxBatchItems)
 	var sum uint64
-	n := r.counted(MaxChunks, 3+HashSize+1)
+	n := r.sizedArray(MaxChunks, 3+HashSize+1)
 	if n > 0 {
 		b.Chunks = make([]ChunkRef, 0, n)
 	}

@@ -1,6 +1,6 @@
 package object
 
-// A blob has two forms, told apart by the number of their elements:
+// A blob has two forms, distinguished by their number of elements:
 //
 //	leaf   [version, kind, data]
 //	list   [version, kind, size in bytes, [hash of a leaf...]]
@@ -10,14 +10,13 @@ const (
 	blobListFields = 2
 )
 
-// Blob is a blob's leaf: a field's value that is too large for a row, or one piece of a
-// large record.
+// Blob is the leaf form of a blob. It holds a piece of a long value, of a file or of a large record.
 type Blob struct{ Data []byte }
 
-// Encode returns the one encoding of b. It may be larger than an object: see Split.
+// Encode returns the canonical encoding of b. It may be larger than an object: see Split.
 func (b *Blob) Encode() []byte { return b.appendTo(make([]byte, 0, len(b.Data)+blobHeadBytes)) }
 
-// blobHeadBytes is room for what is before the data.
+// blobHeadBytes is an upper bound on the bytes that precede a leaf's data.
 const blobHeadBytes = 16
 
 func (b *Blob) appendTo(out []byte) []byte {
@@ -35,7 +34,7 @@ func DecodeBlob(data []byte) (*Blob, error) {
 
 func decodeBlob(data []byte, maxBytes int) (Blob, error) {
 	r := ReaderOf(data)
-	r.record(KindBlob, blobLeafFields)
+	r.recordHeader(KindBlob, blobLeafFields)
 	b := Blob{Data: r.Bytes(maxBytes)}
 	if err := r.finish(KindBlob); err != nil {
 		return Blob{}, err
@@ -43,15 +42,14 @@ func decodeBlob(data []byte, maxBytes int) (Blob, error) {
 	return b, nil
 }
 
-// BlobList is a blob's list form: it stands for a record of SizeBytes that is stored as
-// the data of Pieces, in order. Every piece but the last holds exactly 512 KiB, the last
-// one what is left, so SizeBytes says how many there are.
+// BlobList is the list form of a blob. It stands for a record of SizeBytes that is the concatenation of the
+// data of Pieces. Every piece but the last holds exactly 512 KiB.
 type BlobList struct {
 	SizeBytes uint64 // above MaxSizeBytes, up to MaxLargeBytes
 	Pieces    []Hash
 }
 
-// Encode returns the one encoding of l.
+// Encode returns the canonical encoding of l.
 func (l *BlobList) Encode() []byte {
 	out := appendRecord(make([]byte, 0, 16+(2+HashSize)*len(l.Pieces)), KindBlob, blobListFields)
 	out = AppendUint(out, l.SizeBytes)
@@ -65,9 +63,9 @@ func (l *BlobList) Encode() []byte {
 // DecodeBlobList reads the list form of a blob.
 func DecodeBlobList(data []byte) (*BlobList, error) {
 	r := ReaderOf(data)
-	r.record(KindBlob, blobListFields)
+	r.recordHeader(KindBlob, blobListFields)
 	l := &BlobList{SizeBytes: r.UintMax(MaxLargeBytes)}
-	n := r.counted(maxLargePieces, 2+HashSize)
+	n := r.sizedArray(maxLargePieces, 2+HashSize)
 	if r.err == nil && (l.SizeBytes <= MaxSizeBytes || n != pieceCount(int(l.SizeBytes))) {
 		r.Fail("%d pieces for %d bytes", n, l.SizeBytes)
 	}
@@ -83,7 +81,7 @@ func DecodeBlobList(data []byte) (*BlobList, error) {
 	return l, nil
 }
 
-// BlobLeaves returns the objects that a blob refers to, none if it is a leaf.
+// BlobLeaves returns the pieces of a blob in list form, and nil for a leaf.
 func BlobLeaves(data []byte) ([]Hash, error) {
 	if !isBlobList(data) {
 		_, err := decodeBlob(data, MaxLargeBytes)
@@ -96,11 +94,11 @@ func BlobLeaves(data []byte) ([]Hash, error) {
 	return l.Pieces, nil
 }
 
-// isBlobList says whether data begins as the list form of a blob does.
+// isBlobList reports whether data has the header of a BlobList.
 func isBlobList(data []byte) bool {
 	kind, elements, err := recordHead(data)
 	return err == nil && kind == KindBlob && elements == 2+blobListFields
 }
 
-// pieceCount is the number of pieces that a record of so many bytes is cut into.
+// pieceCount returns the number of pieces in a large record of the given size.
 func pieceCount(sizeBytes int) int { return (sizeBytes + largePieceBytes - 1) / largePieceBytes }

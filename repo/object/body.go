@@ -9,19 +9,19 @@ type Run struct {
 	Verdict Verdict
 }
 
-// Entry is a batch's part in a block: which of its transactions the block takes, in
-// what order, and what became of them. An entry takes one transaction at least; that it
-// takes none twice is a rule of blocks, not of the encoding. Excluded has one element for each transaction
-// of a run whose verdict is excluded or partial, in the order of the runs.
+// Entry lists the transactions that a block takes from one batch, in execution order, with their verdicts. It
+// takes at least one. That none is taken twice is checked by block validation, not by the decoder.
+//
+// Excluded has one element for each excluded or partial transaction, in the order of the runs.
 type Entry struct {
 	Batch    Hash
-	Order    uint64 // 1 + index of the order it came by; 0 if its author may write
+	Order    uint64 // 1 + index of the order that authorizes it; 0 if its author may write
 	Runs     []Run
 	Excluded []Exclusion
 }
 
-// Body is what a block did: its orders and entries. The transactions of a block, in
-// block order, are those of the runs of the entries.
+// Body holds the orders and entries of a block. The runs of the entries, in sequence, define the block's
+// order of transactions.
 type Body struct {
 	Orders  []Hash
 	Entries []Entry
@@ -38,7 +38,7 @@ func (b *Body) Transactions() uint64 {
 	return n
 }
 
-// Encode returns the one encoding of b. It may be larger than an object: see Split.
+// Encode returns the canonical encoding of b. It may be larger than an object: see Split.
 func (b *Body) Encode() []byte {
 	out := appendRecord(nil, KindBody, 2)
 	out = AppendArray(out, len(b.Orders))
@@ -86,21 +86,21 @@ func appendExclusion(out []byte, x *Exclusion) []byte {
 	out = AppendBytes(out, x.Key)
 	out = AppendText(out, x.Field)
 	out = AppendBytes(out, x.Found)
-	return appendOptional(out, x.Block)
+	return appendOptionalHash(out, x.Block)
 }
 
 // DecodeBody reads a body.
 func DecodeBody(data []byte) (*Body, error) {
 	r := NewReader(data)
-	r.record(KindBody, 2)
+	r.recordHeader(KindBody, 2)
 	b := &Body{}
-	if n := r.counted(MaxOrderItems, 2+HashSize); n > 0 {
+	if n := r.sizedArray(MaxOrderItems, 2+HashSize); n > 0 {
 		b.Orders = make([]Hash, n)
 	}
 	for i := range b.Orders {
 		b.Orders[i] = r.Hash()
 	}
-	if n := r.counted(MaxLargeBytes, minEntryBytes); n > 0 {
+	if n := r.sizedArray(MaxLargeBytes, minEntryBytes); n > 0 {
 		b.Entries = make([]Entry, n)
 	}
 	var total uint64
@@ -119,15 +119,14 @@ func DecodeBody(data []byte) (*Body, error) {
 	return b, nil
 }
 
-// The least sizes of what a body lists.
+// Minimum encoded sizes of a body's elements.
 const (
 	minEntryBytes     = 1 + 2 + HashSize + 3
 	minRunBytes       = 4
 	minExclusionBytes = 8
 )
 
-// entry reads an entry of a body with so many orders and returns how many transactions
-// it takes.
+// entry reads an entry of a body that has the given number of orders, and returns its number of transactions.
 func (r *Reader) entry(e *Entry, orders int) (taken uint64) {
 	r.ArrayOf(4)
 	e.Batch = r.Hash()
@@ -140,10 +139,9 @@ func (r *Reader) entry(e *Entry, orders int) (taken uint64) {
 	return taken
 }
 
-// Exclusions reads an array of exclusions, which must be those of the runs that are excluded
-// or partial, in their order.
+// Exclusions reads an array of exclusions, which must match the excluded and partial runs, in order.
 func (r *Reader) Exclusions(runs []Run) []Exclusion {
-	n := r.counted(MaxLargeBytes, minExclusionBytes)
+	n := r.sizedArray(MaxLargeBytes, minExclusionBytes)
 	if n == 0 {
 		r.matchExclusions(runs, nil)
 		return nil
@@ -159,7 +157,7 @@ func (r *Reader) Exclusions(runs []Run) []Exclusion {
 	return list
 }
 
-// matchExclusions checks that the exclusions are those of the excluded runs, in order.
+// matchExclusions checks that list has exactly one exclusion per excluded or partial transaction, in order.
 func (r *Reader) matchExclusions(runs []Run, list []Exclusion) {
 	next := 0
 	for _, run := range runs {
@@ -179,10 +177,9 @@ func (r *Reader) matchExclusions(runs []Run, list []Exclusion) {
 	}
 }
 
-// Runs reads an array of runs. A run never continues the one before it: that would be
-// a second encoding of one longer run. Neither the end of a run nor the sum of their
-// counts is above MaxBatchItems. Runs may overlap and stand in any order, as the caller's
-// record has it.
+// Runs reads an array of runs. It rejects a run that continues the previous one, since that would be a second
+// encoding of one longer run. Neither the end of a run nor the total count may exceed MaxBatchItems. Overlap
+// and order are for the caller to check.
 func (r *Reader) Runs() []Run {
 	runs, _ := r.runs()
 	return runs
@@ -190,7 +187,7 @@ func (r *Reader) Runs() []Run {
 
 // runs reads an array of runs and sums their counts.
 func (r *Reader) runs() (runs []Run, total uint64) {
-	n := r.counted(MaxLargeBytes, minRunBytes)
+	n := r.sizedArray(MaxLargeBytes, minRunBytes)
 	if n > 0 {
 		runs = make([]Run, 0, n)
 	}
@@ -216,7 +213,7 @@ func (r *Reader) exclusion() Exclusion {
 	r.ArrayOf(7)
 	x := Exclusion{
 		Index: r.UintMax(MaxBatchItems), Reason: Reason(r.UintMax(reasonCount - 1)), Op: r.UintMax(MaxSizeBytes),
-		Key: r.Bytes(MaxStateKeyBytes), Field: r.Text(MaxNameBytes), Found: r.Bytes(MaxReasonBytes), Block: r.optional(),
+		Key: r.Bytes(MaxStateKeyBytes), Field: r.Text(MaxNameBytes), Found: r.Bytes(MaxReasonBytes), Block: r.optionalHash(),
 	}
 	if r.err == nil && !x.Reason.Valid() {
 		r.Fail("exclusion without a reason")

@@ -23,12 +23,12 @@ const (
 // ErrMalformed is wrapped by every decoding error of this package.
 var ErrMalformed = problem.New("object.malformed", "malformed record")
 
-// ErrLater is wrapped when something cannot be read because a later version of the program made
-// it. It is not damaged.
+// ErrLater is wrapped when data is unreadable because a later version of aergo wrote it, not because it is
+// damaged.
 var ErrLater = problem.New("object.later", "made by a later version of aergo")
 
-// laterError is the error of a reader that meets a version which it does not know: ErrLater and, for callers
-// that check only that, ErrMalformed.
+// laterError reports an unknown, later format version. It matches ErrLater, and also ErrMalformed for callers
+// that check only that.
 type laterError struct{ version, known uint64 }
 
 func (e *laterError) Error() string {
@@ -59,7 +59,7 @@ func AppendBytes(b, s []byte) []byte {
 	return append(appendHead(b, majorBytes, uint64(len(s))), s...)
 }
 
-// AppendText appends a text string; s must be valid UTF-8, or no reader will take it.
+// AppendText appends a text string. Readers reject it unless s is valid UTF-8.
 func AppendText(b []byte, s string) []byte {
 	return append(appendHead(b, majorText, uint64(len(s))), s...)
 }
@@ -76,8 +76,7 @@ func AppendArray(b []byte, n int) []byte { return appendHead(b, majorArray, uint
 // AppendHash appends a hash as a byte string of HashSize bytes.
 func AppendHash(b []byte, h Hash) []byte { return AppendBytes(b, h[:]) }
 
-// HeadSize returns the number of bytes that the head of an integer n, or of a string or
-// array of length n, takes.
+// HeadSize returns the encoded size of the integer n, or of the head of a string or array of length n.
 func HeadSize(n uint64) int {
 	switch {
 	case n < 24:
@@ -95,7 +94,7 @@ func HeadSize(n uint64) int {
 // ItemType is the type of the next item in a Reader.
 type ItemType byte
 
-// The four types of item, and none at the end of the input.
+// The types of item. ItemNone stands for the end of the input, an error or an unsupported type.
 const (
 	ItemNone ItemType = iota
 	ItemUint
@@ -104,20 +103,19 @@ const (
 	ItemArray
 )
 
-// Reader reads items of the canonical encoding from a byte slice, in order. The first
-// error sticks: later calls return zero values, and Err or End reports it. Byte strings
-// are returned as slices of the input, not copies. Reader never allocates according to
-// a length found in the input: lengths are checked against what is left of it first.
+// Reader decodes a sequence of canonical items from a byte slice. Errors are sticky: after the first, methods
+// return zero values, and Err and End return the error. Byte strings are slices of the input, not copies.
+// Every length is checked against the remaining input before anything is allocated.
 type Reader struct {
 	buf []byte
 	pos int
 	err error
 }
 
-// NewReader returns a reader of buf, which it keeps.
+// NewReader returns a Reader of buf. It does not copy buf.
 func NewReader(buf []byte) *Reader { return &Reader{buf: buf} }
 
-// ReaderOf is NewReader by value, for loops that must not allocate.
+// ReaderOf is like NewReader but returns a value, for loops that must not allocate.
 func ReaderOf(buf []byte) Reader { return Reader{buf: buf} }
 
 // Err returns the first error.
@@ -126,22 +124,21 @@ func (r *Reader) Err() error { return r.err }
 // Pos returns the offset of the next item.
 func (r *Reader) Pos() int { return r.pos }
 
-// Rest returns what has not been read yet.
+// Rest returns the unread input.
 func (r *Reader) Rest() []byte { return r.buf[r.pos:] }
 
-// More says whether there is anything left to read and no error.
+// More reports whether input remains and no error has occurred.
 func (r *Reader) More() bool { return r.err == nil && r.pos < len(r.buf) }
 
-// Fail records an error of the caller's own at the current position, unless there is
-// one already. It wraps ErrMalformed.
+// Fail records an error at the current position, unless one is already recorded. The error wraps
+// ErrMalformed.
 func (r *Reader) Fail(format string, args ...any) {
 	if r.err == nil {
 		r.err = fmt.Errorf("%w at byte %d: %s", ErrMalformed, r.pos, fmt.Sprintf(format, args...))
 	}
 }
 
-// Version reads the version of a format, of which known is the only one that the caller reads. The
-// error of a later one wraps ErrLater.
+// Version reads a format version, which must equal known. The error for a later version wraps ErrLater.
 func (r *Reader) Version(known uint64) {
 	switch v := r.Uint(); {
 	case r.err != nil || v == known:
@@ -152,7 +149,7 @@ func (r *Reader) Version(known uint64) {
 	}
 }
 
-// End reports the first error, or that input is left over.
+// End returns the first error, or an error if input remains.
 func (r *Reader) End() error {
 	if r.err == nil && r.pos != len(r.buf) {
 		r.Fail("%d bytes left over", len(r.buf)-r.pos)
@@ -277,9 +274,8 @@ func (r *Reader) Hash() Hash {
 	return Hash(b)
 }
 
-// Array reads the head of an array of at most max elements and returns their number.
-// Every element takes at least one byte, so the number never exceeds what is left of
-// the input: it is safe to allocate by.
+// Array reads the head of an array of at most max elements and returns their number. The number never exceeds
+// the remaining bytes of input, so it is a safe allocation size.
 func (r *Reader) Array(max int) int {
 	n := r.head(majorArray)
 	if r.err != nil {
@@ -303,8 +299,8 @@ func (r *Reader) ArrayOf(n int) {
 	}
 }
 
-// Skip reads one whole item of any type, with at most maxDepth arrays around its
-// innermost item, and returns its bytes. It checks the encoding of everything inside.
+// Skip reads and validates one item of any type, with arrays nested at most maxDepth deep, and returns its
+// encoding.
 func (r *Reader) Skip(maxDepth int) []byte {
 	start := r.pos
 	r.skip(maxDepth)
@@ -314,10 +310,9 @@ func (r *Reader) Skip(maxDepth int) []byte {
 	return r.buf[start:r.pos:r.pos]
 }
 
-// counted reads the head of an array of at most max elements that take minBytes each at
-// the least, so that what a caller allocates by the result is a bounded multiple of what
-// is left of the input.
-func (r *Reader) counted(max, minBytes int) int {
+// sizedArray is like Array for elements of at least minBytes each. The tighter bound keeps the caller's
+// allocation proportional to the size of the input.
+func (r *Reader) sizedArray(max, minBytes int) int {
 	n := r.Array(max)
 	if n > (len(r.buf)-r.pos)/minBytes {
 		r.Fail("array of %d elements runs past the end of the input", n)

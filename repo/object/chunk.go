@@ -9,8 +9,8 @@ import (
 // TransactionKind says which runtime a payload is for.
 type TransactionKind uint64
 
-// The kinds of transaction. Only operations are executed by this version; the others
-// are reserved, and a transaction of one is excluded as malformed.
+// The kinds of transaction. Only TransactionOperations is executed. The others are reserved, and such
+// transactions are excluded as malformed.
 const (
 	TransactionOperations TransactionKind = 0 // table operations
 	TransactionCall       TransactionKind = 1 // runtime, contract, code hash, method, arguments
@@ -23,18 +23,18 @@ type Transaction struct {
 	Kind       TransactionKind
 	Payload    []byte // read by the runtime; may refer to the chunk's names by index
 	CostLimit  uint64 // in cost units; 0 is none
-	FeePayer   []byte // key of who pays, PublicSize bytes; empty for nobody
+	FeePayer   []byte // the payer's public key, or empty
 	Extensions []Extension
 }
 
-// Chunk is up to MaxSizeBytes of consecutive transactions of a batch, with a dictionary
-// of the names (tables, fields) that they refer to by index.
+// Chunk holds up to MaxSizeBytes of consecutive transactions of a batch, and a dictionary of the table and
+// field names that they refer to by index.
 type Chunk struct {
 	Names        []string
 	Transactions []Transaction
 }
 
-// Encode returns the one encoding of c.
+// Encode returns the canonical encoding of c.
 func (c *Chunk) Encode() []byte {
 	b := ChunkBuilder{names: c.Names}
 	for i := range c.Transactions {
@@ -68,7 +68,7 @@ func (b *ChunkBuilder) Name(name string) int {
 	return i
 }
 
-// Names returns the dictionary so far; it belongs to the builder.
+// Names returns the dictionary so far. The caller must not modify it.
 func (b *ChunkBuilder) Names() []string { return b.names }
 
 // Add appends a transaction.
@@ -77,10 +77,9 @@ func (b *ChunkBuilder) Add(t *Transaction) {
 	b.ends = append(b.ends, len(b.body))
 }
 
-// AddEncoded appends a transaction as Encoded returns it, by copying data. Its payload
-// refers to the names of the builder that data comes from, so this builder must have the
-// same ones. What is not one whole transaction is refused and changes nothing; the error
-// wraps ErrMalformed.
+// AddEncoded appends a copy of a transaction that Encoded returned. The payload refers to names by index, so
+// both builders must have the same dictionary. If data is not exactly one transaction, the builder is
+// unchanged and the error wraps ErrMalformed.
 func (b *ChunkBuilder) AddEncoded(data []byte) error {
 	r := ReaderOf(data)
 	var t Transaction
@@ -98,8 +97,7 @@ func (b *ChunkBuilder) Clone() *ChunkBuilder {
 	return &ChunkBuilder{names: slices.Clone(b.names), index: maps.Clone(b.index), nameBytes: b.nameBytes, ends: slices.Clone(b.ends), body: slices.Clone(b.body)}
 }
 
-// Encoded returns the encoding of each transaction so far. The slices belong to the
-// builder and are good until its next Reset.
+// Encoded returns the encoding of each transaction so far. The slices are valid until the next Reset.
 func (b *ChunkBuilder) Encoded() [][]byte {
 	out := make([][]byte, len(b.ends))
 	start := 0
@@ -116,7 +114,7 @@ func (b *ChunkBuilder) Count() int { return len(b.ends) }
 // SizeBytes returns the size of the dictionary and the transactions so far.
 func (b *ChunkBuilder) SizeBytes() int { return b.nameBytes + len(b.body) }
 
-// Encode returns the record. The builder can go on or be Reset.
+// Encode returns the encoded chunk. The builder remains usable.
 func (b *ChunkBuilder) Encode() []byte {
 	out := make([]byte, 0, len(b.body)+64*len(b.names)+16)
 	out = appendRecord(out, KindChunk, 2)
@@ -149,9 +147,9 @@ func appendTransaction(b []byte, t *Transaction) []byte {
 // DecodeChunk reads a chunk, whose names are distinct. Payloads are slices of data.
 func DecodeChunk(data []byte) (*Chunk, error) {
 	r := ReaderOf(data)
-	r.record(KindChunk, 2)
+	r.recordHeader(KindChunk, 2)
 	c := &Chunk{Names: r.names()}
-	if n := r.counted(MaxSizeBytes, minTransactionBytes); n > 0 {
+	if n := r.sizedArray(MaxSizeBytes, minTransactionBytes); n > 0 {
 		c.Transactions = make([]Transaction, n)
 	}
 	for i := range c.Transactions {

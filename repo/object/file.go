@@ -9,16 +9,17 @@ import (
 	"slices"
 )
 
-// The content of a file is stored as a long value is, in pieces and nodes above them, but for two things: its
-// pieces are larger, as it may have a million of them, and it may be empty. Blocks need its name alone.
+// The content of a file is stored like a long value (see value.go), with two differences: it may be empty,
+// and its pieces are larger, because a file can have millions of them. Executing a block needs only its
+// FileRef.
 
 const (
-	// MaxFileBytes is the size of the longest file.
+	// MaxFileBytes is the maximum size of a file.
 	MaxFileBytes = 1 << 50
 
 	minFilePieceBytes = 128 << 10
-	maxFilePieceBytes = 1<<20 - 64 // with its head it is an object
-	// A cut has 18 zero bits in the rolling hash of what is before it: one in 256 KiB.
+	maxFilePieceBytes = 1<<20 - 64 // leaves space for the blob's header in an object
+	// A piece ends where 18 bits of the rolling hash are zero: once in 256 KiB on average.
 	fileCutMask = (1<<18 - 1) << 46
 )
 
@@ -38,10 +39,10 @@ func (r *Reader) FileRef() FileRef {
 	return FileRef{SizeBytes: r.UintMax(MaxFileBytes), Hash: r.Hash()}
 }
 
-// FileCutter cuts files, one after the other. Its memory does not grow with them.
+// FileCutter splits files into objects, one file at a time, in memory that is independent of their size.
 type FileCutter struct {
-	// Memory returns empty room for an object of a size; nil is make. A caller that sets it may reuse the
-	// memory once the object is no longer needed.
+	// Memory returns an empty buffer with capacity for an object of the given size; if it is nil, buffers are
+	// allocated. Setting it lets the caller recycle the buffers of objects that it has stored.
 	Memory func(sizeBytes int) []byte
 
 	gear   *gear
@@ -53,11 +54,11 @@ func NewFileCutter() *FileCutter {
 	return &FileCutter{gear: newGear(), buffer: make([]byte, 0, 32<<10)}
 }
 
-// CutFile is Cut of a cutter that is used once.
+// CutFile calls Cut on a new FileCutter.
 func CutFile(from io.Reader, put PutBlob) (FileRef, error) { return NewFileCutter().Cut(from, put) }
 
-// Cut reads a file to its end, cuts it into the objects that store it, of KindBlob, and returns its name. put
-// is called for each of them, after those that it names, with bytes that are its own; it may be nil.
+// Cut reads a file to its end, splits it into objects of KindBlob, and returns its reference. Unless put is
+// nil, it is called for each object, children before parents, and may retain the bytes.
 func (f *FileCutter) Cut(from io.Reader, put PutBlob) (FileRef, error) {
 	c := fileTree{put: put, memory: f.Memory}
 	if c.memory == nil {
@@ -83,32 +84,32 @@ func (f *FileCutter) Cut(from io.Reader, put PutBlob) (FileRef, error) {
 				break
 			}
 			n := f.gear.cutWithin(rest, minFilePieceBytes, maxFilePieceBytes, fileCutMask)
-			if err := c.leaf(rest[:n]); err != nil {
+			if err := c.addLeaf(rest[:n]); err != nil {
 				return FileRef{}, err
 			}
 			rest = rest[n:]
 		}
 	}
-	return c.root()
+	return c.finish()
 }
 
-// fileTree builds the tree of a file from its pieces.
+// fileTree builds the tree of a file bottom-up, holding only the unfinished node of each level.
 type fileTree struct {
-	put    PutBlob
-	memory func(sizeBytes int) []byte
-	levels [][]BlobRef // of each, the objects that no node names yet
-	nodes  []bool      // whether a level has been named by a node already
-	bytes  uint64
+	put       PutBlob
+	memory    func(sizeBytes int) []byte
+	pending   [][]BlobRef // by level: the objects that have no parent yet
+	hasParent []bool      // by level: whether any object already has a parent
+	bytes     uint64
 }
 
-func (c *fileTree) leaf(data []byte) error {
+func (c *fileTree) addLeaf(data []byte) error {
 	if c.bytes += uint64(len(data)); c.bytes > MaxFileBytes {
 		return fmt.Errorf("file: %w: more than %d bytes", ErrMalformed, uint64(MaxFileBytes))
 	}
 	return c.add(BlobRef{SizeBytes: uint64(len(data))}, (&Blob{Data: data}).appendTo(c.memory(len(data)+blobHeadBytes)))
 }
 
-// add stores an object, and the nodes that it makes full.
+// add stores an object, and then its parent if the object completes that node.
 func (c *fileTree) add(ref BlobRef, data []byte) error {
 	ref.Hash = Sum(data)
 	if c.put != nil {
@@ -117,49 +118,49 @@ func (c *fileTree) add(ref BlobRef, data []byte) error {
 		}
 	}
 	at := int(ref.Level)
-	if at == len(c.levels) {
-		c.levels, c.nodes = append(c.levels, nil), append(c.nodes, false)
+	if at == len(c.pending) {
+		c.pending, c.hasParent = append(c.pending, nil), append(c.hasParent, false)
 	}
-	c.levels[at] = append(c.levels[at], ref)
-	n := len(c.levels[at])
+	c.pending[at] = append(c.pending[at], ref)
+	n := len(c.pending[at])
 	if n == maxNodeChildren || n > 1 && ref.Hash[HashSize-1]&nodeEndMask == 0 {
-		return c.node(at)
+		return c.finishNode(at)
 	}
 	return nil
 }
 
-// node stores the node above the objects of a level that have none.
-func (c *fileTree) node(level int) error {
-	children := c.levels[level]
+// finishNode stores a parent for the pending objects of a level.
+func (c *fileTree) finishNode(level int) error {
+	children := c.pending[level]
 	above := BlobRef{Level: uint8(level) + 1}
 	for _, child := range children {
 		above.SizeBytes += child.SizeBytes
 	}
-	c.nodes[level], c.levels[level] = true, children[:0]
+	c.hasParent[level], c.pending[level] = true, children[:0]
 	return c.add(above, encodeBlobNode(children))
 }
 
-// root closes all levels.
-func (c *fileTree) root() (FileRef, error) {
-	if len(c.levels) == 0 {
-		if err := c.leaf(nil); err != nil {
+// finish completes the pending nodes of all levels and returns the root.
+func (c *fileTree) finish() (FileRef, error) {
+	if len(c.pending) == 0 {
+		if err := c.addLeaf(nil); err != nil {
 			return FileRef{}, err
 		}
 	}
 	for level := 0; ; level++ {
-		left := c.levels[level]
-		if len(left) == 1 && !c.nodes[level] {
+		left := c.pending[level]
+		if len(left) == 1 && !c.hasParent[level] {
 			return FileRef{SizeBytes: left[0].SizeBytes, Hash: left[0].Hash}, nil
 		}
 		if len(left) > 0 {
-			if err := c.node(level); err != nil {
+			if err := c.finishNode(level); err != nil {
 				return FileRef{}, err
 			}
 		}
 	}
 }
 
-// FileParts returns the objects that an object of a file names, none for a piece.
+// FileParts returns the children of an object of a file, and nil for a leaf.
 func FileParts(data []byte) ([]BlobRef, error) {
 	if isBlobNode(data) {
 		return decodeBlobNode(data)
@@ -168,9 +169,8 @@ func FileParts(data []byte) ([]BlobRef, error) {
 	return nil, err
 }
 
-// CopyFile writes length bytes of a file from an offset on, as far as it has them. It reads the objects one
-// after another. Errors are the Getter's, with the place, or wrap ErrMalformed if what is stored is not what
-// the reference says.
+// CopyFile writes up to length bytes of a file, starting at offset. It reads one object at a time. Errors are
+// the Getter's or the writer's, or wrap ErrMalformed if the stored objects contradict the reference.
 func CopyFile(ctx context.Context, to io.Writer, from Getter, ref FileRef, offset, length uint64) error {
 	if offset >= ref.SizeBytes && ref.SizeBytes > 0 {
 		return nil
@@ -179,7 +179,7 @@ func CopyFile(ctx context.Context, to io.Writer, from Getter, ref FileRef, offse
 	return copyPart(ctx, to, from, RootOf(ref), offset, length)
 }
 
-// anyLevel is that of a root, of which only the object tells it.
+// anyLevel is the level of a file's root before it is read, since a FileRef does not record it.
 const anyLevel = 255
 
 func copyPart(ctx context.Context, to io.Writer, from Getter, ref BlobRef, offset, length uint64) error {
@@ -219,8 +219,8 @@ func copyPart(ctx context.Context, to io.Writer, from Getter, ref BlobRef, offse
 	return nil
 }
 
-// RootOf returns a reference by which FilePartsOf reads the root of a file. That of a short one is a piece,
-// and has level 0.
+// RootOf returns the reference to the root of a file, for FilePartsOf. If the file is too short to have been
+// split, the root has level 0.
 func RootOf(ref FileRef) BlobRef {
 	root := BlobRef{SizeBytes: ref.SizeBytes, Hash: ref.Hash}
 	if ref.SizeBytes > minFilePieceBytes {
@@ -229,8 +229,7 @@ func RootOf(ref FileRef) BlobRef {
 	return root
 }
 
-// FilePartsOf returns the objects that an object of a file names, whose bytes are data; none for a piece. The
-// error wraps ErrMalformed if the object is not what ref says.
+// FilePartsOf is like FileParts, but also checks a node against its reference. A mismatch wraps ErrMalformed.
 func FilePartsOf(ref BlobRef, data []byte) ([]BlobRef, error) {
 	children, err := FileParts(data)
 	if err != nil {
@@ -249,15 +248,15 @@ func FilePartsOf(ref BlobRef, data []byte) ([]BlobRef, error) {
 	return children, nil
 }
 
-// A chunk names the files of its transactions in its dictionary, as it names long values.
+// fileNamePrefix marks the entries of a chunk's dictionary that refer to files; see blobNamePrefix.
 const fileNamePrefix = "\x06"
 
-// Name is how the dictionary of a chunk names the file.
+// Name returns the file's entry in the dictionary of a chunk.
 func (r FileRef) Name() string {
 	return fileNamePrefix + base64.RawURLEncoding.EncodeToString(AppendFileRef(nil, r))
 }
 
-// ParseFileName returns the file that a name in a dictionary stands for, and whether it stands for one.
+// ParseFileName is the inverse of FileRef.Name. It reports whether name refers to a file.
 func ParseFileName(name string) (FileRef, bool) {
 	if len(name) == 0 || name[:1] != fileNamePrefix {
 		return FileRef{}, false
@@ -279,21 +278,21 @@ func FilesIn(names []string) []FileRef {
 	return refs
 }
 
-// IsStored says whether a name in a dictionary stands for a long value or a file.
+// IsStored reports whether a name in a dictionary refers to a long value or a file.
 func IsStored(name string) bool {
 	_, isValue := ParseBlobName(name)
 	_, isFile := ParseFileName(name)
 	return isValue || isFile
 }
 
-// NameStored says whether a dictionary names long values or files.
+// NameStored reports whether a dictionary refers to any long value or file.
 func NameStored(names []string) bool { return slices.ContainsFunc(names, IsStored) }
 
 // NamedFiles returns the files that the dictionary of an encoded chunk names. It does not read the
 // transactions.
 func NamedFiles(chunk []byte) ([]FileRef, error) {
 	r := ReaderOf(chunk)
-	r.record(KindChunk, 2)
+	r.recordHeader(KindChunk, 2)
 	names := r.names()
 	if r.err != nil {
 		return nil, fmt.Errorf("%s: %w", KindChunk, r.err)

@@ -13,14 +13,13 @@ import (
 // HashSize is the length of a Hash in bytes.
 const HashSize = sha256.Size
 
-// Hash names immutable bytes: it is their SHA-256. The zero Hash names nothing and
-// stands for "none" in every record that has an optional reference.
+// Hash is the SHA-256 of an object, and its name. In an optional reference the zero Hash means none.
 type Hash [HashSize]byte
 
 // ErrBadHash is wrapped by ParseHash when its input is not 64 lower-case hex digits.
 var ErrBadHash = problem.New("object.bad-hash", "not a hash")
 
-// Sum returns the name of data.
+// Sum returns the hash of data.
 func Sum(data []byte) Hash { return sha256.Sum256(data) }
 
 // ParseHash reads the 64 lower-case hex digits that String prints.
@@ -46,16 +45,16 @@ func HashFromBytes(b []byte) (Hash, error) {
 // String returns the hash in lower-case hex.
 func (h Hash) String() string { return hex.EncodeToString(h[:]) }
 
-// Short returns the first eight hex digits, for people.
+// Short returns the first eight hex digits, for display.
 func (h Hash) Short() string { return hex.EncodeToString(h[:4]) }
 
-// IsZero says whether h names nothing.
+// IsZero reports whether h is the zero Hash.
 func (h Hash) IsZero() bool { return h == Hash{} }
 
 // Compare orders hashes by their bytes, as bytes.Compare does.
 func (h Hash) Compare(other Hash) int { return bytes.Compare(h[:], other[:]) }
 
-// MarshalText makes a hash a hex string in JSON.
+// MarshalText encodes h in lower-case hex.
 func (h Hash) MarshalText() ([]byte, error) { return []byte(h.String()), nil }
 
 // UnmarshalText is the inverse of MarshalText.

@@ -2,8 +2,8 @@ package object
 
 import "fmt"
 
-// Kind says which record an object is. It is the second element of every record, after
-// the version, so that the bytes of one kind can never be read as another.
+// Kind is the type of a record. It follows the version in every record, so that a record of one kind can
+// never be read as another.
 type Kind uint8
 
 // The kinds of record. Numbers are part of the format and never reused.
@@ -19,7 +19,7 @@ const (
 	KindTree      Kind = 9
 	KindReceipts  Kind = 10
 
-	KindPoolReceipt Kind = 11 // never an object of a store: it travels, and pools keep it
+	KindPoolReceipt Kind = 11 // sent to submitters and held in pools, never in an object store
 
 	KindAccess Kind = 12
 )
@@ -30,11 +30,11 @@ var kindNames = [...]string{
 	KindPoolReceipt: "pool receipt", KindAccess: "access lists",
 }
 
-// Valid says whether k is a known kind.
+// Valid reports whether k is a known kind.
 func (k Kind) Valid() bool { return k >= KindBatch && int(k) < len(kindNames) }
 
-// Large says whether a record of kind k may be larger than one object. Such a record is
-// at most MaxLargeBytes and Split over several objects; any other is at most MaxSizeBytes.
+// Large reports whether a record of kind k may exceed MaxSizeBytes, and then be stored as several objects;
+// see Split.
 func (k Kind) Large() bool {
 	switch k {
 	case KindBody, KindBlob, KindTree, KindReceipts, KindAccess:

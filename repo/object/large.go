@@ -5,10 +5,9 @@ import (
 	"fmt"
 )
 
-// A large record (body, DTT, receipts, access lists, a field's value as a Blob) is an object by itself
-// while it fits one. Beyond that its encoding is cut into pieces, each the data of a
-// leaf blob, and the object that names the record is the BlobList of the pieces. There
-// is one way to cut, so equal records have equal names.
+// A large record (body, transaction tree, receipts, access lists or Blob) is a single object if it fits.
+// Otherwise its encoding is cut into leaf blobs, and the record is named by the hash of their BlobList. The
+// cuts are at fixed offsets, so equal records have equal names.
 
 // Piece is one object of a large record.
 type Piece struct {
@@ -17,10 +16,9 @@ type Piece struct {
 	Data []byte
 }
 
-// Split cuts an encoded record of the given kind into the objects that store it. The
-// last piece is the one that refers to the others, and its hash names the record; for a
-// record of up to MaxSizeBytes it is data itself, not a copy. A value that is no record
-// is wrapped in a Blob first. The error wraps ErrMalformed.
+// Split cuts an encoded record into the objects that store it. The last piece refers to the others, and its
+// hash names the record. A record of up to MaxSizeBytes is a single piece that aliases data. To store raw
+// bytes, wrap them in a Blob first. The error wraps ErrMalformed.
 func Split(kind Kind, data []byte) ([]Piece, error) {
 	if err := checkWhole(kind, data); err != nil {
 		return nil, err
@@ -41,7 +39,7 @@ func Split(kind Kind, data []byte) ([]Piece, error) {
 	return append(pieces, Piece{Kind: KindBlob, Hash: Sum(root), Data: root}), nil
 }
 
-// checkWhole refuses what is not a whole record of the kind, as far as its head tells.
+// checkWhole checks that data has the header of an unsplit record of the given kind, and a permitted size.
 func checkWhole(kind Kind, data []byte) error {
 	got, err := KindOf(data)
 	switch {
@@ -57,15 +55,14 @@ func checkWhole(kind Kind, data []byte) error {
 	return nil
 }
 
-// Getter returns the bytes of an object, which it has checked against h: Join does not
-// hash them again.
+// Getter reads objects. Get must verify the bytes against h, since this package does not hash them again.
 type Getter interface {
 	Get(ctx context.Context, h Hash) ([]byte, error)
 }
 
-// Join is the inverse of Split: it returns the encoded record named h, of at most
-// maxBytes, which the caller decodes and must not modify. Nothing is allocated for the
-// whole before every piece has been read. Errors wrap ErrMalformed, or are the Getter's.
+// Join is the inverse of Split: it returns the encoded record named h, if it has at most maxBytes. The caller
+// must not modify the result. To resist a forged size, Join reads every piece before it allocates the result.
+// Errors are the Getter's or wrap ErrMalformed.
 func Join(ctx context.Context, from Getter, h Hash, maxBytes int) ([]byte, error) {
 	data, err := from.Get(ctx, h)
 	if err != nil {

@@ -5,7 +5,7 @@ const (
 	Version = 1 // the first element of every record
 
 	MaxSizeBytes      = 1 << 20   // of any object
-	ChunkTargetBytes  = 256 << 10 // at which a writer of transactions begins a new chunk
+	ChunkTargetBytes  = 256 << 10 // size at which writers start a new chunk
 	MaxLargeBytes     = 1 << 30   // of a record that is split over several objects
 	MaxMessageBytes   = 64 << 10
 	MaxNameBytes      = 256

@@ -1,14 +1,14 @@
 package object
 
-// OrderKind is what an order asks for.
+// OrderKind is the action that an order authorizes.
 type OrderKind uint64
 
 // The kinds of order.
 const (
-	OrderMerge  OrderKind = 0 // replay what Source has and the branch has not
+	OrderMerge  OrderKind = 0 // replay the transactions of Source that the branch lacks
 	OrderPick   OrderKind = 1 // take the named transactions, wherever they come from
 	OrderReplay OrderKind = 2 // try the named excluded transactions again
-	OrderDrop   OrderKind = 3 // give the named excluded transactions up
+	OrderDrop   OrderKind = 3 // abandon the named excluded transactions
 	orderKinds            = 4
 )
 
@@ -21,7 +21,7 @@ func (k OrderKind) String() string {
 	return "unknown order"
 }
 
-// Mode is what happens to a transaction that is inconsistent with the target.
+// Mode says how a merge treats a transaction that conflicts with the target.
 type Mode uint64
 
 // The modes of a merge.
@@ -49,8 +49,8 @@ type Selection struct {
 	Count uint64
 }
 
-// Order lets transactions enter a branch whose authors may not write there themselves.
-// It is sealed by an identity that may.
+// Order authorizes transactions to enter a branch that their authors may not write to. It is sealed by an
+// identity that may.
 type Order struct {
 	Lineage    Hash
 	Signer     Identity
@@ -66,14 +66,14 @@ type Order struct {
 	Extensions []Extension
 }
 
-// Encode returns the one encoding of o.
+// Encode returns the canonical encoding of o.
 func (o *Order) Encode() []byte {
 	out := appendRecord(nil, KindOrder, 12)
 	out = AppendHash(out, o.Lineage)
 	out = appendIdentity(out, o.Signer)
 	out = AppendUint(out, uint64(o.Kind))
 	out = AppendHash(out, o.Branch)
-	out = appendOptional(out, o.Source)
+	out = appendOptionalHash(out, o.Source)
 	out = AppendArray(out, len(o.Items))
 	for _, s := range o.Items {
 		out = AppendArray(out, 3)
@@ -96,9 +96,9 @@ const minSelectionBytes = 1 + 2 + HashSize + 2
 // order has items and no source.
 func DecodeOrder(data []byte) (*Order, error) {
 	r := NewReader(data)
-	r.record(KindOrder, 12)
-	o := &Order{Lineage: r.Hash(), Signer: r.identity(), Kind: OrderKind(r.UintMax(orderKinds - 1)), Branch: r.Hash(), Source: r.optional()}
-	n := r.counted(MaxOrderItems, minSelectionBytes)
+	r.recordHeader(KindOrder, 12)
+	o := &Order{Lineage: r.Hash(), Signer: r.identity(), Kind: OrderKind(r.UintMax(orderKinds - 1)), Branch: r.Hash(), Source: r.optionalHash()}
+	n := r.sizedArray(MaxOrderItems, minSelectionBytes)
 	isMerge := o.Kind == OrderMerge
 	if r.err == nil && (isMerge != (n == 0) || isMerge == o.Source.IsZero()) {
 		r.Fail("%s order with %d items and source %q", o.Kind, n, o.Source.Short())

@@ -1,15 +1,14 @@
 package object
 
-// PoolReceipt is what a branch's producer promises of a batch before a block holds it: the
-// verdicts that the batch's transactions have when they run on a block of the branch and on the
-// batches that were accepted there before it. Two receipts for different batches at one place of one branch
-// are proof against the producer. It is sealed by the producer.
+// PoolReceipt is a producer's sealed promise for a batch that is not in a block yet. It states the verdicts
+// of the batch's transactions when they run on the head of the branch, after the batches accepted earlier.
+// Two receipts for different batches at the same position prove that the producer equivocated.
 type PoolReceipt struct {
 	Lineage    Hash
 	Branch     Hash   // id of the branch
 	Base       Mark   // the head that the batch ran on
 	Position   uint64 // how many accepted batches ran before it on that head
-	Previous   Hash   // hash of the receipt before it at the same place; zero for none
+	Previous   Hash   // hash of the preceding receipt; zero for none
 	Batch      Hash
 	Runs       []Run       // ascending, of transactions that the branch had not decided yet
 	Excluded   []Exclusion // one for each transaction of a run whose verdict is excluded, in order
@@ -18,14 +17,14 @@ type PoolReceipt struct {
 	Extensions []Extension
 }
 
-// Encode returns the one encoding of p.
+// Encode returns the canonical encoding of p.
 func (p *PoolReceipt) Encode() []byte {
 	out := appendRecord(nil, KindPoolReceipt, 11)
 	out = AppendHash(out, p.Lineage)
 	out = AppendHash(out, p.Branch)
 	out = appendMark(out, p.Base)
 	out = AppendUint(out, p.Position)
-	out = appendOptional(out, p.Previous)
+	out = appendOptionalHash(out, p.Previous)
 	out = AppendHash(out, p.Batch)
 	out = AppendRuns(out, p.Runs)
 	out = AppendExclusions(out, p.Excluded)
@@ -37,9 +36,9 @@ func (p *PoolReceipt) Encode() []byte {
 // DecodePoolReceipt reads a pool receipt.
 func DecodePoolReceipt(data []byte) (*PoolReceipt, error) {
 	r := NewReader(data)
-	r.record(KindPoolReceipt, 11)
+	r.recordHeader(KindPoolReceipt, 11)
 	p := &PoolReceipt{
-		Lineage: r.Hash(), Branch: r.Hash(), Base: r.mark(), Position: r.Uint(), Previous: r.optional(), Batch: r.Hash(), Runs: r.Runs(),
+		Lineage: r.Hash(), Branch: r.Hash(), Base: r.mark(), Position: r.Uint(), Previous: r.optionalHash(), Batch: r.Hash(), Runs: r.Runs(),
 	}
 	if r.err == nil && len(p.Runs) == 0 {
 		r.Fail("it promises nothing")

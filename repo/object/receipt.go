@@ -1,21 +1,21 @@
 package object
 
-// Receipt is what a transaction's execution left beside the state. Receipts never hold
-// intermediate values, so that commuting transactions have the same receipts in any order.
+// Receipt is the outcome of a transaction apart from its changes to the state. It never holds intermediate
+// values, so that commuting transactions have the same receipts in any order.
 type Receipt struct {
 	Verdict Verdict
 	Cost    uint64 // in cost units
-	Events  Hash   // zero: what is emitted counts with the result
-	Result  Hash   // of what a call has answered and emitted (execution.Told); zero if nothing
+	Events  Hash   // always zero: Result covers the events
+	Result  Hash   // hash of a call's return value and events; zero if it has neither
 }
 
-// ReceiptRun is the receipt of consecutive transactions in block order that have it alike.
+// ReceiptRun is the receipt that Count consecutive transactions of a block share.
 type ReceiptRun struct {
 	Count   uint64
 	Receipt Receipt
 }
 
-// Receipts are those of a whole block, in block order, as runs.
+// Receipts holds the receipts of a block in block order, run-length encoded.
 type Receipts struct{ Runs []ReceiptRun }
 
 // Add appends the receipt of the next count transactions.
@@ -30,7 +30,7 @@ func (rs *Receipts) Add(count uint64, receipt Receipt) {
 	rs.Runs = append(rs.Runs, ReceiptRun{Count: count, Receipt: receipt})
 }
 
-// Encode returns the one encoding of rs. It may be larger than an object: see Split.
+// Encode returns the canonical encoding of rs. It may be larger than an object: see Split.
 func (rs *Receipts) Encode() []byte {
 	out := appendRecord(nil, KindReceipts, 1)
 	out = AppendArray(out, len(rs.Runs))
@@ -40,8 +40,8 @@ func (rs *Receipts) Encode() []byte {
 		out = AppendUint(out, run.Count)
 		out = AppendUint(out, uint64(run.Receipt.Verdict))
 		out = AppendUint(out, run.Receipt.Cost)
-		out = appendOptional(out, run.Receipt.Events)
-		out = appendOptional(out, run.Receipt.Result)
+		out = appendOptionalHash(out, run.Receipt.Events)
+		out = appendOptionalHash(out, run.Receipt.Result)
 	}
 	return out
 }
@@ -52,8 +52,8 @@ const minReceiptRunBytes = 6
 // DecodeReceipts reads receipts.
 func DecodeReceipts(data []byte) (*Receipts, error) {
 	r := NewReader(data)
-	r.record(KindReceipts, 1)
-	n := r.counted(MaxLargeBytes, minReceiptRunBytes)
+	r.recordHeader(KindReceipts, 1)
+	n := r.sizedArray(MaxLargeBytes, minReceiptRunBytes)
 	rs := &Receipts{}
 	if n > 0 {
 		rs.Runs = make([]ReceiptRun, 0, n)
@@ -62,7 +62,7 @@ func DecodeReceipts(data []byte) (*Receipts, error) {
 	for i := 0; i < n && r.err == nil; i++ {
 		r.ArrayOf(5)
 		run := ReceiptRun{Count: r.UintMax(MaxBatchItems), Receipt: Receipt{
-			Verdict: Verdict(r.UintMax(verdictCount - 1)), Cost: r.Uint(), Events: r.optional(), Result: r.optional(),
+			Verdict: Verdict(r.UintMax(verdictCount - 1)), Cost: r.Uint(), Events: r.optionalHash(), Result: r.optionalHash(),
 		}}
 		if run.Count == 0 || i > 0 && rs.Runs[i-1].Receipt == run.Receipt {
 			r.Fail("run %d is empty or continues the one before it", i)

@@ -11,15 +11,15 @@ const (
 	SealSize   = 64
 )
 
-// Identity is how a record names who made it: the key that must have sealed it, and
-// the name that its holder goes by. Only the key carries authority.
+// Identity names the maker of a record: the key that must have sealed it, and a display name. Only the key
+// carries authority.
 type Identity struct {
 	Key  [PublicSize]byte
 	Name string
 }
 
-// Extension is room to grow: a reader that does not know ID ignores the extension,
-// unless it is critical; then it must refuse the record.
+// Extension is an optional field of a record. A reader ignores an extension with an unknown ID, unless it is
+// critical; then it must reject the record.
 type Extension struct {
 	ID       uint64
 	Critical bool
@@ -60,9 +60,8 @@ func appendRecord(b []byte, kind Kind, fields int) []byte {
 	return AppendUint(b, uint64(kind))
 }
 
-// record reads the head that appendRecord writes, and refuses an input that is larger
-// than any record of the kind.
-func (r *Reader) record(kind Kind, fields int) {
+// recordHeader reads the header that appendRecord writes, and checks the size limit of the kind.
+func (r *Reader) recordHeader(kind Kind, fields int) {
 	if len(r.buf) > kind.maxBytes() {
 		r.Fail("%d bytes are above the limit of %d", len(r.buf), kind.maxBytes())
 	}
@@ -73,7 +72,7 @@ func (r *Reader) record(kind Kind, fields int) {
 	}
 }
 
-// finish wraps the reader's verdict with the name of the record.
+// finish is like End, but adds the kind of record to the error.
 func (r *Reader) finish(kind Kind) error {
 	if err := r.End(); err != nil {
 		return fmt.Errorf("%s: %w", kind, err)
@@ -110,9 +109,9 @@ func appendExtensions(b []byte, exts []Extension) []byte {
 	return b
 }
 
-// extensions reads extensions, which stand in strictly ascending order of their id.
+// extensions reads an array of extensions, whose ids must be strictly ascending.
 func (r *Reader) extensions() []Extension {
-	n := r.counted(MaxExtensions, 4)
+	n := r.sizedArray(MaxExtensions, 4)
 	if n == 0 || r.err != nil {
 		return nil
 	}
@@ -130,40 +129,39 @@ func (r *Reader) extensions() []Extension {
 
 // The extensions of headers. Numbers are part of the format and never reused.
 const (
-	// ExtensionFounding makes a header the first of a branch with merge logic: how the branch
-	// was named, and the logic. See package branch.
+	// ExtensionFounding marks the first header of a branch with merge logic. It holds the origin of the
+	// branch's id, and the logic. See package branch.
 	ExtensionFounding = 1
-	// ExtensionGrounds names blocks of the branch from whose states a merge by a resolver
-	// finds what its source had. See package branch.
+	// ExtensionGrounds lists the blocks whose states a merge by a resolver reads to find the values that its
+	// source had. See package branch.
 	ExtensionGrounds = 2
-	// ExtensionEdition says by which edition of the rules the block was made; without it, by
-	// the first. See package branch.
+	// ExtensionEdition gives the edition of the rules under which the block was made. If it is absent, the
+	// oldest edition applies. See package branch.
 	ExtensionEdition = 3
 	// ExtensionHorizon says how far back a merge or a replay has read history, from edition 2 on. See
 	// package branch.
 	ExtensionHorizon = 4
-	// ExtensionOpaque says that a block adds, deletes or decides, from edition 2 on. It has no data.
+	// ExtensionOpaque marks a block that adds, deletes or decides, from edition 2 on. It has no data.
 	ExtensionOpaque = 5
 )
 
-// The critical extensions of batches, which have no data. See ExtensionStandIn for another one.
+// The critical extensions of batches, which have no data. Batches may also have ExtensionStandIn.
 const (
-	// ExtensionValues says that dictionaries of its chunks name long values or files.
+	// ExtensionValues marks a batch whose chunks refer to long values or files.
 	ExtensionValues = 1
-	// ExtensionMerge says that a merge has made the batch on behalf of its signer, of what its source has
-	// come to.
+	// ExtensionMerge marks a batch that a merge generated for its signer, to carry the source's results.
 	ExtensionMerge = 2
 )
 
-// ExtensionTimed, of a pool receipt, says that its verdicts may depend on the time of the block, which is not
-// fixed yet. It is not critical and has no data.
+// ExtensionTimed marks a pool receipt whose verdicts may depend on the time of the block, which is not known
+// yet. It is not critical and has no data.
 const ExtensionTimed = 1
 
-// ExtensionApprovals, of an order that merges, has the approvals of its source. It is not critical. See
-// package branch/approval.
+// ExtensionApprovals holds, in a merge order, the approvals of the source. It is not critical. See package
+// branch/approval.
 const ExtensionApprovals = 1
 
-// FindExtension returns the data of an extension, if it is there.
+// FindExtension returns the data of the extension with the given id, and reports whether it is present.
 func FindExtension(exts []Extension, id uint64) (data []byte, ok bool) {
 	for _, e := range exts {
 		if e.ID == id {
@@ -173,8 +171,8 @@ func FindExtension(exts []Extension, id uint64) (data []byte, ok bool) {
 	return nil, false
 }
 
-// UnknownCritical returns the id of the first critical extension that is not among the
-// known ones: a reader must refuse the record.
+// UnknownCritical returns the id of the first critical extension that is not in known. If it finds one, the
+// caller must reject the record.
 func UnknownCritical(exts []Extension, known ...uint64) (id uint64, found bool) {
 	for _, e := range exts {
 		if e.Critical && !slices.Contains(known, e.ID) {
@@ -193,15 +191,15 @@ func appendBool(b []byte, v bool) []byte {
 
 func (r *Reader) bool() bool { return r.UintMax(1) == 1 }
 
-// appendOptional writes an optional hash: an empty byte string stands for the zero hash.
-func appendOptional(b []byte, h Hash) []byte {
+// appendOptionalHash writes an optional hash: an empty byte string stands for the zero hash.
+func appendOptionalHash(b []byte, h Hash) []byte {
 	if h.IsZero() {
 		return AppendBytes(b, nil)
 	}
 	return AppendHash(b, h)
 }
 
-func (r *Reader) optional() Hash {
+func (r *Reader) optionalHash() Hash {
 	b := r.Bytes(HashSize)
 	if r.err != nil || len(b) == 0 {
 		return Hash{}

@@ -5,22 +5,22 @@ import (
 	"slices"
 )
 
-// ExtensionStandIn says that the one transaction of a batch is a call that was signed anew, and stands in for
-// others. It is not critical.
+// ExtensionStandIn marks a batch whose only transaction is a call that was signed again to replace earlier
+// transactions. It is not critical.
 const ExtensionStandIn = 3
 
-// MaxOriginals bounds the transactions that one stands in for.
+// MaxOriginals is the maximum number of transactions that a stand-in may replace.
 const MaxOriginals = 256
 
-// Original names a transaction that another one stands in for, as an account finds it.
+// Original identifies a transaction that a stand-in replaces, by the parts of its key in the verdict tree.
 type Original struct {
 	MarkHeight uint64 // of its batch
 	Batch      Hash
 	Index      uint64
 }
 
-// WithOriginals adds to the extensions of a batch that it stands in for transactions, each of which stands in
-// for those before it:
+// WithOriginals returns a copy of extensions with an ExtensionStandIn added. Each of the originals must
+// itself replace the ones before it. The data of the extension is
 //
 //	[[mark height, batch, index]*]
 func WithOriginals(extensions []Extension, originals []Original) []Extension {
@@ -35,8 +35,8 @@ func WithOriginals(extensions []Extension, originals []Original) []Extension {
 	return all
 }
 
-// Originals returns the transactions that a batch stands in for. It returns none if the batch has more than
-// one transaction or its extension cannot be read.
+// Originals returns the transactions that b replaces. It returns nil unless b has exactly one transaction and
+// a well-formed ExtensionStandIn.
 func (b *Batch) Originals() []Original {
 	data, found := FindExtension(b.Extensions, ExtensionStandIn)
 	if !found || b.Count != 1 {

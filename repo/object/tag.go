@@ -1,6 +1,6 @@
 package object
 
-// Tag is a named block. It is sealed by its maker and never changes.
+// Tag gives a name to a block. It is sealed by the tagger and never changes.
 type Tag struct {
 	Lineage    Hash
 	Name       string
@@ -11,7 +11,7 @@ type Tag struct {
 	Extensions []Extension
 }
 
-// Encode returns the one encoding of t.
+// Encode returns the canonical encoding of t.
 func (t *Tag) Encode() []byte {
 	out := appendRecord(nil, KindTag, 7)
 	out = AppendHash(out, t.Lineage)
@@ -26,7 +26,7 @@ func (t *Tag) Encode() []byte {
 // DecodeTag reads the record of a tag.
 func DecodeTag(data []byte) (*Tag, error) {
 	r := NewReader(data)
-	r.record(KindTag, 7)
+	r.recordHeader(KindTag, 7)
 	t := &Tag{
 		Lineage: r.Hash(), Name: r.Text(MaxNameBytes), Block: r.Hash(), Tagger: r.identity(),
 		Message: r.Text(MaxMessageBytes), TimeMillis: r.Uint(), Extensions: r.extensions(),

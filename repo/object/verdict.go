@@ -2,7 +2,7 @@ package object
 
 import "fmt"
 
-// Verdict is what became of a transaction on a branch.
+// Verdict is the outcome of a transaction on a branch.
 type Verdict uint8
 
 // The verdicts. Numbers are part of the format.
@@ -12,20 +12,20 @@ const (
 	VerdictResolved Verdict = 2 // the branch's resolver decided, counted as applied
 	VerdictExcluded Verdict = 3 // inconsistent: left out, with a reason
 	VerdictDropped  Verdict = 4 // excluded first, then given up by a drop order
-	VerdictPartial  Verdict = 5 // applied but for cells in dispute, the first of which an exclusion names
+	VerdictPartial  Verdict = 5 // applied except for conflicting cells; an exclusion names the first
 	verdictCount            = 6
 )
 
 var verdictNames = [verdictCount]string{"applied", "no-op", "resolved", "excluded", "dropped", "partial"}
 
-// Valid says whether v is a known verdict.
+// Valid reports whether v is a known verdict.
 func (v Verdict) Valid() bool { return v < verdictCount }
 
-// Applied says whether v counts as applied: applied, in full or in part, no-op or resolved.
+// Applied reports whether v counts as applied: it is applied, partial, no-op or resolved.
 func (v Verdict) Applied() bool { return v <= VerdictResolved || v == VerdictPartial }
 
-// Explained says whether a transaction of verdict v has an exclusion beside it, which tells
-// what of it was left out.
+// Explained reports whether a transaction with verdict v has an Exclusion that says why it, or a part of it,
+// was left out.
 func (v Verdict) Explained() bool { return v == VerdictExcluded || v == VerdictPartial }
 
 func (v Verdict) String() string {
@@ -35,8 +35,8 @@ func (v Verdict) String() string {
 	return fmt.Sprintf("verdict %d", uint8(v))
 }
 
-// Reason is why a transaction is excluded: the first failure in the fixed order of
-// operations, then existence, then fields by name.
+// Reason says why a transaction is excluded. It is the first failure in a fixed order: by operation, then the
+// row's existence, then fields by name.
 type Reason uint8
 
 // The reasons. Numbers are part of the format and never reused.
@@ -68,17 +68,17 @@ var reasonNames = [reasonCount]string{
 	"rule", "contract",
 }
 
-// Conflict says whether r is a disagreement with what others did, rather than a fault of
-// the transaction that would exclude it anywhere.
+// Conflict reports whether r is a conflict with other transactions, rather than a fault that would exclude
+// the transaction on any branch.
 func (r Reason) Conflict() bool { return r >= ReasonFieldChanged && r <= ReasonRowMissing }
 
-// HasWords says whether an exclusion for r tells the reason in words.
+// HasWords reports whether an exclusion for r carries a message in its Found field.
 func (r Reason) HasWords() bool { return r == ReasonResolver || r == ReasonRule || r == ReasonContract }
 
-// Valid says whether r is a known reason other than ReasonNone.
+// Valid reports whether r is a known reason other than ReasonNone.
 func (r Reason) Valid() bool { return r != ReasonNone && r < reasonCount }
 
-// String returns the word that JSON output uses.
+// String returns the name of r in JSON output.
 func (r Reason) String() string {
 	if r < reasonCount {
 		return reasonNames[r]
@@ -91,16 +91,16 @@ type Exclusion struct {
 	Index  uint64 // of the transaction in its batch
 	Reason Reason
 	Op     uint64 // which operation of the transaction failed, from 0
-	Key    []byte // state key of the row in the way, empty if none
-	Field  string // field in the way, empty if the row as a whole
-	// Found is the first 16 bytes of the SHA-256 of what was found there, empty if nothing. For
-	// a reason that HasWords it is those, up to MaxReasonBytes of UTF-8.
+	Key    []byte // state key of the conflicting row; empty if none
+	Field  string // the conflicting field; empty for the whole row
+	// Found is the first FoundSize bytes of the SHA-256 of the value that was found, or empty if there was
+	// none. If Reason.HasWords, it is instead a message of up to MaxReasonBytes of UTF-8.
 	Found []byte
 	Block Hash // for ReasonInherited: the block that decided; else zero
 }
 
-// FoundSize is the length of Exclusion.Found when there is one.
+// FoundSize is the length of the hash in Exclusion.Found.
 const FoundSize = 16
 
-// MaxReasonBytes is the length of the longest reason in words.
+// MaxReasonBytes is the maximum length of the message in Exclusion.Found.
 const MaxReasonBytes = 256

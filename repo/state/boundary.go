@@ -5,42 +5,50 @@ import (
 	"encoding/binary"
 )
 
-// The rule of node boundaries.
+// This file holds the chunking rule, which decides where the nodes of a level end.
 //
-// The items of a level stand in key order. Each has a weight, by its size, and a priority,
-// by the hash of its level and key; of equal priorities the earlier item's counts as the
-// smaller. Take, around an item, the largest interval of its level in which all others
-// have greater priorities: the item closes its node iff that interval, itself included,
-// weighs more than the level's maximum. In other words: build the treap of the level, and
-// cut it off at the subtrees that are light enough; the nodes of the treap that remain
-// each close a run of items. The last item of a level closes its node in any case.
+// The items of a level are in key order. Each has a weight, derived from its size, and a priority, the hash
+// of its level and key; on a tie the earlier item counts as smaller. The interval of an item is the longest
+// run around it in which every other item has a greater priority. An item is a closer, the last item of its
+// node, if its interval weighs more than the level's maximum. Equivalently: build the treap of the level and
+// prune every subtree that is light enough; the remaining treap nodes are the closers. The last item of a
+// level always ends a node.
 //
-// (1) Nodes are bounded. The items strictly between two neighbouring closers are a subtree
-// of the treap; were they heavier than the maximum, their smallest would be a closer. So a
-// node weighs at most the maximum and its last item.
+// For example, with a maximum of 3 and items of weight 1:
 //
-// (2) Edits are local. Whether an item closes is known once the interval around it is
-// complete or heavier than the maximum, so it depends on the items less than the maximum
-// away, on either side, and an edit moves boundaries only that near to itself. No choice of
-// keys changes that: priorities that someone has searched for can make nodes small, and the
-// tree higher by a level for each factor of about the maximum in the work of the search,
-// but never make one edit rewrite more than the items around it.
+//	key        a   b    c   d    e   f    g
+//	priority   7   4    9   1    8   3    6
+//	interval   a   a-c  c   a-g  e   e-g  g
 //
-// (3) Boundaries are a function of the level's content alone; so, level by level, is the
-// whole tree.
+// Only the interval of d weighs more than 3, so the nodes are [a b c d] and [e f g]. Inserting h with
+// priority 5 extends the interval of f to e-h. Now f is a closer too, and the nodes are [a b c d], [e f] and
+// [g h]. The first node keeps its hash.
 //
-// (4) Levels shrink. If two items of a level never exceed the maximum, at least two items
-// of it share a node: the treap's lowest item does not close, and if that is the last one
-// of the level and alone, then its parent has no other child, and is light as well.
+// The rule has four properties:
 //
-// With priorities like random numbers the treap has about 2n/(max+1) nodes heavier than
-// max, for n items of weight one: nodes weigh half of the maximum on average.
+// (1) Nodes are bounded. The items strictly between two neighbouring closers form a subtree of the treap. If
+// they weighed more than the maximum, the item with the smallest priority would be a closer. So a node weighs
+// at most the maximum plus its last item.
+//
+// (2) Edits are local. Whether an item is a closer is known as soon as its interval is complete or too heavy,
+// so it depends only on items within the maximum weight on either side. Hostile keys cannot change that.
+// Grinding for priorities can make nodes small, and adds a level to the tree for each factor of about the
+// maximum in the attacker's work, but never makes an edit rewrite distant items.
+//
+// (3) Boundaries depend only on the content of the level. By induction on levels, so does the whole tree.
+//
+// (4) Levels shrink. As long as no two items together exceed the maximum, at least two items share a node:
+// the treap's lowest item is not a closer, and if it is the last item of the level and alone in its node,
+// then its parent in the treap has no other child and is light as well.
+//
+// With random priorities and n items of weight 1, about 2n/(max+1) treap nodes are heavier than max, so the
+// average node weighs half the maximum.
 const (
-	// MaxLeafWeight is the weight that items between two boundaries of level 0 reach at
-	// most. A row weighs one, and one more for each full 32 bytes of key and value.
+	// MaxLeafWeight is the maximum weight of a leaf, not counting its last row. A row weighs 1, plus 1 for
+	// each full 32 bytes of key and value.
 	MaxLeafWeight = 96
-	// MaxInnerWeight is the same above level 0, where an item weighs one, and one more for
-	// each full 128 bytes of key.
+	// MaxInnerWeight is the maximum weight of an inner node, not counting its last item. An item weighs 1,
+	// plus 1 for each full 128 bytes of key.
 	MaxInnerWeight = 64
 
 	leafUnitBytes  = 32
@@ -61,8 +69,7 @@ func weight(level, keyBytes, valueBytes int) int {
 	return 1 + keyBytes/innerUnitBytes
 }
 
-// priority returns the first eight bytes, big-endian, of the SHA-256 of the level as one
-// byte and the key.
+// priority returns the first eight bytes, big-endian, of SHA-256(level byte || key).
 func priority(level int, key []byte) uint64 {
 	var buf [1 + MaxKeyBytes]byte
 	buf[0] = byte(level)
@@ -71,10 +78,10 @@ func priority(level int, key []byte) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// closers marks in closes the items of a sequence that close their nodes, if the sequence
-// is a whole level or lies between two closers of smaller priority than all of it. It is
-// the usual walk for the nearest smaller value on both sides, with a stack, in one pass.
-func closers(max int, weights []int32, priorities []uint64, closes []bool) {
+// markClosers sets closes[i] if item i is a closer. The items must be a whole level, or lie between two
+// closers whose priorities are smaller than all of theirs. It finds each item's interval with the one-pass
+// stack algorithm for all nearest smaller values.
+func markClosers(max int, weights []int32, priorities []uint64, closes []bool) {
 	type open struct {
 		index int
 		left  int // weight of everything left of the item's interval

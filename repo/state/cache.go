@@ -10,54 +10,54 @@ import (
 	"aergo/repo/object"
 )
 
-// NodeReader reads nodes by hash. What it returns hashes to h, and nobody writes to it
-// afterwards; a node that is missing or damaged is an error. It is safe for concurrent use.
+// NodeReader reads nodes by hash. The bytes that Get returns must hash to h and must never be modified; a
+// missing or damaged node is an error. Implementations must be safe for concurrent use.
 type NodeReader interface {
 	Get(ctx context.Context, h object.Hash) ([]byte, error)
 }
 
-// NodeWriter stores nodes. The kind is object.KindStateNode, and h is the hash of data,
-// which the caller may reuse after the call. It is safe for concurrent use, and takes the
-// same node any number of times.
+// NodeWriter stores nodes. The kind is always object.KindStateNode, and h is the hash of data, which the
+// caller may reuse after the call. Implementations must be safe for concurrent use and accept duplicates.
 type NodeWriter interface {
 	Put(kind object.Kind, h object.Hash, data []byte) error
 }
 
 const cacheShards = 16
 
-// Cache is a NodeReader in front of another. A Tree that reads from a Cache finds nodes
-// that were read lately already decoded. It is safe for concurrent use and holds nodes of
-// about maxBytes, by two generations: a node that is used moves to the young one; when the
-// young is half of the size it becomes the old, and the old is forgotten.
+// Cache is a NodeReader that holds recently used nodes of another NodeReader in decoded form. It is safe for
+// concurrent use.
+//
+// Eviction approximates LRU with two generations. Using a node moves it to the young generation. When that
+// reaches half the cache's size it becomes the old generation, and the previous old one is dropped.
 type Cache struct {
 	next   NodeReader
 	shards *[cacheShards]cacheShard
-	shares bool // nodes keep the memory that they came in, and others with them
+	noCopy bool // retain the reader's buffers instead of cloning them
 }
 
 type cacheShard struct {
 	mu         sync.Mutex
-	young, old map[object.Hash]*cached
+	young, old map[object.Hash]*cacheEntry
 	youngBytes int
-	halfBytes  int // at which the young become the old
+	halfBytes  int // size at which the young generation becomes the old
 
-	brief        bool // see NewBriefCache
-	added, found int  // nodes that came, and leaves that were found, since the young were none
-	vain         int  // generations in a row in which hardly any leaf was found
+	brief           bool // see NewBriefCache
+	added, leafHits int  // insertions and leaf hits in this generation
+	coldStreak      int  // consecutive generations with hardly any leaf hits
 }
 
 const (
-	// vainGenerations is how many of those there are before the cache shrinks. A merge reads a tree of each
-	// side, and then the first of them again: what holds both is to stay.
-	vainGenerations = 3
-	// vainShare is how many nodes come for each leaf that is found, at least, in such a generation.
-	vainShare = 8
-	// shrunkenShare is how many times as small the cache is then.
-	shrunkenShare = 8
+	// coldGenerations is the number of consecutive cold generations after which a brief cache shrinks. A
+	// merge reads both sides' trees and then the first again; a cache that fits both must survive that.
+	coldGenerations = 3
+	// A generation is cold if it has more than coldRatio insertions per leaf hit.
+	coldRatio = 8
+	// shrinkFactor divides the size of a cache that shrinks.
+	shrinkFactor = 8
 )
 
-// cached is a node in a cache: decoded, or only its bytes until it is first read.
-type cached struct {
+// cacheEntry is a cached node. A node that was cached on writing is decoded on first use.
+type cacheEntry struct {
 	data []byte
 	node atomic.Pointer[node]
 }
@@ -67,39 +67,40 @@ func NewCache(next NodeReader, maxBytes int) *Cache {
 	c := &Cache{next: next, shards: new([cacheShards]cacheShard)}
 	for i := range c.shards {
 		c.shards[i].halfBytes = maxBytes / cacheShards / 2
-		c.shards[i].young = make(map[object.Hash]*cached)
+		c.shards[i].young = make(map[object.Hash]*cacheEntry)
 	}
 	return c
 }
 
-// NewBriefCache returns a Cache for a single piece of work. If that work repeatedly goes over more of a tree
-// than the cache holds, each leaf is evicted before it is needed again, and the cache shrinks to an eighth.
-// Nodes are not copied, since such work soon needs most of what came with them.
+// NewBriefCache returns a Cache for a single job. If the job keeps scanning more leaves than fit, so that
+// each is evicted before its reuse, the cache shrinks to an eighth. It retains the reader's buffers without
+// copying them, since a job soon needs most of the other nodes in those buffers too.
 func NewBriefCache(next NodeReader, maxBytes int) *Cache {
 	c := NewCache(next, maxBytes)
-	c.shares = true
+	c.noCopy = true
 	for i := range c.shards {
 		c.shards[i].brief = true
 	}
 	return c
 }
 
-// Clear forgets all nodes, of this cache and of those that share its nodes.
+// Clear drops all nodes, also from the caches that share them through Over.
 func (c *Cache) Clear() {
 	for i := range c.shards {
 		s := &c.shards[i]
 		s.mu.Lock()
-		s.young, s.old, s.youngBytes = map[object.Hash]*cached{}, nil, 0
+		s.young, s.old, s.youngBytes = map[object.Hash]*cacheEntry{}, nil, 0
 		s.mu.Unlock()
 	}
 }
 
 // Over returns a cache that shares its nodes with c, in front of another reader.
 func (c *Cache) Over(next NodeReader) *Cache {
-	return &Cache{next: next, shards: c.shards, shares: c.shares}
+	return &Cache{next: next, shards: c.shards, noCopy: c.noCopy}
 }
 
-// Cached returns the tree as it is read through a cache, unless it has one. Trees of one store can share it.
+// Cached returns t reading through c, or t itself if it already has a cache. Trees of the same store can
+// share c.
 func (t Tree) Cached(c *Cache) Tree {
 	if _, has := t.reader.(*Cache); has {
 		return t
@@ -107,8 +108,8 @@ func (t Tree) Cached(c *Cache) Tree {
 	return Tree{reader: c.Over(t.reader), root: t.root}
 }
 
-// Through returns a writer that keeps in the cache what it writes to w. A node may be in the
-// cache then and never come into a store, if w is rolled back: no tree of a store leads to it.
+// Through returns a writer that writes to w and also fills the cache. If w is rolled back, the cache holds
+// nodes that the store lacks. That is harmless, because no stored tree refers to them.
 func (c *Cache) Through(w NodeWriter) NodeWriter { return throughWriter{c, w} }
 
 type throughWriter struct {
@@ -121,7 +122,7 @@ func (w throughWriter) Put(kind object.Kind, h object.Hash, data []byte) error {
 	if err := w.next.Put(kind, h, data); err != nil {
 		return err
 	}
-	w.cache.shard(h).put(h, &cached{data: bytes.Clone(data)})
+	w.cache.shard(h).put(h, &cacheEntry{data: bytes.Clone(data)})
 	return nil
 }
 
@@ -152,25 +153,25 @@ func (c *Cache) node(ctx context.Context, h object.Hash) (*node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("state node %s: %w", h.Short(), err)
 	}
-	if !c.shares { // a store gives a piece of a frame with others: the cache would hold all of that for each
+	if !c.noCopy { // data is a slice of a store frame, and would pin all of it in memory
 		data = bytes.Clone(data)
 	}
 	n, err := decodeNamed(h, data)
 	if err != nil {
 		return nil, err
 	}
-	c.keep(h, n)
+	c.addDecoded(h, n)
 	return n, nil
 }
 
-// keep puts a decoded node, which nobody else has yet, into the cache.
-func (c *Cache) keep(h object.Hash, n *node) {
-	n.held.data = n.data
-	n.held.node.Store(n)
-	c.shard(h).put(h, &n.held)
+// addDecoded caches n, which must not be visible to other goroutines yet.
+func (c *Cache) addDecoded(h object.Hash, n *node) {
+	n.entry.data = n.data
+	n.entry.node.Store(n)
+	c.shard(h).put(h, &n.entry)
 }
 
-func (s *cacheShard) get(h object.Hash) *cached {
+func (s *cacheShard) get(h object.Hash) *cacheEntry {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	held := s.young[h]
@@ -180,18 +181,18 @@ func (s *cacheShard) get(h object.Hash) *cached {
 		}
 	}
 	if held != nil && held.mayBeLeaf() {
-		s.found++
+		s.leafHits++
 	}
 	return held
 }
 
-// mayBeLeaf says whether the node is a leaf, or not decoded yet.
-func (c *cached) mayBeLeaf() bool {
+// mayBeLeaf reports whether the node is a leaf or has not been decoded yet.
+func (c *cacheEntry) mayBeLeaf() bool {
 	n := c.node.Load()
 	return n == nil || n.level == 0
 }
 
-func (s *cacheShard) put(h object.Hash, fresh *cached) {
+func (s *cacheShard) put(h object.Hash, fresh *cacheEntry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.add(h, fresh) {
@@ -199,9 +200,9 @@ func (s *cacheShard) put(h object.Hash, fresh *cached) {
 	}
 }
 
-// add makes a node one of the young, and says whether it was none. It counts it as if it were decoded, with
-// items of about 64 bytes.
-func (s *cacheShard) add(h object.Hash, held *cached) bool {
+// add puts a node into the young generation and reports whether it was new there. The node is charged its
+// decoded size, estimated for items of about 64 bytes.
+func (s *cacheShard) add(h object.Hash, held *cacheEntry) bool {
 	const overheadBytes = 280
 	before := len(s.young)
 	if s.young[h] = held; len(s.young) == before {
@@ -209,39 +210,39 @@ func (s *cacheShard) add(h object.Hash, held *cached) bool {
 	}
 	s.youngBytes += len(held.data) + len(held.data)/4 + overheadBytes
 	if s.youngBytes > s.halfBytes {
-		s.old, s.young, s.youngBytes = s.young, make(map[object.Hash]*cached), 0
-		s.fit()
+		s.old, s.young, s.youngBytes = s.young, make(map[object.Hash]*cacheEntry), 0
+		s.shrinkIfCold()
 	}
 	return true
 }
 
-// fit shrinks the shard of a brief cache if it has been of no use for long.
-func (s *cacheShard) fit() {
-	if s.found*vainShare < s.added {
-		s.vain++
+// shrinkIfCold ends a generation's statistics, and shrinks the shard of a brief cache after coldGenerations.
+func (s *cacheShard) shrinkIfCold() {
+	if s.leafHits*coldRatio < s.added {
+		s.coldStreak++
 	} else {
-		s.vain = 0
+		s.coldStreak = 0
 	}
-	if s.brief && s.vain >= vainGenerations {
-		s.halfBytes, s.brief = s.halfBytes/shrunkenShare, false
+	if s.brief && s.coldStreak >= coldGenerations {
+		s.halfBytes, s.brief = s.halfBytes/shrinkFactor, false
 	}
-	s.added, s.found = 0, 0
+	s.added, s.leafHits = 0, 0
 }
 
-// Overlay keeps nodes in memory, in front of a NodeReader that it never writes to: for
-// trial runs, and for tests. It is a NodeReader and a NodeWriter.
+// Overlay holds written nodes in memory, in front of a NodeReader that it never modifies. It is a NodeReader
+// and a NodeWriter, for dry runs and tests.
 type Overlay struct {
 	next  NodeReader // or nil
 	mu    sync.RWMutex
 	nodes map[object.Hash][]byte
 }
 
-// NewOverlay returns an empty Overlay in front of next, or of nothing if next is nil.
+// NewOverlay returns an empty Overlay in front of next, which may be nil.
 func NewOverlay(next NodeReader) *Overlay {
 	return &Overlay{next: next, nodes: make(map[object.Hash][]byte)}
 }
 
-// Get returns a node that was put, or asks next.
+// Get returns a node from memory, or else from the underlying reader.
 func (o *Overlay) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	o.mu.RLock()
 	data, ok := o.nodes[h]
@@ -255,7 +256,7 @@ func (o *Overlay) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return o.next.Get(ctx, h)
 }
 
-// Put keeps a copy of data.
+// Put stores a copy of data.
 func (o *Overlay) Put(_ object.Kind, h object.Hash, data []byte) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -5,15 +5,16 @@ import (
 	"context"
 )
 
-// Diff calls fn, in key order, for each key whose value differs between a and b: a nil old
-// is a key that b added, a nil new one that b removed. It skips subtrees that both have,
-// so it costs changes times height. The key is valid during the call, the values stay
-// valid; an error of fn ends the walk.
+// Diff calls fn, in key order, for each key whose value differs between a and b. For an added key old is nil;
+// for a removed key new is nil. The key is valid only during the call, while the values stay valid. An error
+// from fn ends the walk.
+//
+// Shared subtrees are skipped, so the cost is the number of changes times the height of the trees.
 func Diff(ctx context.Context, a, b Tree, fn func(key, old, new []byte) error) error {
 	return DiffWithin(ctx, a, b, Span{}, fn)
 }
 
-// DiffWithin is Diff for the keys of a span. It opens no subtree that has none of them.
+// DiffWithin is like Diff, but limited to the keys of a span. It does not read subtrees outside the span.
 func DiffWithin(ctx context.Context, a, b Tree, within Span, fn func(key, old, new []byte) error) error {
 	if a.root == b.root {
 		return nil
@@ -26,43 +27,52 @@ func DiffWithin(ctx context.Context, a, b Tree, within Span, fn func(key, old, n
 		}
 		d.roots[i] = root
 	}
-	return d.over(ctx, within, fn).runBeside()
+	return d.forSpan(ctx, within, fn).runAdaptive()
 }
 
+// differ merges two trees like sorted lists whose elements are rows or unopened subtrees.
+//
+// The invariant is that all differences before the two heads have been reported. Two subtrees with the same
+// hash hold the same rows, so both are skipped. Otherwise the higher head is replaced by its children, or
+// both heads if they are on the same level, until two rows can be compared by key.
+//
+// Say a has the leaves [a-d] [e-g] [h-k], and b changes the value of f. The first and last leaves are skipped
+// by their hashes, and only the two versions of [e-g] are read. If b had split that leaf, the sides would be
+// aligned again at [h-k], because boundaries depend only on nearby keys.
 type differ struct {
 	trees  [2]Tree
 	roots  [2]*node
 	within Span
 	ctx    context.Context
 	fn     func(key, old, new []byte) error
-	sides  [2]side
+	sides  [2]diffCursor
 	key    []byte
 }
 
-// over returns a walk over the same trees from the start of a span on.
-func (d *differ) over(ctx context.Context, within Span, fn func(key, old, new []byte) error) *differ {
+// forSpan returns a new differ over the same trees, positioned at the start of the span.
+func (d *differ) forSpan(ctx context.Context, within Span, fn func(key, old, new []byte) error) *differ {
 	out := &differ{trees: d.trees, roots: d.roots, within: within, ctx: ctx, fn: fn}
 	for i, t := range d.trees {
-		out.sides[i] = side{tree: t, within: within, path: []frame{{n: d.roots[i]}}}
-		out.sides[i].settle()
+		out.sides[i] = diffCursor{tree: t, within: within, path: []frame{{n: d.roots[i]}}}
+		out.sides[i].normalize()
 	}
 	return out
 }
 
-// side is a walk over one tree whose head, an item of the top node, is a row or a subtree
-// that has not been opened.
-type side struct {
+// diffCursor is a position in one tree of a diff. Its head, the current item of the last node in path, is a
+// row or an unopened subtree.
+type diffCursor struct {
 	tree   Tree
 	within Span
 	path   []frame
 }
 
-func (s *side) done() bool   { return len(s.path) == 0 }
-func (s *side) head() *frame { return &s.path[len(s.path)-1] }
+func (s *diffCursor) done() bool   { return len(s.path) == 0 }
+func (s *diffCursor) head() *frame { return &s.path[len(s.path)-1] }
 
-// settle leaves the nodes that are used up, passes items that are before the span, and
-// ends the walk at the first that is behind it.
-func (s *side) settle() {
+// normalize moves to the nearest valid head: it pops exhausted nodes, skips items before the span, and ends
+// the walk at the end of the span.
+func (s *diffCursor) normalize() {
 	for len(s.path) > 0 {
 		h := s.head()
 		switch {
@@ -73,7 +83,7 @@ func (s *side) settle() {
 			s.head().i++
 		case len(s.within.From) > 0 && h.n.compare(h.i, s.within.From) < 0:
 			h.i, _ = h.n.find(s.within.From)
-		case s.within.To != nil && s.isBehind(h):
+		case s.within.To != nil && s.isPastSpan(h):
 			s.path = nil
 		default:
 			return
@@ -81,9 +91,9 @@ func (s *side) settle() {
 	}
 }
 
-// isBehind says whether everything from an item on is behind the span: an inner item's key
-// is the last one below it, so that the item before tells.
-func (s *side) isBehind(h *frame) bool {
+// isPastSpan reports whether the item at h lies entirely after the span. The key of an inner item is the last
+// key of its subtree, so the lower bound is the key of the previous item.
+func (s *diffCursor) isPastSpan(h *frame) bool {
 	at := h.i
 	if h.n.level > 0 {
 		at--
@@ -91,21 +101,21 @@ func (s *side) isBehind(h *frame) bool {
 	return at >= 0 && h.n.compare(at, s.within.To) >= 0
 }
 
-// pass goes past the head.
-func (s *side) pass() {
+// advance moves past the head.
+func (s *diffCursor) advance() {
 	s.head().i++
-	s.settle()
+	s.normalize()
 }
 
-// open replaces the head, a subtree, by its items.
-func (s *side) open(ctx context.Context) error {
+// open replaces the head, which must be a subtree, by its items.
+func (s *diffCursor) open(ctx context.Context) error {
 	h := s.head()
 	c, err := s.tree.child(ctx, h.n, h.i)
 	if err != nil {
 		return err
 	}
 	s.path = append(s.path, frame{n: c})
-	s.settle()
+	s.normalize()
 	return nil
 }
 
@@ -115,9 +125,9 @@ func (d *differ) run() error {
 		var err error
 		switch {
 		case a.done():
-			err = d.alone(1)
+			err = d.stepOneSide(1)
 		case b.done():
-			err = d.alone(0)
+			err = d.stepOneSide(0)
 		default:
 			err = d.step(a, b)
 		}
@@ -128,8 +138,9 @@ func (d *differ) run() error {
 	return nil
 }
 
-// alone deals with the head of one side that the other has nothing to set against.
-func (d *differ) alone(i int) error {
+// stepOneSide handles a head of side i that has no counterpart: it opens a subtree, or reports a row as
+// removed (side 0) or added (side 1).
+func (d *differ) stepOneSide(i int) error {
 	s := &d.sides[i]
 	h := *s.head()
 	if h.n.level > 0 {
@@ -139,28 +150,28 @@ func (d *differ) alone(i int) error {
 		return err
 	}
 	d.key = h.n.appendKey(d.key[:0], h.i)
-	s.pass()
+	s.advance()
 	if i == 0 {
 		return d.fn(d.key, h.n.value(h.i), nil)
 	}
 	return d.fn(d.key, nil, h.n.value(h.i))
 }
 
-func (d *differ) step(a, b *side) error {
+func (d *differ) step(a, b *diffCursor) error {
 	x, y := a.head(), b.head()
 	switch {
 	case x.n.level == y.n.level && x.n.level > 0 && bytes.Equal(x.n.value(x.i), y.n.value(y.i)):
-		a.pass()
-		b.pass()
+		a.advance()
+		b.advance()
 		return nil
 	case x.n.level == 0 && y.n.level == 0:
-		return d.rows(a, b)
+		return d.compareRows(a, b)
 	}
-	return d.open(x.n.level, y.n.level)
+	return d.openHigher(x.n.level, y.n.level)
 }
 
-// open opens the head of the higher side, or both: their levels are given.
-func (d *differ) open(x, y int) error {
+// openHigher opens the higher of the heads, whose levels are x and y, or both if the levels are equal.
+func (d *differ) openHigher(x, y int) error {
 	if x >= y {
 		if err := d.sides[0].open(d.ctx); err != nil {
 			return err
@@ -172,16 +183,16 @@ func (d *differ) open(x, y int) error {
 	return nil
 }
 
-func (d *differ) rows(a, b *side) error {
+func (d *differ) compareRows(a, b *diffCursor) error {
 	x, y := *a.head(), *b.head()
 	switch c := compareKeys(x.n, x.i, y.n, y.i); {
 	case c < 0:
-		return d.alone(0)
+		return d.stepOneSide(0)
 	case c > 0:
-		return d.alone(1)
+		return d.stepOneSide(1)
 	}
-	a.pass()
-	b.pass()
+	a.advance()
+	b.advance()
 	if bytes.Equal(x.n.value(x.i), y.n.value(y.i)) {
 		return nil
 	}

@@ -1,19 +1,16 @@
-// Package state is the state of a branch: an ordered map from keys to values that has one
-// hash, as a tree of small nodes in a content-addressed store.
+// Package state implements an ordered map from keys to values as a Merkle tree of small nodes in a
+// content-addressed store. It holds the rows and the verdicts of a branch.
 //
-// The tree is history-independent: the same content has the same root hash, whatever the
-// order and grouping of the edits that led to it. Nodes end where the content says so, by
-// the rule of [MaxLeafWeight], so equal stretches of two versions are equal nodes, and
-// reading, updating, comparing and proving cost what changed and not what is there.
-// FORMAT.md gives the nodes' bytes and the rule, enough for a second implementation.
+// The tree is history-independent: the same content has the same root hash, whichever edits produced it. Node
+// boundaries are derived from the content (see boundary.go), so two versions share the nodes of their common
+// key ranges. Updates and diffs therefore cost in proportion to the change, not to the size of the tree.
+// FORMAT.md specifies the encoding and the boundaries well enough for a second implementation.
 //
-// A [Tree] is an immutable snapshot: a root and where to read nodes from. [Tree.Update]
-// makes the next one. Keys and values are byte strings, bounded by [MaxKeyBytes] and
-// [MaxValueBytes]; what they mean is the caller's business, and the package key makes keys
-// of typed ones. All slices that a Tree returns as values are parts of immutable nodes:
-// they stay valid and must not be written to.
+// A [Tree] is an immutable snapshot: a root hash and a [NodeReader]. [Tree.Update] returns the next snapshot,
+// [Diff] compares two, and [Tree.Prove] extracts a [Proof]. Keys and values are opaque byte strings, bounded
+// by [MaxKeyBytes] and [MaxValueBytes]; package key encodes typed keys. Returned values point into immutable
+// nodes: they stay valid and must not be modified.
 //
-// The package refuses nodes that are not in canonical form, and nodes that do not fit
-// their parents. It does not hash what it reads: a NodeReader answers for that. It keeps no
-// versions, deletes nothing, and knows nothing of branches.
+// Nodes that are not canonical, or that contradict their parents, are rejected with [ErrCorrupt]. Verifying
+// hashes is left to the NodeReader. The package neither tracks versions nor deletes nodes.
 package state

@@ -9,16 +9,15 @@ import (
 	"aergo/repo/object"
 )
 
-// largeRegion is the number of edits from which a region's own work is shared out among
-// the workers.
+// largeRegion is the number of edits from which a single region is written by all workers together.
 const largeRegion = 2048
 
-// write makes the new nodes of regions and appends what became of each to outcomes.
-func (u *updater) write(ctx context.Context, p *planner, outcomes []outcome, regions []*region) ([]outcome, error) {
+// writeRegions writes the new nodes of the regions and appends one outcome per region to outcomes.
+func (u *updater) writeRegions(ctx context.Context, p *planner, outcomes []outcome, regions []*region) ([]outcome, error) {
 	base := len(outcomes)
 	buffers := make([][]byte, u.workers)
 	const perTask = 32
-	// Most regions are one node with other values: what the level above needs of them lies in memory for all.
+	// Most regions are a single node with changed values. Allocate their parent edits in bulk.
 	outcomes = slices.Grow(outcomes, len(regions))
 	puts, hashes := make([]Edit, len(regions)), make([]object.Hash, len(regions))
 	var keys []byte
@@ -33,7 +32,7 @@ func (u *updater) write(ctx context.Context, p *planner, outcomes []outcome, reg
 			r, o := regions[i], &outcomes[base+i]
 			var err error
 			switch {
-			case !r.moved:
+			case !r.reshaped:
 				hashes[i], puts[i].rows, err = u.patch(p, r, &buffers[worker])
 				puts[i].Key, puts[i].Value = o.lastKey, hashes[i][:]
 				o.above = puts[i : i+1 : i+1]
@@ -47,7 +46,7 @@ func (u *updater) write(ctx context.Context, p *planner, outcomes []outcome, reg
 		return nil
 	})
 	for i, r := range regions {
-		if err == nil && r.moved && r.isLarge() {
+		if err == nil && r.reshaped && r.isLarge() {
 			outcomes[base+i].above, err = u.writeRegion(ctx, p, r, buffers)
 		}
 	}
@@ -62,17 +61,17 @@ func (u *updater) put(data []byte) (object.Hash, error) {
 	if err := u.w.Put(object.KindStateNode, h, data); err != nil {
 		return h, err
 	}
-	if u.keep != nil {
-		u.keep.shard(h).put(h, &cached{data: bytes.Clone(data)})
+	if u.cache != nil {
+		u.cache.shard(h).put(h, &cacheEntry{data: bytes.Clone(data)})
 	}
 	return h, nil
 }
 
-// writeRegion writes the new nodes of r, with as many workers as there are buffers, and
-// returns the edits of the level above.
+// writeRegion writes the new nodes of r, with one worker per buffer, and returns the edits for the level
+// above.
 func (u *updater) writeRegion(ctx context.Context, p *planner, r *region, buffers [][]byte) ([]Edit, error) {
-	items := p.items(r)
-	ends, err := p.ends(ctx, r, items, len(buffers))
+	items := p.applyEdits(r)
+	ends, err := p.findBoundaries(ctx, r, items, len(buffers))
 	if err != nil {
 		return nil, err
 	}
@@ -94,15 +93,15 @@ func (u *updater) writeRegion(ctx context.Context, p *planner, r *region, buffer
 	if err != nil {
 		return nil, err
 	}
-	return p.above(r, puts), nil
+	return p.parentEdits(r, puts), nil
 }
 
-// writeNode writes a node of items, unless it is one of the old nodes, and fills in the
-// edit that puts it into the level above.
+// writeNode writes a node of the given items, unless an old node already equals it, and sets put to the edit
+// that links the node into the level above.
 func (u *updater) writeNode(p *planner, r *region, items []item, put *Edit, buffer *[]byte) error {
 	put.Key = items[len(items)-1].key
-	if old := unchanged(r, items); old != nil && old.up != nil {
-		put.Value, put.rows = old.up.n.value(old.idx), old.n.rows
+	if old := findUnchanged(r, items); old != nil && old.parent != nil {
+		put.Value, put.rows = old.parent.n.value(old.idx), old.n.rows
 		return nil
 	}
 	data, rows := appendNode((*buffer)[:0], p.level, items)
@@ -112,8 +111,8 @@ func (u *updater) writeNode(p *planner, r *region, items []item, put *Edit, buff
 	return err
 }
 
-// unchanged returns the old node that consists of items, or nil.
-func unchanged(r *region, items []item) *spot {
+// findUnchanged returns the old node that consists of exactly these items, or nil.
+func findUnchanged(r *region, items []item) *nodePath {
 	from := items[0].from
 	if from < 0 || r.parts[from].n.len() != len(items) {
 		return nil
@@ -123,15 +122,15 @@ func unchanged(r *region, items []item) *spot {
 			return nil
 		}
 	}
-	return r.parts[from].spot
+	return r.parts[from].nodePath
 }
 
-// items returns the content of r after the edits, in order. It belongs to the caller;
-// keys and values are those of the edits and parts of the old nodes.
-func (p *planner) items(r *region) []item {
+// applyEdits returns the items of r after its edits, in key order. The caller owns the slice, but keys and
+// values may point into the edits and the old nodes.
+func (p *planner) applyEdits(r *region) []item {
 	count, keyBytes := r.hi-r.lo, 0
 	for k := range r.parts {
-		s := r.parts[k].spot
+		s := r.parts[k].nodePath
 		count += s.n.len()
 		keyBytes += s.n.keyBytes()
 	}
@@ -139,7 +138,7 @@ func (p *planner) items(r *region) []item {
 	keys := make([]byte, 0, keyBytes)
 	edits := p.edits[r.lo:r.hi]
 	for k := range r.parts {
-		s := r.parts[k].spot
+		s := r.parts[k].nodePath
 		for i := range s.n.len() {
 			for len(edits) > 0 && s.n.compare(i, edits[0].Key) > 0 {
 				items = p.appendEdit(items, &edits[0])
@@ -148,7 +147,7 @@ func (p *planner) items(r *region) []item {
 			if len(edits) > 0 && s.n.compare(i, edits[0].Key) == 0 {
 				e := &edits[0]
 				edits = edits[1:]
-				if e.Delete || !p.same(s.n, i, e) {
+				if e.Delete || !p.isNoOp(s.n, i, e) {
 					items = p.appendEdit(items, e)
 					continue
 				}
@@ -177,8 +176,8 @@ func (p *planner) appendEdit(items []item, e *Edit) []item {
 	return append(items, item{key: e.Key, val: e.Value, rows: rows, from: -1})
 }
 
-// ends returns the index behind the last item of each new node.
-func (p *planner) ends(ctx context.Context, r *region, items []item, workers int) ([]int, error) {
+// findBoundaries splits the items of r into nodes, and returns the exclusive end index of each node.
+func (p *planner) findBoundaries(ctx context.Context, r *region, items []item, workers int) ([]int, error) {
 	inside := items
 	if r.last().closed {
 		inside = items[:len(items)-1]
@@ -204,8 +203,8 @@ func (p *planner) ends(ctx context.Context, r *region, items []item, workers int
 		if err != nil {
 			return nil, err
 		}
-		closers(maxWeight(p.level), weights, priorities, closes)
-		p.keepFar(r, inside, weights, closes)
+		markClosers(maxWeight(p.level), weights, priorities, closes)
+		p.restoreFarBoundaries(r, inside, weights, closes)
 	}
 	var ends []int
 	for i, c := range closes {
@@ -219,9 +218,9 @@ func (p *planner) ends(ctx context.Context, r *region, items []item, workers int
 	return ends, nil
 }
 
-// keepFar gives the items farther than the maximum weight from every edit, on the sides
-// where r is cut off, what they had: they are the last of their old nodes, or they are not.
-func (p *planner) keepFar(r *region, items []item, weights []int32, closes []bool) {
+// restoreFarBoundaries corrects closes on the sides where r was cut off. There markClosers lacked context,
+// but an item farther than the maximum weight from every edit is a closer exactly if it was before.
+func (p *planner) restoreFarBoundaries(r *region, items []item, weights []int32, closes []bool) {
 	limit := maxWeight(p.level)
 	wasEnd := func(i int) bool {
 		last := r.parts[items[i].from].n
@@ -255,11 +254,11 @@ func (p *planner) keepFar(r *region, items []item, weights []int32, closes []boo
 	}
 }
 
-// above returns the edits that turn the old nodes of r into those of puts, in order.
-func (p *planner) above(r *region, puts []Edit) []Edit {
+// parentEdits returns the sorted edits that replace the old nodes of r by puts in the level above.
+func (p *planner) parentEdits(r *region, puts []Edit) []Edit {
 	edits := make([]Edit, 0, len(puts)+len(r.parts))
 	for k := range r.parts {
-		s := r.parts[k].spot
+		s := r.parts[k].nodePath
 		if s.isEmpty() {
 			continue
 		}
@@ -269,7 +268,7 @@ func (p *planner) above(r *region, puts []Edit) []Edit {
 			puts = puts[1:]
 		}
 		if len(puts) > 0 && s.n.compare(last, puts[0].Key) == 0 {
-			if s.up == nil || !bytes.Equal(puts[0].Value, s.up.n.value(s.idx)) {
+			if s.parent == nil || !bytes.Equal(puts[0].Value, s.parent.n.value(s.idx)) {
 				edits = append(edits, puts[0])
 			}
 			puts = puts[1:]

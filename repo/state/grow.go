@@ -2,10 +2,11 @@ package state
 
 import "context"
 
-// grow takes neighbours into r, or cuts it off, until no boundary outside can move.
+// grow extends r by neighbouring nodes, or cuts it off, until no boundary outside it can move. See region for
+// the conditions.
 func (p *planner) grow(ctx context.Context, r *region) error {
 	for {
-		left, right := p.needs(r)
+		left, right := p.mustGrow(r)
 		var err error
 		switch {
 		case right && p.farRight(r):
@@ -25,18 +26,18 @@ func (p *planner) grow(ctx context.Context, r *region) error {
 	}
 }
 
-// shut is how far a closer shuts a region off.
-type shut int
+// isolation says how well a closer shields the rest of the level from the edits in a region.
+type isolation int
 
 const (
-	shutNot  shut = iota // something inside, and near, is smaller
-	shutSoft             // nothing inside is smaller
-	shutHard             // and there is enough inside
+	notIsolated      isolation = iota // a nearby item in the region has a smaller priority
+	weaklyIsolated                    // no item in the region has a smaller priority, but the region is light
+	stronglyIsolated                  // no item within a full maximum weight has a smaller priority
 )
 
-// needs says on which side, if any, r must grow.
-func (p *planner) needs(r *region) (left, right bool) {
-	if !r.moved {
+// mustGrow reports on which side, if any, r must grow.
+func (p *planner) mustGrow(r *region) (left, right bool) {
+	if !r.reshaped {
 		return false, false
 	}
 	last := r.last()
@@ -50,12 +51,12 @@ func (p *planner) needs(r *region) (left, right bool) {
 	if !hasBefore && !open {
 		return false, false
 	}
-	// The usual case: a row more in a node, which is a lighter look than the walk.
+	// Try strong isolation first. It covers the usual case, a row inserted into a node.
 	if open {
-		switch p.shutRight(r) {
-		case shutNot:
+		switch p.rightIsolation(r) {
+		case notIsolated:
 			return false, true
-		case shutHard:
+		case stronglyIsolated:
 			open = false
 		}
 	}
@@ -65,10 +66,10 @@ func (p *planner) needs(r *region) (left, right bool) {
 		beforePriority = priority(p.level, before)
 	}
 	if openLeft {
-		switch p.shutLeft(r, beforePriority) {
-		case shutNot:
+		switch p.leftIsolation(r, beforePriority) {
+		case notIsolated:
 			return true, false
-		case shutHard:
+		case stronglyIsolated:
 			openLeft = false
 		}
 	}
@@ -78,76 +79,75 @@ func (p *planner) needs(r *region) (left, right bool) {
 	if bounded && (!hasBefore || p.priorityOfLast(last) >= beforePriority) {
 		return false, open && r.weight+last.end.weight <= p.maximum()
 	}
-	// The weight of the closer before is not known here, but for its key's part.
+	// The weight of the previous closer is unknown here; its key gives a lower bound.
 	return openLeft && r.weight+weight(p.level, len(before), 0) <= p.maximum(), false
 }
 
-// shutRight looks from the closer at the end of r to the left. Of equal priorities that of
-// the closer is the greater, as it comes later.
-func (p *planner) shutRight(r *region) shut {
+// rightIsolation scans leftwards from the closer that ends r. That closer loses ties, as it comes later.
+func (p *planner) rightIsolation(r *region) isolation {
 	least, sum := p.priorityOfLast(r.last()), 0
 	for k := len(r.parts) - 1; k >= 0; k-- {
 		part := &r.parts[k]
 		if k < len(r.parts)-1 {
 			if p.priorityOfLast(part) <= least {
-				return shutNot
+				return notIsolated
 			}
 			sum += part.end.weight
 		}
 		if part.least <= least {
-			return shutNot
+			return notIsolated
 		}
 		if sum += part.weight; sum >= p.maximum() {
-			return shutHard
+			return stronglyIsolated
 		}
 	}
-	return shutSoft
+	return weaklyIsolated
 }
 
-// shutLeft looks from the closer before r, of priority least, to the right.
-func (p *planner) shutLeft(r *region, least uint64) shut {
+// leftIsolation scans rightwards from the closer before r, whose priority is least.
+func (p *planner) leftIsolation(r *region, least uint64) isolation {
 	sum := 0
 	for k := range r.parts {
 		part := &r.parts[k]
 		if part.least < least {
-			return shutNot
+			return notIsolated
 		}
-		// The last item of a level may be a closer, or not.
+		// The last item of a level ends its node without having to be a closer, so check it too.
 		if !part.closed && !part.isEmpty() && p.priorityOfLast(part) < least {
-			return shutNot
+			return notIsolated
 		}
 		if sum += part.weight; sum >= p.maximum() {
-			return shutHard
+			return stronglyIsolated
 		}
 		if k < len(r.parts)-1 {
 			if p.priorityOfLast(part) < least {
-				return shutNot
+				return notIsolated
 			}
 			sum += part.end.weight
 		}
 	}
-	return shutSoft
+	return weaklyIsolated
 }
 
-// growRight takes in the closer at the end and the node after it.
+// growRight extends r by the next node.
 func (p *planner) growRight(ctx context.Context, r *region) error {
-	s, err := p.tree.next(ctx, r.last().spot)
+	s, err := p.tree.next(ctx, r.last().nodePath)
 	if err == nil {
 		p.add(r, s, false)
 	}
 	return err
 }
 
-// growLeft takes in the closer before r and its node.
+// growLeft extends r by the previous node.
 func (p *planner) growLeft(ctx context.Context, r *region) error {
-	s, err := p.tree.prev(ctx, r.first().spot)
+	s, err := p.tree.prev(ctx, r.first().nodePath)
 	if err == nil {
 		p.add(r, s, true)
 	}
 	return err
 }
 
-// farRight says whether more than twice the maximum weighs on r after its last edit.
+// farRight reports whether the items of r after its last edit weigh more than twice the maximum.
 func (p *planner) farRight(r *region) bool {
 	key, sum := p.edits[r.hi-1].Key, 0
 	for k := len(r.parts) - 1; k >= 0; k-- {
@@ -157,7 +157,7 @@ func (p *planner) farRight(r *region) bool {
 				return false
 			}
 			if k == len(r.parts)-1 && i == n.len()-1 {
-				continue // the closer at the end, whose value the next region may change
+				continue // the final closer, whose value the next region may change
 			}
 			if sum += n.weight(i); sum > 2*p.maximum() {
 				return true
@@ -167,7 +167,7 @@ func (p *planner) farRight(r *region) bool {
 	return false
 }
 
-// farLeft says whether more than twice the maximum weighs on r before its first edit.
+// farLeft reports whether the items of r before its first edit weigh more than twice the maximum.
 func (p *planner) farLeft(r *region) bool {
 	key, sum := p.edits[r.lo].Key, 0
 	for _, part := range r.parts {

@@ -81,7 +81,7 @@ func TestBriefCacheShrinks(t *testing.T) {
 		}
 		want := before
 		if c.shrinks {
-			want /= shrunkenShare
+			want /= shrinkFactor
 		}
 		if got := c.cache.shards[0].halfBytes; got != want {
 			t.Errorf("%s: a generation is of %d bytes, want %d", c.name, got, want)

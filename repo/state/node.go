@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	// MaxKeyBytes is the length of the longest key. The shortest is one byte.
+	// MaxKeyBytes is the maximum length of a key. Keys cannot be empty.
 	MaxKeyBytes = 1024
-	// MaxValueBytes is the length of the longest value. Larger ones belong in blobs.
+	// MaxValueBytes is the maximum length of a value. Larger values belong in blobs.
 	MaxValueBytes = 512 << 10
-	// MaxNodeBytes is above the length of every node: a full run, each of its items with
-	// two heads, a last item as large as can be, and the node's own head and prefix.
+	// MaxNodeBytes is an upper bound on the size of an encoded node: items of the maximum weight with two
+	// CBOR heads each, a last item of the maximum size, and the node's header and key prefix.
 	MaxNodeBytes = MaxLeafWeight*(leafUnitBytes+8) + 2*MaxKeyBytes + MaxValueBytes + 64
 
 	maxLevel    = 255
@@ -25,32 +25,30 @@ const (
 	headItems   = 4 // version, kind, level, prefix
 )
 
-// ErrCorrupt is wrapped by every error that means that nodes are not those of a tree.
+// ErrCorrupt is wrapped by errors about nodes that do not form a valid tree.
 var ErrCorrupt = problem.New("state.corrupt", "state tree is corrupt")
 
-// node is a decoded node: the node's bytes, and where its items are in them. It is
-// immutable and keeps the bytes. A leaf may have those of the one that it was made from, and its changes: see
-// patch.
+// node is an immutable decoded node: its encoding, and the offsets of its items in it. To save a copy, a
+// cached leaf may instead share the encoding of its predecessor and list the changed values; see patch.
 type node struct {
-	held     cached // by a cache that has had it decoded from the start
+	entry    cacheEntry // storage for the node's cache entry, which saves an allocation
 	level    int
 	rows     uint64 // in the whole subtree
 	data     []byte
 	prefix   []byte // of every key
 	prefixAt int    // in data
 	spans    []span
-	changes  []change        // what data has otherwise, ascending; nil above leaves
+	changes  []change        // values that override data, by ascending item; leaves only
 	counts   []uint64        // rows below each item; nil in leaves
-	sound    []atomic.Uint64 // a bit for each child that has been found to be what n says; nil in leaves
+	verified []atomic.Uint64 // bitmap of the children already checked against n; nil in leaves
 }
 
-// isSound says whether child i was found to be what n says, which hashes make true for
-// good; setSound notes that it was.
-func (n *node) isSound(i int) bool { return n.sound[i/64].Load()&(1<<(i%64)) != 0 }
-func (n *node) setSound(i int)     { n.sound[i/64].Or(1 << (i % 64)) }
+// isVerified reports whether child i has been checked against its item in n. The child is named by its hash,
+// so the result holds for good.
+func (n *node) isVerified(i int) bool { return n.verified[i/64].Load()&(1<<(i%64)) != 0 }
+func (n *node) setVerified(i int)     { n.verified[i/64].Or(1 << (i % 64)) }
 
-// span is where an item is in a node's bytes: the key without the prefix, and the value or
-// the child's hash.
+// span locates an item in a node's encoding: the key suffix, and the value or child hash.
 type span struct{ key, keyEnd, val, valEnd uint32 }
 
 func (n *node) len() int            { return len(n.spans) }
@@ -110,7 +108,7 @@ func (n *node) compare(i int, key []byte) int {
 	return bytes.Compare(n.suffix(i), key[len(n.prefix):])
 }
 
-// find returns the first item whose key is not below key, or len, and whether it is key.
+// find returns the index of the first item at or after key, or n.len(), and reports whether it equals key.
 func (n *node) find(key []byte) (int, bool) {
 	if !bytes.HasPrefix(key, n.prefix) {
 		if bytes.Compare(key, n.prefix) < 0 {
@@ -134,7 +132,7 @@ func (n *node) find(key []byte) (int, bool) {
 	return i, false
 }
 
-// findAfter returns the first item whose key is above key, or len.
+// findAfter returns the index of the first item after key, or n.len().
 func (n *node) findAfter(key []byte) int {
 	i, found := n.find(key)
 	if found {
@@ -143,8 +141,7 @@ func (n *node) findAfter(key []byte) int {
 	return i
 }
 
-// decode reads a node, strictly: what it accepts encodes again to the same bytes. Errors
-// wrap ErrCorrupt.
+// decode parses a node. It accepts only the canonical encoding; errors wrap ErrCorrupt.
 func decode(data []byte) (*node, error) {
 	if len(data) > MaxNodeBytes {
 		return nil, fmt.Errorf("%w: node of %d bytes", ErrCorrupt, len(data))
@@ -174,7 +171,7 @@ func decode(data []byte) (*node, error) {
 	return n, nil
 }
 
-// readItems reads count items, each of which takes two bytes at least.
+// readItems reads count items. The reader has already bounded count by the length of the input.
 func (n *node) readItems(r *object.Reader, count int) {
 	if count == 0 && (n.level > 0 || len(n.prefix) > 0) {
 		r.Fail("node of level %d without items", n.level)
@@ -183,7 +180,7 @@ func (n *node) readItems(r *object.Reader, count int) {
 	n.spans = make([]span, count)
 	if n.level > 0 {
 		n.counts = make([]uint64, count)
-		n.sound = make([]atomic.Uint64, (count+63)/64)
+		n.verified = make([]atomic.Uint64, (count+63)/64)
 	}
 	n.rows = uint64(count)
 	last := []byte(nil)
@@ -228,8 +225,8 @@ func (n *node) readChild(r *object.Reader, s *span, i int) {
 	n.counts[i] = c
 }
 
-// checkItems checks what takes all items to see: that the prefix is all that the first
-// and the last key have in common, that the keys are not empty, and the run's weight.
+// checkItems checks the properties of the node as a whole: keys are not empty, the prefix is the longest
+// common one, and the weight is within the maximum.
 func (n *node) checkItems(r *object.Reader) {
 	count := n.len()
 	if count == 0 {
@@ -251,15 +248,15 @@ func (n *node) checkItems(r *object.Reader) {
 	}
 }
 
-// item is an item of a level on its way into a node.
+// item is an entry of a node that is about to be encoded.
 type item struct {
 	key, val []byte // the value, or the bytes of the child's hash
 	rows     uint64 // at or below it
-	from     int32  // the old node of the region that it comes from unchanged, or -1
+	from     int32  // index of the region's part that holds it unchanged, or -1
 }
 
-// appendNode appends the encoding of a node of items, in key order, to dst, and returns
-// the rows below it.
+// appendNode appends to dst the encoding of a node with the given sorted items. It also returns the number of
+// rows in the node's subtree.
 func appendNode(dst []byte, level int, items []item) (data []byte, rows uint64) {
 	prefix := 0
 	perItem := 2

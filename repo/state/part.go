@@ -6,9 +6,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Part is a run of some hundred rows that has a hash of its own: the leaves below one node. Trees that have
-// these rows have the same part, so that what is worked out from it can be kept under its hash. Several
-// goroutines may read parts.
+// Part is a subtree of a few hundred rows: the leaves below one node. Trees that contain the same rows share
+// the part, so results computed from it can be cached under its hash. It is safe for concurrent use.
 type Part struct {
 	Hash object.Hash
 	Last []byte // its last key
@@ -18,8 +17,8 @@ type Part struct {
 	item   int
 }
 
-// PartAt returns the part with the first row whose key is not below key, and false if there is no such row.
-// It reads the nodes above the part.
+// PartAt returns the part that holds the first row at or after key, and false if there is no such row. It
+// reads only the nodes above the part.
 func (t Tree) PartAt(ctx context.Context, key []byte) (Part, bool, error) {
 	n, err := t.rootNode(ctx)
 	for err == nil {
@@ -37,11 +36,11 @@ func (t Tree) PartAt(ctx context.Context, key []byte) (Part, bool, error) {
 	return Part{}, false, err
 }
 
-// Range is Tree.Range for the rows of the part. It adds no nodes to a cache.
+// Range is like Tree.Range for the rows of the part. It does not add nodes to the tree's cache.
 func (p Part) Range(ctx context.Context, within Span, fn func(key, value []byte)) error {
 	t := p.tree
 	if c, ok := t.reader.(*Cache); ok {
-		t.reader = passing{c}
+		t.reader = noFillReader{c}
 	}
 
 	var top *node
@@ -55,7 +54,7 @@ func (p Part) Range(ctx context.Context, within Span, fn func(key, value []byte)
 		return err
 	}
 	if top.level == 0 {
-		top.each(within, nil, fn)
+		top.eachRow(within, nil, fn)
 		return nil
 	}
 
@@ -65,7 +64,7 @@ func (p Part) Range(ctx context.Context, within Span, fn func(key, value []byte)
 		if err != nil {
 			return err
 		}
-		key = leaf.each(within, key, fn)
+		key = leaf.eachRow(within, key, fn)
 		if within.To != nil && top.compare(i, within.To) >= 0 {
 			break
 		}
@@ -73,9 +72,9 @@ func (p Part) Range(ctx context.Context, within Span, fn func(key, value []byte)
 	return nil
 }
 
-// each calls fn for the rows of a leaf that are in a span. It writes their keys into a buffer, which it
-// returns.
-func (n *node) each(within Span, key []byte, fn func(key, value []byte)) []byte {
+// eachRow calls fn for the rows of a leaf that lie in a span. It builds their keys in the buffer key, which
+// it returns for reuse.
+func (n *node) eachRow(within Span, key []byte, fn func(key, value []byte)) []byte {
 	from, _ := n.find(within.From)
 	to := n.len()
 	if within.To != nil {
@@ -88,11 +87,11 @@ func (n *node) each(within Span, key []byte, fn func(key, value []byte)) []byte 
 	return key
 }
 
-// passing reads through a cache, and leaves nothing in it.
-type passing struct{ cache *Cache }
+// noFillReader reads through a cache without adding nodes to it.
+type noFillReader struct{ cache *Cache }
 
 // Get implements NodeReader.
-func (p passing) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (p noFillReader) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if p.cache.shard(h).get(h) != nil {
 		return p.cache.Get(ctx, h)
 	}

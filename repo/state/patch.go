@@ -8,28 +8,28 @@ import (
 	"aergo/repo/object"
 )
 
-// change is an item with another value of the same weight.
+// change replaces the value of an item by another of the same weight.
 type change struct {
 	item  int
 	value []byte
 	rows  uint64 // below the item, above level 0
 }
 
-// maxChanges is how many changes a leaf in a cache has beside the bytes of the leaf that it was made from.
-// They take a fraction of a copy, and repeated updates of a state change only a row or two in most leaves.
+// maxChanges is the number of changes up to which a cached leaf shares its predecessor's encoding. The list
+// is far smaller than a copy, and successive updates touch only a row or two in most leaves.
 const maxChanges = 8
 
-// patch writes the one node of r with new values of the same weight. It returns its hash and the rows below
-// it.
+// patch is the fast path for a region in which no boundary can move: it splices new values of the same weight
+// into the region's single node. It returns the new node's hash and row count.
 func (u *updater) patch(p *planner, r *region, buffer *[]byte) (h object.Hash, rows uint64, err error) {
 	n := r.first().n
-	apart := u.keep != nil && p.level == 0 && len(n.changes)+r.hi-r.lo <= maxChanges
+	apart := u.cache != nil && p.level == 0 && len(n.changes)+r.hi-r.lo <= maxChanges
 	changes, before := make([]change, 0, len(n.changes)+r.hi-r.lo), n.changes
 	for k := r.lo; k < r.hi; k++ {
 		e, i := &p.edits[k], r.first().item
 		if r.hi-r.lo > 1 {
 			var found bool
-			if i, found = n.find(e.Key); !found || p.same(n, i, e) {
+			if i, found = n.find(e.Key); !found || p.isNoOp(n, i, e) {
 				continue
 			}
 		}
@@ -52,32 +52,32 @@ func (u *updater) patch(p *planner, r *region, buffer *[]byte) (h object.Hash, r
 	if err := u.w.Put(object.KindStateNode, h, out); err != nil {
 		return h, 0, err
 	}
-	after := n.patched(changes)
+	after := n.withChanges(changes)
 	switch {
-	case u.keep == nil:
+	case u.cache == nil:
 	case apart:
 		after.data, after.prefix, after.changes = n.data, n.prefix, changes
-		u.keep.keep(h, after)
+		u.cache.addDecoded(h, after)
 	case n.isAligned(changes):
 		after.data = bytes.Clone(out)
 		after.prefix = after.data[n.prefixAt : n.prefixAt+len(n.prefix)]
-		u.keep.keep(h, after)
+		u.cache.addDecoded(h, after)
 	default:
-		u.keep.shard(h).put(h, &cached{data: bytes.Clone(out)})
+		u.cache.shard(h).put(h, &cacheEntry{data: bytes.Clone(out)})
 	}
 	return h, after.rows, nil
 }
 
-// patched returns n with changes, but for its bytes. The children that are others were made from those of n,
-// so that they are what the new node says, as the old ones were.
-func (n *node) patched(changes []change) *node {
+// withChanges returns a copy of n with the changes applied to its row counts; the caller sets the encoding.
+// The verified bits carry over, because a changed child was derived from the verified old child.
+func (n *node) withChanges(changes []change) *node {
 	p := &node{level: n.level, rows: n.rows, prefixAt: n.prefixAt, spans: n.spans, counts: n.counts}
 	if n.level == 0 {
 		return p
 	}
-	p.counts, p.sound = slices.Clone(n.counts), make([]atomic.Uint64, len(n.sound))
-	for i := range n.sound {
-		p.sound[i].Store(n.sound[i].Load())
+	p.counts, p.verified = slices.Clone(n.counts), make([]atomic.Uint64, len(n.verified))
+	for i := range n.verified {
+		p.verified[i].Store(n.verified[i].Load())
 	}
 	for _, c := range changes {
 		p.rows += c.rows - p.counts[c.item]
@@ -86,7 +86,7 @@ func (n *node) patched(changes []change) *node {
 	return p
 }
 
-// isAligned says whether changes leave every item where it is in the node's bytes.
+// isAligned reports whether the changes leave every item at its offset in the encoding.
 func (n *node) isAligned(changes []change) bool {
 	for _, c := range changes {
 		at := n.spans[c.item]
@@ -97,7 +97,7 @@ func (n *node) isAligned(changes []change) bool {
 	return true
 }
 
-// appendWith appends the node's bytes with changes, which ascend, in place of what they have.
+// appendWith appends the node's encoding with the changes applied. They must be sorted by item.
 func (n *node) appendWith(dst []byte, changes []change) []byte {
 	done := 0
 	for _, c := range changes {

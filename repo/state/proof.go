@@ -12,29 +12,36 @@ import (
 )
 
 const (
-	// MaxProofBytes is the length of the largest encoded proof that is read.
+	// MaxProofBytes is the maximum size of an encoded proof.
 	MaxProofBytes = 64 << 20
 	maxProofNodes = 1 << 20
 	proofVersion  = 1
 )
 
-// ErrBadProof is wrapped when a proof does not prove anything for a root.
+// ErrBadProof is wrapped when a proof does not belong to the given root.
 var ErrBadProof = errors.New("proof does not hold")
 
-// Proof is some of a tree's nodes: all that it takes to look up some keys, or to read a
-// range, and find the same as in the whole tree. Presence, absence, values, counts and
-// ranges are all proved in this one way; [Proof.Open] makes a tree of it. The zero Proof
-// proves nothing.
+// Proof is the subset of a tree's nodes that is needed to look up some keys or to read a range. [Proof.Open]
+// turns it into a partial Tree, so presence, absence, values, counts and ranges are all verified by the
+// ordinary read methods. The zero Proof proves nothing.
+//
+// A partial tree cannot lie. Its nodes are looked up by their computed hashes, starting from a trusted root,
+// so every node that a read visits is a node of the full tree. The read either takes the same path as it
+// would there or fails with ErrNoNode.
+//
+// Say the root has the items d and g, for the leaves [a b c d] and [e g]. The root and the second leaf prove
+// the value of e. They also prove that f is absent, since it could be in no other leaf. The root alone proves
+// that z is absent. Looking up b in that proof fails.
 type Proof struct {
-	nodes [][]byte // parents before children, in key order, each once
+	nodes [][]byte // in depth-first preorder, without duplicates
 }
 
-// Prove returns a proof of what keys, in any order, have in t: values or nothing.
+// Prove returns a proof of the value or absence of each key. The keys may be in any order.
 func (t Tree) Prove(ctx context.Context, keys ...[]byte) (Proof, error) {
 	sorted := slices.Clone(keys)
 	slices.SortFunc(sorted, bytes.Compare)
-	c := collector{tree: t, wanted: func(n *node, i int) bool {
-		// A child is needed if the first key not below its lower bound leads to it.
+	c := proofBuilder{tree: t, wanted: func(n *node, i int) bool {
+		// Child i is needed if some key lies in (key of item i-1, key of item i].
 		k := 0
 		if i > 0 {
 			k, _ = slices.BinarySearchFunc(sorted, i-1, func(key []byte, i int) int {
@@ -49,24 +56,23 @@ func (t Tree) Prove(ctx context.Context, keys ...[]byte) (Proof, error) {
 	return c.collect(ctx)
 }
 
-// ProveRange returns a proof of all rows with from <= key < to, and of there being no
-// others; a nil to is the end.
+// ProveRange returns a proof of exactly which rows have from <= key < to. A nil to means no upper bound.
 func (t Tree) ProveRange(ctx context.Context, from, to []byte) (Proof, error) {
-	c := collector{tree: t, wanted: func(n *node, i int) bool {
-		// The child that holds the first key not below to ends the range.
+	c := proofBuilder{tree: t, wanted: func(n *node, i int) bool {
+		// The range ends in the child that holds the first key at or after to.
 		return n.compare(i, from) >= 0 && (i == 0 || to == nil || n.compare(i-1, to) < 0)
 	}}
 	return c.collect(ctx)
 }
 
-type collector struct {
+type proofBuilder struct {
 	tree   Tree
 	wanted func(n *node, i int) bool
 	nodes  [][]byte
 	bytes  int
 }
 
-func (c *collector) collect(ctx context.Context) (Proof, error) {
+func (c *proofBuilder) collect(ctx context.Context) (Proof, error) {
 	root, err := c.tree.rootNode(ctx)
 	if err != nil {
 		return Proof{}, err
@@ -77,7 +83,7 @@ func (c *collector) collect(ctx context.Context) (Proof, error) {
 	return Proof{nodes: c.nodes}, nil
 }
 
-func (c *collector) add(ctx context.Context, n *node) error {
+func (c *proofBuilder) add(ctx context.Context, n *node) error {
 	data := n.bytes()
 	c.nodes = append(c.nodes, data)
 	if c.bytes += len(data) + 9; c.bytes+16 > MaxProofBytes || len(c.nodes) > maxProofNodes {
@@ -112,8 +118,8 @@ func (p Proof) Append(dst []byte) []byte {
 	return dst
 }
 
-// DecodeProof reads a proof of at most MaxProofBytes, which it keeps. What it accepts
-// encodes again to the same bytes. Whether it proves anything is for Open to say.
+// DecodeProof parses the canonical encoding of a proof. The result points into data. The nodes are not
+// verified until Open.
 func DecodeProof(data []byte) (Proof, error) {
 	if len(data) > MaxProofBytes {
 		return Proof{}, fmt.Errorf("proof of %d bytes: %w of %d", len(data), ErrTooLarge, MaxProofBytes)
@@ -131,7 +137,7 @@ func DecodeProof(data []byte) (Proof, error) {
 	return p, nil
 }
 
-// Root returns the only root that p can prove anything for; zero for the zero Proof.
+// Root returns the root hash that p claims to belong to, or zero for the zero Proof.
 func (p Proof) Root() object.Hash {
 	if len(p.nodes) == 0 {
 		return object.Hash{}
@@ -139,7 +145,7 @@ func (p Proof) Root() object.Hash {
 	return object.Sum(p.nodes[0])
 }
 
-// Keys returns the keys whose values p shows, ascending. It passes over nodes that are malformed.
+// Keys returns the keys in the leaves of p, in ascending order. It skips malformed nodes.
 func (p Proof) Keys() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for _, data := range p.nodes {
@@ -153,10 +159,9 @@ func (p Proof) Keys() iter.Seq[[]byte] {
 	}
 }
 
-// Open returns the tree of the given root with the nodes of p, and no others: what it
-// finds, and what it finds to be absent, is so in the whole tree, and where it would need
-// another node it fails with ErrNoNode. Open fails with ErrBadProof if p has nodes that do
-// not belong to the root, more than once, or in another order than that of Walk.
+// Open returns the tree with the given root, backed only by the nodes of p. Reads return the same results as
+// in the full tree, or ErrNoNode if they need a node that p lacks. Open fails with ErrBadProof if p has
+// foreign or duplicate nodes, or if they are not in the order of Tree.Walk.
 func (p Proof) Open(root object.Hash) (Tree, error) {
 	known := make(proofNodes, len(p.nodes))
 	hashes := make([]object.Hash, len(p.nodes))
@@ -186,8 +191,7 @@ func (p Proof) Open(root object.Hash) (Tree, error) {
 	return t, nil
 }
 
-// Verify returns the value of key in the tree of the given root, and whether it is there,
-// as p proves it.
+// Verify checks p against root, and returns the value of key and whether it is present.
 func (p Proof) Verify(root object.Hash, key []byte) (value []byte, ok bool, err error) {
 	t, err := p.Open(root)
 	if err != nil {
@@ -196,8 +200,8 @@ func (p Proof) Verify(root object.Hash, key []byte) (value []byte, ok bool, err 
 	return t.Get(context.Background(), key)
 }
 
-// VerifyRange calls fn for the rows with from <= key < to in the tree of the given root,
-// as p proves them. It may fail after some calls.
+// VerifyRange checks p against root, and calls fn for the rows with from <= key < to. It may fail after some
+// calls.
 func (p Proof) VerifyRange(root object.Hash, from, to []byte, fn func(key, value []byte) error) error {
 	t, err := p.Open(root)
 	if err != nil {

@@ -7,61 +7,63 @@ import (
 	"math"
 )
 
-// region is a stretch of nodes of one level that edits change, and all edits in it. The
-// planner makes it just so large that no boundary outside can move: the level outside sees
-// nothing of the edits, and the new boundaries inside can be told from what is inside.
+// region is a run of adjacent nodes of one level, together with the edits that fall into them. The planner
+// grows a region until it can be rechunked on its own: no boundary outside moves, and the boundaries inside
+// follow from the items inside. The terms are those of boundary.go.
 //
-// In terms of the treap of boundary.go: before the region stands a closer and it ends with
-// one, unless the level does. Either of them, c, shuts the region off for good if, on its
-// inner side, the new items within the maximum weight all have greater priorities. Then c
-// closes, as it did; so does any item beyond it whose interval comes across it, for that
-// contains the one of c; and an item inside whose interval would go on across c is farther
-// from c than the maximum, and closes whatever there is.
+// A region is preceded by a closer and ends with one, except at the ends of the level. It can stop growing on
+// a side in three cases.
 //
-// A region too light for that still is a subtree of its own, hanging on the one of the two
-// with the greater priority, call it d, if all inside, before and after the edits, have
-// greater priorities than both. Outside, only the intervals of d and of those above d
-// contain it, and those close as long as d does; d does if the region has not become
-// lighter, or if it and d alone are heavy enough.
+// Strong isolation: all new items within the maximum weight on the inner side of the closer c have greater
+// priorities than c. Then c is still a closer. So is any item outside whose interval crosses c, since that
+// interval contains the interval of c. An item inside whose interval would cross c is farther from c than the
+// maximum, and is a closer whatever lies outside.
 //
-// As long as neither holds, the region takes in the closer that is in the way and the node
-// behind it. On a side where it has come farther than twice the maximum weight from the
-// nearest edit, it is cut off instead: items farther than the maximum from every edit
-// close as before, and the others have a whole maximum of what is around them in sight.
+// Weak isolation: the region is too light for that, but all its items, before and after the edits, have
+// greater priorities than both closers. Then it is a subtree of the treap, below the closer d with the
+// greater priority. Outside, only the intervals of d and its ancestors contain the region, and these items
+// stay closers if d does. That holds if the region has not become lighter, or if the region and d together
+// exceed the maximum.
+//
+// Cut off: the region extends more than twice the maximum weight past the nearest edit. Items farther than
+// the maximum from every edit keep their status, and the other items have a full maximum of context.
+//
+// Otherwise the region absorbs the offending closer and the node beyond it. In the example of boundary.go,
+// deleting d from [a b c d] [e f g] removes a closer, so the region absorbs [e f g]. Without d the intervals
+// of b and f grow past the maximum, and rechunking yields [a b] [c e f] [g].
 type region struct {
-	parts  []part // nodes that are neighbours, in order: all[room:]
-	all    []part
-	room   int
-	one    [1]part // memory of the first of them, which mostly stays alone
-	lo, hi int     // the edits in the nodes' key range: edits[lo:hi]
+	parts    []part // adjacent nodes, in order; equal to all[headroom:]
+	all      []part
+	headroom int
+	inline   [1]part // initial storage of all: most regions have one node
+	lo, hi   int     // the edits in the nodes' key range: edits[lo:hi]
 
 	changed           bool // some edit has an effect
-	moved             bool // some edit adds or removes an item, or changes a weight
-	weight            int  // of the new items, but for the closer at the end
-	delta             int  // how much more that is than before
+	reshaped          bool // some edit adds or removes an item, or changes a weight
+	weight            int  // of the new items, excluding the final closer
+	delta             int  // new weight minus old weight
 	cutLeft, cutRight bool
 }
 
-// part is a node of a region, with what its edits do to it. The inside of a part is all of
-// it but for a closer at its end; its old items have greater priorities than that closer
-// and the one before. Items added farther than the maximum from either end do not count in
-// least.
+// part is one node of a region, with a summary of the edits to it. Its interior is all its items except a
+// final closer. The old items of the interior have greater priorities than that closer and the previous one,
+// so only added items need their priorities computed.
 type part struct {
-	*spot
-	changed, moved bool
-	weight         int    // of the new items inside
-	delta          int    // how much more that is than before
-	least          uint64 // priority of the items added
-	item           int    // that the last edit with an effect is at
-	closed         bool   // by a closer, that is, another node follows
-	end            closer // if closed
-	lastPriority   uint64 // of the last old item, once asked for
-	lastKnown      bool
+	*nodePath
+	changed, reshaped bool
+	weight            int    // of the interior after the edits
+	delta             int    // new weight minus old weight
+	least             uint64 // see leastAdded
+	item              int    // index of the item that the last effective edit applies to
+	closed            bool   // another node follows, so the last item is a closer
+	end               closer // if closed
+	lastPriority      uint64 // of the last old item; computed on demand
+	lastKnown         bool
 }
 
 // closer is the last item of a closed part.
 type closer struct {
-	weight int // new; 0 if it is deleted
+	weight int // after the edits; 0 if it is deleted
 	delta  int
 }
 
@@ -79,13 +81,12 @@ func (p *planner) priorityOfLast(part *part) uint64 {
 type planner struct {
 	tree  Tree
 	level int
-	root  *spot
+	root  *nodePath
 	edits []Edit
 }
 
-// plan returns the regions, in order, that the edits from lo to hi fall into, unless they
-// fall into the node of the edit before lo. They may overlap with those of earlier and
-// later edits; join mends that.
+// plan returns, in order, the regions for edits[lo:hi]. It skips the edits that fall into the same node as
+// edits[lo-1], which the previous call covers. The regions may overlap those of other calls; see join.
 func (p *planner) plan(ctx context.Context, lo, hi int) ([]*region, error) {
 	var regions []*region
 	at := p.root
@@ -112,29 +113,29 @@ func (p *planner) plan(ctx context.Context, lo, hi int) ([]*region, error) {
 			return nil, err
 		}
 		last := regions[len(regions)-1]
-		i, at = last.hi, last.last().spot
+		i, at = last.hi, last.last().nodePath
 	}
 	return regions, nil
 }
 
-// join appends r, which ends behind the last of regions or inside of it, to regions.
-// Regions that overlap become one, which grows again.
+// join appends r, which must not end before the last of regions begins. Overlapping regions are merged, and
+// the result is grown again.
 func (p *planner) join(ctx context.Context, regions []*region, r *region) ([]*region, error) {
 	for len(regions) > 0 {
 		before := regions[len(regions)-1]
-		if compareEnds(before.last(), r.first()) < 0 {
+		if compareParts(before.last(), r.first()) < 0 {
 			break
 		}
-		if compareEnds(before.last(), r.last()) >= 0 && compareEnds(before.first(), r.first()) <= 0 {
+		if compareParts(before.last(), r.last()) >= 0 && compareParts(before.first(), r.first()) <= 0 {
 			return regions, nil
 		}
 		regions = regions[:len(regions)-1]
-		for compareEnds(before.first(), r.first()) < 0 {
+		for compareParts(before.first(), r.first()) < 0 {
 			if err := p.growLeft(ctx, r); err != nil {
 				return nil, err
 			}
 		}
-		for compareEnds(before.last(), r.last()) > 0 {
+		for compareParts(before.last(), r.last()) > 0 {
 			if err := p.growRight(ctx, r); err != nil {
 				return nil, err
 			}
@@ -146,28 +147,28 @@ func (p *planner) join(ctx context.Context, regions []*region, r *region) ([]*re
 	return append(regions, r), nil
 }
 
-func (s *spot) lastItem() int    { return s.n.len() - 1 }
-func (r *region) first() *part   { return &r.parts[0] }
-func (r *region) last() *part    { return &r.parts[len(r.parts)-1] }
-func (p *planner) maximum() int  { return maxWeight(p.level) }
-func (s *spot) isEmpty() bool    { return s.n.len() == 0 }
-func compareEnds(a, b *part) int { return compareSpots(a.spot, b.spot) }
+func (s *nodePath) lastItem() int { return s.n.len() - 1 }
+func (r *region) first() *part    { return &r.parts[0] }
+func (r *region) last() *part     { return &r.parts[len(r.parts)-1] }
+func (p *planner) maximum() int   { return maxWeight(p.level) }
+func (s *nodePath) isEmpty() bool { return s.n.len() == 0 }
+func compareParts(a, b *part) int { return compareNodes(a.nodePath, b.nodePath) }
 
-// compareSpots tells where two nodes of a level stand. An empty node is all of its level.
-func compareSpots(a, b *spot) int {
+// compareNodes orders two nodes of the same level. An empty node is the only node of its level.
+func compareNodes(a, b *nodePath) int {
 	if a.isEmpty() || b.isEmpty() {
 		return 0
 	}
-	if a.up == b.up {
+	if a.parent == b.parent {
 		return cmp.Compare(a.idx, b.idx)
 	}
 	var buf [256]byte
 	return a.compareEnd(b.appendEnd(buf[:0]))
 }
 
-// editsOf returns the range of the edits that fall into node s, given that the one at near
-// does, or else would be the next one before or after them.
-func (p *planner) editsOf(s *spot, near int) (lo, hi int) {
+// editsOf returns the range of the edits that fall into node s. The index near must be within that range or
+// at one of its ends.
+func (p *planner) editsOf(s *nodePath, near int) (lo, hi int) {
 	lo, hi = near, near
 	if !s.hasNext() {
 		hi = len(p.edits)
@@ -184,8 +185,8 @@ func (p *planner) editsOf(s *spot, near int) (lo, hi int) {
 	return lo, max(lo, hi)
 }
 
-// add puts node s, with its edits, in front of r or at its end.
-func (p *planner) add(r *region, s *spot, front bool) {
+// add adds node s and its edits to the front or the end of r.
+func (p *planner) add(r *region, s *nodePath, front bool) {
 	var part part
 	if front {
 		lo, _ := p.editsOf(s, r.lo)
@@ -193,54 +194,54 @@ func (p *planner) add(r *region, s *spot, front bool) {
 		r.lo = lo
 		r.cutLeft = false
 		r.prepend(part)
-		r.takeEnd(r.first())
+		r.absorbCloser(r.first())
 	} else {
 		_, hi := p.editsOf(s, r.hi)
 		part = p.measure(s, p.edits[r.hi:hi])
 		r.hi = hi
 		r.cutRight = false
 		if len(r.parts) > 0 {
-			r.takeEnd(r.last())
+			r.absorbCloser(r.last())
 		}
 		r.append(part)
 	}
 	r.changed = r.changed || part.changed
-	r.moved = r.moved || part.moved
+	r.reshaped = r.reshaped || part.reshaped
 	r.weight += part.weight
 	r.delta += part.delta
 }
 
-// takeEnd counts the closer at the end of a part that is no longer the last.
-func (r *region) takeEnd(p *part) {
+// absorbCloser counts the closer of p, which is no longer the last part, towards the weight of r.
+func (r *region) absorbCloser(p *part) {
 	r.weight += p.end.weight
 	r.delta += p.end.delta
 }
 
-// prepend puts part first, in time that does not grow with r on average.
+// prepend adds a part to the front in amortized constant time.
 func (r *region) prepend(first part) {
-	if r.room == 0 {
-		r.room = len(r.parts) + 2
-		r.all = make([]part, r.room+len(r.parts), r.room+2*len(r.parts)+2)
-		copy(r.all[r.room:], r.parts)
+	if r.headroom == 0 {
+		r.headroom = len(r.parts) + 2
+		r.all = make([]part, r.headroom+len(r.parts), r.headroom+2*len(r.parts)+2)
+		copy(r.all[r.headroom:], r.parts)
 	}
-	r.room--
-	r.all[r.room] = first
-	r.parts = r.all[r.room:]
+	r.headroom--
+	r.all[r.headroom] = first
+	r.parts = r.all[r.headroom:]
 }
 
-// append puts part last.
+// append adds a part to the end.
 func (r *region) append(last part) {
 	if r.all == nil {
-		r.all = r.one[:0]
+		r.all = r.inline[:0]
 	}
 	r.all = append(r.all, last)
-	r.parts = r.all[r.room:]
+	r.parts = r.all[r.headroom:]
 }
 
-// measure finds out what edits do to node s.
-func (p *planner) measure(s *spot, edits []Edit) part {
+// measure summarizes the effect of the edits on node s.
+func (p *planner) measure(s *nodePath, edits []Edit) part {
 	n := s.n
-	out := part{spot: s, closed: s.hasNext(), least: math.MaxUint64}
+	out := part{nodePath: s, closed: s.hasNext(), least: math.MaxUint64}
 	inside := n.len()
 	if out.closed {
 		inside--
@@ -255,7 +256,7 @@ func (p *planner) measure(s *spot, edits []Edit) part {
 		i, found := n.find(e.Key)
 		w := weight(p.level, len(e.Key), len(e.Value))
 		switch {
-		case e.Delete && !found, found && !e.Delete && p.same(n, i, e):
+		case e.Delete && !found, found && !e.Delete && p.isNoOp(n, i, e):
 			continue
 		case e.Delete:
 			w = 0
@@ -266,7 +267,7 @@ func (p *planner) measure(s *spot, edits []Edit) part {
 			w -= n.weight(i)
 		}
 		out.changed, out.item = true, i
-		out.moved = out.moved || w != 0
+		out.reshaped = out.reshaped || w != 0
 		if i == inside && found {
 			out.end.weight += w
 			out.end.delta = w
@@ -281,8 +282,8 @@ func (p *planner) measure(s *spot, edits []Edit) part {
 	return out
 }
 
-// leastAdded returns the least priority of the items that edits add to n, which weigh
-// added, but for those that are farther than the maximum from either end.
+// leastAdded returns the smallest priority among the items that the edits add to n, whose total weight is
+// added. Items farther than the maximum from both ends cannot affect isolation, and are not hashed.
 func (p *planner) leastAdded(n *node, edits []Edit, added int) uint64 {
 	least, sum := uint64(math.MaxUint64), 0
 	for k := range edits {
@@ -302,7 +303,7 @@ func (p *planner) leastAdded(n *node, edits []Edit, added int) uint64 {
 	return least
 }
 
-// same says whether item i of n is already as e wants it.
-func (p *planner) same(n *node, i int, e *Edit) bool {
+// isNoOp reports whether item i of n already has the value that e sets.
+func (p *planner) isNoOp(n *node, i int, e *Edit) bool {
 	return bytes.Equal(n.value(i), e.Value) && (p.level == 0 || n.count(i) == e.rows)
 }

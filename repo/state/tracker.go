@@ -6,12 +6,12 @@ import (
 	"aergo/repo/object"
 )
 
-// Tracker reads the row under one key in one tree after another. Where a tree shares a node on the way to the
-// row with the tree before, the row is the same, and nothing below is read: so of the states of a long
-// history hardly more than the roots are.
+// Tracker reads the same key from a sequence of trees. As soon as the path to the key reaches a node that the
+// previous tree had too, the value is known to be unchanged. Following a row through a long history therefore
+// reads little more than the roots.
 type Tracker struct {
 	key   []byte
-	path  []object.Hash // the nodes on the way to the row in the last tree, the root first
+	path  []object.Hash // from the root to the key in the previous tree
 	top   int           // the level of that root
 	value []byte
 	found bool
@@ -20,8 +20,8 @@ type Tracker struct {
 // NewTracker returns a Tracker of a key.
 func NewTracker(key []byte) *Tracker { return &Tracker{key: key} }
 
-// Get returns the value under the key in a tree, whether it is there, and whether the tree before had the
-// same. The value is shared: the caller must not change it.
+// Get returns the value of the key in t and whether it is present. If same is true, t shares the row's path
+// with the previous tree, so the result is unchanged. The caller must not modify the value.
 func (k *Tracker) Get(ctx context.Context, t Tree) (value []byte, found, same bool, err error) {
 	if len(k.path) > 0 && k.path[0] == t.root {
 		return k.value, k.found, true, nil

@@ -10,8 +10,7 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrNoNode is wrapped when a node is not where it is looked for in memory: an Overlay
-// without a next reader, or a proof.
+// ErrNoNode is wrapped when a node is missing from a proof, or from an Overlay with no underlying reader.
 var ErrNoNode = problem.New("state.no-node", "state node is not there")
 
 func errNoNode(h object.Hash) error { return fmt.Errorf("%w: %s", ErrNoNode, h.Short()) }
@@ -40,7 +39,7 @@ func WriteEmpty(w NodeWriter) (object.Hash, error) {
 	return h, w.Put(object.KindStateNode, h, data)
 }
 
-// Root returns the hash that stands for the whole content.
+// Root returns the root hash, which identifies the content of the tree.
 func (t Tree) Root() object.Hash { return t.root }
 
 func readNode(ctx context.Context, r NodeReader, h object.Hash) (*node, error) {
@@ -73,14 +72,14 @@ func (t Tree) rootNode(ctx context.Context) (*node, error) {
 	return n, nil
 }
 
-// child reads child i of n and checks that it is what n says it is.
+// child reads child i of n and checks its level, row count and key range against n.
 func (t Tree) child(ctx context.Context, n *node, i int) (*node, error) {
 	h := n.hash(i)
 	c, err := readNode(ctx, t.reader, h)
 	if err != nil {
 		return nil, err
 	}
-	if n.isSound(i) {
+	if n.isVerified(i) {
 		return c, nil
 	}
 	switch {
@@ -96,7 +95,7 @@ func (t Tree) child(ctx context.Context, n *node, i int) (*node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: node %s: %w", ErrCorrupt, h.Short(), err)
 	}
-	n.setSound(i)
+	n.setVerified(i)
 	return c, nil
 }
 
@@ -106,7 +105,7 @@ func compareKeys(a *node, i int, b *node, j int) int {
 	return a.compare(i, b.appendKey(buf[:0], j))
 }
 
-// Get returns the value of key and whether it is there.
+// Get returns the value of key and reports whether it is present.
 func (t Tree) Get(ctx context.Context, key []byte) (value []byte, ok bool, err error) {
 	n, err := t.rootNode(ctx)
 	for err == nil {
@@ -131,8 +130,8 @@ func (t Tree) Count(ctx context.Context) (uint64, error) {
 	return n.rows, nil
 }
 
-// CountRange returns the number of rows with from <= key < to; a nil to is the end. It
-// reads two paths.
+// CountRange returns the number of rows with from <= key < to. A nil to means no upper bound. It reads only
+// two paths from the root.
 func (t Tree) CountRange(ctx context.Context, from, to []byte) (uint64, error) {
 	if to != nil && bytes.Compare(from, to) >= 0 {
 		return 0, nil
@@ -151,8 +150,8 @@ func (t Tree) CountRange(ctx context.Context, from, to []byte) (uint64, error) {
 	return high - low, nil
 }
 
-// KeyAfter returns the key that has skip rows before it which are not below from; nil if there are too few.
-// It reads two paths.
+// KeyAfter seeks to from, skips that many rows and returns the key there, or nil if too few rows remain. It
+// reads only two paths from the root.
 func (t Tree) KeyAfter(ctx context.Context, from []byte, skip uint64) ([]byte, error) {
 	before, err := t.rank(ctx, from)
 	if err != nil {
@@ -177,7 +176,7 @@ func (t Tree) KeyAfter(ctx context.Context, from []byte, skip uint64) ([]byte, e
 	return nil, err
 }
 
-// rank returns the number of rows below key.
+// rank returns the number of rows before key.
 func (t Tree) rank(ctx context.Context, key []byte) (uint64, error) {
 	n, err := t.rootNode(ctx)
 	rank := uint64(0)
@@ -194,9 +193,9 @@ func (t Tree) rank(ctx context.Context, key []byte) (uint64, error) {
 	return 0, err
 }
 
-// Walk calls fn for every node, parents before children and in key order, and goes below
-// it if fn says so. A node that occurs twice is visited twice. It reads inner nodes only
-// when it goes below them, and leaves never.
+// Walk calls fn for the nodes in depth-first preorder, and descends into a node if fn returns true. A node
+// that occurs twice is visited twice. Apart from the root, Walk reads only the inner nodes that it descends
+// into.
 func (t Tree) Walk(ctx context.Context, fn func(h object.Hash, level int) (descend bool, err error)) error {
 	root, err := t.rootNode(ctx)
 	if err != nil {
@@ -232,12 +231,11 @@ func (t Tree) walk(ctx context.Context, n *node, fn func(object.Hash, int) (bool
 	return nil
 }
 
-// Span is the keys from From to below To; a nil To is the end.
+// Span is the key range [From, To). A nil To means no upper bound.
 type Span struct{ From, To []byte }
 
-// meets says whether one of the spans may hold a key above after and not above last. A nil
-// after stands for any key.
-func meets(spans []Span, after, last []byte) bool {
+// overlaps reports whether any span may hold a key in (after, last]. A nil after means no lower bound.
+func overlaps(spans []Span, after, last []byte) bool {
 	for _, s := range spans {
 		if bytes.Compare(last, s.From) >= 0 && (after == nil || s.To == nil || bytes.Compare(after, s.To) < 0) {
 			return true
@@ -246,11 +244,12 @@ func meets(spans []Span, after, last []byte) bool {
 	return false
 }
 
-// ChildrenWithin returns the level of a node, given as its bytes, and the hashes of the nodes below it, none
-// for a leaf, that are needed to read what is in the spans: their rows, those after and before them, and how
-// many there are. Which nodes are needed depends on nothing but the node, so having a node, and what is
-// needed below it, serves every tree that contains it. It is for code that walks trees without reading them
-// in order, and checks nothing but the node itself. Errors wrap ErrCorrupt.
+// ChildrenWithin decodes a node, and returns its level and the hashes of the children that are needed to read
+// the spans: their rows, the neighbouring rows, and the row counts. A leaf has no children.
+//
+// The choice depends only on the node, so a node that is stored with its needed descendants serves every tree
+// that contains it. The function is meant for graph walks such as a filtered fetch, and validates only the
+// node itself. Errors wrap ErrCorrupt.
 func ChildrenWithin(data []byte, spans []Span) (level int, hashes []object.Hash, err error) {
 	n, err := decode(data)
 	if err != nil || n.level == 0 {
@@ -260,7 +259,7 @@ func ChildrenWithin(data []byte, spans []Span) (level int, hashes []object.Hash,
 	var after, last []byte
 	for i := range n.len() {
 		last = n.appendKey(last[:0], i)
-		if meets(spans, after, last) {
+		if overlaps(spans, after, last) {
 			hashes = append(hashes, n.hash(i))
 		}
 		after, last = last, after

@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	// ErrUnsorted is wrapped when keys do not ascend.
+	// ErrUnsorted is wrapped when keys are not strictly ascending.
 	ErrUnsorted = errors.New("keys do not ascend")
 	// ErrTooLarge is wrapped when a key or a value is above its limit, or a key is empty.
 	ErrTooLarge = problem.New("state.too-large", "above the limit")
@@ -26,8 +26,7 @@ type Edit struct {
 	rows uint64 // below the item, above level 0
 }
 
-// CheckRow says whether a row may be put: a key of 1 to MaxKeyBytes, and a value of at
-// most MaxValueBytes.
+// CheckRow returns an error unless the key has 1 to MaxKeyBytes bytes and the value at most MaxValueBytes.
 func CheckRow(key, value []byte) error {
 	switch {
 	case len(key) == 0 || len(key) > MaxKeyBytes:
@@ -50,49 +49,56 @@ func checkEdits(edits []Edit) error {
 	return nil
 }
 
-// Update returns the tree with the edits, whose keys ascend, made. New nodes go to w, from
-// several goroutines if workers is above one; they need not be readable before Update
-// returns, but the new tree reads through the reader of t, which must find them then. The
-// root depends on the content alone: neither on the edits that led there, nor on workers.
+// Update applies the edits, whose keys must be strictly ascending, and returns the new tree. Its root depends
+// only on its content. New nodes go to w, concurrently if there is more than one worker. They need not be
+// readable during Update, but the reader of t must find them once the new tree is used.
 //
-// A leaf that edits fall into is read once, its neighbours only where a boundary moves or
-// may move; an inner node on the way is read once for each level, which a Cache spares.
-// Edits that change nothing give t itself, and write nothing. A failed update leaves t as
-// it is; nodes that it wrote are not part of any tree.
+// Each edited leaf is read once, and its neighbours only if a boundary may move. Inner nodes are read again
+// for each level, unless the reader is a Cache. If the edits change nothing, Update writes nothing and
+// returns t. After a failure t is still valid, and the nodes written so far are garbage.
 func (t Tree) Update(ctx context.Context, w NodeWriter, edits []Edit, workers int) (Tree, error) {
 	if err := checkEdits(edits); err != nil {
 		return Tree{}, err
 	}
 	u := updater{tree: t, w: w, workers: max(1, workers), windowEdits: windowEdits, chunkEdits: chunkEdits}
 	if through, ok := w.(throughWriter); ok {
-		u.w, u.keep = through.next, through.cache
+		u.w, u.cache = through.next, through.cache
 	}
 	return u.update(ctx, edits)
 }
 
-// update is Update for edits that have been checked.
+// update applies validated edits bottom-up, one level per pass.
+//
+// A pass groups its edits into regions, rechunks each region and writes the new nodes. An inner item maps the
+// last key of a child to the child's hash, so replacing nodes is again a sorted list of edits, which is the
+// input of the next pass. Every pass leaves its level exactly as a build from scratch would, because no
+// boundary outside a region can move. The loop ends when a level needs no edits, or is reduced to one item,
+// which names the new root.
+//
+// In the example of boundary.go, inserting h turns the leaf [e f g] into [e f] and [g h]. The edits for level
+// 1 are then: set f, delete g, set h. The leaf [a b c d] is not rewritten.
 func (u *updater) update(ctx context.Context, edits []Edit) (Tree, error) {
 	t := u.tree
 	root, err := t.rootNode(ctx)
 	if err != nil {
 		return Tree{}, err
 	}
-	top := &spot{n: root}
+	top := &nodePath{n: root}
 	child := item{key: root.lastKey(), val: t.root[:], rows: root.rows}
 	for level := 0; len(edits) > 0; level++ {
 		if level > maxLevel {
 			return Tree{}, fmt.Errorf("%w: more than %d levels", ErrCorrupt, maxLevel)
 		}
 		if level > root.level {
-			// Above the root the old tree is taken to go on with nodes of one item.
-			if top, err = single(level, child); err != nil {
+			// The tree grows taller. Pretend that the old tree continues upwards with single-item nodes.
+			if top, err = virtualNode(level, child); err != nil {
 				return Tree{}, err
 			}
 			child.val = make([]byte, object.HashSize)
 		}
 		p := planner{tree: t, level: level, root: top, edits: edits}
 		var done bool
-		if edits, done, err = u.pass(ctx, &p); err != nil {
+		if edits, done, err = u.updateLevel(ctx, &p); err != nil {
 			return Tree{}, err
 		}
 		if done {
@@ -102,20 +108,20 @@ func (u *updater) update(ctx context.Context, edits []Edit) (Tree, error) {
 	return t, nil
 }
 
-// single returns a node of one item that is in no store, or of none if it has no key.
-func single(level int, it item) (*spot, error) {
+// virtualNode returns an unstored node that holds only it, or an empty node if it has no key.
+func virtualNode(level int, it item) (*nodePath, error) {
 	if len(it.key) == 0 {
-		return &spot{n: &node{level: level}}, nil
+		return &nodePath{n: &node{level: level}}, nil
 	}
 	data, _ := appendNode(nil, level, []item{it})
 	n, err := decode(data)
 	if err != nil {
 		return nil, err
 	}
-	return &spot{n: n}, nil
+	return &nodePath{n: n}, nil
 }
 
-// finish makes the tree whose root is what the last level has come to: one put, or none.
+// finish returns the tree whose root is named by the one put in last, or the empty tree if there is none.
 func (u *updater) finish(last []Edit) (Tree, error) {
 	for _, e := range last {
 		if !e.Delete {
@@ -134,29 +140,29 @@ const (
 type updater struct {
 	tree    Tree
 	w       NodeWriter
-	keep    *Cache // of the nodes written, or nil
+	cache   *Cache // receives the written nodes; may be nil
 	workers int
 
-	// windowEdits is how many edits are planned before the nodes are written: it bounds the
-	// memory that an update of any size takes. It does not depend on the workers, so that
-	// the nodes written do not either. chunkEdits is how many one worker plans at a time.
+	// windowEdits is the number of edits that are planned before their nodes are written, which bounds
+	// memory. It is independent of the number of workers, so that the set of written nodes is too. chunkEdits
+	// is the number of edits in one planning task.
 	windowEdits, chunkEdits int
 }
 
-// outcome is what became of a region: the edits of the level above. It does not keep the
-// nodes.
+// outcome is the result of writing a region: the edits for the level above. Unlike the region, it does not
+// hold the old nodes in memory.
 type outcome struct {
 	lo, hi  int    // its edits
 	lastKey []byte // of its last node
 	above   []Edit
 }
 
-// pass makes the edits of one level, writes the new nodes, and returns the edits that the
-// level above needs. If the level has come to one item above level 0, or to none, it writes
-// nothing, done is true, and the edits are that item's, if any.
-func (u *updater) pass(ctx context.Context, p *planner) (above []Edit, done bool, err error) {
+// updateLevel applies the edits of one level, writes the new nodes, and returns the edits for the level
+// above. If an inner level is reduced to at most one item, it writes nothing, and returns that item as an
+// edit with done set.
+func (u *updater) updateLevel(ctx context.Context, p *planner) (above []Edit, done bool, err error) {
 	var outcomes []outcome
-	var held *region // the last one, which the next window may still join
+	var held *region // the last region, held back because the next window may overlap it
 	for lo := 0; lo < len(p.edits); {
 		hi := min(lo+u.windowEdits, len(p.edits))
 		regions, err := u.planWindow(ctx, p, lo, hi)
@@ -173,12 +179,12 @@ func (u *updater) pass(ctx context.Context, p *planner) (above []Edit, done bool
 				held, regions = regions[n-1], regions[:n-1]
 			}
 		}
-		if p.level > 0 && len(regions) == 1 && regions[0].isLevel() {
-			if items := p.items(regions[0]); len(items) <= 1 {
+		if p.level > 0 && len(regions) == 1 && regions[0].isWholeLevel() {
+			if items := p.applyEdits(regions[0]); len(items) <= 1 {
 				return lastEdits(items), true, nil
 			}
 		}
-		if outcomes, err = u.write(ctx, p, outcomes, regions); err != nil {
+		if outcomes, err = u.writeRegions(ctx, p, outcomes, regions); err != nil {
 			return nil, false, err
 		}
 	}
@@ -200,8 +206,8 @@ func lastEdits(items []item) []Edit {
 	return []Edit{{Key: items[0].key, Value: items[0].val, rows: items[0].rows}}
 }
 
-// isLevel says whether r is all of its level.
-func (r *region) isLevel() bool {
+// isWholeLevel reports whether r covers every node of its level.
+func (r *region) isWholeLevel() bool {
 	_, before := r.first().keyBefore(nil)
 	return !before && !r.last().closed
 }
@@ -227,8 +233,8 @@ func (u *updater) planWindow(ctx context.Context, p *planner, lo, hi int) ([]*re
 	return all, nil
 }
 
-// rejoin puts the region held back before regions. In the rare case that the first
-// of them has grown back over one that is written already, that one is made again.
+// rejoin prepends the region that was held back from the previous window. In the rare case that the first
+// region then grows back into a region that is already written, it drops that outcome and plans it again.
 func (u *updater) rejoin(ctx context.Context, p *planner, outcomes []outcome, held *region, regions []*region) ([]outcome, []*region, error) {
 	if held == nil {
 		return outcomes, regions, nil
@@ -254,7 +260,7 @@ func (u *updater) rejoin(ctx context.Context, p *planner, outcomes []outcome, he
 	return outcomes, all, nil
 }
 
-// reaches says whether r begins at or before the node of the given last key.
+// reaches reports whether r begins at or before the node that ends with lastKey.
 func (r *region) reaches(lastKey []byte) bool {
 	first := r.first()
 	return first.isEmpty() || first.n.compare(first.lastItem(), lastKey) <= 0

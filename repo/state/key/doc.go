@@ -1,10 +1,10 @@
-// Package key turns typed tuples into byte strings whose order as bytes is the order of
-// the tuples, and builds the keys of the state from them.
+// Package key encodes typed tuples as byte strings that sort in the same order as the
+// tuples, and builds the keys of the state tree from them.
 //
 // # The tuple encoding
 //
 // A tuple is a list of components; a component is bytes, text or an integer. The
-// encoding is in the manner of FoundationDB's tuple layer. Every component starts with a
+// encoding is modelled on FoundationDB's tuple layer. Every component starts with a
 // tag byte, and tags are in the order of the types:
 //
 //	0x01        bytes: the bytes, each 0x00 written as 0x00 0xff, then 0x00
@@ -22,13 +22,13 @@
 // concatenate: the encoding of a tuple is a prefix of that of every tuple it begins, and
 // nothing else lies between them.
 //
-// Text sorts by its UTF-8 bytes. Collation by language is not this package's business.
+// Text sorts by its UTF-8 bytes. There is no locale-aware collation.
 //
 // # State keys
 //
 // A state key is one kind byte, the table's name as a text component, and for rows the
 // components of the row's key. The rows of a table are thus one contiguous range.
 //
-// The package refuses keys above MaxBytes, invalid UTF-8, and table names that could
+// The package rejects keys above MaxBytes, invalid UTF-8, and table names that could
 // escape from a path, a terminal or a composite name.
 package key

@@ -8,10 +8,10 @@ import (
 	"unicode/utf8"
 )
 
-// stringJSON is a component that JSON has no form of its own for.
+// stringJSON is the JSON form of a component that a JSON string cannot hold.
 type stringJSON struct {
 	Bytes *[]byte `json:"bytes,omitempty"`
-	Text  *[]byte `json:"text,omitempty"` // that is not UTF-8, and so in no key
+	Text  *[]byte `json:"text,omitempty"` // text that is not UTF-8, and so invalid in a key
 }
 
 // MarshalJSON implements json.Marshaler: text is a string, an integer of any size a number,

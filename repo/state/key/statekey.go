@@ -8,7 +8,7 @@ import (
 	"aergo/internal/problem"
 )
 
-// Kind is the first byte of a state key and says what the value under it is.
+// Kind is the first byte of a state key, and gives the type of the value stored under it.
 type Kind uint8
 
 // The kinds of state key. Numbers are part of the format and never reused.
@@ -17,7 +17,7 @@ const (
 	KindRow      Kind = 0x03 // a row: the table, then the components of its key
 	KindToken    Kind = 0x10 // reserved for token accounts
 	KindContract Kind = 0x20 // reserved for contract code and storage
-	KindSystem   Kind = 0x30 // reserved for the system's own
+	KindSystem   Kind = 0x30 // reserved for system records
 )
 
 func (k Kind) String() string {
@@ -37,12 +37,12 @@ func (k Kind) String() string {
 }
 
 const (
-	// MaxBytes is the length of the longest state key.
+	// MaxBytes is the maximum length of a state key.
 	MaxBytes = 1024
-	// MaxTableBytes is the length of the longest table name.
+	// MaxTableBytes is the maximum length of a table name.
 	MaxTableBytes = 128
-	// MaxTupleBytes is the length of the longest encoded row key: with the longest table
-	// name it makes a state key of MaxBytes, so that what fits one table fits them all.
+	// MaxTupleBytes is the maximum length of an encoded row key. It leaves space for the longest table name,
+	// so that a key that fits one table fits every table.
 	MaxTupleBytes = MaxBytes - MaxTableBytes - 3
 )
 
@@ -53,10 +53,10 @@ var (
 	ErrBadName = problem.New("rowkey.bad-name", "name is not allowed")
 )
 
-// CheckTable says whether name may name a table: 1 to MaxTableBytes bytes of UTF-8 with
-// no '/', '\\' or ':', no control character, no white space but single bytes of space
-// inside, nothing invisible or that turns the direction of writing, and no '.' or '-' in
-// front, so that a name is never a path, an option or part of another name.
+// CheckTable returns an error unless name is a valid table name: 1 to MaxTableBytes bytes of UTF-8 that do
+// not begin with '.' or '-'. It must not contain '/', '\\', ':', control characters, invisible or
+// bidirectional formatting characters, or white space other than interior ASCII spaces. So a name can never
+// be mistaken for a path, an option or a part of another name.
 func CheckTable(name string) error {
 	switch {
 	case name == "":
@@ -71,16 +71,16 @@ func CheckTable(name string) error {
 		return fmt.Errorf("table name %q: %w: begins with %q", name, ErrBadName, name[0])
 	}
 	for _, r := range name {
-		if forbidden(r) {
+		if isForbidden(r) {
 			return fmt.Errorf("table name %q: %w: contains %q", name, ErrBadName, r)
 		}
 	}
 	return nil
 }
 
-// forbidden spells its ranges out, for the answer must be the same with every version of
-// the Unicode tables.
-func forbidden(r rune) bool {
+// isForbidden reports whether r may not appear in a table name. The ranges are spelled out because the answer
+// must not change with the Unicode version.
+func isForbidden(r rune) bool {
 	switch {
 	case r < ' ', r == '/', r == '\\', r == ':':
 		return true
@@ -102,7 +102,7 @@ func Schema(table string) ([]byte, error) {
 	return appendHead(nil, KindSchema, table), nil
 }
 
-// Row returns the state key of the row of table whose key is comps, at least one.
+// Row returns the state key of a row, given its table and at least one key component.
 func Row(table string, comps ...Component) ([]byte, error) {
 	if err := CheckTable(table); err != nil {
 		return nil, err
@@ -117,24 +117,22 @@ func Row(table string, comps ...Component) ([]byte, error) {
 	return RowFromEncoded(table, tuple), nil
 }
 
-// RowFromEncoded returns the state key of the row of table whose key is the encoded
-// tuple. It checks nothing: the table has passed CheckTable, and tuple comes from Encode
-// or has passed Decode, is not empty and is at most MaxTupleBytes long.
+// RowFromEncoded is like Row for an encoded tuple, but does not validate. The table must pass CheckTable, and
+// the tuple must be a valid encoding of 1 to MaxTupleBytes bytes.
 func RowFromEncoded(table string, tuple []byte) []byte {
 	return AppendRow(make([]byte, 0, len(table)+3+len(tuple)), table, tuple)
 }
 
-// AppendRow is RowFromEncoded that appends to dst.
+// AppendRow is like RowFromEncoded, but appends to dst.
 func AppendRow(dst []byte, table string, tuple []byte) []byte {
 	return append(appendHead(dst, KindRow, table), tuple...)
 }
 
-// TablePrefix returns the prefix that the keys of all rows of table have, and no others.
-// The table has passed CheckTable.
+// TablePrefix returns the prefix shared by exactly the row keys of table, which must pass CheckTable.
 func TablePrefix(table string) []byte { return appendHead(nil, KindRow, table) }
 
-// PrefixEnd returns the smallest key above all keys with the prefix, or nil if there is
-// none, which Range takes for the end.
+// PrefixEnd returns the smallest key after all keys with the prefix. If there is no such key it returns nil,
+// which range scans treat as no upper bound.
 func PrefixEnd(prefix []byte) []byte {
 	for i := len(prefix) - 1; i >= 0; i-- {
 		if prefix[i] != 0xff {
@@ -146,8 +144,8 @@ func PrefixEnd(prefix []byte) []byte {
 	return nil
 }
 
-// Split takes a state key of a schema or a row apart. The tuple is a slice of stateKey,
-// empty for a schema; it is not decoded, and may still be refused by Decode.
+// Split parses the state key of a schema or a row. The tuple is a slice of stateKey, and empty for a schema.
+// It is not validated, so Decode may still reject it.
 func Split(stateKey []byte) (kind Kind, table string, tuple []byte, err error) {
 	if len(stateKey) > MaxBytes {
 		return 0, "", nil, fmt.Errorf("state key of %d bytes: %w: at most %d", len(stateKey), ErrTooLong, MaxBytes)

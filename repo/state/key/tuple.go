@@ -36,7 +36,7 @@ func (t Type) String() string {
 	return "type " + strconv.Itoa(int(t))
 }
 
-// MaxIntBytes is the length of the largest integer's magnitude.
+// MaxIntBytes is the maximum length of an integer's magnitude.
 const MaxIntBytes = 255
 
 const (
@@ -56,10 +56,10 @@ type Component struct {
 	typ Type
 	neg bool
 	mag uint64 // magnitude of an integer that fits
-	str string // the string; or the magnitude, above eight bytes, of a big integer
+	str string // the string, or a magnitude of more than eight bytes
 }
 
-// Text returns a text component. Encode and Row refuse it unless s is valid UTF-8.
+// Text returns a text component. Encode and Row reject it unless s is valid UTF-8.
 func Text(s string) Component { return Component{typ: TypeText, str: s} }
 
 // Bytes returns a bytes component with a copy of b.
@@ -76,8 +76,8 @@ func Int(n int64) Component {
 // Uint returns an integer component.
 func Uint(n uint64) Component { return Component{typ: TypeInt, mag: n} }
 
-// BigInt returns an integer component with a copy of n, which is not nil. Encode and Row
-// refuse it above MaxIntBytes.
+// BigInt returns an integer component with a copy of n, which must not be nil. Encode and Row reject it if
+// its magnitude exceeds MaxIntBytes.
 func BigInt(n *big.Int) Component {
 	c := Component{typ: TypeInt, neg: n.Sign() < 0}
 	if n.BitLen() <= 64 {
@@ -91,7 +91,7 @@ func BigInt(n *big.Int) Component {
 // Type returns the component's type.
 func (c Component) Type() Type { return c.typ }
 
-// Text returns the content of a text component and whether c is one.
+// Text returns the content of c and reports whether c is text.
 func (c Component) Text() (string, bool) {
 	if c.typ != TypeText {
 		return "", false
@@ -99,7 +99,7 @@ func (c Component) Text() (string, bool) {
 	return c.str, true
 }
 
-// Bytes returns a copy of the content of a bytes component and whether c is one.
+// Bytes returns a copy of the content of c and reports whether c is bytes.
 func (c Component) Bytes() ([]byte, bool) {
 	if c.typ != TypeBytes {
 		return nil, false
@@ -107,7 +107,7 @@ func (c Component) Bytes() ([]byte, bool) {
 	return []byte(c.str), true
 }
 
-// Int returns an integer component that fits, and whether c is one.
+// Int returns the value of c and reports whether c is an integer that fits an int64.
 func (c Component) Int() (int64, bool) {
 	switch {
 	case c.typ != TypeInt || c.str != "":
@@ -120,7 +120,7 @@ func (c Component) Int() (int64, bool) {
 	return 0, false
 }
 
-// BigInt returns an integer component of any size, and whether c is one.
+// BigInt returns the value of c and reports whether c is an integer.
 func (c Component) BigInt() (*big.Int, bool) {
 	if c.typ != TypeInt {
 		return nil, false
@@ -135,7 +135,7 @@ func (c Component) BigInt() (*big.Int, bool) {
 	return n, true
 }
 
-// String returns text as it is, bytes in hex, and integers in decimal, for people.
+// String formats c for display: text as it is, bytes in hex, and integers in decimal.
 func (c Component) String() string {
 	switch c.typ {
 	case TypeText:
@@ -152,8 +152,8 @@ func (c Component) String() string {
 	return c.typ.String()
 }
 
-// Append appends the encoding of comps to dst. It checks nothing: what is not valid
-// UTF-8, too large, or a zero Component, makes bytes that Decode refuses. Encode checks.
+// Append appends the encoding of comps to dst. Unlike Encode it does not validate: an invalid component gives
+// bytes that Decode rejects.
 func Append(dst []byte, comps ...Component) []byte {
 	for i := range comps {
 		switch c := &comps[i]; c.typ {
@@ -170,8 +170,7 @@ func Append(dst []byte, comps ...Component) []byte {
 	return dst
 }
 
-// AppendText appends the encoding of the text component s: Append without a Component.
-// s may come from a larger buffer; it is copied. Like Append it checks nothing.
+// AppendText is like Append for the text component s, but avoids converting s to a string.
 func AppendText(dst, s []byte) []byte { return appendString(append(dst, tagText), s) }
 
 func appendString[S string | []byte](dst []byte, s S) []byte {
@@ -214,8 +213,8 @@ func magnitudeSize(n uint64) int {
 	return size
 }
 
-// Encode returns the encoding of comps. It fails on a component that Decode would refuse
-// and above MaxTupleBytes.
+// Encode returns the encoding of comps. It fails if a component is invalid or the result exceeds
+// MaxTupleBytes.
 func Encode(comps ...Component) ([]byte, error) {
 	for i, c := range comps {
 		switch {
@@ -236,11 +235,10 @@ func Encode(comps ...Component) ([]byte, error) {
 	return b, nil
 }
 
-// Decode returns the components of an encoded tuple of at most MaxBytes. What it accepts
-// encodes back to the same bytes. The components keep no reference to b.
+// Decode returns the components of a canonically encoded tuple of at most MaxBytes. They do not point into b.
 func Decode(b []byte) ([]Component, error) { return AppendDecoded(nil, b) }
 
-// AppendDecoded is Decode that appends to comps. With an error it returns nil.
+// AppendDecoded is like Decode, but appends to comps. On error it returns nil.
 func AppendDecoded(comps []Component, b []byte) ([]Component, error) {
 	if len(b) > MaxBytes {
 		return nil, fmt.Errorf("key of %d bytes: %w: at most %d", len(b), ErrTooLong, MaxBytes)

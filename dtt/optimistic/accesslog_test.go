@@ -10,7 +10,7 @@ import (
 // A trail finds what was added since the last reset, and nothing else.
 func TestTrail(t *testing.T) {
 	rng := random.New(t)
-	var trail trail[int]
+	var trail accessLog[int]
 	for round := range 500 {
 		if round == 200 {
 			trail.stamp = ^uint32(0) - 5

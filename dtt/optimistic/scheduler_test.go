@@ -21,10 +21,10 @@ func TestRunAhead(t *testing.T) {
 	err := e.Run(t.Context(), newPool(t, workers), n, func(_ context.Context, tx int, _ *View[uint64]) error {
 		switch tx {
 		case 0:
-			for e.schedule.sleepers.Load() < workers-1 {
+			for e.scheduler.sleepers.Load() < workers-1 {
 				runtime.Gosched()
 			}
-			if got := ran.Load(); got != workers*aheadAtFirst/aheadSteps-1 {
+			if got := ran.Load(); got != workers*initialWindow/windowSteps-1 {
 				t.Errorf("%d transactions ran ahead", got)
 			}
 		case n - 2: // needs another worker
@@ -47,7 +47,7 @@ func TestRunAheadWithTrust(t *testing.T) {
 		if tx == 300 {
 			// The other worker may still sleep from before, and wakes up; it sleeps again when it
 			// has gone as far ahead as it may, and that is far.
-			for e.schedule.sleepers.Load() == 0 || ran.Load() < 350 {
+			for e.scheduler.sleepers.Load() == 0 || ran.Load() < 350 {
 				runtime.Gosched()
 			}
 			if got := ran.Load(); got > 450 {
@@ -62,7 +62,7 @@ func TestRunAheadWithTrust(t *testing.T) {
 
 // A transaction that reads a unit many times has read it once, and the same each time.
 func TestReadsOnce(t *testing.T) {
-	for _, units := range []dtt.Unit{3, 3 * few} {
+	for _, units := range []dtt.Unit{3, 3 * maxLinear} {
 		e := New[uint64](sums{})
 		err := e.Run(t.Context(), newPool(t, 1), 1, func(_ context.Context, _ int, v *View[uint64]) error {
 			for i := range 4 * units {

@@ -9,10 +9,9 @@ import (
 	"aergo/internal/parallel"
 )
 
-// GetMany looks up keys, which ascend, and calls fn once for each index in keys with what
-// it found there. Every node is read once. With workers above one it reads disjoint parts of
-// the tree at the same time, and calls fn from several goroutines, in no order. Values
-// stay valid after the call.
+// GetMany looks up keys, which must be strictly ascending, and calls fn once for each with its index and
+// value. It reads every node at most once. With more than one worker, fn is called concurrently and in no
+// particular order. Values stay valid after the call.
 func (t Tree) GetMany(ctx context.Context, keys [][]byte, workers int, fn func(i int, value []byte, ok bool) error) error {
 	for i := 1; i < len(keys); i++ {
 		if bytes.Compare(keys[i-1], keys[i]) >= 0 {
@@ -26,9 +25,9 @@ func (t Tree) GetMany(ctx context.Context, keys [][]byte, workers int, fn func(i
 	if err != nil {
 		return err
 	}
-	m := many{tree: t, keys: keys, fn: fn}
+	m := multiGet{tree: t, keys: keys, fn: fn}
 	tasks := []lookup{{root, 0, len(keys)}}
-	// Nodes are opened from the top until there are enough subtrees to share out.
+	// Descend level by level until there are enough subtrees to occupy the workers.
 	for workers > 1 && len(tasks) < 8*workers && tasks[0].n.level > 0 {
 		var below []lookup
 		for _, task := range tasks {
@@ -44,8 +43,7 @@ func (t Tree) GetMany(ctx context.Context, keys [][]byte, workers int, fn func(i
 	return parallel.For(ctx, workers, len(tasks), func(_, i int) error { return m.run(ctx, tasks[i]) })
 }
 
-// GetAll returns the values of keys, which ascend, and nil for those that are not there. It reads as GetMany
-// does.
+// GetAll is like GetMany, but returns the values in a slice, with nil for absent keys.
 func (t Tree) GetAll(ctx context.Context, keys [][]byte, workers int) ([][]byte, error) {
 	values := make([][]byte, len(keys))
 	err := t.GetMany(ctx, keys, workers, func(i int, value []byte, ok bool) error {
@@ -57,23 +55,23 @@ func (t Tree) GetAll(ctx context.Context, keys [][]byte, workers int) ([][]byte,
 	return values, err
 }
 
-type many struct {
+type multiGet struct {
 	tree Tree
 	keys [][]byte
 	fn   func(i int, value []byte, ok bool) error
 }
 
-// lookup is the keys from lo to hi, which are to be found below n if anywhere.
+// lookup is the task of finding keys[lo:hi] in the subtree of n.
 type lookup struct {
 	n      *node
 	lo, hi int
 }
 
-func (m *many) run(ctx context.Context, l lookup) error {
+func (m *multiGet) run(ctx context.Context, l lookup) error {
 	if l.n.level > 0 {
 		return m.split(ctx, l, func(l lookup) error { return m.run(ctx, l) })
 	}
-	few := (l.hi-l.lo)*4 < l.n.len() // of a leaf, which should not stay in memory for them
+	few := (l.hi-l.lo)*4 < l.n.len() // then copy the values, so that they do not pin the whole leaf
 	for k := l.lo; k < l.hi; k++ {
 		i, found := l.n.find(m.keys[k])
 		value := []byte(nil)
@@ -90,8 +88,9 @@ func (m *many) run(ctx context.Context, l lookup) error {
 	return nil
 }
 
-// split shares the keys of l out to the children of its node. Keys above all are absent.
-func (m *many) split(ctx context.Context, l lookup, fn func(lookup) error) error {
+// split distributes the keys of l among the children of its node, and calls fn for each child that gets any.
+// It reports keys after the last child as absent.
+func (m *multiGet) split(ctx context.Context, l lookup, fn func(lookup) error) error {
 	for k := l.lo; k < l.hi; {
 		i, _ := l.n.find(m.keys[k])
 		if i == l.n.len() {

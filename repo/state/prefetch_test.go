@@ -49,7 +49,7 @@ func TestReadAheadShowsWhatIsThere(t *testing.T) {
 		}
 		return false, err
 	}))
-	if len(leaves) < 6*aheadLeaves {
+	if len(leaves) < 6*prefetchLeaves {
 		t.Fatalf("%d leaves show little", len(leaves))
 	}
 	for i := 0; i < len(leaves); i += 7 {
@@ -67,13 +67,13 @@ func TestReadAheadShowsWhatIsThere(t *testing.T) {
 	}
 	counted := &counting{next: store, reads: map[object.Hash]int{}}
 	c := New(counted, tree.Root()).Cursor(t.Context())
-	for range leaves[scanLeaves+1].before {
+	for range leaves[prefetchAfter+1].before {
 		c.Next()
 	}
-	if c.soon != nil {
-		<-c.soon.done
+	if c.fetching != nil {
+		<-c.fetching.done
 	}
-	if most := scanLeaves + 2*aheadLeaves + 5; len(counted.reads) > most {
-		t.Errorf("%d nodes were read for %d leaves, want at most %d", len(counted.reads), scanLeaves+1, most)
+	if most := prefetchAfter + 2*prefetchLeaves + 5; len(counted.reads) > most {
+		t.Errorf("%d nodes were read for %d leaves, want at most %d", len(counted.reads), prefetchAfter+1, most)
 	}
 }

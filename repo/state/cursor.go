@@ -6,18 +6,18 @@ import (
 	"iter"
 )
 
-// Cursor moves over the rows of a tree in key order. It begins before the first row. It is
-// for one goroutine.
+// Cursor iterates over the rows of a tree in key order. It starts before the first row. It is not safe for
+// concurrent use.
 type Cursor struct {
 	ctx  context.Context
 	tree Tree
-	path []frame // from the root to a leaf, at the row; or empty
+	path []frame // from the root to the current row; empty if there is none
 	key  []byte
 	err  error
-	past bool // the rows are used up
+	past bool // the cursor is past the last row
 
-	leaves    int    // that Next came to since the last Seek
-	now, soon *ahead // what was read of the leaves to come, and what is being read
+	leaves            int       // leaves that Next has entered since the last Seek
+	fetched, fetching *prefetch // the finished prefetch and the running one
 }
 
 type frame struct {
@@ -28,20 +28,18 @@ type frame struct {
 // Cursor returns a cursor that reads with ctx.
 func (t Tree) Cursor(ctx context.Context) *Cursor { return &Cursor{ctx: ctx, tree: t} }
 
-// Seek moves to the first row whose key is not below key, wherever the cursor was, and
-// says whether there is one.
+// Seek moves to the first row at or after key, and reports whether there is one. It can move backwards.
 func (c *Cursor) Seek(key []byte) bool {
 	return c.seek(key, func(n *node) int { i, _ := n.find(key); return i })
 }
 
-// SeekAfter moves to the first row whose key is above key, wherever the cursor was, and
-// says whether there is one.
+// SeekAfter moves to the first row after key, and reports whether there is one. It can move backwards.
 func (c *Cursor) SeekAfter(key []byte) bool {
 	return c.seek(key, func(n *node) int { return n.findAfter(key) })
 }
 
-// seek goes up as far as it must, and down again. An inner item's key is the last below
-// it, so that the first item that find gives leads to the row at every level.
+// seek climbs to the lowest node on the path that covers key, and descends from there. The key of an inner
+// item is the last key of its subtree, so the same find function works on every level.
 func (c *Cursor) seek(key []byte, find func(*node) int) bool {
 	if c.err != nil {
 		return false
@@ -49,7 +47,7 @@ func (c *Cursor) seek(key []byte, find func(*node) int) bool {
 	for len(c.path) > 0 {
 		top := c.path[len(c.path)-1]
 		inside := find(top.n) < top.n.len()
-		if inside && (len(c.path) == 1 || c.above(key)) {
+		if inside && (len(c.path) == 1 || c.isAfterPrevious(key)) {
 			break
 		}
 		c.path = c.path[:len(c.path)-1]
@@ -62,23 +60,23 @@ func (c *Cursor) seek(key []byte, find func(*node) int) bool {
 		top := &c.path[len(c.path)-1]
 		top.i = find(top.n)
 		if top.i == top.n.len() {
-			return c.end()
+			return c.moveToEnd()
 		}
 		if top.n.level == 0 {
-			return c.land()
+			return c.loadKey()
 		}
 		c.push(c.tree.child(c.ctx, top.n, top.i))
 	}
 	return false
 }
 
-// above says whether key is above everything before the top node in its parent.
-func (c *Cursor) above(key []byte) bool {
+// isAfterPrevious reports whether the last node of the path has a left sibling that ends before key.
+func (c *Cursor) isAfterPrevious(key []byte) bool {
 	up := c.path[len(c.path)-2]
 	return up.i > 0 && up.n.compare(up.i-1, key) < 0
 }
 
-// Next moves to the next row and says whether there is one.
+// Next moves to the next row and reports whether there is one.
 func (c *Cursor) Next() bool {
 	if c.err != nil || c.past {
 		return false
@@ -93,21 +91,21 @@ func (c *Cursor) Next() bool {
 		switch {
 		case top.i == top.n.len():
 			if len(c.path) == 1 {
-				return c.end()
+				return c.moveToEnd()
 			}
 			c.path = c.path[:len(c.path)-1]
 			c.path[len(c.path)-1].i++
 		case top.n.level == 0:
-			return c.land()
+			return c.loadKey()
 		default:
-			c.push(c.step(top))
+			c.push(c.readChild(top))
 		}
 	}
 	return false
 }
 
-// Prev moves to the row before and says whether there is one. Where Seek or Next has found no more rows, that
-// is the last.
+// Prev moves to the previous row and reports whether there is one. From past the end it moves to the last
+// row.
 func (c *Cursor) Prev() bool {
 	if c.err != nil || len(c.path) == 0 && !c.past {
 		return false
@@ -130,7 +128,7 @@ func (c *Cursor) Prev() bool {
 			}
 			c.path[len(c.path)-1].i--
 		case top.n.level == 0:
-			return c.land()
+			return c.loadKey()
 		default:
 			if c.push(c.tree.child(c.ctx, top.n, top.i)); c.err == nil {
 				c.path[len(c.path)-1].i = c.path[len(c.path)-1].n.len() - 1
@@ -148,19 +146,19 @@ func (c *Cursor) push(n *node, err error) {
 	c.path = append(c.path, frame{n: n})
 }
 
-func (c *Cursor) land() bool {
+func (c *Cursor) loadKey() bool {
 	top := c.path[len(c.path)-1]
 	c.key = top.n.appendKey(c.key[:0], top.i)
 	return true
 }
 
-func (c *Cursor) end() bool {
+func (c *Cursor) moveToEnd() bool {
 	c.path, c.past = c.path[:0], true
 	return false
 }
 
-// Key returns the key of the row, valid until the cursor moves. It is for use after a move
-// that returned true, as is Value.
+// Key returns the key of the current row, valid until the cursor moves. Key and Value may be called only
+// after a move that returned true.
 func (c *Cursor) Key() []byte { return c.key }
 
 // Value returns the value of the row, which stays valid.
@@ -172,8 +170,8 @@ func (c *Cursor) Value() []byte {
 // Err returns the error that stopped the cursor, or nil.
 func (c *Cursor) Err() error { return c.err }
 
-// Range calls fn for the rows with from <= key < to, in key order, until fn fails; a nil
-// to is the end. The key is valid during the call, the value stays valid.
+// Range calls fn in key order for the rows with from <= key < to, until fn fails. A nil to means no upper
+// bound. The key is valid only during the call, while the value stays valid.
 func (t Tree) Range(ctx context.Context, from, to []byte, fn func(key, value []byte) error) error {
 	c := t.Cursor(ctx)
 	for ok := c.Seek(from); ok; ok = c.Next() {
@@ -190,8 +188,8 @@ func (t Tree) Range(ctx context.Context, from, to []byte, fn func(key, value []b
 // Row is a key and its value.
 type Row struct{ Key, Value []byte }
 
-// Rows returns the rows with from <= key < to, in key order; a nil to is the end. An error
-// is the last element. The key is valid until the next row, the value stays valid.
+// Rows returns an iterator over the rows with from <= key < to, in key order. A nil to means no upper bound.
+// An error ends the sequence. A key is valid until the next row, while a value stays valid.
 func (t Tree) Rows(ctx context.Context, from, to []byte) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		c := t.Cursor(ctx)

@@ -7,33 +7,36 @@ import (
 	"io"
 )
 
-// A long value, which is too long for its row, is cut into pieces: leaf blobs, and above them nodes
-// that name them, until one is left, its root. Where it is cut depends on the bytes around the cut
-// alone. So two values that differ in one place differ in a few pieces and the nodes above them,
-// however long they are, and equal values have equal roots.
+// A value that is too long for its row is stored as a tree of blobs. The leaves are pieces of the value, cut
+// by content-defined chunking: a cut depends only on the 64 bytes before it and on the limits of a piece's
+// size. Runs of children are grouped into nodes by their hashes in the same way, until one root is left. So
+// equal values have equal roots, and a local edit replaces only a few pieces and their ancestors.
+//
+// For example, a value of 1 MiB has about 85 pieces. Inserting a byte in the middle shifts all later data,
+// but the cuts shift with it, so typically one piece, its parent and the root are new.
 //
 //	node   [2, kind, [[level, size in bytes, hash]...]]
 //
-// It is a blob of version 2. All of its children have the level below its own; a leaf has level 0.
+// A node is a blob of version 2. Its children are all one level below it, and leaves have level 0.
 
 const (
 	blobNodeVersion = 2
 
-	// MaxValueBytes is the size of the longest long value.
+	// MaxValueBytes is the maximum size of a long value.
 	MaxValueBytes = 64 << 20
 
 	minPieceBytes = 4 << 10
 	maxPieceBytes = 64 << 10
-	// A cut has 13 zero bits in the rolling hash of what is before it: one in 8 KiB.
+	// A piece ends where 13 bits of the rolling hash are zero: once in 8 KiB on average.
 	cutMask = (1<<13 - 1) << 51
 
 	maxNodeChildren = 256
-	// A node ends behind one in 32 children.
+	// One child in 32, chosen by its hash, ends a node.
 	nodeEndMask  = 31
 	maxBlobLevel = 32
 )
 
-// BlobRef names a long value or a part of one: the root of what it is stored as.
+// BlobRef refers to the root of a long value, or of one of its subtrees.
 type BlobRef struct {
 	Level     uint8 // 0 is a leaf
 	SizeBytes uint64
@@ -48,8 +51,8 @@ func AppendBlobRef(dst []byte, r BlobRef) []byte {
 // BlobRef reads the three elements of a reference.
 func (r *Reader) BlobRef() BlobRef { return r.blobRef(MaxValueBytes) }
 
-func (r *Reader) blobRef(mostBytes uint64) BlobRef {
-	ref := BlobRef{Level: uint8(r.UintMax(maxBlobLevel)), SizeBytes: r.UintMax(mostBytes), Hash: r.Hash()}
+func (r *Reader) blobRef(maxBytes uint64) BlobRef {
+	ref := BlobRef{Level: uint8(r.UintMax(maxBlobLevel)), SizeBytes: r.UintMax(maxBytes), Hash: r.Hash()}
 	if r.err == nil && ref.SizeBytes == 0 {
 		r.Fail("a part of no bytes")
 	}
@@ -59,8 +62,8 @@ func (r *Reader) blobRef(mostBytes uint64) BlobRef {
 // PutBlob stores an object of a long value.
 type PutBlob func(h Hash, data []byte) error
 
-// CutValue cuts a value of 1 to MaxValueBytes bytes into the objects that store it, of KindBlob, and
-// returns its root. put is called for each of them, after those that it names; it may be nil.
+// CutValue splits a value of 1 to MaxValueBytes bytes into objects of KindBlob, and returns its root. Unless
+// put is nil, it is called for each object, children before parents.
 func CutValue(data []byte, put PutBlob) (BlobRef, error) {
 	if len(data) == 0 || len(data) > MaxValueBytes {
 		return BlobRef{}, fmt.Errorf("value of %d bytes: %w: want 1 to %d", len(data), ErrMalformed, MaxValueBytes)
@@ -98,7 +101,7 @@ func CutValue(data []byte, put PutBlob) (BlobRef, error) {
 	return refs[0], nil
 }
 
-// nodeEnd returns how many parts the next node names: at least two, if there are as many.
+// nodeEnd returns how many of refs go into the next node. It takes at least two if it can, so levels shrink.
 func nodeEnd(refs []BlobRef) int {
 	for i := 1; i < min(len(refs), maxNodeChildren); i++ {
 		if refs[i].Hash[HashSize-1]&nodeEndMask == 0 {
@@ -118,7 +121,7 @@ func encodeBlobNode(children []BlobRef) []byte {
 	return out
 }
 
-// isBlobNode says whether data begins as a node of a long value does.
+// isBlobNode reports whether data has the header of an inner node of a long value or file.
 func isBlobNode(data []byte) bool {
 	return len(data) > 3 && data[0] == 0x83 && data[1] == blobNodeVersion && data[2] == byte(KindBlob)
 }
@@ -131,7 +134,7 @@ func decodeBlobNode(data []byte) ([]BlobRef, error) {
 	if k := r.Uint(); r.err == nil && k != uint64(KindBlob) {
 		r.Fail("kind %d, want %s", k, KindBlob)
 	}
-	n := r.counted(maxNodeChildren, 4+HashSize)
+	n := r.sizedArray(maxNodeChildren, 4+HashSize)
 	if r.err == nil && n == 0 {
 		r.Fail("node without children")
 	}
@@ -170,8 +173,8 @@ func BlobChildren(data []byte) ([]BlobRef, error) {
 	return refs, nil
 }
 
-// CopyValue writes a long value. It reads the objects one after another, and so takes little memory. Errors
-// are the Getter's, with the place, or wrap ErrMalformed if what is stored is not what the reference says.
+// CopyValue writes a long value, holding only one path of its tree in memory. Errors are the Getter's or the
+// writer's, or wrap ErrMalformed if the stored objects contradict the reference.
 func CopyValue(ctx context.Context, to io.Writer, from Getter, ref BlobRef) error {
 	data, err := from.Get(ctx, ref.Hash)
 	if err != nil {
@@ -200,8 +203,8 @@ func CopyValue(ctx context.Context, to io.Writer, from Getter, ref BlobRef) erro
 	return nil
 }
 
-// PartsOf returns the children of the node that ref names, whose bytes are data. The error wraps
-// ErrMalformed if the node is not what ref says.
+// PartsOf decodes the node data, checks it against its reference, and returns its children. A mismatch wraps
+// ErrMalformed.
 func PartsOf(ref BlobRef, data []byte) ([]BlobRef, error) {
 	children, err := decodeBlobNode(data)
 	if err != nil {
@@ -218,16 +221,17 @@ func PartsOf(ref BlobRef, data []byte) ([]BlobRef, error) {
 	return children, nil
 }
 
-// A chunk names the long values of its transactions in its dictionary, by a name that no table and no
-// field can have. So a chunk tells what has to be there, without reading transactions.
+// blobNamePrefix marks the entries of a chunk's dictionary that refer to long values; no table or field name
+// can begin with it. So the objects that a chunk needs can be found without parsing its transactions. A
+// transaction that uses a long value which the dictionary lacks is malformed.
 const blobNamePrefix = "\x07"
 
-// Name is how the dictionary of a chunk names the value.
+// Name returns the value's entry in the dictionary of a chunk.
 func (r BlobRef) Name() string {
 	return blobNamePrefix + base64.RawURLEncoding.EncodeToString(AppendBlobRef(nil, r))
 }
 
-// ParseBlobName returns the value that a name in a dictionary stands for, and whether it stands for one.
+// ParseBlobName is the inverse of BlobRef.Name. It reports whether name refers to a long value.
 func ParseBlobName(name string) (BlobRef, bool) {
 	if len(name) == 0 || name[:1] != blobNamePrefix {
 		return BlobRef{}, false
@@ -253,7 +257,7 @@ func ValuesIn(names []string) []BlobRef {
 // transactions.
 func NamedValues(chunk []byte) ([]BlobRef, error) {
 	r := ReaderOf(chunk)
-	r.record(KindChunk, 2)
+	r.recordHeader(KindChunk, 2)
 	names := r.names()
 	if r.err != nil {
 		return nil, fmt.Errorf("%s: %w", KindChunk, r.err)
@@ -261,7 +265,7 @@ func NamedValues(chunk []byte) ([]BlobRef, error) {
 	return ValuesIn(names), nil
 }
 
-// HideValues takes the long values and files out of the dictionary of a chunk. Other names keep their places.
+// HideValues blanks the dictionary entries of long values and files. Other names keep their indices.
 func (c *Chunk) HideValues() {
 	for i, name := range c.Names {
 		if IsStored(name) {
@@ -270,26 +274,24 @@ func (c *Chunk) HideValues() {
 	}
 }
 
-// A batch whose transactions hold long values or files says so in its record: so code that moves batches
-// reads the chunks of such alone. What no dictionary names is no value, and the transaction is malformed.
-
-// NamesValues says whether chunks of the batch name long values or files.
+// NamesValues reports whether chunks of the batch refer to long values or files. Code that transfers batches
+// needs to look into the chunks only if they do.
 func (b *Batch) NamesValues() bool {
 	_, ok := FindExtension(b.Extensions, ExtensionValues)
 	return ok
 }
 
-// ByMerge says whether a merge has made the batch on behalf of its signer: it is nobody's edit.
+// ByMerge reports whether a merge generated the batch for its signer, rather than a person writing it.
 func (b *Batch) ByMerge() bool {
 	_, ok := FindExtension(b.Extensions, ExtensionMerge)
 	return ok
 }
 
-// gear is a rolling hash: each byte shifts those before it out by one bit, so that 64 of them count.
+// gear is the table of a Gear rolling hash. Each byte shifts the hash left by one bit, so the hash depends on
+// the last 64 bytes.
 type gear [256]uint64
 
-// newGear makes the numbers that bytes stand for, which are part of the format: the outputs of
-// SplitMix64, begun with 0.
+// newGear returns the table, which is part of the format: the first 256 outputs of SplitMix64 with seed 0.
 func newGear() *gear {
 	g := new(gear)
 	state := uint64(0)
@@ -306,8 +308,8 @@ func newGear() *gear {
 // cut returns the length of the first piece of a long value.
 func (g *gear) cut(data []byte) int { return g.cutWithin(data, minPieceBytes, maxPieceBytes, cutMask) }
 
-// cutWithin returns the length of the first piece of data: it is between the bounds, and ends where the hash
-// has no bit of the mask.
+// cutWithin returns the length of the first piece of data. The piece ends at the first position after least
+// at which the masked hash is zero, but no later than most.
 func (g *gear) cutWithin(data []byte, least, most int, mask uint64) int {
 	if len(data) <= least {
 		return len(data)

@@ -22,7 +22,7 @@ func TestDiffEnds(t *testing.T) {
 	}
 	tree := update(t, empty, store, edits, 1)
 	errEnough := errors.New("enough")
-	for _, most := range []int{1, besideDifferences - 1, besideDifferences, besideDifferences + 1, 3 * besideDifferences, 7000} {
+	for _, most := range []int{1, parallelAfter - 1, parallelAfter, parallelAfter + 1, 3 * parallelAfter, 7000} {
 		reads, seen := &counting{next: store, reads: map[object.Hash]int{}}, 0
 		err := Diff(t.Context(), empty, New(reads, tree.Root()), func(key, _, _ []byte) error {
 			if string(key) != string(edits[seen].Key) {

@@ -10,28 +10,27 @@ import (
 )
 
 const (
-	// besideDifferences is how many differences are found before it is worth it to look for others beside
-	// what is done with them.
-	besideDifferences = 256
-	// partLeaves is how many leaves that differ are looked through as one piece of work.
+	// parallelAfter is the number of differences after which a diff is large enough to run in parallel.
+	parallelAfter = 256
+	// partLeaves is the number of differing leaves in one parallel task.
 	partLeaves = 64
 )
 
-// errMany ends the first part of a walk.
-var errMany = errors.New("many differences")
+// errSwitchToParallel ends the serial phase of a diff.
+var errSwitchToParallel = errors.New("many differences")
 
-// diffPart is a span of keys, and what differs there.
+// diffPart is one parallel task: a span of keys and the differences found in it.
 type diffPart struct {
 	within Span
 	found  []difference
-	err    error // behind those
+	err    error // to be returned after the differences are reported
 }
 
 type difference struct{ key, old, new []byte }
 
-// runBeside is run that, where there are many differences, looks for them in several parts of the trees at
-// once. fn is called by the caller alone.
-func (d *differ) runBeside() error {
+// runAdaptive is like run, but after parallelAfter differences it diffs the rest of the trees in parallel. It
+// still calls fn in key order, and only on the calling goroutine.
+func (d *differ) runAdaptive() error {
 	if runtime.GOMAXPROCS(0) == 1 {
 		return d.run()
 	}
@@ -41,22 +40,22 @@ func (d *differ) runBeside() error {
 		if err := fn(key, old, new); err != nil {
 			return err
 		}
-		if n++; n == besideDifferences {
+		if n++; n == parallelAfter {
 			last = bytes.Clone(key)
-			return errMany
+			return errSwitchToParallel
 		}
 		return nil
 	}
-	if err := d.run(); !errors.Is(err, errMany) {
+	if err := d.run(); !errors.Is(err, errSwitchToParallel) {
 		return err
 	}
-	return d.runParts(after(last), fn)
+	return d.runParts(successor(last), fn)
 }
 
-// after returns the first key behind another one.
-func after(key []byte) []byte { return append(key, 0) }
+// successor returns the smallest key greater than key. It may overwrite the spare capacity of key.
+func successor(key []byte) []byte { return append(key, 0) }
 
-// runParts is run for the keys from a given one on.
+// runParts diffs the keys at or after from in parallel tasks, and reports their results in order.
 func (d *differ) runParts(from []byte, fn func(key, old, new []byte) error) error {
 	ctx, cancel := context.WithCancel(d.ctx)
 	defer cancel()
@@ -64,7 +63,7 @@ func (d *differ) runParts(from []byte, fn func(key, old, new []byte) error) erro
 	within.From = from
 	var failed error
 	parts := inorder.New(func(p *diffPart) {
-		p.err = d.over(ctx, p.within, func(key, old, new []byte) error {
+		p.err = d.forSpan(ctx, p.within, func(key, old, new []byte) error {
 			p.found = append(p.found, difference{bytes.Clone(key), old, new})
 			return nil
 		}).run()
@@ -79,11 +78,11 @@ func (d *differ) runParts(from []byte, fn func(key, old, new []byte) error) erro
 			cancel()
 		}
 	})
-	rest := d.over(ctx, within, nil)
+	rest := d.forSpan(ctx, within, nil)
 	for more := true; more && failed == nil; {
 		var err error
 		p := &diffPart{within: within}
-		if p.within.To, more, err = rest.cut(); err != nil {
+		if p.within.To, more, err = rest.nextPartEnd(); err != nil {
 			failed = err
 			break
 		}
@@ -94,20 +93,20 @@ func (d *differ) runParts(from []byte, fn func(key, old, new []byte) error) erro
 	return failed
 }
 
-// cut passes leaves that differ, without opening them, until they are enough for a part, and returns the key
-// behind them, or the end of the span and false.
-func (d *differ) cut() (end []byte, more bool, err error) {
+// nextPartEnd skips partLeaves differing leaves without reading them, and returns the first key after them.
+// If fewer remain, it returns the end of the span and false.
+func (d *differ) nextPartEnd() (end []byte, more bool, err error) {
 	a, b := &d.sides[0], &d.sides[1]
 	for leaves := 0; !a.done() && !b.done() && a.head().n.level+b.head().n.level > 0; {
 		x, y := a.head(), b.head()
 		same := x.n.level == y.n.level && bytes.Equal(x.n.value(x.i), y.n.value(y.i))
 		switch {
 		case same:
-			a.pass()
-			b.pass()
+			a.advance()
+			b.advance()
 			continue
 		case x.n.level > 1 || y.n.level > 1:
-			if err := d.open(x.n.level, y.n.level); err != nil {
+			if err := d.openHigher(x.n.level, y.n.level); err != nil {
 				return nil, false, err
 			}
 			continue
@@ -118,17 +117,17 @@ func (d *differ) cut() (end []byte, more bool, err error) {
 			last = *y
 		}
 		if c <= 0 {
-			a.pass()
+			a.advance()
 		}
 		if c >= 0 {
-			b.pass()
+			b.advance()
 		}
 		if leaves++; leaves < partLeaves {
 			continue
 		}
-		end = after(last.n.appendKey(nil, last.i))
+		end = successor(last.n.appendKey(nil, last.i))
 		if d.within.To != nil && bytes.Compare(end, d.within.To) >= 0 {
-			break // the last leaf ends behind the span
+			break // the last leaf extends past the span
 		}
 		return end, true, nil
 	}
