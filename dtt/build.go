@@ -261,7 +261,8 @@ func (p *Planner) findSegments(a, b int, line weights, scan scanner, yield func(
 			a, budget = end, first
 			continue
 		}
-		if vain++; vain <= maxFailedSearches {
+		vain++
+		if vain <= maxFailedSearches {
 			budget = first
 		}
 		end = a + 1 + sort.Search(b-a-1, func(i int) bool { return line.between(a, a+1+i) >= budget/2 })

@@ -143,7 +143,8 @@ const (
 // loads, so the CPU overlaps them, whereas visit would stall on each. Storing the sum keeps the compiler from
 // removing the loop.
 func (c *Checker) prefetch(l *Lists, tx uint32) {
-	if c.fetched = none; l.Units() < fetchUnits {
+	c.fetched = none
+	if l.Units() < fetchUnits {
 		return
 	}
 	end := min(tx+fetchAhead, uint32(l.Len()))

@@ -34,7 +34,10 @@ func (t Tree) cutEvents() []cutEvent {
 	for k := range t.cuts {
 		c := &t.cuts[k]
 		turns = append(turns,
-			cutEvent{c.node, enterCut, uint32(k)}, cutEvent{t.right(c), crossCut, uint32(k)}, cutEvent{t.nodes[c.node].end, leaveCut, uint32(k)})
+			cutEvent{c.node, enterCut, uint32(k)},
+			cutEvent{t.right(c), crossCut, uint32(k)},
+			cutEvent{t.nodes[c.node].end, leaveCut, uint32(k)},
+		)
 	}
 	slices.SortFunc(turns, func(a, b cutEvent) int {
 		return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.phase, b.phase), cmp.Compare(a.cut, b.cut))

@@ -155,8 +155,11 @@ func (s *schedule) done(i uint32) {
 				s.open(next)
 				return
 			}
-		} else if s.pending[p]--; s.pending[p] > 0 {
-			return
+		} else {
+			s.pending[p]--
+			if s.pending[p] > 0 {
+				return
+			}
 		}
 		i = p
 	}

@@ -74,7 +74,9 @@ func (r *Ranges) Declare(from, to []byte, m Mode) {
 func (r *Ranges) Number(first Unit) (Unit, error) {
 	slices.SortFunc(r.bounds, bytes.Compare)
 	r.bounds = slices.CompactFunc(r.bounds, bytes.Equal)
-	r.leaves, r.first, r.whole = 0, first, r.whole[:0]
+	r.leaves = 0
+	r.first = first
+	r.whole = r.whole[:0]
 	if len(r.bounds) == 0 {
 		return first, nil
 	}

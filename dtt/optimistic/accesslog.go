@@ -29,7 +29,8 @@ const maxLinear = 16
 func (t *accessLog[T]) reset() {
 	clear(t.entries)
 	t.entries, t.units = t.entries[:0], t.units[:0]
-	if t.stamp++; t.stamp == 0 {
+	t.stamp++
+	if t.stamp == 0 {
 		clear(t.table)
 		t.stamp = 1
 	}

@@ -120,7 +120,8 @@ func (c *cell[V]) drop(tx, incarnation uint32) {
 func (c *cell[V]) clear() {
 	c.touched.Store(false)
 	clear(c.versions)
-	if c.versions = c.versions[:0]; cap(c.versions) > 1<<10 {
+	c.versions = c.versions[:0]
+	if cap(c.versions) > 1<<10 {
 		c.versions = nil
 	}
 }

@@ -55,7 +55,9 @@ type View[V any] struct {
 }
 
 func (v *View[V]) begin(tx uint32) {
-	v.tx, v.blocking, v.err = tx, noTx, nil
+	v.tx = tx
+	v.blocking = noTx
+	v.err = nil
 	v.reads.reset()
 	v.changes.reset()
 }

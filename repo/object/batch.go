@@ -53,7 +53,12 @@ func (b *Batch) Encode() []byte {
 func DecodeBatch(data []byte) (*Batch, error) {
 	r := NewReader(data)
 	r.recordHeader(KindBatch, 10)
-	b := &Batch{Lineage: r.Hash(), Author: r.identity(), Message: r.Text(MaxMessageBytes), TimeMillis: r.Uint()}
+	b := &Batch{
+		Lineage:    r.Hash(),
+		Author:     r.identity(),
+		Message:    r.Text(MaxMessageBytes),
+		TimeMillis: r.Uint(),
+	}
 	b.Mark = r.mark()
 	b.Expiry = r.Uint()
 	b.Scope = r.optionalHash()

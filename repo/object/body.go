@@ -212,8 +212,13 @@ func (r *Reader) runs() (runs []Run, total uint64) {
 func (r *Reader) exclusion() Exclusion {
 	r.ArrayOf(7)
 	x := Exclusion{
-		Index: r.UintMax(MaxBatchItems), Reason: Reason(r.UintMax(reasonCount - 1)), Op: r.UintMax(MaxSizeBytes),
-		Key: r.Bytes(MaxStateKeyBytes), Field: r.Text(MaxNameBytes), Found: r.Bytes(MaxReasonBytes), Block: r.optionalHash(),
+		Index:  r.UintMax(MaxBatchItems),
+		Reason: Reason(r.UintMax(reasonCount - 1)),
+		Op:     r.UintMax(MaxSizeBytes),
+		Key:    r.Bytes(MaxStateKeyBytes),
+		Field:  r.Text(MaxNameBytes),
+		Found:  r.Bytes(MaxReasonBytes),
+		Block:  r.optionalHash(),
 	}
 	if r.err == nil && !x.Reason.Valid() {
 		r.Fail("exclusion without a reason")

@@ -94,7 +94,13 @@ func (b *ChunkBuilder) AddEncoded(data []byte) error {
 
 // Clone returns a copy that shares nothing with b.
 func (b *ChunkBuilder) Clone() *ChunkBuilder {
-	return &ChunkBuilder{names: slices.Clone(b.names), index: maps.Clone(b.index), nameBytes: b.nameBytes, ends: slices.Clone(b.ends), body: slices.Clone(b.body)}
+	return &ChunkBuilder{
+		names:     slices.Clone(b.names),
+		index:     maps.Clone(b.index),
+		nameBytes: b.nameBytes,
+		ends:      slices.Clone(b.ends),
+		body:      slices.Clone(b.body),
+	}
 }
 
 // Encoded returns the encoding of each transaction so far. The slices are valid until the next Reset.
@@ -130,7 +136,8 @@ func (b *ChunkBuilder) Encode() []byte {
 func (b *ChunkBuilder) Reset() {
 	b.names = b.names[:0]
 	clear(b.index)
-	b.ends, b.nameBytes = b.ends[:0], 0
+	b.nameBytes = 0
+	b.ends = b.ends[:0]
 	b.body = b.body[:0]
 }
 

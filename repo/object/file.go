@@ -103,7 +103,8 @@ type fileTree struct {
 }
 
 func (c *fileTree) addLeaf(data []byte) error {
-	if c.bytes += uint64(len(data)); c.bytes > MaxFileBytes {
+	c.bytes += uint64(len(data))
+	if c.bytes > MaxFileBytes {
 		return fmt.Errorf("file: %w: more than %d bytes", ErrMalformed, uint64(MaxFileBytes))
 	}
 	return c.add(BlobRef{SizeBytes: uint64(len(data))}, (&Blob{Data: data}).appendTo(c.memory(len(data)+blobHeadBytes)))
@@ -136,7 +137,8 @@ func (c *fileTree) finishNode(level int) error {
 	for _, child := range children {
 		above.SizeBytes += child.SizeBytes
 	}
-	c.hasParent[level], c.pending[level] = true, children[:0]
+	c.hasParent[level] = true
+	c.pending[level] = children[:0]
 	return c.add(above, encodeBlobNode(children))
 }
 

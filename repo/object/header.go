@@ -68,11 +68,27 @@ func DecodeHeader(data []byte) (*Header, error) {
 	r := NewReader(data)
 	r.recordHeader(KindHeader, 21)
 	h := &Header{
-		Lineage: r.optionalHash(), Branch: r.optionalHash(), Height: r.Uint(), Slot: r.Uint(), TimeMillis: r.Uint(),
-		Parent: r.optionalHash(), Absorbed: r.optionalHash(), Directory: r.optionalHash(),
-		State: r.Hash(), Account: r.Hash(), Entries: r.Hash(), Tree: r.Hash(), Access: r.optionalHash(), Receipts: r.Hash(),
-		Delegates: r.Hash(), NextDelegates: r.Hash(), MergeMode: Mode(r.UintMax(modeCount - 1)), Resolver: r.optionalHash(),
-		Producer: r.identity(), Consensus: r.Bytes(MaxConsensusBytes), Extensions: r.extensions(),
+		Lineage:       r.optionalHash(),
+		Branch:        r.optionalHash(),
+		Height:        r.Uint(),
+		Slot:          r.Uint(),
+		TimeMillis:    r.Uint(),
+		Parent:        r.optionalHash(),
+		Absorbed:      r.optionalHash(),
+		Directory:     r.optionalHash(),
+		State:         r.Hash(),
+		Account:       r.Hash(),
+		Entries:       r.Hash(),
+		Tree:          r.Hash(),
+		Access:        r.optionalHash(),
+		Receipts:      r.Hash(),
+		Delegates:     r.Hash(),
+		NextDelegates: r.Hash(),
+		MergeMode:     Mode(r.UintMax(modeCount - 1)),
+		Resolver:      r.optionalHash(),
+		Producer:      r.identity(),
+		Consensus:     r.Bytes(MaxConsensusBytes),
+		Extensions:    r.extensions(),
 	}
 	if r.err == nil && h.Parent.IsZero() != (h.Height == 0) {
 		r.Fail("height %d with parent %q", h.Height, h.Parent.Short())

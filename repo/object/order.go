@@ -97,7 +97,13 @@ const minSelectionBytes = 1 + 2 + HashSize + 2
 func DecodeOrder(data []byte) (*Order, error) {
 	r := NewReader(data)
 	r.recordHeader(KindOrder, 12)
-	o := &Order{Lineage: r.Hash(), Signer: r.identity(), Kind: OrderKind(r.UintMax(orderKinds - 1)), Branch: r.Hash(), Source: r.optionalHash()}
+	o := &Order{
+		Lineage: r.Hash(),
+		Signer:  r.identity(),
+		Kind:    OrderKind(r.UintMax(orderKinds - 1)),
+		Branch:  r.Hash(),
+		Source:  r.optionalHash(),
+	}
 	n := r.sizedArray(MaxOrderItems, minSelectionBytes)
 	isMerge := o.Kind == OrderMerge
 	if r.err == nil && (isMerge != (n == 0) || isMerge == o.Source.IsZero()) {

@@ -38,7 +38,13 @@ func DecodePoolReceipt(data []byte) (*PoolReceipt, error) {
 	r := NewReader(data)
 	r.recordHeader(KindPoolReceipt, 11)
 	p := &PoolReceipt{
-		Lineage: r.Hash(), Branch: r.Hash(), Base: r.mark(), Position: r.Uint(), Previous: r.optionalHash(), Batch: r.Hash(), Runs: r.Runs(),
+		Lineage:  r.Hash(),
+		Branch:   r.Hash(),
+		Base:     r.mark(),
+		Position: r.Uint(),
+		Previous: r.optionalHash(),
+		Batch:    r.Hash(),
+		Runs:     r.Runs(),
 	}
 	if r.err == nil && len(p.Runs) == 0 {
 		r.Fail("it promises nothing")
@@ -49,7 +55,8 @@ func DecodePoolReceipt(data []byte) (*PoolReceipt, error) {
 		}
 	}
 	p.Excluded = r.Exclusions(p.Runs)
-	p.TimeMillis, p.Producer = r.Uint(), r.identity()
+	p.TimeMillis = r.Uint()
+	p.Producer = r.identity()
 	p.Extensions = r.extensions()
 	if err := r.finish(KindPoolReceipt); err != nil {
 		return nil, err

@@ -67,7 +67,8 @@ func DecodeReceipts(data []byte) (*Receipts, error) {
 		if run.Count == 0 || i > 0 && rs.Runs[i-1].Receipt == run.Receipt {
 			r.Fail("run %d is empty or continues the one before it", i)
 		}
-		if total += run.Count; total > MaxBatchItems {
+		total += run.Count
+		if total > MaxBatchItems {
 			r.Fail("run %d goes beyond %d transactions", i, uint64(MaxBatchItems))
 		}
 		rs.Runs = append(rs.Runs, run)

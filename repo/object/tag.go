@@ -28,8 +28,13 @@ func DecodeTag(data []byte) (*Tag, error) {
 	r := NewReader(data)
 	r.recordHeader(KindTag, 7)
 	t := &Tag{
-		Lineage: r.Hash(), Name: r.Text(MaxNameBytes), Block: r.Hash(), Tagger: r.identity(),
-		Message: r.Text(MaxMessageBytes), TimeMillis: r.Uint(), Extensions: r.extensions(),
+		Lineage:    r.Hash(),
+		Name:       r.Text(MaxNameBytes),
+		Block:      r.Hash(),
+		Tagger:     r.identity(),
+		Message:    r.Text(MaxMessageBytes),
+		TimeMillis: r.Uint(),
+		Extensions: r.extensions(),
 	}
 	if err := r.finish(KindTag); err != nil {
 		return nil, err

@@ -80,7 +80,8 @@ func CutValue(data []byte, put PutBlob) (BlobRef, error) {
 		if err := put(ref.Hash, leaf); err != nil {
 			return BlobRef{}, err
 		}
-		refs, data = append(refs, ref), data[n:]
+		refs = append(refs, ref)
+		data = data[n:]
 	}
 	for len(refs) > 1 {
 		above := refs[:0:0]
@@ -94,7 +95,8 @@ func CutValue(data []byte, put PutBlob) (BlobRef, error) {
 			if err := put(ref.Hash, node); err != nil {
 				return BlobRef{}, err
 			}
-			above, refs = append(above, ref), refs[n:]
+			above = append(above, ref)
+			refs = refs[n:]
 		}
 		refs = above
 	}
@@ -320,7 +322,8 @@ func (g *gear) cutWithin(data []byte, least, most int, mask uint64) int {
 		h = h<<1 + g[data[i]]
 	}
 	for i, c := range data[least:end] {
-		if h = h<<1 + g[c]; h&mask == 0 {
+		h = h<<1 + g[c]
+		if h&mask == 0 {
 			return least + i + 1
 		}
 	}

@@ -89,7 +89,8 @@ func (c *Cache) Clear() {
 	for i := range c.shards {
 		s := &c.shards[i]
 		s.mu.Lock()
-		s.young, s.old, s.youngBytes = map[object.Hash]*cacheEntry{}, nil, 0
+		s.young, s.old = map[object.Hash]*cacheEntry{}, nil
+		s.youngBytes = 0
 		s.mu.Unlock()
 	}
 }
@@ -176,7 +177,8 @@ func (s *cacheShard) get(h object.Hash) *cacheEntry {
 	defer s.mu.Unlock()
 	held := s.young[h]
 	if held == nil {
-		if held = s.old[h]; held != nil {
+		held = s.old[h]
+		if held != nil {
 			s.add(h, held)
 		}
 	}
@@ -205,12 +207,14 @@ func (s *cacheShard) put(h object.Hash, fresh *cacheEntry) {
 func (s *cacheShard) add(h object.Hash, held *cacheEntry) bool {
 	const overheadBytes = 280
 	before := len(s.young)
-	if s.young[h] = held; len(s.young) == before {
+	s.young[h] = held
+	if len(s.young) == before {
 		return false
 	}
 	s.youngBytes += len(held.data) + len(held.data)/4 + overheadBytes
 	if s.youngBytes > s.halfBytes {
-		s.old, s.young, s.youngBytes = s.young, make(map[object.Hash]*cacheEntry), 0
+		s.old, s.young = s.young, make(map[object.Hash]*cacheEntry)
+		s.youngBytes = 0
 		s.shrinkIfCold()
 	}
 	return true
@@ -224,7 +228,8 @@ func (s *cacheShard) shrinkIfCold() {
 		s.coldStreak = 0
 	}
 	if s.brief && s.coldStreak >= coldGenerations {
-		s.halfBytes, s.brief = s.halfBytes/shrinkFactor, false
+		s.halfBytes /= shrinkFactor
+		s.brief = false
 	}
 	s.added, s.leafHits = 0, 0
 }

@@ -55,7 +55,8 @@ func (c *Cursor) seek(key []byte, find func(*node) int) bool {
 	if len(c.path) == 0 {
 		c.push(c.tree.rootNode(c.ctx))
 	}
-	c.past, c.leaves = false, 0
+	c.past = false
+	c.leaves = 0
 	for c.err == nil {
 		top := &c.path[len(c.path)-1]
 		top.i = find(top.n)
@@ -111,7 +112,8 @@ func (c *Cursor) Prev() bool {
 		return false
 	}
 	if len(c.path) == 0 {
-		if c.push(c.tree.rootNode(c.ctx)); c.err != nil {
+		c.push(c.tree.rootNode(c.ctx))
+		if c.err != nil {
 			return false
 		}
 		c.path[0].i = c.path[0].n.len()
@@ -130,7 +132,8 @@ func (c *Cursor) Prev() bool {
 		case top.n.level == 0:
 			return c.loadKey()
 		default:
-			if c.push(c.tree.child(c.ctx, top.n, top.i)); c.err == nil {
+			c.push(c.tree.child(c.ctx, top.n, top.i))
+			if c.err == nil {
 				c.path[len(c.path)-1].i = c.path[len(c.path)-1].n.len() - 1
 			}
 		}
@@ -153,7 +156,8 @@ func (c *Cursor) loadKey() bool {
 }
 
 func (c *Cursor) moveToEnd() bool {
-	c.path, c.past = c.path[:0], true
+	c.path = c.path[:0]
+	c.past = true
 	return false
 }
 

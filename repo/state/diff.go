@@ -77,7 +77,8 @@ func (s *diffCursor) normalize() {
 		h := s.head()
 		switch {
 		case h.i == h.n.len():
-			if s.path = s.path[:len(s.path)-1]; len(s.path) == 0 {
+			s.path = s.path[:len(s.path)-1]
+			if len(s.path) == 0 {
 				return
 			}
 			s.head().i++

@@ -40,7 +40,8 @@ func (d *differ) runAdaptive() error {
 		if err := fn(key, old, new); err != nil {
 			return err
 		}
-		if n++; n == parallelAfter {
+		n++
+		if n == parallelAfter {
 			last = bytes.Clone(key)
 			return errSwitchToParallel
 		}
@@ -122,7 +123,8 @@ func (d *differ) nextPartEnd() (end []byte, more bool, err error) {
 		if c >= 0 {
 			b.advance()
 		}
-		if leaves++; leaves < partLeaves {
+		leaves++
+		if leaves < partLeaves {
 			continue
 		}
 		end = successor(last.n.appendKey(nil, last.i))

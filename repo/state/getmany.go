@@ -36,7 +36,8 @@ func (t Tree) GetMany(ctx context.Context, keys [][]byte, workers int, fn func(i
 				return err
 			}
 		}
-		if tasks = below; len(tasks) == 0 {
+		tasks = below
+		if len(tasks) == 0 {
 			return nil
 		}
 	}

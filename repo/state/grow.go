@@ -97,7 +97,8 @@ func (p *planner) rightIsolation(r *region) isolation {
 		if part.least <= least {
 			return notIsolated
 		}
-		if sum += part.weight; sum >= p.maximum() {
+		sum += part.weight
+		if sum >= p.maximum() {
 			return stronglyIsolated
 		}
 	}
@@ -116,7 +117,8 @@ func (p *planner) leftIsolation(r *region, least uint64) isolation {
 		if !part.closed && !part.isEmpty() && p.priorityOfLast(part) < least {
 			return notIsolated
 		}
-		if sum += part.weight; sum >= p.maximum() {
+		sum += part.weight
+		if sum >= p.maximum() {
 			return stronglyIsolated
 		}
 		if k < len(r.parts)-1 {
@@ -159,7 +161,8 @@ func (p *planner) farRight(r *region) bool {
 			if k == len(r.parts)-1 && i == n.len()-1 {
 				continue // the final closer, whose value the next region may change
 			}
-			if sum += n.weight(i); sum > 2*p.maximum() {
+			sum += n.weight(i)
+			if sum > 2*p.maximum() {
 				return true
 			}
 		}
@@ -175,7 +178,8 @@ func (p *planner) farLeft(r *region) bool {
 			if part.n.compare(i, key) >= 0 {
 				return false
 			}
-			if sum += part.n.weight(i); sum > 2*p.maximum() {
+			sum += part.n.weight(i)
+			if sum > 2*p.maximum() {
 				return true
 			}
 		}

@@ -29,7 +29,8 @@ func (u *updater) patch(p *planner, r *region, buffer *[]byte) (h object.Hash, r
 		e, i := &p.edits[k], r.first().item
 		if r.hi-r.lo > 1 {
 			var found bool
-			if i, found = n.find(e.Key); !found || p.isNoOp(n, i, e) {
+			i, found = n.find(e.Key)
+			if !found || p.isNoOp(n, i, e) {
 				continue
 			}
 		}

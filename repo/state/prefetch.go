@@ -46,11 +46,13 @@ func (c *Cursor) readChild(top *frame) (*node, error) {
 	if top.n.level != 1 || runtime.GOMAXPROCS(0) == 1 {
 		return c.tree.child(c.ctx, top.n, top.i)
 	}
-	if c.leaves++; c.leaves < prefetchAfter {
+	c.leaves++
+	if c.leaves < prefetchAfter {
 		return c.tree.child(c.ctx, top.n, top.i)
 	}
 	if !c.fetched.covers(top.n, top.i) {
-		if c.fetched, c.fetching = c.fetching, nil; !c.fetched.covers(top.n, top.i) {
+		c.fetched, c.fetching = c.fetching, nil
+		if !c.fetched.covers(top.n, top.i) {
 			c.fetched = c.tree.startPrefetch(c.ctx, top.n, top.i)
 		}
 		if next := c.fetched.from + len(c.fetched.leaves); next < top.n.len() {

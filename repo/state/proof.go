@@ -86,7 +86,8 @@ func (c *proofBuilder) collect(ctx context.Context) (Proof, error) {
 func (c *proofBuilder) add(ctx context.Context, n *node) error {
 	data := n.bytes()
 	c.nodes = append(c.nodes, data)
-	if c.bytes += len(data) + 9; c.bytes+16 > MaxProofBytes || len(c.nodes) > maxProofNodes {
+	c.bytes += len(data) + 9
+	if c.bytes+16 > MaxProofBytes || len(c.nodes) > maxProofNodes {
 		return fmt.Errorf("proof: %w of %d bytes", ErrTooLarge, MaxProofBytes)
 	}
 	if n.level == 0 {

@@ -266,7 +266,8 @@ func (p *planner) measure(s *nodePath, edits []Edit) part {
 		if found {
 			w -= n.weight(i)
 		}
-		out.changed, out.item = true, i
+		out.changed = true
+		out.item = i
 		out.reshaped = out.reshaped || w != 0
 		if i == inside && found {
 			out.end.weight += w

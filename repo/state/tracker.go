@@ -34,7 +34,9 @@ func (k *Tracker) Get(ctx context.Context, t Tree) (value []byte, found, same bo
 	for {
 		i, here := n.find(k.key)
 		if i == n.len() || n.level == 0 {
-			k.path, k.top, k.value, k.found = path, top, nil, here && i < n.len()
+			k.path, k.top = path, top
+			k.found = here && i < n.len()
+			k.value = nil
 			if k.found {
 				k.value = n.value(i)
 			}

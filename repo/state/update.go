@@ -172,7 +172,8 @@ func (u *updater) updateLevel(ctx context.Context, p *planner) (above []Edit, do
 		if outcomes, regions, err = u.rejoin(ctx, p, outcomes, held, regions); err != nil {
 			return nil, false, err
 		}
-		lo, held = hi, nil
+		lo = hi
+		held = nil
 		if n := len(regions); n > 0 {
 			lo = max(lo, regions[n-1].hi)
 			if lo < len(p.edits) {
@@ -235,7 +236,9 @@ func (u *updater) planWindow(ctx context.Context, p *planner, lo, hi int) ([]*re
 
 // rejoin prepends the region that was held back from the previous window. In the rare case that the first
 // region then grows back into a region that is already written, it drops that outcome and plans it again.
-func (u *updater) rejoin(ctx context.Context, p *planner, outcomes []outcome, held *region, regions []*region) ([]outcome, []*region, error) {
+func (u *updater) rejoin(
+	ctx context.Context, p *planner, outcomes []outcome, held *region, regions []*region,
+) ([]outcome, []*region, error) {
 	if held == nil {
 		return outcomes, regions, nil
 	}
