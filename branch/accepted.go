@@ -8,7 +8,7 @@ import (
 	"aergo/repo/store"
 )
 
-// Accepted is a batch that was accepted.
+// AcceptedBatch is a submitted batch with its chunks, its signature and the receipt that was given for it.
 type Accepted struct {
 	Batch   Batch
 	Record  []byte // the batch, encoded
@@ -18,8 +18,8 @@ type Accepted struct {
 	Receipt PoolReceipt
 }
 
-// ReadAccepted reads a batch and its chunks, which must be all that the batch names, in its
-// order. It verifies no signature. The error wraps object.ErrMalformed or ErrInvalid.
+// ReadAcceptedBatch decodes a batch and its chunks. data must hold all chunks of the batch, in order. No
+// signature is verified. The error wraps object.ErrMalformed or ErrInvalid.
 func ReadAccepted(record, seal []byte, data [][]byte) (*Accepted, error) {
 	batch, err := object.DecodeBatch(record)
 	if err != nil {

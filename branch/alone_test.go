@@ -28,7 +28,7 @@ func (w wanderer) Declare(tx *object.Transaction, dict any, resolver execution.R
 	w.Runtime.Declare(tx, dict, resolver, add)
 }
 
-func (w wanderer) Declarer(execution.View) execution.Declarer { return byItself{w} }
+func (w wanderer) Declarer(execution.View) execution.Declarer { return statelessDeclarer{w} }
 
 func (w wanderer) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
 	if tx.Kind != object.TransactionCall {

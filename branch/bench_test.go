@@ -94,7 +94,7 @@ func BenchmarkStage(b *testing.B) {
 		{"decode and declare", fill},
 		{"load", func() { must.Do(b, s.load(b.Context(), cache, 1)) }},
 		{"order", func() {
-			lists, err := s.lists(true)
+			lists, err := s.accessLists(true)
 			must.Do(b, err)
 			planner.Build(lists, nil, dtt.Options{})
 		}},

@@ -7,32 +7,30 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrInvalid is wrapped by every refusal of a block or batch: its bytes are sound but it
-// breaks a rule.
+// ErrInvalid is wrapped by the error for any block or batch that is well-formed but breaks a rule.
 var ErrInvalid = chain.ErrInvalid
 
 type (
 	// Chain reads blocks and the objects that they refer to.
 	Chain = chain.Chain
-	// ChunkReader reads the transactions of one span after another.
+	// ChunkReader reads the transactions of successive spans.
 	ChunkReader = chain.ChunkReader
-	// Block is a header with the id that names it.
+	// Block is a header with its ID.
 	Block = chain.Block
-	// Batch is a batch with the id that names it.
+	// Batch is a batch with its ID.
 	Batch = chain.Batch
-	// Account is the tree that says what became of every transaction on a branch.
+	// VerdictTree holds the verdict of every transaction that a branch has seen.
 	Account = chain.Account
-	// AccountEntry is verdicts of one batch on a branch.
+	// BatchVerdicts holds verdicts of one batch on a branch.
 	AccountEntry = chain.AccountEntry
 )
 
-// Missing calls fn for every batch of which source has decided transactions that target has not: see
-// chain.Missing.
+// EachMissing is chain.EachMissing.
 func Missing(ctx context.Context, target, source Account, fn func(AccountEntry) error) error {
 	return chain.Missing(ctx, target, source, fn)
 }
 
-// Decided calls fn for what both accounts have decided of a batch: see chain.Decided.
+// EachDecidedInBoth is chain.EachDecidedInBoth.
 func Decided(ctx context.Context, a, b Account, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error) error {
 	return chain.Decided(ctx, a, b, fn)
 }

@@ -31,7 +31,7 @@ func (r *trespasser) Declare(tx *object.Transaction, dict any, resolver executio
 	}
 }
 
-func (r *trespasser) Declarer(execution.View) execution.Declarer { return byItself{r} }
+func (r *trespasser) Declarer(execution.View) execution.Declarer { return statelessDeclarer{r} }
 
 func (r *trespasser) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
 	if err := r.Runtime.Run(tx, dict, view, m, out); err != nil {
@@ -140,7 +140,7 @@ func TestTransactionsAreConfinedToWhatTheyDeclare(t *testing.T) {
 					test.declare = append(test.declare, access(mine, execution.PartField, fmt.Sprintf("z%02d", i), execution.Read))
 				}
 				rt := &trespasser{Runtime: b.Runtime, declare: test.declare, run: test.run}
-				x.runtime, x.scratch = rt, newStage(rt, 2)
+				x.runtime, x.stage = rt, newStage(rt, 2)
 				err := x.Follow(t.Context(), []Span{{Batch: batch, Count: 1}}, dtt.Serial(1))
 				if test.allowed {
 					must.Do(t, err)
@@ -185,7 +185,7 @@ func TestFailureToExecuteIsNoVerdict(t *testing.T) {
 	for _, tree := range []dtt.Tree{dtt.Serial(302), dtt.Even(302, 40)} {
 		x := b.executor(b.root, 4)
 		x.runtime = failing{b.Runtime, broken}
-		x.scratch = newStage(x.runtime, 4)
+		x.stage = newStage(x.runtime, 4)
 		err := x.Follow(t.Context(), []Span{{Batch: batch, Count: batch.Count}}, tree)
 		if !errors.Is(err, broken) || !strings.Contains(err.Error(), batch.ID.Short()+".300") {
 			t.Errorf("error is %v", err)

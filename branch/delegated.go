@@ -11,23 +11,21 @@ import (
 	"aergo/repo/store"
 )
 
-// In a network, the author of a change to the Directory rarely makes its next block: the
-// author signs, and the delegate whose turn it is seals what has come.
+// In a network, the author of a change to the Directory rarely produces its next block. The author only signs
+// a batch, and the delegate whose turn it is seals the batches that have arrived.
 
-// SignDirectory signs everything pending as one batch for the Directory, for the producer of its next block,
-// and stores it. The commitment's head is the Directory's; it needs no sealer.
+// SignDirectory is SignPending for a batch that is scoped to the Directory. c.Head is the Directory's head.
 func (l *Ledger) SignDirectory(w store.Writer, p *Pending, c Commitment) (Batch, error) {
 	return l.SignPending(w, p, c, l.Directory.Genesis)
 }
 
-// SignPending signs everything pending as one batch, for the producer of a branch's next block,
-// and stores it. The commitment's head is the branch's; it needs no sealer. scope is where the
-// batch may go: zero for the whole lineage.
+// SignPending signs the pending transactions as one batch and stores it, without making a block. c.Sealer is
+// not used. scope is the ID of the only branch that the batch may enter, or zero for any.
 func (l *Ledger) SignPending(w store.Writer, p *Pending, c Commitment, scope object.Hash) (Batch, error) {
-	if err := p.mayBeSignedBy(c.Author); err != nil {
+	if err := p.checkSigner(c.Author); err != nil {
 		return Batch{}, err
 	}
-	unnamed, open := p.batch()
+	unnamed, open := p.unsignedBatch()
 	if open != nil {
 		if err := w.Put(object.KindChunk, unnamed.Chunks[len(unnamed.Chunks)-1].Hash, open); err != nil {
 			return Batch{}, err
@@ -42,16 +40,16 @@ func (l *Ledger) SignPending(w store.Writer, p *Pending, c Commitment, scope obj
 	return PutBatch(w, record, c.Author)
 }
 
-// SealDirectory seals one block of the Directory, whose head is given, with batches that others
-// have signed. w holds them, and their signatures have been checked. They are taken in their
-// order. One that may not enter, or after which the Directory would not hold, is left out, and
-// refused has the reason at its place: it wraps ErrInvalid. If none is left there is no block,
-// and the zero Block is returned.
+// SealDirectory seals a block on head, the Directory's head, with batches that others have signed. The
+// batches must be in w, with their signatures verified, and are taken in order.
+//
+// A batch that may not enter, or that would make the Directory invalid, is skipped, and refused has an error
+// that wraps ErrInvalid at its index. If all are skipped, the zero Block is returned.
 func (l *Ledger) SealDirectory(ctx context.Context, w store.Writer, head Block, batches []Batch, now uint64, producer Signer) (block Block, refused []error, err error) {
-	s := l.directorySeal(ctx, w, head)
+	s := l.newDirectoryBuilder(ctx, w, head)
 	refused = make([]error, len(batches))
 	for i, batch := range batches {
-		err := s.take(ctx, batch, now)
+		err := s.addBatch(ctx, batch, now)
 		if err != nil && !errors.Is(err, ErrInvalid) {
 			return Block{}, nil, err
 		}
@@ -72,33 +70,32 @@ func (l *Ledger) SealDirectory(ctx context.Context, w store.Writer, head Block, 
 	return block, refused, err
 }
 
-// CheckDirectory says whether the next block of the Directory, whose head is given, could hold a batch
-// that somebody has signed: nil, or the reason why SealDirectory would leave it out. w holds the batch,
-// and gets states that nobody needs afterwards.
+// CheckDirectory returns the error with which SealDirectory would refuse batch on head, or nil. The batch
+// must be in w, which also receives temporary state nodes.
 func (l *Ledger) CheckDirectory(ctx context.Context, w store.Writer, head Block, batch Batch, now uint64) error {
-	return l.directorySeal(ctx, w, head).take(ctx, batch, now)
+	return l.newDirectoryBuilder(ctx, w, head).addBatch(ctx, batch, now)
 }
 
-func (l *Ledger) directorySeal(ctx context.Context, w store.Writer, head Block) *directorySeal {
+func (l *Ledger) newDirectoryBuilder(ctx context.Context, w store.Writer, head Block) *directoryBuilder {
 	here := *l
 	here.Chain = Chain{Objects: w}
-	return &directorySeal{Ledger: &here, re: here.Rehearse(ctx, object.Hash{}, head), writer: w, root: head.Header.State, taken: map[object.Hash]bool{}}
+	return &directoryBuilder{Ledger: &here, rehearsal: here.Rehearse(ctx, object.Hash{}, head), writer: w, root: head.Header.State, taken: map[object.Hash]bool{}}
 }
 
-// directorySeal is a block of the Directory that is being put together.
-type directorySeal struct {
+// directoryBuilder collects the batches for a block of the Directory.
+type directoryBuilder struct {
 	*Ledger
-	re     *Rehearsal
-	writer store.Writer
-	root   object.Hash // of the state after what is taken
-	spans  []Span
-	count  uint64
-	taken  map[object.Hash]bool
+	rehearsal *Rehearsal
+	writer    store.Writer
+	root      object.Hash // state after the batches so far
+	spans     []Span
+	count     uint64
+	taken     map[object.Hash]bool
 }
 
-// take adds a batch, if the block may have it.
-func (s *directorySeal) take(ctx context.Context, batch Batch, now uint64) error {
-	runs, err := s.re.Admit(ctx, batch)
+// addBatch adds batch if the block may contain it.
+func (s *directoryBuilder) addBatch(ctx context.Context, batch Batch, now uint64) error {
+	runs, err := s.rehearsal.Admit(ctx, batch)
 	switch {
 	case err != nil:
 		return err
@@ -107,14 +104,14 @@ func (s *directorySeal) take(ctx context.Context, batch Batch, now uint64) error
 	case s.count+runset.Count(runs) > MaxDirectoryTransactions:
 		return fmt.Errorf("batch %s: %w: the block is full", batch.ID.Short(), FaultDirectorySize)
 	}
-	if err := s.re.checkAuthor(ctx, batch, now); err != nil {
+	if err := s.rehearsal.checkAuthor(ctx, batch, now); err != nil {
 		return fmt.Errorf("batch %s: %w", batch.ID.Short(), err)
 	}
 	var spans []Span
 	for _, run := range runs {
 		spans = append(spans, Span{Batch: batch, First: run.First, Count: run.Count})
 	}
-	x := s.NewExecutor(s.writer, After(s.re.head, now))
+	x := s.NewExecutor(s.writer, After(s.rehearsal.head, now))
 	x.tree = state.New(x.nodes, s.root)
 	if err := x.Propose(ctx, spans); err != nil {
 		return err

@@ -14,18 +14,21 @@ import (
 	"aergo/table/execution"
 )
 
-// The blocks of a Directory differ from other blocks as follows. They have no
-// branch id, and cite their parent: the rights before a block judge it. They take batches by the Directory's
-// administrators, scoped to it by its genesis, and no orders; in a network, also those by which others write
-// rows of their own. What they lead to must pass the Directory's contract (directory.Check).
+// The Directory, which holds identities and permissions, is a chain of blocks like a branch, with these
+// differences:
+//
+//   - Its blocks have a zero branch ID and cite their parent, so the permissions before a block apply to it.
+//   - They contain no orders. Their batches are scoped to the Directory's genesis and signed by
+//     administrators or, in a network, by members who change only their own rows.
+//   - The resulting state must pass directory.Check.
 
-// MaxDirectoryTransactions is how many transactions one block of a Directory takes: they stay
-// small, since everybody reads all of them.
+// MaxDirectoryTransactions is the maximum number of transactions in a block of the Directory. Every clone
+// reads all of these blocks, so they must stay small.
 const MaxDirectoryTransactions = 1024
 
 // checkDirectoryHeader is checkProducer for a block of a Directory.
-func (l *Ledger) checkDirectoryHeader(ctx context.Context, p *prepared) error {
-	if p.Parent.IsZero() || p.Directory != p.Parent || p.MergeMode != object.ModeExclude || slices.ContainsFunc(p.Extensions, isOfBranches) {
+func (l *Ledger) checkDirectoryHeader(ctx context.Context, p *preparedBlock) error {
+	if p.Parent.IsZero() || p.Directory != p.Parent || p.MergeMode != object.ModeExclude || slices.ContainsFunc(p.Extensions, isBranchOnly) {
 		return fmt.Errorf("%w: it has no branch, and is no block of a Directory", FaultDirectoryForm)
 	}
 	var err error
@@ -43,9 +46,9 @@ func (l *Ledger) checkDirectoryHeader(ctx context.Context, p *prepared) error {
 	return l.checkFollowed(ctx, p)
 }
 
-// checkFollowed checks what a block of a Directory absorbs: nothing, or a block of the Directory that a clone
-// was forked from, whose names and limits hold from then on.
-func (l *Ledger) checkFollowed(ctx context.Context, p *prepared) error {
+// checkFollowed checks the absorbed head of a Directory block, if any. Only a clone's Directory may absorb
+// one: a block of its upstream Directory, whose names and limits then apply.
+func (l *Ledger) checkFollowed(ctx context.Context, p *preparedBlock) error {
 	if p.Absorbed.IsZero() {
 		return nil
 	}
@@ -62,21 +65,22 @@ func (l *Ledger) checkFollowed(ctx context.Context, p *prepared) error {
 	return fmt.Errorf("%w: it absorbs what no block of a Directory does: only a clone's follows the one that it came from", FaultDirectoryForm)
 }
 
-// FollowDirectory seals an empty block of the Directory, whose head is given, that absorbs a block of the
-// upstream Directory. The ledger is of an edition that has such blocks, and its owner runs it alone.
+// FollowDirectory seals an empty block on head, the Directory's head, that absorbs source, a block of the
+// upstream Directory. The ledger's edition must allow such blocks, and the repository must not be run by a
+// network.
 func (l *Ledger) FollowDirectory(ctx context.Context, w store.Writer, head, source Block, now uint64, owner Signer) (Block, error) {
 	x := l.NewExecutor(w, Next{Parent: &head, Absorbed: &source, Now: now})
 	return l.Seal(ctx, w, Draft{Run: x, next: l.Directory.Owner}, owner)
 }
 
-// isOfBranches says whether only blocks of branches have an extension. One of a Directory names its edition,
-// and is opaque if it takes a grant or a setting away.
-func isOfBranches(e object.Extension) bool {
+// isBranchOnly reports whether e is forbidden in a Directory block. Such a block names its edition, and is
+// opaque if it removes a grant or a setting.
+func isBranchOnly(e object.Extension) bool {
 	return e.ID != object.ExtensionEdition && e.ID != object.ExtensionOpaque
 }
 
-// checkDirectory checks what a block of a Directory leads to.
-func (p *prepared) checkDirectory(ctx context.Context, after state.Tree) error {
+// checkDirectory checks the body of a Directory block and the state after it.
+func (p *preparedBlock) checkDirectory(ctx context.Context, after state.Tree) error {
 	if n := p.body.Transactions(); n > MaxDirectoryTransactions {
 		return fmt.Errorf("%w: a block of a Directory with %d transactions, at most %d", FaultDirectorySize, n, MaxDirectoryTransactions)
 	}
@@ -93,8 +97,8 @@ func (p *prepared) checkDirectory(ctx context.Context, after state.Tree) error {
 	return nil
 }
 
-// checkNoneExcluded refuses a block of a Directory that leaves a change out. Its signer relies on the rights
-// that it sets: so either it takes effect, or no block decides it and it can be signed again.
+// checkNoneExcluded fails if a Directory block excludes a transaction. The signer relies on the permissions
+// that it sets, so it must either take effect or stay undecided and be signed again.
 func checkNoneExcluded(entries []object.Entry) error {
 	for _, e := range entries {
 		if len(e.Excluded) > 0 {
@@ -105,9 +109,9 @@ func checkNoneExcluded(entries []object.Entry) error {
 	return nil
 }
 
-// nextDelegate checks the state that a block of an edition and a time on top of d leads to, and returns whom
-// its header names as the next delegate: the owner by then, or the block's producer if a network runs the
-// repository. In a network, the Directory does not say who makes the next block.
+// nextDelegate checks after, the state of a Directory block of the given edition and time on top of d. It
+// returns the identity that the header must name as the next delegate: the owner in that state, or producer
+// if a network runs the repository, since consensus then picks the next producer.
 func nextDelegate(ctx context.Context, d *directory.Directory, edition, atMillis uint64, after state.Tree, producer object.Identity) (object.Identity, error) {
 	view, err := directory.ReadView(ctx, after)
 	if err != nil {
@@ -128,18 +132,18 @@ func nextDelegate(ctx context.Context, d *directory.Directory, edition, atMillis
 	return view.Owner(d.Founder), nil
 }
 
-// place returns what a batch that is scoped to where a block belongs names: the branch's id,
-// or the genesis of the Directory.
-func (p *prepared) place() object.Hash {
+// scope returns the Scope of batches that are restricted to the block's chain: the branch ID, or the genesis
+// of the Directory.
+func (p *preparedBlock) scope() object.Hash {
 	if p.Branch.IsZero() {
 		return p.cited.Genesis
 	}
 	return p.Branch
 }
 
-// checkDirectoryAuthor checks that the author of a batch may change the Directory d in a block of time
-// atMillis: an administrator all of it; in a network, anybody whom it knows and who may read, their own rows.
-// What a transaction touches it declares, and running it confines it to that. c holds the batch's chunks.
+// checkDirectoryAuthor checks that the author of batch may change the Directory d at time atMillis. An
+// administrator may change everything; in a network, a member with read permission may change their own rows.
+// Checking the declarations suffices, since execution is confined to them. c holds the batch's chunks.
 func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory.Directory, batch Batch, atMillis uint64) error {
 	author := batch.Author.Key
 	if batch.Scope != d.Genesis {
@@ -168,21 +172,20 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 	}))
 }
 
-// readsSchema says whether an access is to a table's schema, which every transaction reads and a
-// Directory does not have.
+// readsSchema reports whether a reads a table's schema. Every transaction declares that, although the
+// Directory has no schemas.
 func readsSchema(a *execution.Access) bool {
 	kind, _, _, err := rowkey.Split(a.Key)
 	return err == nil && kind == rowkey.KindSchema && a.Mode == execution.Read
 }
 
-// CommitDirectory signs everything pending as one batch, and seals one block of the Directory
-// with it. The commitment's head is the Directory's. The error wraps directory.ErrInvalid if
-// the Directory may not become what the transactions make of it.
+// CommitDirectory is Commit for the Directory, whose head is c.Head. The error wraps directory.ErrInvalid if
+// the transactions would make the Directory invalid.
 func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *Pending, c Commitment) (Block, Batch, error) {
 	if p.Count() > MaxDirectoryTransactions {
 		return Block{}, Batch{}, fmt.Errorf("directory: %w: %d changes at once, at most %d", FaultDirectorySize, p.Count(), MaxDirectoryTransactions)
 	}
-	x, err := l.runPending(ctx, p.at(c.Now), c.Head, w, c.Author.Identity)
+	x, err := l.runPending(ctx, p.atTime(c.Now), c.Head, w, c.Author.Identity)
 	if err != nil {
 		return Block{}, Batch{}, err
 	}
@@ -197,12 +200,12 @@ func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *Pending
 	if err := l.checkDirectoryAuthor(ctx, Chain{Objects: w}, l.Directory, batch, x.next.TimeMillis()); err != nil {
 		return Block{}, Batch{}, err
 	}
-	x.name(batch, 0)
+	x.setBatchID(batch, 0)
 	block, err := l.Seal(ctx, w, Draft{Run: x, next: next}, c.Sealer)
 	return block, batch, err
 }
 
-// lineageOf returns the lineage of a block: the first genesis of a lineage names none.
+// lineageOf returns the lineage of b. The first genesis block names none: its ID is the lineage.
 func lineageOf(b Block) object.Hash {
 	if b.Lineage.IsZero() {
 		return b.ID

@@ -17,22 +17,22 @@ import (
 	"aergo/table/execution"
 )
 
-// A call that cannot tell what it touches runs alone. Where a stage has many of them, its proposer finds out
-// by running it (package accesslist), keeps the results, and publishes what each call has touched. Validators
-// use these lists in place of what the calls declare, so that they run side by side there, too.
+// Access discovery. A call that cannot declare its rows has to run alone. If a stage has many such calls, the
+// producer runs it optimistically instead (package accesslist) and publishes the rows that each call touched.
+// Validators use these lists in place of the declarations, and so can run the calls in parallel.
 
-// sharedTransactions is the fewest transactions that a tree shares among workers: two of the smallest leaves
-// of package dtt.
-const sharedTransactions = 128
+// minParallelTransactions is the smallest number of transactions that a tree spreads over several workers:
+// two of the smallest leaves that package dtt makes.
+const minParallelTransactions = 128
 
-// discoveryCalls is how many calls of a stage would have to run alone for discovery to pay. They also have to
-// be so frequent that, on average, too few transactions lie between them to share among workers.
-const discoveryCalls = sharedTransactions
+// discoveryCalls is the number of calls in a stage that must run alone for discovery to pay off. They must
+// also be so frequent that the transactions between them are, on average, too few to run in parallel.
+const discoveryCalls = minParallelTransactions
 
-// Access returns the access lists that have been found so far, nil if there are none.
+// Access returns the access lists discovered so far, or nil if there are none.
 func (x *Executor) Access() *object.Access { return x.discovered.Record() }
 
-// CheckAccess checks that a block publishes access lists only if it may.
+// CheckAccess checks that b publishes access lists only if its edition and kind allow them.
 func CheckAccess(b Block) error {
 	if b.Header.Access.IsZero() {
 		return nil
@@ -44,9 +44,9 @@ func CheckAccess(b Block) error {
 	return err
 }
 
-// runAsPublished runs the spans of a block by its tree and its lists. If an erasure has taken the lists, the
-// tree cannot be checked any more, and the executor finds an order of its own.
-func (l *Ledger) runAsPublished(ctx context.Context, x *Executor, p *prepared, spans []Span) error {
+// runAsPublished runs the spans of a block by its published tree and access lists. If an erasure has removed
+// the lists, the tree cannot be checked any more, and the executor plans its own.
+func (l *Ledger) runAsPublished(ctx context.Context, x *Executor, p *preparedBlock, spans []Span) error {
 	switch {
 	case p.lists != nil && l.Erased.Now().InPlaceOf(p.Header.Access) != p.Header.Access:
 		return x.Propose(ctx, spans)
@@ -57,51 +57,53 @@ func (l *Ledger) runAsPublished(ctx context.Context, x *Executor, p *prepared, s
 	return x.Follow(ctx, spans, p.tree)
 }
 
-// runsCall says whether the item, which is of the span, is a call that runs.
-func (it *item) runsCall(span *Span) bool {
+// runsCall reports whether the transaction, which belongs to span, is a call that is executed.
+func (it *stageTx) runsCall(span *Span) bool {
 	return it.tx.Kind == object.TransactionCall && !span.Decided
 }
 
-// hasDisputes says whether disputes of edition 1 are open. What a transaction declares decides those, so no
-// list may stand in its place: the state would depend on what the proposer has put there.
-func (x *Executor) hasDisputes() bool { return x.book != nil && x.book.Count() > 0 }
+// hasDisputes reports whether conflicts of edition 1 are open. A transaction resolves these through the
+// accesses that it declares, so an access list must not replace its declaration: the state would depend on a
+// list that the producer is free to pad.
+func (x *Executor) hasDisputes() bool { return x.disputes != nil && x.disputes.Count() > 0 }
 
-// isWorthDiscovery says whether the stage is to be run by discover.
+// isWorthDiscovery reports whether the stage should be run by discover.
 func (x *Executor) isWorthDiscovery() bool {
-	s := x.scratch
+	s := x.stage
 	if !editions.Of(x.edition).AccessLists || s.alone < x.discoveryCalls || x.hasDisputes() {
 		return false
 	}
 	calls := 0
-	for i := range s.items {
-		if it := &s.items[i]; it.alone && it.tx.Kind == object.TransactionCall {
+	for i := range s.txs {
+		if it := &s.txs[i]; it.alone && it.tx.Kind == object.TransactionCall {
 			calls++
 		}
 	}
-	return calls >= x.discoveryCalls && calls*sharedTransactions >= len(s.items)
+	return calls >= x.discoveryCalls && calls*minParallelTransactions >= len(s.txs)
 }
 
-// discover runs and applies a stage without a tree, and builds that from what the transactions have touched.
+// discover runs the stage optimistically, writes its changes, and builds the tree afterwards from the rows
+// that the transactions touched.
 func (x *Executor) discover(ctx context.Context, spans []Span) error {
-	s := x.scratch
+	s := x.stage
 	execute := func(i int, v *accesslist.View) error {
-		h := &s.hands[v.Worker()]
-		h.open = openView{View: v, runtime: s.runtime}
-		defer func() { h.open = openView{} }()
+		h := &s.workers[v.Worker()]
+		h.discovery = discoveryView{View: v, runtime: s.runtime}
+		defer func() { h.discovery = discoveryView{} }()
 
-		s.decisions[i] = decision{}
-		if err := s.runOne(ctx, &spans[s.items[i].span], i, 0, h); err != nil {
-			return s.failure(spans, i, err)
+		s.results[i] = txResult{}
+		if err := s.runOne(ctx, &spans[s.txs[i].span], i, 0, h); err != nil {
+			return s.wrapError(spans, i, err)
 		}
 		return nil
 	}
-	listed, note := x.listing(spans)
-	rows, err := accesslist.Run(ctx, x.pool, x.tree, len(s.items), execute, note)
+	listed, note := x.relistStage(spans)
+	rows, err := accesslist.Run(ctx, x.pool, x.tree, len(s.txs), execute, note)
 	if *s = *listed; err != nil {
 		return err
 	}
 
-	// The new state needs nothing of the tree, and is made beside it.
+	// The state update does not depend on the tree, so the two are computed concurrently.
 	var after state.Tree
 	var update errgroup.Group
 	update.Go(func() (err error) {
@@ -110,31 +112,32 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 	})
 	tree, err := x.buildTree(ctx)
 	if err == nil {
-		err = x.record(spans, tree)
+		err = x.recordResults(spans, tree)
 	}
 	err = errors.Join(err, update.Wait())
 	x.tree = after
 	return err
 }
 
-// listing returns the stage without its items, and a function that adds each again: a call with the list of
-// what it has touched. The other transactions, and calls that get no list, keep what they have declared. The
-// function changes the stage's slots, which no transaction looks at meanwhile.
-func (x *Executor) listing(spans []Span) (*stage, func(i int, t *accesslist.Touched) error) {
-	s, listed := x.scratch, *x.scratch
-	listed.items, listed.starts = make([]item, 0, len(s.items)), make([]uint32, 1, len(s.starts))
-	listed.reaches, listed.alone = make([]reach, 0, 2*usualAccesses*len(s.items)), 0
+// relistStage returns a copy of the stage without transactions, and a function that adds transaction i back
+// once it has run. A call is added with an access list of the rows that it touched; other transactions, and
+// calls that get no list, keep their declarations. The function modifies the slots, which discovery does not
+// read.
+func (x *Executor) relistStage(spans []Span) (*stage, func(i int, t *accesslist.Touched) error) {
+	s, listed := x.stage, *x.stage
+	listed.txs, listed.starts = make([]stageTx, 0, len(s.txs)), make([]uint32, 1, len(s.starts))
+	listed.accesses, listed.alone = make([]slotAccess, 0, 2*usualAccesses*len(s.txs)), 0
 
 	var declared []execution.Access
 	return &listed, func(i int, t *accesslist.Touched) error {
-		it := s.items[i]
-		if it.runsCall(&spans[it.span]) && !it.isPremise { // a list would not tell that to those behind it
+		it := s.txs[i]
+		if it.runsCall(&spans[it.span]) && !it.changesDependency { // a list would hide the dependency from later transactions
 			it.list = x.discovered.Add(x.count+i, t)
 		}
 		if declared = declared[:0]; it.list == nil {
-			listed.reaches = append(listed.reaches, s.reaches[s.starts[i]:s.starts[i+1]]...)
+			listed.accesses = append(listed.accesses, s.accesses[s.starts[i]:s.starts[i+1]]...)
 		} else {
-			it.alone, it.below = false, nil
+			it.alone, it.prefixes = false, nil
 			x.discovered.Declare(it.list, func(a execution.Access) { declared = append(declared, a) })
 		}
 		listed.add(it, declared)
@@ -142,22 +145,22 @@ func (x *Executor) listing(spans []Span) (*stage, func(i int, t *accesslist.Touc
 			return nil
 		}
 		if err := listed.checkTouched(i, t); err != nil {
-			return listed.failure(spans, i, err)
+			return listed.wrapError(spans, i, err)
 		}
 		return nil
 	}
 }
 
-// checkTouched fails if an item has touched a row that it does not declare: no validator would take its
-// block.
+// checkTouched fails if transaction i has touched a row that it does not declare. Validators would reject
+// such a block.
 func (s *stage) checkTouched(i int, t *accesslist.Touched) error {
-	v := view{stage: s, declared: s.reaches[s.starts[i]:s.starts[i+1]], below: s.items[i].below}
+	v := view{stage: s, declared: s.accesses[s.starts[i]:s.starts[i+1]], prefixes: s.txs[i].prefixes}
 	declares := func(k string, atLeast execution.Mode) bool {
 		id, ok := s.table.find([]byte(k))
-		return ok && slices.ContainsFunc(v.declared, func(r reach) bool { return r.slot == id && r.mode >= atLeast })
+		return ok && slices.ContainsFunc(v.declared, func(r slotAccess) bool { return r.slot == id && r.mode >= atLeast })
 	}
 	for _, k := range slices.Concat(t.Read, t.Below) {
-		if !declares(k, execution.Read) && !v.readsBelow([]byte(k)) {
+		if !declares(k, execution.Read) && !v.mayScan([]byte(k)) {
 			return undeclared([]byte(k), "row")
 		}
 	}
@@ -169,32 +172,32 @@ func (s *stage) checkTouched(i int, t *accesslist.Touched) error {
 	return nil
 }
 
-// buildTree returns a tree for a stage that has run. It has no cuts, whose claims only a run by the tree
-// would find.
+// buildTree returns a tree for a stage that has already run. The tree has no cuts, since their claims can
+// only be recorded by running it.
 func (x *Executor) buildTree(ctx context.Context) (dtt.Tree, error) {
-	s := x.scratch
-	// How long rows were before matters only for those that transactions could change side by side.
+	s := x.stage
+	// The earlier size of a row matters only if transactions could change the row in parallel.
 	if slices.ContainsFunc(s.table.all(), func(sl *slot) bool { return sl.shared && sl.contended() }) {
 		if err := s.load(ctx, x.tree, x.pool.Workers()); err != nil {
 			return dtt.Tree{}, err
 		}
 	}
-	lists, err := s.lists(true)
+	lists, err := s.accessLists(true)
 	if err != nil {
 		return dtt.Tree{}, err
 	}
 	return x.planner.Build(lists, nil, x.options), nil
 }
 
-// openView is the state as a transaction sees it while its stage is discovered: all of it.
-type openView struct {
+// discoveryView is the unconfined view that a transaction has during access discovery.
+type discoveryView struct {
 	*accesslist.View
 	runtime Runtime
-	authorship
+	txContext
 }
 
 // Field implements execution.View.
-func (v *openView) Field(k []byte, name string) ([]byte, bool, error) {
+func (v *discoveryView) Field(k []byte, name string) ([]byte, bool, error) {
 	row, exists, err := v.Row(k)
 	if err != nil || !exists {
 		return nil, false, err
@@ -202,12 +205,12 @@ func (v *openView) Field(k []byte, name string) ([]byte, bool, error) {
 	return v.runtime.Lookup(row, name)
 }
 
-// applyOpenly is apply on the hand's open view.
-func (s *stage) applyOpenly(h *hand) error {
+// applyDiscovered is the counterpart of apply during access discovery.
+func (s *stage) applyDiscovered(h *workerState) error {
 	effects := h.out.Effects
 	h.after = h.after[:0]
 	for i := range effects {
-		before, err := h.open.Claim(effects[i].Key)
+		before, err := h.discovery.Claim(effects[i].Key)
 		if err != nil {
 			return err
 		}
@@ -227,7 +230,7 @@ func (s *stage) applyOpenly(h *hand) error {
 	}
 
 	for i, row := range h.after {
-		h.open.Write(effects[i].Key, row)
+		h.discovery.Write(effects[i].Key, row)
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func (r rambler) Declare(tx *object.Transaction, dict any, resolver execution.Re
 	wanderer{r.Runtime}.Declare(tx, dict, resolver, add)
 }
 
-func (r rambler) Declarer(execution.View) execution.Declarer { return byItself{r} }
+func (r rambler) Declarer(execution.View) execution.Declarer { return statelessDeclarer{r} }
 
 // ramble is a call of a rambler under way.
 type ramble struct {

@@ -1,17 +1,20 @@
-// Package branch is the chain of blocks: how it is read, extended and checked.
+// Package branch executes, signs and validates blocks, and holds the pending transactions of a branch.
 //
-// A branch is a chain of headers from its root block to its head. A block takes
-// transactions in block order, each with a verdict, and names the state and the account
-// that they lead to. The package executes blocks (the contract runtime decides what a
-// transaction does, dtt in what order they may run), seals new ones, validates given
-// ones by executing them again, and keeps the pool of pending transactions behind a head.
+// A branch is a chain of blocks from a root block to a head. A block lists signed transactions, each with a
+// verdict (applied, excluded or dropped), and its header has the roots of two Merkle trees. The state maps
+// keys to rows. The verdict tree maps every batch that the branch has seen to the verdicts of its
+// transactions, so that a transaction counts once and a merge can find the missing ones by comparing two
+// trees.
 //
-// Every block ends with two trees. The state maps keys to rows. The account maps a mark
-// height and a batch id to the verdicts of the batch's transactions on this branch, so
-// that a transaction is decided once and a merge can say what became of every one.
+// The main types are:
 //
-// The package refuses to choose which transactions a merge takes (package merge), to
-// compare its two sides (a Merger of the block's edition does), to know names, remotes or
-// permissions of commands (package repo), or to order blocks of several delegates (package
-// consensus).
+//   - Ledger, which bundles a repository's store, runtime and Directory (its identities and permissions).
+//     Ledger.Commit and Ledger.Seal make blocks, and Ledger.Validate checks a block by executing it again.
+//   - Executor, which runs the transactions of one block on all cores. Executor.run describes how.
+//   - Overlay and Rehearsal, which run transactions one by one in memory, with the same results.
+//   - PendingBatch, which holds transactions that are not signed yet.
+//
+// A Runtime says what a transaction does, and a Merger compares the two sides of a merge. The package does
+// not know branch names or remotes, moves no refs, and leaves agreement between delegates to package
+// consensus.
 package branch

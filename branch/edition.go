@@ -12,21 +12,19 @@ import (
 	"aergo/repo/state"
 )
 
-// An edition is a set of rules by which a block is made: what its transactions, its merges and its verdicts
-// mean. Each block says in its header which one it was made by, the extension object.ExtensionEdition, and
-// everybody executes it by that one, however old it is: so newer programs never change the meaning of old
-// blocks. Edition 0, of which the header says nothing, is that of aergo 0.1.
-//
-// Rules that differ from one edition to the next ask for the edition where they differ.
+// An edition is a version of the rules that give transactions, merges and verdicts their meaning. A block
+// names its edition in the header extension object.ExtensionEdition and is always executed by that edition,
+// so a newer program never changes the meaning of an old block. A header without the extension is of edition
+// 0, the rules of aergo 0.1.
 
 // Edition is the newest edition that this program knows.
 const Edition = editions.Latest
 
-// ErrUpgrade says that a block is of a later edition than the repository that receives it.
+// ErrUpgrade means that a block is of a later edition than the repository that receives it.
 var ErrUpgrade = problem.New("branch.upgrade", "it has to be upgraded first")
 
-// EditionOf returns the edition of the rules that a block was made by. The error wraps
-// object.ErrLater if this program does not know it.
+// EditionOf returns the edition of b. The error wraps object.ErrLater if this program does not know the
+// edition.
 func EditionOf(b Block) (uint64, error) {
 	data, ok := object.FindExtension(b.Extensions, object.ExtensionEdition)
 	if !ok {
@@ -45,10 +43,10 @@ func EditionOf(b Block) (uint64, error) {
 	return edition, nil
 }
 
-// EditionFor returns the edition of a new block with the given parent and absorbed head; both may be nil. It
-// is the ledger's edition, or a later one of theirs that needs no upgrade. The error wraps object.ErrLater if
-// the network's delegates do not know the absorbed head's edition, and ErrUpgrade if an edition needs an
-// explicit upgrade.
+// EditionFor returns the edition of a new block with the given parent and absorbed head, either of which may
+// be nil: the latest of their editions and the ledger's. The error wraps object.ErrLater if the network's
+// delegates do not know the absorbed head's edition, and ErrUpgrade if the repository has to be upgraded
+// first.
 func (l *Ledger) EditionFor(parent, absorbed *Block) (uint64, error) {
 	edition := l.Edition
 	for _, b := range [...]*Block{parent, absorbed} {
@@ -71,7 +69,7 @@ func (l *Ledger) EditionFor(parent, absorbed *Block) (uint64, error) {
 	return edition, nil
 }
 
-// RuntimeOf returns the runtime by the rules of an edition.
+// RuntimeOf returns the runtime of an edition.
 func (l *Ledger) RuntimeOf(edition uint64) Runtime {
 	if edition == l.Edition || l.Runtimes == nil {
 		return l.Runtime
@@ -79,13 +77,13 @@ func (l *Ledger) RuntimeOf(edition uint64) Runtime {
 	return l.Runtimes(edition)
 }
 
-// by makes the executor run by the rules of an edition.
-func (x *Executor) by(l *Ledger, edition uint64) {
+// useEdition makes the executor follow the rules of the given edition.
+func (x *Executor) useEdition(l *Ledger, edition uint64) {
 	x.edition, x.runtime = edition, l.RuntimeOf(edition)
-	x.scratch.runtime, x.scratch.rowBytes = x.runtime, rowBytesOf(edition)
+	x.stage.runtime, x.stage.rowBytes = x.runtime, rowBytesOf(edition)
 }
 
-// rowBytesOf returns how long a row may be in the state of a block of an edition.
+// rowBytesOf returns the maximum size of a row in the given edition.
 func rowBytesOf(edition uint64) int {
 	if !editions.Of(edition).LongValues {
 		return 64 << 10
@@ -93,7 +91,7 @@ func rowBytesOf(edition uint64) int {
 	return state.MaxValueBytes
 }
 
-// withEdition adds what a header says of its edition to its other extensions.
+// withEdition returns extensions plus the extension that names the edition, sorted by ID.
 func withEdition(extensions []object.Extension, edition uint64) []object.Extension {
 	if !editions.Of(edition).NamedInHeader {
 		return extensions
@@ -104,8 +102,8 @@ func withEdition(extensions []object.Extension, edition uint64) []object.Extensi
 	return all
 }
 
-// CheckEdition checks that a block is of no earlier edition than one that it goes on from or
-// absorbs: it would not know what that has left in the state.
+// CheckEdition checks that the edition of b is not earlier than that of before, its parent or absorbed head.
+// Earlier rules would not understand the records that later rules leave in the state.
 func CheckEdition(b, before Block) error {
 	edition, err := EditionOf(b)
 	if err != nil {
@@ -118,9 +116,9 @@ func CheckEdition(b, before Block) error {
 	return err
 }
 
-// checkUnderstood checks that a block is of an edition that the delegates of its network know, or of
-// its parent's: they have to execute it.
-func (p *prepared) checkUnderstood() error {
+// checkDelegatesKnowEdition checks that the delegates of the network can execute the block: they know its
+// edition, or the edition is no later than the parent's.
+func (p *preparedBlock) checkDelegatesKnowEdition() error {
 	edition, err := EditionOf(p.Block)
 	if err != nil || edition <= p.cited.Edition() {
 		return err

@@ -13,31 +13,30 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// admission checks what a block takes, entry by entry, and turns it into spans to run.
+// admission checks that each entry of a block may enter it, and converts the entries into spans to run.
 type admission struct {
 	*Ledger
-	*prepared
-	account  Account                        // of the parent
-	admitted []admitted                     // by batch
-	items    []map[object.Hash][]object.Run // of each order but merges, by batch
-	deciders map[object.Hash]map[TxID]object.Reason
-	spans    []Span
+	*preparedBlock
+	verdicts   Account                        // at the parent
+	admitted   []admittedBatch                // parallel to preparedBlock.batches
+	orderRuns  []map[object.Hash][]object.Run // per order, the transactions that it names by batch; nil for a merge
+	exclusions map[object.Hash]map[TxID]object.Reason
+	spans      []Span
 }
 
-// TxID names a transaction: by its batch, and its place there.
+// TxID identifies a transaction by its batch and its index in the batch.
 type TxID = cellmerge.Tx
 
-// admitted is a batch of which a block takes something.
-type admitted struct {
+// admittedBatch is the admission state of one batch of the block.
+type admittedBatch struct {
 	Batch
-	have   []object.Run // decided before the block
-	taken  []object.Run // by the block's entries so far
-	source []object.Run // decided on the source of the block's merge, if it has one
-	direct bool         // it has been checked that it may enter without an order
+	have   []object.Run // verdicts before the block
+	taken  []object.Run // transactions in the entries checked so far
+	source []object.Run // verdicts on the source, if the block is a merge
+	direct bool         // checkDirect has passed
 }
 
-// batchesOf returns the batches that a block names, each once, and which of them each entry
-// is of.
+// batchesOf returns the distinct batches of a body, and for each entry the index of its batch in ids.
 func batchesOf(body *object.Body) (ids []object.Hash, batchOf []int32) {
 	numbers := make(map[object.Hash]int32, len(body.Entries))
 	ids, batchOf = make([]object.Hash, 0, len(body.Entries)), make([]int32, len(body.Entries))
@@ -54,17 +53,16 @@ func batchesOf(body *object.Body) (ids []object.Hash, batchOf []int32) {
 	return ids, batchOf
 }
 
-// checkEntries checks that everything a block takes may enter it, and returns it as spans
-// to run.
-func (l *Ledger) checkEntries(ctx context.Context, p *prepared) ([]Span, error) {
+// checkEntries checks that all transactions of a block may enter it, and returns them as spans to run.
+func (l *Ledger) checkEntries(ctx context.Context, p *preparedBlock) ([]Span, error) {
 	body := p.body
 	a := admission{
-		Ledger: l, prepared: p, account: Account{Tree: state.New(l.Objects, state.EmptyRoot())},
-		admitted: make([]admitted, len(p.batches)), deciders: map[object.Hash]map[TxID]object.Reason{},
+		Ledger: l, preparedBlock: p, verdicts: Account{Tree: state.New(l.Objects, state.EmptyRoot())},
+		admitted: make([]admittedBatch, len(p.batches)), exclusions: map[object.Hash]map[TxID]object.Reason{},
 		spans: make([]Span, 0, len(body.Entries)),
 	}
 	if p.parent != nil {
-		a.account = l.AccountAt(*p.parent)
+		a.verdicts = l.AccountAt(*p.parent)
 	}
 	if err := a.load(ctx); err != nil {
 		return nil, err
@@ -74,14 +72,14 @@ func (l *Ledger) checkEntries(ctx context.Context, p *prepared) ([]Span, error) 
 		if i > 0 && e.Batch == body.Entries[i-1].Batch && e.Order == body.Entries[i-1].Order {
 			return nil, fmt.Errorf("batch %s: %w: entry %d goes on with the one before it", e.Batch.Short(), FaultEntrySplit, i)
 		}
-		if err := a.entry(ctx, &a.admitted[p.batchOf[i]], e); err != nil {
+		if err := a.admitEntry(ctx, &a.admitted[p.batchOf[i]], e); err != nil {
 			return nil, fmt.Errorf("batch %s: %w", e.Batch.Short(), err)
 		}
 	}
 	return a.spans, nil
 }
 
-// AccountAt is Account that reads through what the ledger keeps in memory.
+// CachedVerdicts is like Verdicts, but reads through the ledger's node cache.
 func (l *Ledger) AccountAt(b Block) Account {
 	if l.Nodes == nil {
 		return l.Account(b)
@@ -89,18 +87,17 @@ func (l *Ledger) AccountAt(b Block) Account {
 	return Account{Tree: state.New(l.Nodes.Over(l.Objects), b.Header.Account)}
 }
 
-// load looks up what has been decided of the batches that the block names, and what its
-// orders are about.
+// load looks up the earlier verdicts of the block's batches, and the transactions that each order covers.
 func (a *admission) load(ctx context.Context) error {
-	have, err := a.account.RunsOf(ctx, a.batches, a.Workers.Workers())
+	have, err := a.verdicts.RunsOf(ctx, a.batches, a.Workers.Workers())
 	if err != nil {
 		return err
 	}
 	for i, batch := range a.batches {
-		if err := MayEnter(batch, a.place(), a.Height); err != nil {
+		if err := MayEnter(batch, a.scope(), a.Height); err != nil {
 			return err
 		}
-		a.admitted[i] = admitted{Batch: batch, have: have[i]}
+		a.admitted[i] = admittedBatch{Batch: batch, have: have[i]}
 	}
 	for _, order := range a.orders {
 		if order.Kind != object.OrderMerge {
@@ -118,10 +115,10 @@ func (a *admission) load(ctx context.Context) error {
 					byBatch[id] = runset.Union(runs)
 				}
 			}
-			a.items = append(a.items, byBatch)
+			a.orderRuns = append(a.orderRuns, byBatch)
 			continue
 		}
-		a.items = append(a.items, nil)
+		a.orderRuns = append(a.orderRuns, nil)
 		source, err := a.Ledger.Block(ctx, order.Source)
 		if err != nil {
 			return err
@@ -137,8 +134,8 @@ func (a *admission) load(ctx context.Context) error {
 	return nil
 }
 
-// entry checks one entry and adds its spans.
-func (a *admission) entry(ctx context.Context, batch *admitted, e *object.Entry) error {
+// admitEntry checks one entry and adds its spans.
+func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *object.Entry) error {
 	runs := e.Runs
 	if len(runs) > 1 {
 		runs = runset.Sorted(runs)
@@ -158,39 +155,39 @@ func (a *admission) entry(ctx context.Context, batch *admitted, e *object.Entry)
 		batch.taken = runset.Union(both)
 	}
 	if e.Order == 0 {
-		return a.direct(ctx, batch, e, runs)
+		return a.admitDirect(ctx, batch, e, runs)
 	}
 	order := a.orders[e.Order-1]
-	allows := a.allowed(batch, e.Order)
+	allows := a.coveredByOrder(batch, e.Order)
 	if left := runset.SubtractSorted(runs, allows); len(left) > 0 {
 		return fmt.Errorf("%w: transaction %d is not what the order to %s is about", FaultOrderItems, left[0].First, order.Kind)
 	}
 	switch order.Kind {
 	case object.OrderMerge:
-		return a.merged(ctx, batch, e, order, allows)
+		return a.admitMerged(ctx, batch, e, order, allows)
 	case object.OrderPick:
-		if err := undecided(runs, batch.have); err != nil {
+		if err := checkUndecided(runs, batch.have); err != nil {
 			return err
 		}
 	default:
-		if err := excludedBefore(runs, batch.have); err != nil {
+		if err := checkExcluded(runs, batch.have); err != nil {
 			return err
 		}
 	}
-	return a.ordered(batch, e, order)
+	return a.admitUnmerged(batch, e, order)
 }
 
-// allowed returns, ascending, the transactions of a batch that an order is about: those
-// that it names or, with the source's verdicts, those that the source of a merge decided.
-func (a *admission) allowed(batch *admitted, number uint64) []object.Run {
+// coveredByOrder returns the ascending runs of batch that the order with the given number covers: the runs
+// that the order names or, for a merge, the runs that the source has decided, with their verdicts there.
+func (a *admission) coveredByOrder(batch *admittedBatch, number uint64) []object.Run {
 	if a.orders[number-1].Kind == object.OrderMerge {
 		return batch.source
 	}
-	return a.items[number-1][batch.ID]
+	return a.orderRuns[number-1][batch.ID]
 }
 
-// undecided refuses transactions that have a verdict here. Both ascend.
-func undecided(runs, have []object.Run) error {
+// checkUndecided fails if a transaction of runs has a verdict in have. Both must be ascending.
+func checkUndecided(runs, have []object.Run) error {
 	if open := runset.SubtractSorted(runs, have); runset.Count(open) != runset.Count(runs) {
 		index := runset.SubtractSorted(runs, open)[0].First
 		verdict, _ := runset.VerdictOf(have, index)
@@ -199,37 +196,37 @@ func undecided(runs, have []object.Run) error {
 	return nil
 }
 
-// excludedBefore refuses transactions that are not excluded here. Both ascend.
-func excludedBefore(runs, have []object.Run) error {
+// checkExcluded fails unless have excludes every transaction of runs. Both must be ascending.
+func checkExcluded(runs, have []object.Run) error {
 	if left := runset.SubtractSorted(runs, runset.Only(have, object.VerdictExcluded)); len(left) > 0 {
 		return fmt.Errorf("%w: transaction %d is not excluded here", FaultNotExcluded, left[0].First)
 	}
 	return nil
 }
 
-// direct adds what a batch's author takes to the branch directly.
-func (a *admission) direct(ctx context.Context, batch *admitted, e *object.Entry, runs []object.Run) error {
+// admitDirect adds the spans of an entry that has no order and enters by its author's permission.
+func (a *admission) admitDirect(ctx context.Context, batch *admittedBatch, e *object.Entry, runs []object.Run) error {
 	if !batch.direct {
-		if err := a.checkDirect(ctx, a.prepared, batch.Batch); err != nil {
+		if err := a.checkDirect(ctx, a.preparedBlock, batch.Batch); err != nil {
 			return err
 		}
 		batch.direct = true
 	}
-	if err := undecided(runs, batch.have); err != nil {
+	if err := checkUndecided(runs, batch.have); err != nil {
 		return err
 	}
-	return a.ordered(batch, e, nil)
+	return a.admitUnmerged(batch, e, nil)
 }
 
-// ordered adds the spans of an entry that comes by no merge.
-func (a *admission) ordered(batch *admitted, e *object.Entry, order *object.Order) error {
+// admitUnmerged adds the spans of a direct entry, or of an entry of a pick, replay or drop.
+func (a *admission) admitUnmerged(batch *admittedBatch, e *object.Entry, order *object.Order) error {
 	span := Span{Batch: batch.Batch, Order: e.Order}
 	drops := order != nil && order.Kind == object.OrderDrop
 	if order != nil {
 		span.Mode, span.Replayed = order.Mode, order.Kind == object.OrderReplay
 	}
-	if !drops && a.revoked(batch) {
-		return a.leaveOut(span, e)
+	if !drops && a.isRevoked(batch) {
+		return a.admitRevoked(span, e)
 	}
 	for _, run := range e.Runs {
 		if drops != (run.Verdict == object.VerdictDropped) {
@@ -250,16 +247,16 @@ func (a *admission) ordered(batch *admitted, e *object.Entry, order *object.Orde
 	return nil
 }
 
-// merged adds the spans of an entry that comes by a merge: what the source applied is run
-// again, what it excluded or dropped is taken over. source is its verdicts, ascending.
-func (a *admission) merged(ctx context.Context, batch *admitted, e *object.Entry, order *object.Order, source []object.Run) error {
+// admitMerged adds the spans of an entry of a merge. Transactions that the source applied run again; those
+// that it excluded or dropped inherit that verdict. source holds the source's verdicts, ascending.
+func (a *admission) admitMerged(ctx context.Context, batch *admittedBatch, e *object.Entry, order *object.Order, source []object.Run) error {
 	have := batch.have
-	if editions.Of(a.edition).CellMerge { // the law says what a merge decides again: see prepared.followLaw
+	if editions.Of(a.edition).CellMerge { // the merger says which are decided again; see reconcileAndCheck
 		have = nil
-	} else if editions.Of(a.edition).RevisitsExclusions { // a merge may decide again what was excluded: see checkAgain
+	} else if editions.Of(a.edition).RevisitsExclusions { // excluded transactions may be decided again; see checkRetried
 		have = runset.Subtract(have, slices.Concat(runset.Only(have, object.VerdictExcluded), runset.Only(have, object.VerdictPartial)))
 	}
-	if err := undecided(runset.Sorted(e.Runs), have); err != nil {
+	if err := checkUndecided(runset.Sorted(e.Runs), have); err != nil {
 		return err
 	}
 	excluded := e.Excluded
@@ -280,13 +277,13 @@ func (a *admission) merged(ctx context.Context, batch *admitted, e *object.Entry
 				a.add(span)
 			case there.Verdict == object.VerdictExcluded && run.Verdict == there.Verdict:
 				from := there.First - run.First
-				err = a.inherit(ctx, span, reasons[from:from+there.Count])
+				err = a.admitInherited(ctx, span, reasons[from:from+there.Count])
 			case there.Verdict == object.VerdictDropped && run.Verdict == there.Verdict:
 				span.Decided, span.Verdict = true, there.Verdict
 				a.add(span)
-			case there.Verdict.Applied() && a.revoked(batch):
+			case there.Verdict.Applied() && a.isRevoked(batch):
 				from := there.First - run.First
-				err = a.leaveOutRun(span, run, reasons, from)
+				err = a.admitRevokedRun(span, run, reasons, from)
 			case there.Verdict.Applied() && run.Verdict != object.VerdictDropped:
 				a.add(span)
 			default:
@@ -300,15 +297,15 @@ func (a *admission) merged(ctx context.Context, batch *admitted, e *object.Entry
 	return nil
 }
 
-// inherit adds the transactions of a span as excluded by the blocks that the reasons name,
-// and checks that those did.
-func (a *admission) inherit(ctx context.Context, span Span, reasons []object.Exclusion) error {
+// admitInherited adds the transactions of span as excluded on the source, and checks that the blocks named in
+// reasons did exclude them.
+func (a *admission) admitInherited(ctx context.Context, span Span, reasons []object.Exclusion) error {
 	for i := range reasons {
 		x := &reasons[i]
 		if x.Reason != object.ReasonInherited {
 			return fmt.Errorf("%w: transaction %d is excluded as %s, but was on the source already", FaultInheritedReason, x.Index, x.Reason)
 		}
-		by, err := a.excludedIn(ctx, x.Block)
+		by, err := a.exclusionsOf(ctx, x.Block)
 		if err != nil {
 			return err
 		}
@@ -322,14 +319,14 @@ func (a *admission) inherit(ctx context.Context, span Span, reasons []object.Exc
 	return nil
 }
 
-// revoked says whether the key of a batch's author is revoked: then no order takes anything of
-// it in any more. What it has done before stays.
-func (a *admission) revoked(batch *admitted) bool {
+// isRevoked reports whether the key of the batch's author is revoked. No order can then apply further
+// transactions of the batch; those applied earlier stay.
+func (a *admission) isRevoked(batch *admittedBatch) bool {
 	return a.cited.KeyState(batch.Author.Key) == directory.Revoked
 }
 
-// leaveOut adds the spans of an entry of a revoked author.
-func (a *admission) leaveOut(span Span, e *object.Entry) error {
+// admitRevoked adds the spans of an entry whose author's key is revoked.
+func (a *admission) admitRevoked(span Span, e *object.Entry) error {
 	excluded := e.Excluded
 	for _, run := range e.Runs {
 		one := span
@@ -338,16 +335,16 @@ func (a *admission) leaveOut(span Span, e *object.Entry) error {
 		if run.Verdict.Explained() {
 			reasons, excluded = excluded[:run.Count], excluded[run.Count:]
 		}
-		if err := a.leaveOutRun(one, run, reasons, 0); err != nil {
+		if err := a.admitRevokedRun(one, run, reasons, 0); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// leaveOutRun adds the transactions of a span, which are part of a run from there on, as
-// excluded because their author's key is revoked.
-func (a *admission) leaveOutRun(span Span, run object.Run, reasons []object.Exclusion, from uint64) error {
+// admitRevokedRun checks that the block excludes the transactions of span because of a revoked key, and adds
+// the span. The span begins at offset from in run.
+func (a *admission) admitRevokedRun(span Span, run object.Run, reasons []object.Exclusion, from uint64) error {
 	for i := range span.Count {
 		if run.Verdict != object.VerdictExcluded || reasons[from+i].Reason != object.ReasonRevoked {
 			return fmt.Errorf("%w: transaction %d is %s, and its author's key is revoked", FaultRevoked, span.First+i, run.Verdict)
@@ -358,9 +355,9 @@ func (a *admission) leaveOutRun(span Span, run object.Run, reasons []object.Excl
 	return nil
 }
 
-// excludedIn returns what a block's body excludes, and why.
-func (a *admission) excludedIn(ctx context.Context, block object.Hash) (map[TxID]object.Reason, error) {
-	if known := a.deciders[block]; known != nil {
+// exclusionsOf returns the transactions that a block excludes, with the reasons.
+func (a *admission) exclusionsOf(ctx context.Context, block object.Hash) (map[TxID]object.Reason, error) {
+	if known := a.exclusions[block]; known != nil {
 		return known, nil
 	}
 	b, err := a.Ledger.Block(ctx, block)
@@ -378,13 +375,13 @@ func (a *admission) excludedIn(ctx context.Context, block object.Hash) (map[TxID
 			reasons[TxID{Batch: body.Entries[i].Batch, Index: x.Index}] = x.Reason
 		}
 	}
-	a.deciders[block] = reasons
+	a.exclusions[block] = reasons
 	return reasons, nil
 }
 
 func (a *admission) add(s Span) { a.spans = AppendSpan(a.spans, s) }
 
-// AppendSpan appends a span, or lengthens the last one in place if s continues it.
+// AppendSpan appends s to spans, or extends the last span in place if s continues it.
 func AppendSpan(spans []Span, s Span) []Span {
 	if n := len(spans); n > 0 && spans[n-1].GoesOn(&s) {
 		spans[n-1].Count += s.Count
@@ -393,13 +390,14 @@ func AppendSpan(spans []Span, s Span) []Span {
 	return append(spans, s)
 }
 
-// GoesOn says whether next directly follows s in its batch, and is taken in the same way.
+// IsContinuedBy reports whether next directly follows s in its batch and enters the block in the same way.
 func (s *Span) GoesOn(next *Span) bool {
 	return s.Batch.ID == next.Batch.ID && s.First+s.Count == next.First && s.Order == next.Order && s.Mode == next.Mode &&
 		s.Merged == next.Merged && s.Partly == next.Partly && s.Again == next.Again && s.Decided == next.Decided && s.Verdict == next.Verdict && s.Block == next.Block
 }
 
-// CountOf returns how many transactions spans claim to have. It is not verified, and serves to size buffers.
+// CountTransactions returns the number of transactions in spans. The counts are not verified, so the result
+// is only fit for sizing buffers.
 func CountOf(spans []Span) int {
 	n := uint64(0)
 	for i := range spans {
@@ -408,7 +406,7 @@ func CountOf(spans []Span) int {
 	return int(n)
 }
 
-// LeaveOut marks the spans whose authors' keys are revoked as excluded for that reason.
+// ExcludeRevoked marks the spans whose author's key is revoked as excluded.
 func (l *Ledger) LeaveOut(spans []Span) {
 	for i := range spans {
 		if s := &spans[i]; !s.Decided && l.Directory.KeyState(s.Batch.Author.Key) == directory.Revoked {

@@ -17,44 +17,44 @@ import (
 	"aergo/table/execution"
 )
 
-// StageTransactions is how many transactions of a block run as one stage. A block of more runs stage after
-// stage: its tree is a series none of whose children crosses a multiple of StageTransactions. So memory
-// follows the stage, not the block, and everyone who executes a block cuts it alike.
+// StageTransactions is the number of transactions that an Executor holds in memory and schedules together.
+// Larger blocks run stage after stage. The value is part of the block format: the transaction tree of such a
+// block must be a series in which no child crosses a multiple of StageTransactions.
 const StageTransactions = 1 << 17
 
-// Span is consecutive transactions of a batch that a block takes.
+// Span is a range of consecutive transactions of one batch that enter a block in the same way.
 type Span struct {
 	Batch Batch
-	Order uint64 // 1 + index of the order it comes by; 0 if its author may write
+	Order uint64 // 1 + index of the order that admits them; 0 if they enter by their author's permission
 	First uint64
 	Count uint64
-	Mode  object.Mode // what the order says of inconsistent ones
-	// Merged says that the order is a merge: then Reconciled, or Settled, applies.
+	Mode  object.Mode // how the order handles conflicts
+	// Merged is set if the order is a merge. Reconciled or Settled then applies.
 	Merged bool
-	// Partly says that the source of the merge did not do all that the transactions say.
+	// Partly is set if the source of the merge did not apply the transactions in full.
 	Partly bool
-	// Again says that the target has excluded the transactions before, and that the merge decides
-	// them again: the source has settled what they were excluded for.
+	// Again is set if the target excluded the transactions earlier and this merge decides them again.
 	Again bool
 
-	// Replayed says that an order replays transactions that the branch had excluded.
+	// Replayed is set if the order replays transactions that the branch had excluded.
 	Replayed bool
 
-	// Decided says that the verdict does not depend on what the transactions do, so that they do not run. It
-	// was given on the source of a merge and is taken over: excluded (with Block, which decided) or dropped;
-	// or they are excluded, without a Block, because their author's key is revoked.
+	// Decided is set if the transactions get Verdict without running. Either the verdict is inherited from
+	// the source of a merge (Block is then the block that excluded them), or an order drops them, or they are
+	// excluded because their author's key is revoked (Block is then zero).
 	Decided bool
 	Verdict object.Verdict
 	Block   object.Hash
-	// Reconciled is what the merge found out beforehand, Settled what one of edition 0 did, and
-	// Resolving what it knows for a resolver.
+	// Reconciled is the merge's comparison of its two sides, and Settled the counterpart in edition 0.
+	// Resolving is set if merge logic decides conflicts. Each may be nil.
 	Reconciled *Reconciled
 	Settled    *execution.Settlement
 	Resolving  *Resolving
 }
 
-// Executor runs the transactions of one block, in block order, and gathers what its body,
-// tree and receipts say. It is used by one goroutine; it runs transactions on many.
+// Executor runs the transactions of one block and collects the block's entries, transaction tree and
+// receipts. The result equals that of running the transactions one by one in block order, although they run
+// on many goroutines. An Executor itself is not safe for concurrent use.
 type Executor struct {
 	next              Next
 	chain             Chain
@@ -63,74 +63,73 @@ type Executor struct {
 	nodes             *state.Cache
 	writer            state.NodeWriter
 	options           dtt.Options
-	declarer          execution.Declarer           // for the whole block
-	premises          map[string]execution.Premise // rows that transactions so far may have changed, from which follows what others touch
-	pooled            *pooled                      // nil unless it runs pending transactions
-	known             *directory.Directory         // the identities
+	declarer          execution.Declarer           // shared by the whole block
+	dependencies      map[string]execution.Premise // schema rows that earlier transactions may have changed; see dependencies.go
+	resumed           *resumeState                 // nil unless the executor runs pending transactions
+	directory         *directory.Directory         // identifies authors
 	stageTransactions int                          // StageTransactions, except in tests
 	cutTransactions   int                          // cutTransactions, except in tests
 	discoveryCalls    int                          // discoveryCalls, except in tests
 
-	published  accesslist.Lists // of the block that is followed
-	discovered accesslist.Lists // for the block that is proposed
+	published  accesslist.Lists // access lists of the block being validated
+	discovered accesslist.Lists // access lists found for the block being produced
 
-	edition  uint64            // of the rules
-	book     *conflictsv1.Book // of disputes of edition 1
-	open     *conflicts.Book   // from edition 2 on
-	merging  *Reconciled       // what a merge has found out, until the book knows of it
-	tree     state.Tree
-	entries  []object.Entry
-	receipts object.Receipts
-	stages   []dtt.Tree
-	count    int
-	follows  int                    // transactions of the tree that is followed
-	decided  func()                 // called when all of those have their verdicts, before the last new state is made; may be nil
-	marks    map[object.Hash]uint64 // mark height of each batch in the block
-	planner  dtt.Planner
-	checker  dtt.Checker
-	scratch  *stage
+	edition        uint64
+	disputes       *conflictsv1.Book // conflicts recorded by edition 1; nil in edition 0
+	conflicts      *conflicts.Book   // conflicts recorded by edition 2 and later; nil before
+	reconciliation *Reconciled       // set by SetReconciliation, consumed by loadConflicts
+	tree           state.Tree
+	entries        []object.Entry
+	receipts       object.Receipts
+	stageTrees     []dtt.Tree
+	count          int
+	publishedCount int                    // length of the published tree
+	onDecided      func()                 // if not nil, called once all verdicts are known, before the last state update
+	marks          map[object.Hash]uint64 // mark height of each batch in the block
+	planner        dtt.Planner
+	checker        dtt.Checker
+	stage          *stage
 
-	isOpaque bool // what IsOpaque is to say of the block
-	isTimed  bool // a call has asked for the block
+	isOpaque bool // see IsOpaque
+	isTimed  bool // a call has read the block's height or time
 }
 
-// executorCacheBytes is for the nodes that a stage reads before it runs, and again when it
-// writes what it changed. The rows of a stage keep most of those nodes in memory anyway, so
-// forgetting them sooner saves little, and reading them twice costs more memory than it.
+// executorCacheBytes is the size of the cache for state nodes, which a stage reads once to load its rows and
+// again to update them. The loaded rows keep most of these nodes alive anyway, so a smaller cache would save
+// little, and reading nodes twice would cost more memory than it saves.
 const executorCacheBytes = 192 << 20
 
-// NewExecutor returns the executor of a block, which starts from the state of its parent. It reads and
-// writes through w, and uses the ledger's workers.
+// NewExecutor returns an executor for the block next, starting from the parent's state. It reads and writes
+// through w, and runs on the ledger's workers.
 func (l *Ledger) NewExecutor(w store.Writer, next Next) *Executor {
 	return l.newExecutor(Chain{Objects: w}, w, next, newStage(l.Runtime, l.Workers.Workers()))
 }
 
-// newExecutor is NewExecutor that finds transactions on a chain of its own, and uses working
-// memory that no other executor uses any more.
+// newExecutor is like NewExecutor, but reads transactions from chain and reuses scratch, which no other
+// executor may still be using.
 func (l *Ledger) newExecutor(chain Chain, w store.Writer, next Next, scratch *stage) *Executor {
 	x := &Executor{
 		next: next, chain: chain, pool: l.Workers, writer: w, stageTransactions: StageTransactions, cutTransactions: cutTransactions,
-		scratch: scratch, marks: map[object.Hash]uint64{}, premises: map[string]execution.Premise{}, known: l.Directory, discoveryCalls: discoveryCalls,
+		stage: scratch, marks: map[object.Hash]uint64{}, dependencies: map[string]execution.Premise{}, directory: l.Directory, discoveryCalls: discoveryCalls,
 	}
-	x.by(l, l.Edition)
+	x.useEdition(l, l.Edition)
 	if l.Nodes == nil {
 		x.nodes = state.NewBriefCache(w, executorCacheBytes)
 	} else {
 		x.nodes = l.Nodes.Over(w)
-		x.writer = x.nodes.Through(w) // the next block reads it
+		x.writer = x.nodes.Through(w) // cache written nodes for the next block
 	}
-	x.tree = state.New(x.nodes, next.before())
+	x.tree = state.New(x.nodes, next.parentState())
 	return x
 }
 
-// Account writes the account that follows from that of the given root by what the executor has run.
+// WriteVerdicts adds the verdicts so far to the verdict tree with the given root, and returns the new tree.
 func (x *Executor) Account(ctx context.Context, root object.Hash) (Account, error) {
 	base := Account{Tree: state.New(x.nodes, root)}
 	return base.Add(ctx, x.writer, x.entries, x.marks, x.pool.Workers())
 }
 
-// Nodes returns a reader that shares its nodes with the executor, so that neither reads what the other
-// has read. What neither has is read from next.
+// Nodes returns a reader that shares the executor's node cache and reads missing nodes from next.
 func (x *Executor) Nodes(next state.NodeReader) state.NodeReader { return x.nodes.Over(next) }
 
 // State returns the state so far.
@@ -142,13 +141,14 @@ func (x *Executor) Entries() []object.Entry { return x.entries }
 // Receipts returns the receipts so far.
 func (x *Executor) Receipts() *object.Receipts { return &x.receipts }
 
-// Tree returns the tree of everything run so far.
+// Tree returns the transaction tree of everything run so far.
 func (x *Executor) Tree() dtt.Tree {
-	t := dtt.Seq(x.stages...)
+	t := dtt.Seq(x.stageTrees...)
 	if t.Len() <= x.stageTransactions || t.Root().Kind() == dtt.Series {
 		return t
 	}
-	// Too many nodes for one tree: each stage as one leaf is always right, and still cut where stages end.
+	// The joined tree had too many nodes. One serial leaf per stage is always valid, and is still cut at
+	// stage boundaries.
 	var leaves []dtt.Tree
 	for n := t.Len(); n > 0; n -= x.stageTransactions {
 		leaves = append(leaves, dtt.Serial(min(n, x.stageTransactions)))
@@ -159,26 +159,50 @@ func (x *Executor) Tree() dtt.Tree {
 // Count returns the number of transactions so far.
 func (x *Executor) Count() int { return x.count }
 
-// Propose runs spans by a tree of its own choice, with the result of their serial order, and keeps that tree.
-// It may be called again; the next spans run after these.
+// Propose runs spans as the block's producer: it builds the transaction tree itself. It may be called
+// repeatedly; later spans run after earlier ones.
 func (x *Executor) Propose(ctx context.Context, spans []Span) error {
 	return x.run(ctx, spans, nil, ownTree)
 }
 
-// ownTree leaves the tree of each stage to the executor.
+// ownTree is the treeFor argument of run that makes the executor plan every stage.
 func ownTree(int) (*dtt.Tree, error) { return nil, nil }
 
-// run fills stages with the transactions of spans, or of pieces of them that are still to come, and runs
-// each, by the tree that is given for it or, if that is nil, by one of its own. Stages continue across calls:
-// a block proposed in two calls is cut at the same places as one followed in one.
-func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, bool, error), given func(stage int) (*dtt.Tree, error)) error {
-	s, stages := x.scratch, 0
+// run executes the transactions of spans. It is the loop behind both Propose and Follow.
+//
+// A feed decodes the transactions ahead of time and asks the runtime which rows and fields each may read or
+// write. run collects them into a stage of up to StageTransactions. For each stage, runStage then
+//
+//  1. loads all declared rows in one sorted pass over the state,
+//  2. plans a transaction tree from the declarations, or checks the published tree against them,
+//  3. runs the tree's leaves in parallel, and
+//  4. writes all changed rows in one sorted update.
+//
+// The invariant is that state and verdicts equal those of a serial run in block order. It holds because a
+// tree runs two transactions in parallel only if their declared accesses commute, and because a transaction's
+// view rejects every access that it has not declared. For example, given
+//
+//	t0: put  accounts/ada balance=10
+//	t1: incr accounts/bob balance 5
+//	t2: put  accounts/ada balance=7
+//
+// t2 must follow t0, and t1 can run beside both. A transaction that cannot declare its rows runs alone, after
+// all earlier transactions and before all later ones. So does one whose declaration an earlier transaction
+// may have made stale (see trackDependencies).
+//
+// Stage boundaries are counted from the start of the block, not of the call, so a block that is produced in
+// several calls is cut at the same positions as when a validator runs it in one.
+//
+// ranges, if not nil, supplies the transactions as they become available, in place of the chunks of spans.
+// treeFor returns the published tree of a stage, or nil to have one planned.
+func (x *Executor) run(ctx context.Context, spans []Span, ranges func() (chunkRange, bool, error), treeFor func(stage int) (*dtt.Tree, error)) error {
+	s, stages := x.stage, 0
 	s.reset()
 	flush := func() error {
-		if len(s.items) == 0 {
+		if len(s.txs) == 0 {
 			return nil
 		}
-		tree, err := given(stages)
+		tree, err := treeFor(stages)
 		if err == nil {
 			err = x.runStage(ctx, spans, tree)
 		}
@@ -193,21 +217,21 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 	for i := range spans {
 		x.marks[spans[i].Batch.ID] = spans[i].Batch.Mark.Height
 	}
-	if err := x.openBook(ctx); err != nil {
+	if err := x.loadConflicts(ctx); err != nil {
 		return err
 	}
-	if x.declarer == nil { // it tells what the whole block touches by the state before it
-		x.declarer = DeclarerOver(ctx, x.runtime, x.tree, x.known)
+	if x.declarer == nil { // declarations for the whole block are based on the state before it
+		x.declarer = DeclarerOver(ctx, x.runtime, x.tree, x.directory)
 	}
-	s.declarer, s.known, s.open, s.block = x.declarer, x.known, x.open, x.next.seen()
+	s.declarer, s.directory, s.conflicts, s.block = x.declarer, x.directory, x.conflicts, x.next.runtimeBlock()
 	in := newFeed(x.chain, x.runtime, x.declarer, spans, x.pool.Workers())
 	in.lists, s.published = &x.published, &x.published
-	if pieces != nil {
-		in.pieces = pieces
+	if ranges != nil {
+		in.nextRange = ranges
 	}
 	defer in.drain()
 	left := CountOf(spans)
-	recalls := x.pooled != nil && left >= sharedTransactions // fewer run one after another anyway
+	checksUnseen := x.resumed != nil && left >= minParallelTransactions // fewer run serially anyway
 	for {
 		p, err := in.next(ctx)
 		if err != nil {
@@ -217,21 +241,21 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 			if err := flush(); err != nil {
 				return err
 			}
-			return errors.Join(x.closeBook(ctx), x.findSetBack(ctx))
+			return errors.Join(x.saveConflicts(ctx), x.findRevertedDependency(ctx))
 		}
-		if len(s.items) == 0 {
-			s.expect(max(len(p.items), min(left, x.stageTransactions)), p)
+		if len(s.txs) == 0 {
+			s.reserve(max(len(p.txs), min(left, x.stageTransactions)), p)
 		}
-		left -= len(p.items)
-		if recalls {
-			if err := x.recall(ctx, p.accesses); err != nil {
+		left -= len(p.txs)
+		if checksUnseen {
+			if err := x.checkUnseenDependencies(ctx, p.accesses); err != nil {
 				return err
 			}
 		}
-		for i := range p.items {
-			x.heed(&p.items[i], p.declared(i))
-			s.add(p.items[i], p.declared(i))
-			if (x.count+len(s.items))%x.stageTransactions == 0 {
+		for i := range p.txs {
+			x.trackDependencies(&p.txs[i], p.declared(i))
+			s.add(p.txs[i], p.declared(i))
+			if (x.count+len(s.txs))%x.stageTransactions == 0 {
 				if err := flush(); err != nil {
 					return err
 				}
@@ -240,10 +264,11 @@ func (x *Executor) run(ctx context.Context, spans []Span, pieces func() (piece, 
 	}
 }
 
-// runStage orders, runs and applies one stage.
+// runStage schedules and runs the current stage, and writes its changes. given is the stage's published tree,
+// or nil to plan one.
 func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) error {
-	s := x.scratch
-	s.decisions = slices.Grow(s.decisions[:0], len(s.items))[:len(s.items)]
+	s := x.stage
+	s.results = slices.Grow(s.results[:0], len(s.txs))[:len(s.txs)]
 	if given == nil && x.isWorthDiscovery() {
 		return x.discover(ctx, spans)
 	}
@@ -251,50 +276,52 @@ func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) 
 	if err := s.load(ctx, x.tree, x.pool.Workers()); err != nil {
 		return err
 	}
-	lists, err := s.lists(given == nil)
+	lists, err := s.accessLists(given == nil)
 	if err != nil {
 		return err
 	}
 	var tree dtt.Tree
 	if given == nil {
-		tree, err = x.lead(ctx, spans, lists)
+		tree, err = x.planAndRun(ctx, spans, lists)
 	} else {
 		tree = *given
-		err = x.follow(ctx, spans, lists, tree)
+		err = x.runPublishedTree(ctx, spans, lists, tree)
 	}
 	if err == nil {
-		err = x.record(spans, tree)
+		err = x.recordResults(spans, tree)
 	}
 	if err != nil {
 		return err
 	}
 
-	if x.decided != nil && x.count == x.follows {
-		x.decided()
+	if x.onDecided != nil && x.count == x.publishedCount {
+		x.onDecided()
 	}
 	x.tree, err = x.tree.Update(ctx, x.writer, s.edits(), x.pool.Workers())
 	return err
 }
 
-// cutTransactions is the shortest chain of dependent transactions that is worth cutting.
+// cutTransactions is the length of the shortest chain of dependent transactions that is worth cutting; see
+// spaces.go.
 const cutTransactions = 128
 
-// claimedRowBytes is the size of the largest row that is worth claiming: each cut across it
-// has a copy of it in the block.
+// claimedRowBytes is the size of the largest row that a cut claims. Each claim stores a copy of the row in
+// the block.
 const claimedRowBytes = 4 << 10
 
-// lead builds a tree for the stage, runs it, and returns it as it is to be published.
-func (x *Executor) lead(ctx context.Context, spans []Span, lists *dtt.Lists) (dtt.Tree, error) {
-	s := x.scratch
+// planAndRun builds a tree for the stage, runs it, and returns it in its published form. If a long chain of
+// dependent transactions dominates the stage, it adds cuts, so that validators can run the chain in parallel.
+func (x *Executor) planAndRun(ctx context.Context, spans []Span, lists *dtt.Lists) (dtt.Tree, error) {
+	s := x.stage
 	tree := x.planner.Build(lists, nil, x.options)
-	if path := tree.CriticalPath(nil); int(path) < x.cutTransactions || int(path) < len(s.items)/4 {
+	if path := tree.CriticalPath(nil); int(path) < x.cutTransactions || int(path) < len(s.txs)/4 {
 		return tree, x.runTree(ctx, spans, tree, 0)
 	}
 	offset := x.count % x.stageTransactions
-	s.judge(0, len(s.items))
+	s.classifyChanges(0, len(s.txs))
 	options := x.options
 	options.Claimable = func(u dtt.Unit) bool {
-		if !s.claimable(u) || len(s.slot(s.named[u].slot).before) > claimedRowBytes {
+		if !s.claimable(u) || len(s.slot(s.unitInfo[u].slot).before) > claimedRowBytes {
 			return false
 		}
 		_, err := s.nameOfUnit(u, offset)
@@ -304,43 +331,43 @@ func (x *Executor) lead(ctx context.Context, spans []Span, lists *dtt.Lists) (dt
 	if cut.Cuts() == 0 {
 		return tree, x.runTree(ctx, spans, tree, 0)
 	}
-	recorded, err := x.pool.Record(ctx, cut, s.checkpoints(spans, cut, 0))
+	recorded, err := x.pool.Record(ctx, cut, s.newCheckpointer(spans, cut, 0))
 	if err != nil {
 		return dtt.Tree{}, err
 	}
 	return recorded.Rename(func(u dtt.Unit) (dtt.Unit, error) { return s.nameOfUnit(u, offset) })
 }
 
-// runTree runs a tree of transactions of the stage, the first of which is given. Its claims name units by
-// number.
+// runTree runs a tree whose first transaction has index from in the stage. The tree's claims must refer to
+// units by number, not by published name.
 func (x *Executor) runTree(ctx context.Context, spans []Span, tree dtt.Tree, from int) error {
 	if tree.Cuts() > 0 {
-		err := x.pool.RunCheckpoints(ctx, tree, x.scratch.checkpoints(spans, tree, from))
+		err := x.pool.RunCheckpoints(ctx, tree, x.stage.newCheckpointer(spans, tree, from))
 		if errors.Is(err, dtt.ErrCheckpoint) {
 			err = fmt.Errorf("tree: %w: %w", FaultTreeCutFailed, err)
 		}
 		return err
 	}
 	return x.pool.Run(ctx, tree, func(ctx context.Context, worker, first, count int) error {
-		return x.scratch.runLeaf(ctx, spans, worker, 0, from+first, count)
+		return x.stage.runLeaf(ctx, spans, worker, 0, from+first, count)
 	})
 }
 
-// record adds the stage's verdicts to the entries and receipts, and its tree to those before.
-func (x *Executor) record(spans []Span, tree dtt.Tree) error {
-	s := x.scratch
-	for i := range s.items {
-		it, d := &s.items[i], &s.decisions[i]
+// recordResults appends the stage's verdicts to the entries and receipts, and its tree to the earlier stages.
+func (x *Executor) recordResults(spans []Span, tree dtt.Tree) error {
+	s := x.stage
+	for i := range s.txs {
+		it, d := &s.txs[i], &s.results[i]
 		if it.list != nil && x.hasDisputes() {
-			return fmt.Errorf("access lists: %w: transaction %s has one while disputes of edition 1 are open", FaultAccess, s.nameOf(spans, i))
+			return fmt.Errorf("access lists: %w: transaction %s has one while disputes of edition 1 are open", FaultAccess, s.txName(spans, i))
 		}
 		receipt := object.Receipt{Verdict: d.verdict, Cost: d.cost}
-		if d.told != nil {
-			receipt.Result = *d.told
+		if d.resultHash != nil {
+			receipt.Result = *d.resultHash
 		}
 		x.receipts.Add(1, receipt)
 		span := &spans[it.span]
-		e := x.entry(span.Batch.ID, span.Order)
+		e := x.entryFor(span.Batch.ID, span.Order)
 		if n := len(e.Runs); n > 0 && e.Runs[n-1].First+e.Runs[n-1].Count == it.index && e.Runs[n-1].Verdict == d.verdict {
 			e.Runs[n-1].Count++
 		} else {
@@ -350,15 +377,15 @@ func (x *Executor) record(spans []Span, tree dtt.Tree) error {
 			d.exclusion.Index = it.index
 			e.Excluded = append(e.Excluded, *d.exclusion)
 		}
-		x.note(span, i)
+		x.recordOutcome(span, i)
 	}
-	x.stages = append(x.stages, tree)
-	x.count += len(s.items)
+	x.stageTrees = append(x.stageTrees, tree)
+	x.count += len(s.txs)
 	return nil
 }
 
-// entry returns the last entry if it is of the batch and order, or a new one.
-func (x *Executor) entry(batch object.Hash, order uint64) *object.Entry {
+// entryFor returns the last entry if it has the given batch and order, and otherwise appends a new one.
+func (x *Executor) entryFor(batch object.Hash, order uint64) *object.Entry {
 	if n := len(x.entries); n > 0 && x.entries[n-1].Batch == batch && x.entries[n-1].Order == order {
 		return &x.entries[n-1]
 	}

@@ -61,15 +61,15 @@ func (b *book) followed(head Block, spans []Span, tree dtt.Tree, workers int) (*
 // fill adds the transactions of spans to a stage.
 func (b *book) fill(s *stage, spans []Span) {
 	b.t.Helper()
-	in := newFeed(b.Chain, b.Runtime, byItself{b.Runtime}, spans, 1)
+	in := newFeed(b.Chain, b.Runtime, statelessDeclarer{b.Runtime}, spans, 1)
 	for {
 		p, err := in.next(b.t.Context())
 		must.Do(b.t, err)
 		if p == nil {
 			return
 		}
-		for i := range p.items {
-			s.add(p.items[i], p.declared(i))
+		for i := range p.txs {
+			s.add(p.txs[i], p.declared(i))
 		}
 	}
 }
@@ -80,7 +80,7 @@ func (b *book) listsOf(head Block, spans []Span) *dtt.Lists {
 	s := newStage(b.Runtime, 1)
 	b.fill(s, spans)
 	must.Do(b.t, s.load(b.t.Context(), b.State(head), 1))
-	lists, err := s.lists(true)
+	lists, err := s.accessLists(true)
 	must.Do(b.t, err)
 	return lists
 }
@@ -307,7 +307,7 @@ func TestTreeOfTooManyNodesFallsBackToStages(t *testing.T) {
 	for range dtt.MaxNodes/2 - 1 {
 		wide = append(wide, dtt.Par(dtt.Serial(1), dtt.Serial(1)))
 	}
-	x.stages = wide
+	x.stageTrees = wide
 	tree := x.Tree()
 	if tree.Len() != 2*len(wide) {
 		t.Fatalf("the tree has %d transactions, not %d", tree.Len(), 2*len(wide))

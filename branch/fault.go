@@ -5,10 +5,10 @@ import (
 	"aergo/repo/key"
 )
 
-// Fault is a word for the rule that a block, or something that came with one, breaks.
+// Fault is a stable word for the rule that a block, or an object that came with it, breaks.
 type Fault = chain.Fault
 
-// FaultOf returns the fault of an error, the outermost if it has several, or none.
+// FaultOf returns the outermost fault in err, or "" if there is none.
 func FaultOf(err error) Fault { return chain.FaultOf(err) }
 
 // Faults of headers.
@@ -35,7 +35,7 @@ const (
 	FaultGrounds           Fault = "grounds"
 )
 
-// Faults of what a header says that a block leads to.
+// Faults of the results that a header claims.
 const (
 	FaultStateRoot   Fault = "state-root"
 	FaultAccountRoot Fault = "account-root"
@@ -46,7 +46,7 @@ const (
 	FaultSteps       Fault = "steps"
 )
 
-// Faults of the tree by which a block runs.
+// Faults of a block's transaction tree.
 const (
 	FaultTree          Fault = "tree"
 	FaultTreeLength    Fault = "tree-length"
@@ -63,7 +63,7 @@ const (
 	FaultAccessRecord  Fault = chain.FaultAccessRecord
 )
 
-// Faults of what a block takes.
+// Faults of a block's entries.
 const (
 	FaultEntrySplit      Fault = "entry-split"
 	FaultEntryForm       Fault = "entry-form"
@@ -130,7 +130,7 @@ const (
 	FaultGenesis           Fault = "genesis"
 )
 
-// Faults of objects that came from elsewhere.
+// Faults of objects received from another repository.
 const (
 	FaultKind        Fault = "kind"
 	FaultHash        Fault = "hash"

@@ -10,65 +10,65 @@ import (
 	"aergo/table/execution"
 )
 
-// feed reads the transactions of spans ahead of an executor: it decodes their chunks and asks the runtime
-// what they declare, a portion at a time, several portions at once. The executor takes the portions in order,
-// so that what is in memory is bounded by their size and number.
+// feed reads transactions ahead of an executor. It decodes chunks and computes declarations for several
+// portions concurrently, and hands the portions out in block order. Memory is bounded by the size and number
+// of portions.
 type feed struct {
-	chain   Chain
-	runtime Runtime
-	touches execution.Declarer
-	lists   *accesslist.Lists // that stand in the place of what calls declare
-	placed  int               // transactions that have been given to portions
-	spans   []Span
-	pieces  func() (piece, bool, error)
-	ahead   []*portion
-	last    *portion   // given out
-	free    []*portion // to be used again
-	workers int
+	chain     Chain
+	runtime   Runtime
+	declarer  execution.Declarer
+	lists     *accesslist.Lists // replace the declarations of calls
+	assigned  int               // number of transactions assigned to portions
+	spans     []Span
+	nextRange func() (chunkRange, bool, error)
+	ahead     []*portion
+	last      *portion   // returned by the last call of next
+	free      []*portion // for reuse
+	workers   int
 }
 
-// piece is consecutive transactions that one span takes of one chunk.
-type piece struct {
+// chunkRange is the part of one chunk that one span covers.
+type chunkRange struct {
 	span  int
 	batch Batch
 	chunk int    // index in the batch
-	first uint64 // of the transactions in the batch
-	skip  uint64 // transactions of the chunk before it
+	first uint64 // index in the batch of the first transaction
+	skip  uint64 // index in the chunk of the first transaction
 	count uint64
 }
 
-// portion is a few pieces that are read by one worker.
+// portion is a group of chunk ranges that one goroutine reads.
 type portion struct {
-	pieces   []piece
-	place    int // of its first transaction
-	items    []item
-	ends     []uint32 // behind the accesses of each item
+	ranges   []chunkRange
+	first    int // index in the feed of the first transaction
+	txs      []stageTx
+	ends     []uint32 // end of each transaction's accesses
 	accesses []execution.Access
-	keys     []byte // memory of theirs, as far as one piece of it goes
+	keys     []byte // last arena for the keys of accesses, kept for reuse
 	err      error
 	done     chan struct{}
 }
 
-// portionTransactions is the number of transactions at which a portion is full. A piece is never
-// split: it is at most a chunk.
+// portionTransactions is the number of transactions at which a portion is full. A chunk range is never split,
+// so a portion may have more.
 const portionTransactions = 512
 
-// usualAccesses is how many accesses a transaction of one or two operations declares.
+// usualAccesses is the number of accesses that a transaction of one or two operations declares.
 const usualAccesses = 8
 
 func newFeed(chain Chain, runtime Runtime, touches execution.Declarer, spans []Span, workers int) *feed {
-	return &feed{chain: chain, runtime: runtime, touches: touches, lists: &accesslist.Lists{}, spans: spans, pieces: piecesOf(spans), workers: workers}
+	return &feed{chain: chain, runtime: runtime, declarer: touches, lists: &accesslist.Lists{}, spans: spans, nextRange: chunkRanges(spans), workers: workers}
 }
 
-// piecesOf returns what gives the pieces of spans, in order.
-func piecesOf(spans []Span) func() (piece, bool, error) {
+// chunkRanges returns an iterator over the parts of chunks that the spans cover, in block order.
+func chunkRanges(spans []Span) func() (chunkRange, bool, error) {
 	span, chunk, start := 0, 0, uint64(0)
-	return func() (piece, bool, error) {
+	return func() (chunkRange, bool, error) {
 		for ; span < len(spans); span, chunk, start = span+1, 0, 0 {
 			s := &spans[span]
 			end := s.First + s.Count
 			if end > s.Batch.Count || end < s.First {
-				return piece{}, false, fmt.Errorf("batch %s: %w: it has %d transactions, not %d from the one numbered %d",
+				return chunkRange{}, false, fmt.Errorf("batch %s: %w: it has %d transactions, not %d from the one numbered %d",
 					s.Batch.ID.Short(), FaultNoTransaction, s.Batch.Count, s.Count, s.First)
 			}
 			for chunk < len(s.Batch.Chunks) && start < end {
@@ -76,21 +76,21 @@ func piecesOf(spans []Span) func() (piece, bool, error) {
 				start += s.Batch.Chunks[chunk].Count
 				chunk++
 				if first, last := max(s.First, from), min(end, start); first < last {
-					return piece{span: span, batch: s.Batch, chunk: at, first: first, skip: first - from, count: last - first}, true, nil
+					return chunkRange{span: span, batch: s.Batch, chunk: at, first: first, skip: first - from, count: last - first}, true, nil
 				}
 			}
 		}
-		return piece{}, false, nil
+		return chunkRange{}, false, nil
 	}
 }
 
-// next returns the next portion, nil after the last one. It is valid until the next call.
+// next returns the next portion, or nil after the last. The portion is valid until the next call.
 func (f *feed) next(ctx context.Context) (*portion, error) {
 	if f.last != nil {
 		f.free, f.last = append(f.free, f.last), nil
 	}
 	for len(f.ahead) < f.workers+1 {
-		p, err := f.gather()
+		p, err := f.newPortion()
 		if err != nil {
 			f.drain()
 			return nil, err
@@ -125,7 +125,7 @@ func (f *feed) next(ctx context.Context) (*portion, error) {
 	return p, nil
 }
 
-// drain waits for what is being read.
+// drain waits for the portions that are still being read.
 func (f *feed) drain() {
 	for _, p := range f.ahead {
 		if p.done != nil {
@@ -135,46 +135,47 @@ func (f *feed) drain() {
 	f.ahead = nil
 }
 
-// gather returns the pieces of the next portion, nil if there are none.
-func (f *feed) gather() (*portion, error) {
+// newPortion assigns the next chunk ranges to an unread portion. It returns nil if none are left.
+func (f *feed) newPortion() (*portion, error) {
 	p := &portion{}
 	if n := len(f.free); n > 0 {
 		p, f.free = f.free[n-1], f.free[:n-1]
-		p.pieces, p.done = p.pieces[:0], nil
+		p.ranges, p.done = p.ranges[:0], nil
 	}
-	for p.place = f.placed; f.placed-p.place < portionTransactions; {
-		next, ok, err := f.pieces()
+	for p.first = f.assigned; f.assigned-p.first < portionTransactions; {
+		next, ok, err := f.nextRange()
 		if err != nil {
 			return nil, err
 		}
 		if !ok {
 			break
 		}
-		p.pieces = append(p.pieces, next)
-		f.placed += int(next.count)
+		p.ranges = append(p.ranges, next)
+		f.assigned += int(next.count)
 	}
-	if len(p.pieces) == 0 {
+	if len(p.ranges) == 0 {
 		return nil, nil
 	}
 	return p, nil
 }
 
-// read fills the portion.
+// read decodes the portion's transactions and computes their declarations. It leaves any error in p.err.
 func (p *portion) read(ctx context.Context, f *feed) {
 	var chunk *object.Chunk
 	var last object.Hash
 	var names []string
 	var dict any
 	n := uint64(0)
-	for _, piece := range p.pieces {
+	for _, piece := range p.ranges {
 		n += piece.count
 	}
-	p.items, p.ends = slices.Grow(p.items[:0], int(n)), slices.Grow(p.ends[:0], int(n))
+	p.txs, p.ends = slices.Grow(p.txs[:0], int(n)), slices.Grow(p.ends[:0], int(n))
 	p.accesses = slices.Grow(p.accesses[:0], usualAccesses*int(n))
 	keys := p.keys[:0]
 	defer func() { p.keys = keys[:0] }()
 	take := func(a execution.Access) {
-		// Accesses of one row follow each other, and what the runtime gives is its own.
+		// The runtime reuses its key buffer, so the key is copied. Consecutive accesses of a row share the
+		// copy.
 		if n := len(p.accesses); n > 0 && string(p.accesses[n-1].Key) == string(a.Key) {
 			a.Key = p.accesses[n-1].Key
 		} else {
@@ -187,31 +188,31 @@ func (p *portion) read(ctx context.Context, f *feed) {
 		}
 		p.accesses = append(p.accesses, a)
 	}
-	for _, at := range p.pieces {
+	for _, at := range p.ranges {
 		if ref := at.batch.Chunks[at.chunk]; chunk == nil || ref.Hash != last || ref.Count != uint64(len(chunk.Transactions)) {
 			if chunk, p.err = f.chain.Chunk(ctx, at.batch, at.chunk); p.err != nil {
 				return
 			}
 			last = ref.Hash
-			// Batches of a few transactions each mostly have the same names.
+			// Small batches mostly have the same dictionary.
 			if dict == nil || !slices.Equal(names, chunk.Names) {
 				names, dict = chunk.Names, f.runtime.Prepare(chunk.Names)
 			}
 		}
 		for i := range at.count {
-			it := item{tx: &chunk.Transactions[at.skip+i], dict: dict, span: at.span, index: at.first + i}
-			it.list = f.lists.At(p.place + len(p.items))
+			it := stageTx{tx: &chunk.Transactions[at.skip+i], dict: dict, span: at.span, index: at.first + i}
+			it.list = f.lists.At(p.first + len(p.txs))
 			if p.err = f.declare(&it, take); p.err != nil {
 				return
 			}
-			p.items = append(p.items, it)
+			p.txs = append(p.txs, it)
 			p.ends = append(p.ends, uint32(len(p.accesses)))
 		}
 	}
 }
 
-// declare calls take for all that an item may touch.
-func (f *feed) declare(it *item, take func(execution.Access)) error {
+// declare calls take for every access that the transaction may make.
+func (f *feed) declare(it *stageTx, take func(execution.Access)) error {
 	span := &f.spans[it.span]
 	switch {
 	case it.list != nil && !it.runsCall(span):
@@ -223,12 +224,12 @@ func (f *feed) declare(it *item, take func(execution.Access)) error {
 		return nil
 	}
 
-	err := f.touches.Declare(it.tx, it.dict, span.resolver(), take)
+	err := f.declarer.Declare(it.tx, it.dict, span.resolver(), take)
 	ruling := span.ruling(it.index)
 	if err != nil || ruling == nil {
 		return err
 	}
-	if err := f.touches.DeclareRuled(ruling, take); err != nil {
+	if err := f.declarer.DeclareRuled(ruling, take); err != nil {
 		return err
 	}
 	if ruling.Wide {
@@ -237,7 +238,7 @@ func (f *feed) declare(it *item, take func(execution.Access)) error {
 	return nil
 }
 
-// declareWide declares the rows that a ruling lets a transaction change beyond what it says.
+// declareWide declares the rows that a merge's ruling changes, which the transaction itself may not name.
 func declareWide(ruling *execution.Ruling, take func(execution.Access)) {
 	for i := range ruling.Effects {
 		e := &ruling.Effects[i]
@@ -250,10 +251,10 @@ func declareWide(ruling *execution.Ruling, take func(execution.Access)) {
 	}
 }
 
-// wideSlackBytes bounds by how much a field lengthens its row beyond its name and value.
+// wideSlackBytes bounds the encoding overhead of a field, beyond its name and value.
 const wideSlackBytes = 32
 
-// resolver returns what decides the conflicts of the span's transactions, nil for nothing.
+// resolver returns the merge logic that decides the span's conflicts, or nil.
 func (s *Span) resolver() execution.Resolver {
 	if s.Resolving == nil {
 		return nil
@@ -261,7 +262,7 @@ func (s *Span) resolver() execution.Resolver {
 	return s.Resolving.Logic
 }
 
-// declared returns what item i declares.
+// declared returns the accesses of transaction i.
 func (p *portion) declared(i int) []execution.Access {
 	from := uint32(0)
 	if i > 0 {
@@ -270,16 +271,16 @@ func (p *portion) declared(i int) []execution.Access {
 	return p.accesses[from:p.ends[i]]
 }
 
-// each calls fn for every transaction with what it declares, in order, and ends the feed.
-func (f *feed) each(ctx context.Context, fn func(*item, []execution.Access) error) error {
+// each calls fn for every transaction and its accesses, in order, and then drains the feed.
+func (f *feed) each(ctx context.Context, fn func(*stageTx, []execution.Access) error) error {
 	defer f.drain()
 	for {
 		p, err := f.next(ctx)
 		if err != nil || p == nil {
 			return err
 		}
-		for i := range p.items {
-			if err := fn(&p.items[i], p.declared(i)); err != nil {
+		for i := range p.txs {
+			if err := fn(&p.txs[i], p.declared(i)); err != nil {
 				return err
 			}
 		}

@@ -11,10 +11,11 @@ import (
 	"aergo/repo/object"
 )
 
-// Confine gives the executor the access lists that its block publishes, nil for none. It comes before Follow.
+// SetAccessLists sets the block's published access lists, which may be nil. It must be called before Follow.
 func (x *Executor) Confine(lists *object.Access) { x.published = accesslist.ListsOf(lists) }
 
-// Follow runs spans by a published tree, which it checks first. It is called once, with the whole block.
+// Follow runs spans as a validator: it checks the published tree and runs by it. It must be called once, with
+// all spans of the block.
 func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree) error {
 	stages, err := cutStages(published, x.stageTransactions)
 	if err != nil {
@@ -23,7 +24,7 @@ func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree)
 	if beyond := x.published.From(published.Len()); len(beyond) > 0 {
 		return fmt.Errorf("access lists: %w: one is of transaction %d, the block has %d", FaultAccess, beyond[0].Place, published.Len())
 	}
-	x.follows = published.Len()
+	x.publishedCount = published.Len()
 	err = x.run(ctx, spans, nil, func(stage int) (*dtt.Tree, error) {
 		if stage >= len(stages) {
 			return nil, fmt.Errorf("tree: %w: it ends before the block does, after %d transactions", FaultTreeLength, published.Len())
@@ -62,30 +63,30 @@ func cutStages(t dtt.Tree, stageTransactions int) ([]dtt.Tree, error) {
 	return append(stages, dtt.Seq(part...)), nil
 }
 
-// follow checks a published tree against the stage's access lists and runs it.
+// runPublishedTree checks a published tree against the stage's access lists and runs it.
 //
-// Whether a row may become too long depends on its length when transactions begin to run side by side. A
-// proposer who ran the stage in several calls looked at each call by itself. So if there is such a row, the
-// children of the tree's series are looked at, and run, one by one: each begins when all before it are done,
-// and none is more than a call.
-func (x *Executor) follow(ctx context.Context, spans []Span, lists *dtt.Lists, tree dtt.Tree) error {
-	tree, err := x.scratch.resolveClaims(tree)
+// Whether parallel changes can make a row too large depends on the row's size when they begin. A producer
+// that ran the stage in several calls of Propose judged each call by the sizes at its start. So if any row
+// may overflow, the children of the tree's root series are checked and run one by one: each child begins when
+// the earlier ones are done, and none spans two calls.
+func (x *Executor) runPublishedTree(ctx context.Context, spans []Span, lists *dtt.Lists, tree dtt.Tree) error {
+	tree, err := x.stage.resolveClaims(tree)
 	if err != nil {
 		return fmt.Errorf("tree: %w: %w", FaultTreeCut, err)
 	}
-	if err := x.check(spans, lists, tree, 0); err != nil {
+	if err := x.checkTree(spans, lists, tree, 0); err != nil {
 		return err
 	}
-	s := x.scratch
-	if !s.tight() {
+	s := x.stage
+	if !s.anyMayOverflow() {
 		return x.runTree(ctx, spans, tree, 0)
 	}
 	for _, part := range seriesOf(tree) {
-		lists, err := s.tightLists(part.First(), part.Len())
+		lists, err := s.overflowLists(part.First(), part.Len())
 		if err != nil {
 			return err
 		}
-		if err := x.check(spans, lists, part.Tree(), part.First()); err != nil {
+		if err := x.checkTree(spans, lists, part.Tree(), part.First()); err != nil {
 			return err
 		}
 		if err := x.runTree(ctx, spans, part.Tree(), part.First()); err != nil {
@@ -95,7 +96,7 @@ func (x *Executor) follow(ctx context.Context, spans []Span, lists *dtt.Lists, t
 	return nil
 }
 
-// seriesOf returns what a tree runs one after another.
+// seriesOf returns the children of t's root if that is a series, and otherwise the root itself.
 func seriesOf(t dtt.Tree) []dtt.Node {
 	if t.Root().Kind() != dtt.Series {
 		return []dtt.Node{t.Root()}
@@ -103,13 +104,14 @@ func seriesOf(t dtt.Tree) []dtt.Node {
 	return slices.Collect(t.Root().Children())
 }
 
-// check checks a tree of transactions of the stage, the first of which is given.
-func (x *Executor) check(spans []Span, lists *dtt.Lists, tree dtt.Tree, from int) error {
+// checkTree checks that tree runs no conflicting transactions in parallel. Its first transaction has index
+// from in the stage.
+func (x *Executor) checkTree(spans []Span, lists *dtt.Lists, tree dtt.Tree, from int) error {
 	err := x.checker.Check(lists, tree)
 	if conflict := new(dtt.ConflictError); errors.As(err, &conflict) && conflict.First >= 0 {
-		s := x.scratch
+		s := x.stage
 		return fmt.Errorf("tree: %w: transactions %s and %s run side by side: %w", FaultTreeConflict,
-			s.nameOf(spans, from+conflict.First), s.nameOf(spans, from+conflict.Second), dtt.ErrConflict)
+			s.txName(spans, from+conflict.First), s.txName(spans, from+conflict.Second), dtt.ErrConflict)
 	}
 	switch {
 	case errors.Is(err, dtt.ErrLength):

@@ -15,28 +15,28 @@ import (
 	"aergo/repo/store"
 )
 
-// A merge compares states. A repository's own blocks have been executed before anything builds on them. A
-// fork's blocks have not, and its word is not trusted: so before its states are used, its blocks are executed
-// by the rules of its own Directory.
+// A merge compares states, so it has to trust them. The repository's own blocks were executed before anything
+// was built on them, but a fork's blocks were not. They are therefore validated, by the fork's own Directory,
+// before a merge reads their states.
 
-// Executed remembers blocks of forks that hold by the rules of their own Directories. It is safe for
-// concurrent use; a nil one remembers nothing.
+// ForkCache remembers the blocks of forks that have been validated. It is safe for concurrent use. A nil
+// *ForkCache remembers nothing.
 type Executed struct {
 	mu     sync.Mutex
 	blocks map[object.Hash]bool
 }
 
-// maxExecuted bounds the blocks that are remembered. Whatever is forgotten is executed again.
-const maxExecuted = 1 << 16
+// maxCachedForkBlocks bounds a ForkCache. Forgotten blocks are validated again.
+const maxCachedForkBlocks = 1 << 16
 
-// Add notes that a block holds.
+// Add records that the block id is valid.
 func (e *Executed) Add(id object.Hash) {
 	if e == nil {
 		return
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.blocks == nil || len(e.blocks) >= maxExecuted {
+	if e.blocks == nil || len(e.blocks) >= maxCachedForkBlocks {
 		e.blocks = map[object.Hash]bool{}
 	}
 	e.blocks[id] = true
@@ -51,9 +51,9 @@ func (e *Executed) has(id object.Hash) bool {
 	return e.blocks[id]
 }
 
-// CheckForeign checks the blocks that a merge's source has alone, and those that both sides have in
-// common, as far as they are not this repository's own. Blocks beyond the boundary of a shallow clone cannot
-// be checked. A Merger calls it before it believes any state of the source.
+// CheckForeign validates the fork blocks among a merge's bases (common) and among the blocks that only the
+// source has (alone). Blocks beyond the boundary of a shallow clone cannot be checked. A Merger must call it
+// before it trusts a state of the source.
 func (l *Ledger) CheckForeign(ctx context.Context, common []ancestry.Block, alone map[object.Hash]ancestry.Block) error {
 	foreign := map[object.Hash]bool{}
 	for _, at := range common {
@@ -62,7 +62,7 @@ func (l *Ledger) CheckForeign(ctx context.Context, common []ancestry.Block, alon
 		}
 	}
 	for _, at := range slices.SortedFunc(maps.Values(alone), func(a, b ancestry.Block) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }) {
-		b, home, err := l.homeOf(ctx, at.ID)
+		b, home, err := l.loadWithForkDirectory(ctx, at.ID)
 		if err != nil {
 			return err
 		}
@@ -76,8 +76,8 @@ func (l *Ledger) CheckForeign(ctx context.Context, common []ancestry.Block, alon
 	return nil
 }
 
-// homeOf returns a block and, if it is of a fork, the Directory that it cites.
-func (l *Ledger) homeOf(ctx context.Context, id object.Hash) (Block, *directory.Directory, error) {
+// loadWithForkDirectory returns the block id and, if a fork made it, the Directory that it cites.
+func (l *Ledger) loadWithForkDirectory(ctx context.Context, id object.Hash) (Block, *directory.Directory, error) {
 	b, err := l.Block(ctx, id)
 	if err != nil {
 		return b, nil, err
@@ -89,12 +89,11 @@ func (l *Ledger) homeOf(ctx context.Context, id object.Hash) (Block, *directory.
 	return b, home, nil
 }
 
-// checkFork checks a block with those before it on its chain, back to one that is no fork's or has
-// been checked.
+// checkFork validates the block id and its parents, back to the first that is native or already validated.
 func (l *Ledger) checkFork(ctx context.Context, id object.Hash, foreign map[object.Hash]bool) error {
 	var chain []Block
 	for !id.IsZero() && !l.Executed.has(id) {
-		b, home, err := l.homeOf(ctx, id)
+		b, home, err := l.loadWithForkDirectory(ctx, id)
 		if err != nil {
 			return err
 		}

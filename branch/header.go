@@ -11,9 +11,9 @@ import (
 	"aergo/repo/store"
 )
 
-// checkHeader checks everything that a header says but its roots, and finds the block's
-// parent, nil for a root block, and the Directory that judges it.
-func (l *Ledger) checkHeader(ctx context.Context, p *prepared) error {
+// checkHeader checks everything in a header except its roots. It sets p.cited, and p.parent unless the block
+// is a root.
+func (l *Ledger) checkHeader(ctx context.Context, p *preparedBlock) error {
 	b := p.Block
 	if err := CheckExtensions(b); err != nil {
 		return err
@@ -33,7 +33,7 @@ func (l *Ledger) checkHeader(ctx context.Context, p *prepared) error {
 	if err := l.checkProducer(ctx, p); err != nil {
 		return err
 	}
-	if err := l.addSeal(ctx, p.seals, key.DomainBlock, b.Producer, b.ID); err != nil {
+	if err := l.addSignature(ctx, p.signatures, key.DomainBlock, b.Producer, b.ID); err != nil {
 		return err
 	}
 	if !b.Absorbed.IsZero() {
@@ -44,7 +44,7 @@ func (l *Ledger) checkHeader(ctx context.Context, p *prepared) error {
 		switch {
 		case b.TimeMillis <= absorbed.TimeMillis:
 			return fmt.Errorf("%w: it is not later than what it absorbs", FaultAbsorbedTime)
-		case absorbed.Branch.IsZero() && !b.Branch.IsZero(): // see checkFollowed for the others
+		case absorbed.Branch.IsZero() && !b.Branch.IsZero(): // checkFollowed handles Directory blocks
 			return fmt.Errorf("%w: it absorbs a block of a Directory", FaultAbsorbedDirectory)
 		}
 		if err := CheckEdition(b, absorbed); err != nil {
@@ -52,7 +52,7 @@ func (l *Ledger) checkHeader(ctx context.Context, p *prepared) error {
 		}
 	}
 	if b.Parent.IsZero() {
-		return p.checkUnderstood()
+		return p.checkDelegatesKnowEdition()
 	}
 	parent, err := l.Block(ctx, b.Parent)
 	if err != nil {
@@ -65,14 +65,13 @@ func (l *Ledger) checkHeader(ctx context.Context, p *prepared) error {
 		return fmt.Errorf("%w: one of it and its parent is a block of a Directory", FaultParent)
 	}
 	p.parent = &parent
-	if err := p.checkUnderstood(); err != nil {
+	if err := p.checkDelegatesKnowEdition(); err != nil {
 		return err
 	}
 	return l.checkCitation(ctx, p)
 }
 
-// CheckFollows checks that a block's height and time come after those of its parent, and that its edition is
-// not an earlier one.
+// CheckFollows checks that the height, time and edition of b are consistent with its parent's.
 func CheckFollows(b, parent Block) error {
 	switch {
 	case b.Height != parent.Height+1:
@@ -83,9 +82,8 @@ func CheckFollows(b, parent Block) error {
 	return CheckEdition(b, parent)
 }
 
-// checkProducer finds the Directory that a block cites, and checks that the producer may
-// seal by it, or is one of ours elsewhere.
-func (l *Ledger) checkProducer(ctx context.Context, p *prepared) error {
+// checkProducer sets p.cited, and checks that the producer may seal blocks for this repository.
+func (l *Ledger) checkProducer(ctx context.Context, p *preparedBlock) error {
 	if p.Branch.IsZero() {
 		return l.checkDirectoryHeader(ctx, p)
 	}
@@ -104,8 +102,8 @@ func (l *Ledger) checkProducer(ctx context.Context, p *prepared) error {
 	return nil
 }
 
-// DirectoryAt returns the Directory that a block cites. If there is none, or it breaks its own
-// rules, the block is at fault.
+// DirectoryAt returns the Directory at the block id. If it is missing or invalid, the error wraps
+// FaultCitation.
 func (l *Ledger) DirectoryAt(ctx context.Context, id object.Hash) (*directory.Directory, error) {
 	d, err := l.Directories.At(ctx, l.Objects, id)
 	if errors.Is(err, store.ErrNotFound) || errors.Is(err, directory.ErrInvalid) {
@@ -114,10 +112,10 @@ func (l *Ledger) DirectoryAt(ctx context.Context, id object.Hash) (*directory.Di
 	return d, err
 }
 
-// checkCitation checks that a block cites the Directory that its parent cites or a later one,
-// if both cite the same chain: so a right that was taken away stays taken away. A writer's
-// block is held to the nearest one before it that cites that chain, whatever its parent cites.
-func (l *Ledger) checkCitation(ctx context.Context, p *prepared) error {
+// checkCitation checks that a block does not cite an older version of the Directory than its parent does, so
+// that a revoked permission stays revoked. Citations of different Directories are not compared, except that a
+// block sealed by a writer is compared with the nearest ancestor that cites the same Directory.
+func (l *Ledger) checkCitation(ctx context.Context, p *preparedBlock) error {
 	if p.Branch.IsZero() || p.parent.Header.Directory == p.Directory {
 		return nil
 	}

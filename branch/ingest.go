@@ -10,17 +10,15 @@ import (
 	"aergo/repo/store"
 )
 
-// ingestChunks is how many chunks are gathered before they are executed together.
+// ingestChunks is the number of chunks that an Ingest executes together.
 const ingestChunks = 8
 
-// ingestCacheBytes is for the nodes of those chunks, which are read before they run and again when their
-// changes are written. What is imported comes in the order of its keys, so that those before do not matter
-// any more.
+// ingestCacheBytes is the size of an Ingest's node cache. Imports come in key order, so it only has to hold
+// the nodes for the current chunks.
 const ingestCacheBytes = 64 << 20
 
-// Ingest adds many transactions to a pool, executing them as they come, so that memory
-// does not grow with their number: chunks go to the store, and another goroutine runs the
-// last ones while the next are gathered.
+// Ingest adds many transactions to a PendingBatch in constant memory. Full chunks go to the store, and a
+// goroutine executes them while the next ones are filled.
 type Ingest struct {
 	ledger  *Ledger
 	chunks  *chain.FreshChunks
@@ -30,9 +28,10 @@ type Ingest struct {
 	running chan error
 }
 
-// NewIngest returns an ingest into p on head, through w. What is pending is executed first.
+// NewIngest returns an Ingest that adds to p on head and writes through w. It first executes the transactions
+// already in p.
 func (l *Ledger) NewIngest(ctx context.Context, w store.Writer, p *Pending, head Block) (*Ingest, error) {
-	x, err := l.goOn(ctx, w, p, head)
+	x, err := l.resumePending(ctx, w, p, head)
 	if err != nil {
 		return nil, err
 	}
@@ -45,12 +44,10 @@ func (l *Ledger) NewIngest(ctx context.Context, w store.Writer, p *Pending, head
 	return in, nil
 }
 
-// Names gives the dictionary that the next payload refers to. It is new after a chunk has
-// been closed, which Add reports.
+// Names returns the dictionary that the next payload must refer to. It is reset whenever Add closes a chunk.
 func (in *Ingest) Names() *object.ChunkBuilder { return in.pending.Open }
 
-// Add appends a transaction and says whether it closed the chunk: then payloads refer to
-// a new dictionary.
+// Add appends a transaction and reports whether that closed the chunk, which starts a new dictionary.
 func (in *Ingest) Add(ctx context.Context, tx *object.Transaction) (closed bool, err error) {
 	p := in.pending
 	p.Open.Add(tx)
@@ -73,7 +70,7 @@ func (in *Ingest) close(ctx context.Context) error {
 	return in.execute(ctx)
 }
 
-// execute starts running the queued chunks once the ones before them are done.
+// execute waits for the previous chunks, and starts running the queued ones.
 func (in *Ingest) execute(ctx context.Context) error {
 	if err := in.wait(); err != nil || len(in.queued) == 0 {
 		return err
@@ -101,7 +98,7 @@ func (in *Ingest) wait() error {
 	return err
 }
 
-// proposeAt runs a part of a larger batch: its transactions are numbered from offset on.
+// proposeAt runs part of a larger batch, numbering its transactions from offset.
 func (x *Executor) proposeAt(ctx context.Context, part Batch, offset uint64) error {
 	entries := x.entries
 	x.entries = nil
@@ -119,7 +116,7 @@ func (x *Executor) proposeAt(ctx context.Context, part Batch, offset uint64) err
 	return err
 }
 
-// joinEntries joins entries of one batch that follow each other, and their runs.
+// joinEntries merges adjacent entries with the same batch and order, in place.
 func joinEntries(entries []object.Entry) []object.Entry {
 	out := entries[:0]
 	for _, e := range entries {
@@ -133,8 +130,8 @@ func joinEntries(entries []object.Entry) []object.Entry {
 	return out
 }
 
-// Finish executes what is left and records the result in the pool. If a transaction does
-// not apply, the error is an *ExcludedError and the pool is void.
+// Finish executes the remaining transactions and stores the result in the PendingBatch. If a transaction does
+// not apply, the error is an *ExcludedError and the PendingBatch must be discarded.
 func (in *Ingest) Finish(ctx context.Context) error {
 	if err := in.close(ctx); err != nil {
 		return err
@@ -145,15 +142,16 @@ func (in *Ingest) Finish(ctx context.Context) error {
 	if err := in.wait(); err != nil {
 		return err
 	}
-	return in.pending.take(in.x, in.ledger)
+	return in.pending.storeResult(in.x, in.ledger)
 }
 
-// Abort waits for what is running. The pool is void after it.
+// Abort waits for the running chunks. The PendingBatch must be discarded afterwards.
 func (in *Ingest) Abort() { _ = in.wait() }
 
-// done returns the result so far, of a pool's transactions; none if nobody may go on from it.
-func (x *Executor) done() Done {
-	if x.pooled.isSetBack {
+// pendingResult returns the result of the pending transactions so far. It is empty if execution cannot safely
+// resume from it; see dependencies.go.
+func (x *Executor) pendingResult() Done {
+	if x.resumed.isReverted {
 		return Done{}
 	}
 	d := Done{Count: uint64(x.count), State: x.tree.Root(), Tree: x.Tree(), Access: x.Access(), Receipts: x.receipts, IsOpaque: x.isOpaque}

@@ -14,58 +14,59 @@ import (
 	"aergo/table/execution"
 )
 
-// hand is what a worker needs to run transactions, one after another.
-type hand struct {
-	out     execution.Outcome
-	view    view
-	ids     []uint32 // the slots of the effects
-	locked  []uint32 // the same, ascending
-	cells   []*cell  // of the ids
-	merging execution.Merging
-	alone   *aloneView // in place of view, for a transaction that runs alone
-	open    openView   // in place of both, while the stage is discovered
-	after   []dirtyrows.Row
+// workerState is the memory that one worker reuses from transaction to transaction.
+type workerState struct {
+	out       execution.Outcome
+	view      view
+	ids       []uint32 // slot of each effect
+	locked    []uint32 // ids in ascending order
+	cells     []*cell  // cell of each effect
+	merging   execution.Merging
+	exclusive *exclusiveView // replaces view for a transaction that runs alone
+	discovery discoveryView  // replaces both during access discovery
+	after     []dirtyrows.Row
 }
 
-// writable returns the slot of an effect's row, if the transaction may make the effect.
-func (h *hand) writable(e *execution.Effect) (uint32, error) {
-	if h.alone != nil {
-		return h.alone.slotOf(e.Key)
+// writableSlot returns the slot of the row that e changes, or an error if the transaction has not declared
+// the change.
+func (h *workerState) writableSlot(e *execution.Effect) (uint32, error) {
+	if h.exclusive != nil {
+		return h.exclusive.slotOf(e.Key)
 	}
-	return h.view.writable(e)
+	return h.view.writableSlot(e)
 }
 
-// runLeaf runs consecutive transactions, one after another.
+// runLeaf runs count transactions from index first serially.
 func (s *stage) runLeaf(ctx context.Context, spans []Span, worker int, at dtt.Space, first, count int) error {
-	h := &s.hands[worker]
+	h := &s.workers[worker]
 	for i := first; i < first+count; i++ {
 		if i&0x3ff == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if err := s.runOne(ctx, &spans[s.items[i].span], i, at, h); err != nil {
-			return s.failure(spans, i, err)
+		if err := s.runOne(ctx, &spans[s.txs[i].span], i, at, h); err != nil {
+			return s.wrapError(spans, i, err)
 		}
 	}
 	return nil
 }
 
-// failure names the transaction of an item in its error. To reach beyond a declaration is a mistake of the
-// runtime, to reach beyond a published list one of the block.
-func (s *stage) failure(spans []Span, i int, err error) error {
-	if s.items[i].list != nil && errors.Is(err, execution.ErrUndeclared) {
+// wrapError adds the name of transaction i to err. An undeclared access is a bug in the runtime, unless the
+// transaction has a published access list: then the block is at fault.
+func (s *stage) wrapError(spans []Span, i int, err error) error {
+	if s.txs[i].list != nil && errors.Is(err, execution.ErrUndeclared) {
 		err = FaultAccessOutside.Of(err)
 	}
-	return fmt.Errorf("transaction %s: %w", s.nameOf(spans, i), err)
+	return fmt.Errorf("transaction %s: %w", s.txName(spans, i), err)
 }
 
-// nameOf returns how people name the transaction of an item.
-func (s *stage) nameOf(spans []Span, i int) string {
-	it := &s.items[i]
+// txName returns the name of transaction i as users see it, such as "3f2a9c1e.17".
+func (s *stage) txName(spans []Span, i int) string {
+	it := &s.txs[i]
 	return fmt.Sprintf("%s.%d", spans[it.span].Batch.ID.Short(), it.index)
 }
 
-func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *hand) error {
-	it, d := &s.items[i], &s.decisions[i]
+func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *workerState) error {
+	it, d := &s.txs[i], &s.results[i]
 	if span.Decided {
 		d.verdict = span.Verdict
 		if d.verdict == object.VerdictExcluded {
@@ -79,18 +80,18 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	h.out.Reset()
 	h.out.HasDeltas = false
 	var seen execution.View = &h.view
-	by := authorship{known: s.known, author: authorOf(&span.Batch), block: s.block}
-	h.view, h.alone = view{stage: s, space: at, declared: s.reaches[s.starts[i]:s.starts[i+1]], ctx: ctx, below: it.below, authorship: by}, nil
+	by := txContext{directory: s.directory, author: authorOf(&span.Batch), block: s.block}
+	h.view, h.exclusive = view{stage: s, space: at, declared: s.accesses[s.starts[i]:s.starts[i+1]], ctx: ctx, prefixes: it.prefixes, txContext: by}, nil
 	apply := (*stage).apply
 	switch {
-	case h.open.View != nil:
-		h.open.authorship = by
-		seen, apply = &h.open, (*stage).applyOpenly
+	case h.discovery.View != nil:
+		h.discovery.txContext = by
+		seen, apply = &h.discovery, (*stage).applyDiscovered
 	case it.alone:
-		h.alone = &aloneView{ctx: ctx, stage: s, authorship: by}
-		seen = h.alone
+		h.exclusive = &exclusiveView{ctx: ctx, stage: s, txContext: by}
+		seen = h.exclusive
 	}
-	if err := s.runtime.Run(it.tx, it.dict, seen, span.merging(it.index, &h.merging), &h.out); err != nil {
+	if err := s.runtime.Run(it.tx, it.dict, seen, span.mergeContext(it.index, &h.merging), &h.out); err != nil {
 		return err
 	}
 	d.cost, d.hasDeltas, d.isTimed = h.out.CostUnits, h.out.HasDeltas, h.out.Timed
@@ -99,10 +100,10 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 			return err
 		}
 	}
-	d.verdict, d.exclusion, d.told, d.watched = h.out.Verdict, h.out.Exclusion, nil, watched(s.open, h.out.Effects)
-	if told := h.out.Told(); told != nil {
-		hash := object.Sum(told.Encode())
-		d.told = &hash
+	d.verdict, d.exclusion, d.resultHash, d.watched = h.out.Verdict, h.out.Exclusion, nil, watchedEffects(s.conflicts, h.out.Effects)
+	if output := h.out.Told(); output != nil {
+		hash := object.Sum(output.Encode())
+		d.resultHash = &hash
 	}
 	if d.exclusion != nil {
 		d.exclusion.Reason = reasonUnder(span.Mode, d.exclusion.Reason)
@@ -110,8 +111,8 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	return nil
 }
 
-// reasonUnder turns the reason of a conflict into what the order said of conflicts. What
-// could apply nowhere keeps its own reason.
+// reasonUnder returns the reason to record for an exclusion under a merge mode. Conflicts are attributed to
+// the mode; other reasons do not depend on the branch and stay.
 func reasonUnder(mode object.Mode, reason object.Reason) object.Reason {
 	if !reason.Conflict() {
 		return reason
@@ -125,19 +126,19 @@ func reasonUnder(mode object.Mode, reason object.Reason) object.Reason {
 	return reason
 }
 
-// apply makes a transaction's effects, all or none. If one does not fit, the verdict
-// becomes excluded.
-func (s *stage) apply(h *hand) error {
+// apply applies the effects in h.out, all or none. If one does not fit its row, the transaction is excluded.
+func (s *stage) apply(h *workerState) error {
 	h.ids = h.ids[:0]
 	for i := range h.out.Effects {
-		id, err := h.writable(&h.out.Effects[i])
+		id, err := h.writableSlot(&h.out.Effects[i])
 		if err != nil {
 			return err
 		}
 		h.ids = append(h.ids, id)
 	}
-	// Transactions that run side by side may share rows, in fields of their own: locks in
-	// slot order keep each row whole, and the tree keeps the result the same.
+	// Parallel transactions may change different fields of one row. The locks make each row update atomic,
+	// and are taken in slot order to avoid deadlock. The tree ensures that the order of updates does not
+	// matter.
 	h.locked = append(h.locked[:0], h.ids...)
 	slices.Sort(h.locked)
 	at := h.view.space
@@ -169,8 +170,7 @@ func (s *stage) apply(h *hand) error {
 	return nil
 }
 
-// applyEffect returns a row after an effect. If no row may be so long, the error wraps
-// execution.ErrEffect.
+// applyEffect returns the row after e. The error wraps execution.ErrEffect if the row becomes too large.
 func applyEffect(rt Runtime, row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
 	after, there, err := rt.Apply(row, exists, e)
 	if err == nil && len(after) > state.MaxValueBytes {
@@ -179,7 +179,7 @@ func applyEffect(rt Runtime, row []byte, exists bool, e *execution.Effect) ([]by
 	return after, there, err
 }
 
-// tooLarge says why a transaction with an effect that does not fit is excluded.
+// tooLarge returns the exclusion for an effect that does not fit its row.
 func tooLarge(e *execution.Effect) object.Exclusion {
 	return object.Exclusion{Reason: object.ReasonLimit, Op: e.Op, Key: bytes.Clone(e.Key)}
 }

@@ -16,27 +16,27 @@ import (
 )
 
 type (
-	// MergeLogic is what decides the conflicts of merges into a branch.
+	// MergeLogic is the source of a program that decides the conflicts of merges into a branch.
 	MergeLogic = founding.Logic
-	// Founding is what a founding block says about its branch.
+	// FoundingRecord is the record by which a branch's first block gives it merge logic.
 	Founding = founding.Record
 )
 
 // MaxLogicBytes bounds the source of a merge logic, and MaxLogicNameBytes its name.
 const MaxLogicBytes, MaxLogicNameBytes = founding.MaxSourceBytes, founding.MaxNameBytes
 
-// ErrNoLogic is wrapped when a branch without merge logic is merged by one.
+// ErrNoLogic is wrapped when a merge needs merge logic that is not available.
 var ErrNoLogic = problem.New("branch.no-logic", "branch has no merge logic")
 
-// Logic is a merge logic ready to run for one merge.
+// Logic is merge logic compiled for one merge.
 type Logic interface {
 	execution.Resolver
-	// NeedsTimes says whether it looks at when the target changed a field.
+	// NeedsTimes reports whether the logic reads when the target last changed a field.
 	NeedsTimes() bool
 	Close() error
 }
 
-// MergeLogic returns the merge logic that a branch has at a block, nil for none.
+// MergeLogic returns the merge logic of a branch at a block, or nil if it has none.
 func (l *Ledger) MergeLogic(ctx context.Context, at Block, branch object.Hash) (*MergeLogic, error) {
 	row, ok, err := l.State(at).Get(ctx, founding.Key(branch))
 	if err != nil || !ok {
@@ -49,9 +49,9 @@ func (l *Ledger) MergeLogic(ctx context.Context, at Block, branch object.Hash) (
 	return &m, nil
 }
 
-// KeepsMergeLogic reports whether a branch that moves from one block to another keeps its merge logic, if it
-// has any. The logic lies in the state, and merges do not carry it: another branch that has merged this one
-// does not have it.
+// KeepsMergeLogic reports whether a branch still has its merge logic, if any, after moving from one block to
+// another. The logic is stored in the state and merges do not carry it over, so a fast-forward to a branch
+// that has merged this one would lose it.
 func (l *Ledger) KeepsMergeLogic(ctx context.Context, branch object.Hash, from, to Block) (bool, error) {
 	_, had, err := l.State(from).Get(ctx, founding.Key(branch))
 	if err != nil || !had {
@@ -61,7 +61,6 @@ func (l *Ledger) KeepsMergeLogic(ctx context.Context, branch object.Hash, from, 
 	return has, err
 }
 
-// compile readies a merge logic.
 func (l *Ledger) compile(m *MergeLogic) (Logic, error) {
 	if l.Logics == nil {
 		return nil, fmt.Errorf("%w: this ledger runs none", ErrNoLogic)
@@ -69,7 +68,7 @@ func (l *Ledger) compile(m *MergeLogic) (Logic, error) {
 	return l.Logics(*m)
 }
 
-// Found writes the founding block of a branch with merge logic, on top of parent.
+// FoundBranch writes the founding block of a branch with merge logic, on top of parent.
 func (l *Ledger) Found(ctx context.Context, w store.Writer, parent Block, f Founding, now uint64, producer Signer) (Block, error) {
 	logic := f.Logic
 	ready, err := l.compile(&logic)
@@ -88,7 +87,7 @@ func (l *Ledger) Found(ctx context.Context, w store.Writer, parent Block, f Foun
 
 	id := object.BranchID(l.Directory.Genesis, parent.ID, f.Name, f.Nonce)
 	x := l.NewExecutor(w, After(parent, now))
-	if err := x.found(ctx, id, &f); err != nil {
+	if err := x.storeMergeLogic(ctx, id, &f); err != nil {
 		return Block{}, err
 	}
 	return l.Seal(ctx, w, Draft{
@@ -97,14 +96,14 @@ func (l *Ledger) Found(ctx context.Context, w store.Writer, parent Block, f Foun
 	}, producer)
 }
 
-// found makes the change of a founding block.
-func (x *Executor) found(ctx context.Context, branch object.Hash, f *Founding) (err error) {
+// storeMergeLogic writes the merge logic into the state, which is the only change of a founding block.
+func (x *Executor) storeMergeLogic(ctx context.Context, branch object.Hash, f *Founding) (err error) {
 	x.tree, err = x.tree.Update(ctx, x.writer, []state.Edit{{Key: founding.Key(branch), Value: f.Logic.Row()}}, 1)
 	return err
 }
 
-// CheckExtensions refuses a header with an unknown critical extension, or with a known one in the wrong form
-// or place. Which extensions are known depends on the block's edition.
+// CheckExtensions fails if the header has a critical extension that its edition does not know, or a known one
+// that is not critical or not allowed in this block.
 func CheckExtensions(b Block) error {
 	edition, err := EditionOf(b)
 	if err != nil {
@@ -129,8 +128,8 @@ func CheckExtensions(b Block) error {
 	return nil
 }
 
-// checkFounding returns what a founding block founds, nil if the block is none.
-func (l *Ledger) checkFounding(p *prepared) (*Founding, error) {
+// checkFounding checks and returns the block's founding record, or nil if it has none.
+func (l *Ledger) checkFounding(p *preparedBlock) (*Founding, error) {
 	data, ok := object.FindExtension(p.Extensions, object.ExtensionFounding)
 	if !ok {
 		return nil, nil

@@ -238,8 +238,8 @@ func FuzzGrounds(f *testing.F) {
 	f.Add(encodeHashes([]object.Hash{{1}, {2}}))
 	f.Add(encodeHashes([]object.Hash{{1}, {2}, {3}}))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		ids, err := decodeHashes(data, maxGrounds)
-		if err == nil && (string(encodeHashes(ids)) != string(data) || len(ids) > maxGrounds) {
+		ids, err := decodeHashes(data, maxResolverBases)
+		if err == nil && (string(encodeHashes(ids)) != string(data) || len(ids) > maxResolverBases) {
 			t.Error("what was accepted is encoded otherwise")
 		}
 	})

@@ -10,15 +10,15 @@ import (
 	"aergo/table/execution"
 )
 
-// Next is a block before anything has run in it: what it follows, and when it is made. Calls of contracts see
-// its height and time, so both are fixed before the first transaction, and Seal takes them from the executor.
+// NextBlock describes a block that is about to be made. Contract calls can read the block's height and time,
+// so both are fixed before the first transaction runs, and Ledger.Seal takes them from the executor.
 type Next struct {
 	Parent   *Block // nil for a root block
-	Absorbed *Block // head that a merge takes in, if any
-	Now      uint64 // the maker's clock, in milliseconds since the Unix epoch
+	Absorbed *Block // source head of a merge, or nil
+	Now      uint64 // the producer's clock, in milliseconds since the Unix epoch
 }
 
-// After returns the block that is made on a head at now, and absorbs nothing.
+// After describes the child of head that is made at time now and merges nothing.
 func After(head Block, now uint64) Next { return Next{Parent: &head, Now: now} }
 
 // Height returns the height of the block.
@@ -29,7 +29,8 @@ func (n Next) Height() uint64 {
 	return n.Parent.Height + 1
 }
 
-// TimeMillis returns the time of the block: Now, unless that is not later than what it follows or absorbs.
+// TimeMillis returns the time of the block: Now, moved forward if necessary to be later than the parent and
+// the absorbed head.
 func (n Next) TimeMillis() uint64 {
 	at := n.Now
 	for _, before := range [...]*Block{n.Parent, n.Absorbed} {
@@ -43,8 +44,8 @@ func (n Next) TimeMillis() uint64 {
 // Next returns the block that the executor runs.
 func (x *Executor) Next() Next { return x.next }
 
-// seen returns what transactions see of the block.
-func (n Next) seen() execution.Block {
+// runtimeBlock returns the block's properties that transactions can read.
+func (n Next) runtimeBlock() execution.Block {
 	b := execution.Block{Height: n.Height(), TimeMillis: n.TimeMillis()}
 	if n.Parent != nil {
 		b.Parent = n.Parent.ID
@@ -52,8 +53,8 @@ func (n Next) seen() execution.Block {
 	return b
 }
 
-// CheckClock fails with ErrAhead if what the block follows or absorbs pushes its time far ahead of its
-// maker's clock. No call may ask such a block for its time: it would open locks early.
+// CheckClock fails with ErrAhead if the parent or the absorbed head pushes the block's time more than
+// MaxAhead past the producer's clock. Calls must not read such a time: it would open time locks early.
 func (n Next) CheckClock() error {
 	for _, before := range [...]*Block{n.Parent, n.Absorbed} {
 		if before == nil {
@@ -66,28 +67,28 @@ func (n Next) CheckClock() error {
 	return nil
 }
 
-// before returns the root of the state that the block begins with.
-func (n Next) before() object.Hash {
+// parentState returns the root of the state before the block.
+func (n Next) parentState() object.Hash {
 	if n.Parent == nil {
 		return state.EmptyRoot()
 	}
 	return n.Parent.Header.State
 }
 
-// MaxAhead is how far a time that somebody else states may lie ahead of the clock here. No block is later
-// than that when it is taken, so no lock opens earlier by more than that.
+// MaxAhead is how far a signed time may be ahead of the local clock. It bounds how early a time lock can
+// open.
 const MaxAhead = 10 * time.Second
 
-// ErrAhead says that the time of a block, or of a call, lies more than MaxAhead ahead of the clock. It does
-// not make either invalid: they are taken when their time has come.
+// ErrAhead means that the time of a block or call is more than MaxAhead ahead of the local clock. The block
+// or call is not invalid: it is accepted once the clock has caught up.
 var ErrAhead = problem.New("repo.ahead", "a time lies in the future")
 
-// IsAhead says whether a time lies more than MaxAhead after now. Both are milliseconds since the Unix epoch.
+// IsAhead reports whether millis is more than MaxAhead after now. Both are milliseconds since the Unix epoch.
 func IsAhead(millis, now uint64) bool {
 	return millis > now && millis-now > uint64(MaxAhead.Milliseconds())
 }
 
-// CheckTime fails with ErrAhead if a block lies too far ahead of now, by the receiver's clock.
+// CheckTime fails with ErrAhead if the time of b is more than MaxAhead after now.
 func CheckTime(b Block, now uint64) error {
 	if !IsAhead(b.TimeMillis, now) {
 		return nil
@@ -95,21 +96,20 @@ func CheckTime(b Block, now uint64) error {
 	return AheadError("block "+b.ID.Short(), b.Producer, b.TimeMillis, now)
 }
 
-// AheadError says that what somebody has signed lies too far ahead of now. It names both clocks, and wraps
-// ErrAhead.
+// AheadError returns an error that wraps ErrAhead and quotes both clocks. what names the signed object.
 func AheadError(what string, by object.Identity, millis, now uint64) error {
 	return fmt.Errorf("%w: %s is %s ahead: the clock of %q said %s, the receiver's says %s",
-		ErrAhead, what, spanOf(millis-now), by.Name, dateOf(millis), dateOf(now))
+		ErrAhead, what, formatDuration(millis-now), by.Name, formatTime(millis), formatTime(now))
 }
 
-// dateOf writes a time. One that no calendar has is written as the last one that it has.
-func dateOf(millis uint64) string {
-	const last = 253_402_300_799_000 // of the year 9999
+// formatTime formats a time in RFC 3339, clamped to the year 9999.
+func formatTime(millis uint64) string {
+	const last = 253_402_300_799_000 // 9999-12-31T23:59:59Z
 	return time.UnixMilli(int64(min(millis, last))).UTC().Format(time.RFC3339)
 }
 
-// spanOf writes a duration of several seconds or more, in the largest unit of which it has two.
-func spanOf(millis uint64) string {
+// formatDuration formats a duration of several seconds or more in the largest unit that fits twice.
+func formatDuration(millis uint64) string {
 	const minute, hour, day = 60, 60 * 60, 24 * 60 * 60
 
 	switch seconds := (millis-1)/1000 + 1; {

@@ -12,9 +12,8 @@ import (
 	"aergo/repo/object"
 )
 
-// checkOrders loads a block's orders and checks their right to be there. One of them at
-// most is a merge.
-func (l *Ledger) checkOrders(ctx context.Context, p *prepared) ([]*object.Order, error) {
+// checkOrders loads and checks a block's orders. At most one may be a merge.
+func (l *Ledger) checkOrders(ctx context.Context, p *preparedBlock) ([]*object.Order, error) {
 	b, body := p.Block, p.body
 	var orders []*object.Order
 	merges := object.Hash{}
@@ -30,7 +29,7 @@ func (l *Ledger) checkOrders(ctx context.Context, p *prepared) ([]*object.Order,
 		}
 		err = l.checkOrder(ctx, p, o)
 		if err == nil {
-			err = l.addSeal(ctx, p.seals, key.DomainOrder, o.Signer, id)
+			err = l.addSignature(ctx, p.signatures, key.DomainOrder, o.Signer, id)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("order %s: %w", id.Short(), err)
@@ -52,7 +51,7 @@ func (l *Ledger) checkOrders(ctx context.Context, p *prepared) ([]*object.Order,
 	return orders, nil
 }
 
-func (l *Ledger) checkOrder(ctx context.Context, p *prepared, o *object.Order) error {
+func (l *Ledger) checkOrder(ctx context.Context, p *preparedBlock, o *object.Order) error {
 	b, parent := p.Block, p.parent
 	ext, critical := object.UnknownCritical(o.Extensions)
 	switch {
@@ -77,7 +76,7 @@ func (l *Ledger) checkOrder(ctx context.Context, p *prepared, o *object.Order) e
 	return checkMark(ctx, p.ancestors(l.Chain), o.Mark, FaultOrderMark)
 }
 
-// checkMark checks that a mark is a block of a line; the fault says whose mark it is.
+// checkMark checks that the mark m names a block of the chain on. The error wraps otherwise.
 func checkMark(ctx context.Context, on *chain.Line, m object.Mark, otherwise Fault) error {
 	at, err := on.At(ctx, m.Height)
 	if err != nil {
@@ -89,10 +88,10 @@ func checkMark(ctx context.Context, on *chain.Line, m object.Mark, otherwise Fau
 	return nil
 }
 
-// CheckBatches checks batches by themselves: lineage, extensions, the authors' signatures,
-// and that their marks are blocks of the lineage.
+// CheckBatches loads batches and checks them independently of any block: their lineage, extensions and
+// signatures, and that their marks are blocks of the lineage.
 func (l *Ledger) CheckBatches(ctx context.Context, ids []object.Hash) ([]Batch, error) {
-	seals := l.newSeals()
+	seals := l.newSignatureBatch()
 	batches, err := l.loadBatches(ctx, ids, Edition, seals)
 	if err != nil {
 		return nil, err
@@ -101,8 +100,8 @@ func (l *Ledger) CheckBatches(ctx context.Context, ids []object.Hash) ([]Batch, 
 	return batches, seals.wait()
 }
 
-// loadBatches loads batches and checks by the rules of an edition all but their signatures, which it gathers.
-func (l *Ledger) loadBatches(ctx context.Context, ids []object.Hash, edition uint64, seals *seals) ([]Batch, error) {
+// loadBatches loads batches and checks them by the given edition. Their signatures are only added to seals.
+func (l *Ledger) loadBatches(ctx context.Context, ids []object.Hash, edition uint64, seals *signatureBatch) ([]Batch, error) {
 	batches, signatures := make([]Batch, len(ids)), make([]key.Signature, len(ids))
 	err := parallel.Each(ctx, l.Workers.Workers(), len(ids), func(i int) (err error) {
 		if batches[i], err = l.Batch(ctx, ids[i]); err == nil {
@@ -116,7 +115,7 @@ func (l *Ledger) loadBatches(ctx context.Context, ids []object.Hash, edition uin
 	seals.verifier.Grow(len(ids))
 	marks := map[object.Hash]Block{}
 	for i := range batches {
-		if err := l.checkRecord(ctx, batches[i], edition, marks); err != nil {
+		if err := l.checkBatchRecord(ctx, batches[i], edition, marks); err != nil {
 			return nil, fmt.Errorf("batch %s: %w", ids[i].Short(), err)
 		}
 		seals.add(key.DomainBatch, batches[i].Author, ids[i], signatures[i])
@@ -124,8 +123,8 @@ func (l *Ledger) loadBatches(ctx context.Context, ids []object.Hash, edition uin
 	return batches, nil
 }
 
-// checkRecord checks what a batch says by itself. marks keeps the blocks that were loaded.
-func (l *Ledger) checkRecord(ctx context.Context, batch Batch, edition uint64, marks map[object.Hash]Block) error {
+// checkBatchRecord checks a batch's lineage, extensions and mark. marks caches the marked blocks.
+func (l *Ledger) checkBatchRecord(ctx context.Context, batch Batch, edition uint64, marks map[object.Hash]Block) error {
 	if batch.Lineage != l.Directory.Lineage {
 		return fmt.Errorf("%w: %w: lineage %s", FaultBatchLineage, ErrForeign, batch.Lineage.Short())
 	}
@@ -150,8 +149,8 @@ func (l *Ledger) checkRecord(ctx context.Context, batch Batch, edition uint64, m
 	return nil
 }
 
-// MayEnter checks what a batch says of where it may go: until which height, and to which
-// branch. No order takes it anywhere else.
+// CheckBatchScope checks that the batch's own restrictions, its expiry and its scope, allow it on the given
+// branch and height. No order overrides them.
 func MayEnter(batch Batch, branch object.Hash, height uint64) error {
 	switch {
 	case batch.Expiry != 0 && height > batch.Expiry:
@@ -163,7 +162,7 @@ func MayEnter(batch Batch, branch object.Hash, height uint64) error {
 }
 
 // checkDirect checks that a batch may enter a block without an order.
-func (l *Ledger) checkDirect(ctx context.Context, p *prepared, batch Batch) error {
+func (l *Ledger) checkDirect(ctx context.Context, p *preparedBlock, batch Batch) error {
 	if p.parent == nil || MarkTooOld(batch.Mark.Height, p.Height) {
 		return fmt.Errorf("batch %s: %w: its mark is outside the window", batch.ID.Short(), FaultBatchWindow)
 	}
@@ -177,8 +176,8 @@ func (l *Ledger) checkDirect(ctx context.Context, p *prepared, batch Batch) erro
 	return nil
 }
 
-// checkAuthor checks that the author of a batch may write where the block belongs.
-func (l *Ledger) checkAuthor(ctx context.Context, p *prepared, batch Batch) error {
+// checkAuthor checks that the author of batch may write to the block's branch or Directory.
+func (l *Ledger) checkAuthor(ctx context.Context, p *preparedBlock, batch Batch) error {
 	if p.Branch.IsZero() {
 		return l.checkDirectoryAuthor(ctx, l.Chain, p.cited, batch, p.TimeMillis)
 	}
@@ -192,8 +191,9 @@ func (l *Ledger) checkAuthor(ctx context.Context, p *prepared, batch Batch) erro
 	return err
 }
 
-// mayStillWrite says whether a batch by a key that was rotated counts, as it was marked before.
-func (l *Ledger) mayStillWrite(ctx context.Context, p *prepared, batch Batch) (bool, error) {
+// mayStillWrite reports whether batch was signed by a since rotated key that could write when the batch was
+// marked.
+func (l *Ledger) mayStillWrite(ctx context.Context, p *preparedBlock, batch Batch) (bool, error) {
 	if p.cited.KeyState(batch.Author.Key) != directory.Rotated {
 		return false, nil
 	}

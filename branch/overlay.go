@@ -12,22 +12,21 @@ import (
 	"aergo/table/execution"
 )
 
-// Overlay is where an author prepares transactions: it shows the pending state with what was
-// prepared since on top, unconfined, and tries each transaction before it is signed. It
-// decides as an Executor would that runs the same transactions in the same order. It is
-// used by one goroutine.
+// Overlay runs transactions one by one in memory, on top of a stored state. Authors use it to try
+// transactions before signing them. It gives the same verdicts as an Executor that runs the same transactions
+// in the same order, but does not confine them to their declarations. It is not safe for concurrent use.
 type Overlay struct {
 	ctx     context.Context
 	runtime Runtime
 	tree    state.Tree
 	rows    map[string]dirtyrows.Row
 	out     execution.Outcome
-	after   []dirtyrows.Row  // of the rows of the last run's effects
-	under   *dirtyrows.Rows  // between the tree and the rows; nil for none
-	noted   *dirtyrows.Rows  // gets what transactions change; may be nil
-	trace   *dirtyrows.Trace // gets what they read, too; nil for nobody
+	after   []dirtyrows.Row  // rows after each effect of the last transaction
+	under   *dirtyrows.Rows  // layer between tree and rows; may be nil
+	changed *dirtyrows.Rows  // receives all changes; may be nil
+	trace   *dirtyrows.Trace // receives all reads and changes; may be nil
 	next    Next
-	authorship
+	txContext
 }
 
 // NewOverlay returns an overlay on a state.
@@ -35,30 +34,30 @@ func NewOverlay(ctx context.Context, runtime Runtime, tree state.Tree) *Overlay 
 	return &Overlay{ctx: ctx, runtime: runtime, tree: tree, rows: map[string]dirtyrows.Row{}}
 }
 
-// Over puts changed rows between the state and the overlay's own changes. It must come before any read.
+// WithRows inserts c as a layer between the stored state and the overlay's own changes. It must be called
+// before any read.
 func (d *Overlay) Over(c *dirtyrows.Rows) *Overlay {
 	d.under = c
 	return d
 }
 
-// By sets the signer of the transactions that run from now on, zero if there is none yet, and the Directory
-// that identifies them.
+// WithAuthor sets the signer of subsequent transactions, zero if not known yet, and the Directory that
+// identifies the signer.
 func (d *Overlay) By(author [object.PublicSize]byte, known *directory.Directory) *Overlay {
-	d.known, d.author = known, author
+	d.directory, d.author = known, author
 	return d
 }
 
-// In sets the block in which transactions run from now on. Without it calls do not know their height and
-// time.
+// WithBlock sets the block in which subsequent transactions run. Without it, calls see no height or time.
 func (d *Overlay) In(next Next) *Overlay {
-	d.next, d.block = next, next.seen()
+	d.next, d.block = next, next.runtimeBlock()
 	return d
 }
 
-// Next returns the block that was last given to In.
+// Next returns the block that was last passed to WithBlock.
 func (d *Overlay) Next() Next { return d.next }
 
-// Prefetch reads rows that will be wanted, in one pass. The keys ascend.
+// Prefetch loads the rows with the given ascending keys in one pass.
 func (d *Overlay) Prefetch(keys [][]byte, workers int) error {
 	rows := make([]dirtyrows.Row, len(keys))
 	err := d.tree.GetMany(d.ctx, keys, workers, func(i int, value []byte, ok bool) error {
@@ -132,8 +131,8 @@ func (d *Overlay) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) erro
 	return dirtyrows.Over(d.ctx, d.under.Below(prefix, d.rows), d.tree, prefix, fn)
 }
 
-// Try runs a transaction on the overlay. It says whether anything changed, and why not if
-// the transaction does not apply: then the overlay is as it was.
+// Try runs a transaction, keeps its effects, and reports whether any row changed. If the transaction does not
+// apply, Try returns the exclusion and leaves the overlay unchanged.
 func (d *Overlay) Try(tx *object.Transaction, dict any) (changed bool, excluded *object.Exclusion, err error) {
 	out := &d.out
 	if err := d.run(tx, dict, nil, out); err != nil || out.Verdict != object.VerdictApplied {
@@ -145,22 +144,22 @@ func (d *Overlay) Try(tx *object.Transaction, dict any) (changed bool, excluded 
 			changed = true
 		}
 	}
-	d.take(out)
+	d.commitEffects(out)
 	return changed, nil, nil
 }
 
-// Effects returns those of the transaction that was run last. They are valid until the next one.
+// Effects returns the effects of the last transaction. They are valid until the next one runs.
 func (d *Overlay) Effects() []execution.Effect { return d.out.Effects }
 
-// Decide runs a transaction on the overlay and returns its verdict, with the reason if it is
-// excluded. Its effects are taken if it is applied.
+// Decide runs a transaction and returns its verdict, with the exclusion if it has one. The effects of an
+// applied transaction are kept.
 func (d *Overlay) Decide(tx *object.Transaction, dict any) (object.Verdict, *object.Exclusion, error) {
 	out := &d.out
 	if err := d.run(tx, dict, nil, out); err != nil {
 		return 0, nil, err
 	}
 	if out.Verdict == object.VerdictApplied {
-		d.take(out)
+		d.commitEffects(out)
 	}
 	return out.Verdict, out.Exclusion, nil
 }
@@ -172,18 +171,17 @@ func (d *Overlay) Edit(edits []state.Edit) {
 	}
 }
 
-// Run decides a transaction of a span as the span's block will, and takes its effects if keep says so. The
-// outcome is valid until the next call.
+// Run runs a transaction of span as the span's block will, and keeps its effects if keep is set. The outcome
+// is valid until the next call.
 func (d *Overlay) Run(span *Span, index uint64, tx *object.Transaction, dict any, keep bool) (*execution.Outcome, error) {
-	err := d.run(tx, dict, span.merging(index, &execution.Merging{}), &d.out)
+	err := d.run(tx, dict, span.mergeContext(index, &execution.Merging{}), &d.out)
 	if err == nil && keep && len(d.out.Effects) > 0 {
-		d.take(&d.out)
+		d.commitEffects(&d.out)
 	}
 	return &d.out, err
 }
 
-// run decides a transaction as an Executor does, and leaves the rows that its effects lead
-// to in d.after.
+// run runs a transaction without keeping its effects. It leaves the resulting rows in d.after.
 func (d *Overlay) run(tx *object.Transaction, dict any, m *execution.Merging, out *execution.Outcome) error {
 	out.Reset()
 	d.after = d.after[:0]
@@ -209,8 +207,8 @@ func (d *Overlay) run(tx *object.Transaction, dict any, m *execution.Merging, ou
 	return nil
 }
 
-// take makes the effects of the transaction that was run last.
-func (d *Overlay) take(out *execution.Outcome) {
+// commitEffects stores the rows that the last call of run has computed.
+func (d *Overlay) commitEffects(out *execution.Outcome) {
 	for i := range d.after {
 		d.trace.Write(out.Effects[i].Key, d.after[i])
 		d.set(string(out.Effects[i].Key), d.after[i])
@@ -219,7 +217,7 @@ func (d *Overlay) take(out *execution.Outcome) {
 
 func (d *Overlay) set(k string, r dirtyrows.Row) {
 	d.rows[k] = r
-	if d.noted != nil {
-		d.noted.Set(k, r)
+	if d.changed != nil {
+		d.changed.Set(k, r)
 	}
 }

@@ -15,50 +15,51 @@ import (
 	"aergo/repo/store"
 )
 
-// MaterialiseTransactions is how many pending transactions are executed again on every read; with more, their
-// state is kept in the store.
+// MaterialiseTransactions is the number of pending transactions up to which every read executes them again.
+// With more, their result is stored.
 const MaterialiseTransactions = 256
 
-// ErrStale says that pending transactions no longer apply to their branch's head.
+// ErrStale means that pending transactions no longer apply to their branch's head.
 var ErrStale = problem.New("branch.stale", "pending transactions no longer apply")
 
-// Pending is what has been prepared on a branch and not been committed: the transactions
-// of the batch that the next commit signs.
+// PendingBatch holds the uncommitted transactions of a branch, also called its pool. The next commit signs
+// them as one batch.
 type Pending struct {
-	Base   object.Hash       // head that they were prepared on
-	Closed []object.ChunkRef // chunks in the store
+	Base   object.Hash       // head on which they were prepared
+	Closed []object.ChunkRef // chunks that are in the store
 	Open   *object.ChunkBuilder
 	Done   Done
-	Values bool     // chunks name long values
-	Calls  *Callers // nil without calls of contracts
-	// TimeMillis is the time at which they run until they are committed: as a rule that of the last call. It
-	// is 0 if nobody has said, and before TimeEdition.
+	Values bool     // closed chunks refer to long values
+	Calls  *Callers // nil if there are no contract calls
+	// TimeMillis is the block time at which the transactions run until they are committed, usually that of
+	// the last call. It is 0 if SetTime was never called, or the edition has no block times.
 	TimeMillis uint64
-	// IsTimed says that a call has asked for its block, so that Done holds for that time alone.
+	// IsTimed is set if a call has read the block's height or time, so that Done is valid only for
+	// TimeMillis.
 	IsTimed bool
 }
 
-// Callers is the key that has to sign the pending calls of contracts, and the Directory that identified it.
+// Callers holds the key that must sign the pending contract calls, and the Directory that identified it.
 type Callers struct {
 	Key       [object.PublicSize]byte
-	Directory object.Hash // its block
+	Directory object.Hash // ID of the Directory's block
 }
 
-// ErrCaller says that pending calls of contracts name another key than the one that is to sign them.
+// ErrCaller means that the pending contract calls were made for another key than the signer's.
 var ErrCaller = problem.New("branch.caller", "pending calls of contracts are by another identity")
 
-// Done is the result of executing the first Count pending transactions on Base.
+// PendingResult is the result of executing the first Count pending transactions on PendingBatch.Base.
 type Done struct {
 	Count    uint64
 	State    object.Hash
 	Tree     dtt.Tree
-	Access   *object.Access // nil without lists
+	Access   *object.Access // nil if there are no access lists
 	Runs     []object.Run
 	Receipts object.Receipts
-	IsOpaque bool // what the function of that name is to say of their block
+	IsOpaque bool // see the function IsOpaque
 }
 
-// NewPending returns an empty pool on a head.
+// NewPendingBatch returns an empty PendingBatch on the head base.
 func NewPending(base Block) *Pending {
 	return &Pending{Base: base.ID, Open: object.NewChunkBuilder(), Done: Done{State: base.Header.State}}
 }
@@ -67,13 +68,13 @@ func NewPending(base Block) *Pending {
 // next. A stored result is discarded if it may depend on the time.
 func (l *Ledger) SetTime(p *Pending, now uint64) {
 	if editions.Of(l.Edition).BlockTime {
-		*p = *p.at(now)
+		*p = *p.atTime(now)
 	}
 }
 
-// at returns the same transactions at another time. A clock that is set back a little does not take them
-// along: no block holds a call that is signed after it.
-func (p *Pending) at(now uint64) *Pending {
+// atTime returns a copy of p that runs at now. If the clock was set back by up to MaxAhead, the copy keeps
+// the later time, since a block must not be older than its calls.
+func (p *Pending) atTime(now uint64) *Pending {
 	out := *p
 	if now <= p.TimeMillis && !IsAhead(p.TimeMillis, now) {
 		return &out
@@ -86,7 +87,7 @@ func (p *Pending) at(now uint64) *Pending {
 	return &out
 }
 
-// Next returns the block in which what is pending runs on a head, until it is committed.
+// Next describes the block in which the pending transactions run on head until they are committed.
 func (p *Pending) Next(head Block) Next { return After(head, p.TimeMillis) }
 
 // Count returns the number of pending transactions.
@@ -98,9 +99,9 @@ func (p *Pending) Count() uint64 {
 	return n
 }
 
-// batch returns the pending transactions as a batch without an id, and the chunk that is
-// not in the store yet, if any.
-func (p *Pending) batch() (Batch, []byte) {
+// unsignedBatch returns the pending transactions as a batch without an ID, and the encoding of the open
+// chunk, which is not in the store yet, or nil.
+func (p *Pending) unsignedBatch() (Batch, []byte) {
 	chunks := slices.Clone(p.Closed)
 	var open []byte
 	if p.Open.Count() > 0 {
@@ -110,10 +111,11 @@ func (p *Pending) batch() (Batch, []byte) {
 	return Batch{Batch: &object.Batch{Count: p.Count(), Chunks: chunks, Extensions: p.Extensions()}}, open
 }
 
-// runPending executes what is pending and not done yet, on head, and returns the executor. What was done on
-// another head is done again, and everything if somebody is to sign it who is no administrator.
+// runPending executes the pending transactions on head, resuming from p.Done, and returns the executor. It
+// starts over if the head has moved, if the author is not an administrator (as unsigned runs assume), or if
+// there are calls and the Directory has changed.
 func (l *Ledger) runPending(ctx context.Context, p *Pending, head Block, w store.Writer, author object.Identity) (*Executor, error) {
-	batch, open := p.batch()
+	batch, open := p.unsignedBatch()
 	batch.Author = author
 	if open != nil {
 		if err := w.Put(object.KindChunk, batch.Chunks[len(batch.Chunks)-1].Hash, open); err != nil {
@@ -121,7 +123,7 @@ func (l *Ledger) runPending(ctx context.Context, p *Pending, head Block, w store
 		}
 	}
 	done := p.Done
-	if p.Base != head.ID || !(&authorship{known: l.Directory, author: author.Key}).Administers() || p.Calls != nil && p.Calls.Directory != l.Directory.ID {
+	if p.Base != head.ID || !(&txContext{directory: l.Directory, author: author.Key}).Administers() || p.Calls != nil && p.Calls.Directory != l.Directory.ID {
 		done = Done{}
 	}
 	x := l.NewExecutor(w, p.Next(head))
@@ -132,12 +134,12 @@ func (l *Ledger) runPending(ctx context.Context, p *Pending, head Block, w store
 			return nil, err
 		}
 	}
-	return x, x.allApplied()
+	return x, x.checkAllApplied()
 }
 
-// goOn executes what is pending on head, and returns the executor for transactions that follow. Those begin a
-// chunk.
-func (l *Ledger) goOn(ctx context.Context, w store.Writer, p *Pending, head Block) (*Executor, error) {
+// resumePending closes the open chunk, executes the pending transactions on head, and returns the executor
+// for further transactions.
+func (l *Ledger) resumePending(ctx context.Context, w store.Writer, p *Pending, head Block) (*Executor, error) {
 	if err := p.CloseChunk(w, true); err != nil {
 		return nil, err
 	}
@@ -148,8 +150,8 @@ func (l *Ledger) goOn(ctx context.Context, w store.Writer, p *Pending, head Bloc
 	return x, err
 }
 
-// allApplied fails with an *ExcludedError if a transaction does not apply.
-func (x *Executor) allApplied() error {
+// checkAllApplied returns an *ExcludedError if any transaction was excluded.
+func (x *Executor) checkAllApplied() error {
 	var excluded []object.Exclusion
 	for i := range x.entries {
 		excluded = append(excluded, x.entries[i].Excluded...)
@@ -163,26 +165,26 @@ func (x *Executor) allApplied() error {
 	return &ExcludedError{Exclusions: excluded}
 }
 
-// take records what has come of executing everything pending.
-func (p *Pending) take(x *Executor, l *Ledger) error {
-	p.Done, p.IsTimed = x.done(), x.isTimed
+// storeResult stores the result of x, which has executed all pending transactions.
+func (p *Pending) storeResult(x *Executor, l *Ledger) error {
+	p.Done, p.IsTimed = x.pendingResult(), x.isTimed
 	if p.Calls != nil {
 		p.Calls = &Callers{p.Calls.Key, l.Directory.ID}
 	}
-	return x.allApplied()
+	return x.checkAllApplied()
 }
 
-// ExcludedError says which of the author's own transactions do not apply, and why.
+// ExcludedError lists the pending transactions that do not apply, with the reasons.
 type ExcludedError struct {
 	Exclusions []object.Exclusion
 
-	timeMillis uint64 // of their block, if a call has asked for it; else 0
+	timeMillis uint64 // the block's time if a call has read it, else 0
 }
 
 func (e *ExcludedError) Error() string {
 	text, first := ErrStale.Error(), &e.Exclusions[0]
 	if e.timeMillis != 0 {
-		text += " at " + dateOf(e.timeMillis)
+		text += " at " + formatTime(e.timeMillis)
 	}
 	if first.Reason != object.ReasonContract {
 		return text + ": " + e.Rows()
@@ -195,7 +197,7 @@ func (e *ExcludedError) Error() string {
 	return text
 }
 
-// Hint says how to go on without calls whose time is over. It is empty for other transactions.
+// Hint says how to get rid of calls that fail because time has passed. It is empty for other transactions.
 func (e *ExcludedError) Hint() string {
 	if e.timeMillis == 0 {
 		return ""
@@ -203,28 +205,28 @@ func (e *ExcludedError) Hint() string {
 	return "aergo stash puts what is pending aside, and aergo stash pop brings back all that is not refused"
 }
 
-// Rows names the rows in the way, each with the reason.
+// Rows names the conflicting rows, each with the reason.
 func (e *ExcludedError) Rows() string { return conflictsv1.Rows(e.Exclusions) }
 
 // Is makes errors.Is(err, ErrStale) true.
 func (e *ExcludedError) Is(target error) bool { return target == ErrStale }
 
-// resume makes the executor go on from what was done before, of the pending transactions in a batch.
+// resume restores the executor to the stored result d of the first transactions of batch.
 func (x *Executor) resume(d Done, batch Batch) {
-	x.pooled = &pooled{parent: x.tree, unseen: Span{Batch: batch, Count: d.Count}, unchanged: map[string]bool{}}
+	x.resumed = &resumeState{parent: x.tree, unseen: Span{Batch: batch, Count: d.Count}, unchanged: map[string]bool{}}
 	if d.Count == 0 {
 		return
 	}
 	x.tree = state.New(x.nodes, d.State)
-	x.pooled.kept = x.tree
+	x.resumed.stored = x.tree
 	x.count, x.isOpaque = int(d.Count), d.IsOpaque
-	x.stages, x.discovered = []dtt.Tree{d.Tree}, accesslist.ListsOf(d.Access)
+	x.stageTrees, x.discovered = []dtt.Tree{d.Tree}, accesslist.ListsOf(d.Access)
 	x.receipts.Runs = append(x.receipts.Runs, d.Receipts.Runs...)
 	x.entries = []object.Entry{{Runs: append([]object.Run(nil), d.Runs...)}}
 }
 
-// name gives the entries of a batch without an id the id that it has got.
-func (x *Executor) name(batch Batch, order uint64) {
+// setBatchID assigns the ID of the now signed batch, and its order, to the entries that were run without one.
+func (x *Executor) setBatchID(batch Batch, order uint64) {
 	for i := range x.entries {
 		if x.entries[i].Batch.IsZero() {
 			x.entries[i].Batch, x.entries[i].Order = batch.ID, order
@@ -234,8 +236,7 @@ func (x *Executor) name(batch Batch, order uint64) {
 	x.marks[batch.ID] = batch.Mark.Height
 }
 
-// PendingState returns the state with everything pending applied. The tree reads through
-// a scratch of its own: nothing is stored.
+// PendingState returns the state with all pending transactions applied. It stores nothing.
 func (l *Ledger) PendingState(ctx context.Context, p *Pending, head Block) (state.Tree, error) {
 	if p.Count() == 0 {
 		return l.State(head), nil
@@ -254,15 +255,15 @@ func (l *Ledger) PendingState(ctx context.Context, p *Pending, head Block) (stat
 	return x.State(), nil
 }
 
-// Materialise executes everything pending on head and keeps the result in the store and
-// in p, so that it need not be done again.
+// Materialise executes the pending transactions on head and stores the result in w and p, so that reads need
+// not execute them again.
 func (l *Ledger) Materialise(ctx context.Context, w store.Writer, p *Pending, head Block) error {
 	x, err := l.runPending(ctx, p, head, w, object.Identity{})
 	if err != nil {
 		return err
 	}
 	p.Base = head.ID
-	return p.take(x, l)
+	return p.storeResult(x, l)
 }
 
 // Extensions returns the extensions that a batch of the pending transactions needs.
@@ -273,8 +274,7 @@ func (p *Pending) Extensions() []object.Extension {
 	return nil
 }
 
-// CloseChunk puts the open transactions into a chunk of the store if they are many, or if
-// all is true.
+// CloseChunk writes the open chunk to w if it has reached its target size, or if all is set.
 func (p *Pending) CloseChunk(w store.Writer, all bool) error {
 	if p.Open.Count() == 0 || !all && p.Open.SizeBytes() < object.ChunkTargetBytes {
 		return nil
@@ -290,31 +290,31 @@ func (p *Pending) CloseChunk(w store.Writer, all bool) error {
 	return nil
 }
 
-// Commitment is what a commit signs.
+// CommitRequest holds the parameters of a commit.
 type Commitment struct {
 	Branch   object.Hash
 	Head     Block
-	Author   Signer // of the batch
-	Sealer   Signer // of the block, and of the order if the author may not write
+	Author   Signer // signs the batch
+	Sealer   Signer // signs the block, and a pick order if the author may not write
 	Message  string
 	Authored uint64 // the author's time, in milliseconds since the Unix epoch
 	Now      uint64
-	// IsByMerge marks the batch as one that a merge has made, which needs edition 1 or later. Only
-	// SignPending reads it.
+	// IsByMerge marks the batch as generated by a merge, which needs edition 1 or later. Only SignPending
+	// reads it.
 	IsByMerge bool
 }
 
-// Commit signs everything pending as one batch and seals one block with it. With nothing
-// pending the batch is empty and the block changes nothing.
+// Commit signs the pending transactions as one batch and seals a block with it. If there are none, the batch
+// is empty and the block changes no rows.
 func (l *Ledger) Commit(ctx context.Context, w store.Writer, p *Pending, c Commitment) (Block, Batch, error) {
-	if err := p.mayBeSignedBy(c.Author); err != nil {
+	if err := p.checkSigner(c.Author); err != nil {
 		return Block{}, Batch{}, err
 	}
-	x, err := l.runPending(ctx, p.at(c.Now), c.Head, w, c.Author.Identity)
+	x, err := l.runPending(ctx, p.atTime(c.Now), c.Head, w, c.Author.Identity)
 	if err != nil {
 		return Block{}, Batch{}, err
 	}
-	unnamed, _ := p.batch()
+	unnamed, _ := p.unsignedBatch()
 	mark := c.Head.Mark()
 	record := unnamed.Batch
 	record.Lineage, record.Message, record.TimeMillis, record.Mark = l.Directory.Lineage, c.Message, c.Authored, mark
@@ -334,12 +334,12 @@ func (l *Ledger) Commit(ctx context.Context, w store.Writer, p *Pending, c Commi
 		}
 		d.Orders, order = []object.Hash{id}, 1
 	}
-	x.name(batch, order)
+	x.setBatchID(batch, order)
 	block, err := l.Seal(ctx, w, d, c.Sealer)
 	return block, batch, err
 }
 
-func (p *Pending) mayBeSignedBy(author Signer) error {
+func (p *Pending) checkSigner(author Signer) error {
 	if p.Calls != nil && p.Calls.Key != author.Identity.Key {
 		return fmt.Errorf("%w: key %x", ErrCaller, p.Calls.Key[:4])
 	}

@@ -8,7 +8,7 @@ import (
 	"aergo/repo/object"
 )
 
-// PoolReceipt is a pool receipt with the hash that names it, its bytes and its producer's seal.
+// PoolReceipt is a producer's signed acknowledgement of a submitted batch, with its ID and encoding.
 type PoolReceipt struct {
 	ID object.Hash
 	*object.PoolReceipt
@@ -49,14 +49,14 @@ func (r PoolReceipt) Verify() error {
 	return nil
 }
 
-// IsTimed says whether a call of the batch, or of one before it, has asked for its block. Then the verdicts
-// are those at the receipt's time, and no promise.
+// IsTimed reports whether a call in this batch or an earlier one has read the block's height or time. The
+// verdicts then hold only for the receipt's time, and are not guaranteed.
 func (r PoolReceipt) IsTimed() bool {
 	_, has := object.FindExtension(r.Extensions, object.ExtensionTimed)
 	return has
 }
 
-// Kept says whether verdicts, ascending, are those that the receipt promises, for the same reasons.
+// Kept reports whether the ascending verdicts and the exclusions are those that the receipt announced.
 func (r PoolReceipt) Kept(runs []object.Run, excluded []object.Exclusion) bool {
 	same := func(a, b object.Exclusion) bool { return sameExclusion(&a, &b) }
 	return slices.Equal(runs, r.Runs) && slices.EqualFunc(excluded, r.Excluded, same)

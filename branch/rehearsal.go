@@ -13,42 +13,41 @@ import (
 	"aergo/repo/state"
 )
 
-// Rehearsal runs batches on a head, one after another, before a block holds them. The verdicts
-// are those that a block on that head gives which takes the same batches in the same order, unless IsTimed.
-// Nothing is stored. It is used by one goroutine.
+// Rehearsal runs submitted batches on a head, in memory, before a block holds them. Unless IsTimed, a block
+// on that head with the same batches in the same order gets the same verdicts. A Rehearsal is not safe for
+// concurrent use.
 type Rehearsal struct {
 	ledger  *Ledger
 	branch  object.Hash
 	head    Block
-	before  *chain.Line // the head with what is before it
+	heights *chain.Line // the head and its parents
 	overlay *Overlay
-	marks   map[object.Mark]Block        // known to be blocks of the head's chain
-	decided map[object.Hash][]object.Run // verdicts at the head, of batches that were looked up together
+	marks   map[object.Mark]Block        // marks known to be on the head's chain
+	decided map[object.Hash][]object.Run // verdicts at the head, from LookUp
 	isTimed bool
-	steps   uint64                           // of the calls of the batch that was run last
-	traces  map[object.Hash]*dirtyrows.Trace // of the batches that were run as a whole
+	steps   uint64                           // steps of the calls in the last batch
+	traces  map[object.Hash]*dirtyrows.Trace // for batches that were run completely
 }
 
 // maxKnownMarks bounds the marks that a rehearsal remembers.
 const maxKnownMarks = 1 << 10
 
-// Rehearse begins a rehearsal for the next block of a branch, or of the Directory, whose branch
-// id is zero. ctx bounds all its reading.
+// Rehearse starts a rehearsal of the next block of a branch, or of the Directory if branch is zero. ctx
+// applies to all later reads of the state.
 func (l *Ledger) Rehearse(ctx context.Context, branch object.Hash, head Block) *Rehearsal {
 	tree := l.State(head)
 	if l.Nodes != nil {
 		tree = state.New(l.Nodes.Over(l.Objects), head.Header.State)
 	}
 	overlay := NewOverlay(ctx, l.Runtime, tree)
-	overlay.noted = &dirtyrows.Rows{}
+	overlay.changed = &dirtyrows.Rows{}
 	return &Rehearsal{
-		ledger: l, branch: branch, head: head, before: chain.LineOf(l.Chain, head), overlay: overlay,
+		ledger: l, branch: branch, head: head, heights: chain.LineOf(l.Chain, head), overlay: overlay,
 		marks: map[object.Mark]Block{}, traces: map[object.Hash]*dirtyrows.Trace{},
 	}
 }
 
-// CheckSteps fails with a *StepsError if the calls of the batch that was run last do not fit a block of their
-// own.
+// CheckSteps returns a *StepsError if the calls of the last batch alone exceed the step limit of a block.
 func (r *Rehearsal) CheckSteps() error {
 	if limit := r.ledger.Directory.Limits().BlockSteps; editions.Of(r.ledger.Edition).StepLimits && r.steps > limit {
 		return &StepsError{Steps: r.steps, Limit: limit}
@@ -56,20 +55,20 @@ func (r *Rehearsal) CheckSteps() error {
 	return nil
 }
 
-// Changes returns what the batches have changed that were run until now.
-func (r *Rehearsal) Changes() *dirtyrows.Rows { return r.overlay.noted.Copy() }
+// Changes returns a snapshot of the rows that the batches have changed so far.
+func (r *Rehearsal) Changes() *dirtyrows.Rows { return r.overlay.changed.Copy() }
 
-// IsTimed says whether a call has asked for its block. The block's time is not fixed yet, so the verdicts of
-// that batch, and of all behind it, may come out otherwise.
+// IsTimed reports whether a call has read the block's height or time. The time is not fixed yet, so the
+// verdicts of that batch and of all later ones may still change.
 func (r *Rehearsal) IsTimed() bool { return r.isTimed }
 
-// Branch returns the id of the branch.
+// Branch returns the ID of the branch.
 func (r *Rehearsal) Branch() object.Hash { return r.branch }
 
 // Head returns the block that the rehearsal began on.
 func (r *Rehearsal) Head() Block { return r.head }
 
-// LookUp reads the verdicts on many batches at once, for Admit. That is much faster than one by one.
+// LookUp prefetches the verdicts of batches for Admit, which is much faster than reading them one by one.
 func (r *Rehearsal) LookUp(ctx context.Context, batches []Batch) error {
 	runs, err := r.ledger.AccountAt(r.head).RunsOf(ctx, batches, r.ledger.Workers.Workers())
 	r.decided = make(map[object.Hash][]object.Run, len(runs))
@@ -79,9 +78,9 @@ func (r *Rehearsal) LookUp(ctx context.Context, batches []Batch) error {
 	return err
 }
 
-// Admit checks that the next block may take a batch, except for its author's signature and rights,
-// and returns its transactions that have no verdict on the branch yet: ascending, none if all
-// have one. The error wraps ErrInvalid if the block may not.
+// Admit checks that batch may enter the next block, apart from its author's signature and permission. It
+// returns the ascending runs that have no verdict on the branch yet. The error wraps ErrInvalid if the batch
+// may not enter.
 func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error) {
 	l := r.ledger
 	have, known := r.decided[batch.ID]
@@ -91,15 +90,15 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 			return nil, err
 		}
 	}
-	open := without(batch, have)
+	open := undecidedRuns(batch, have)
 	if len(open) == 0 {
 		return nil, nil
 	}
-	place := r.branch
-	if place.IsZero() {
-		place = l.Directory.Genesis
+	scope := r.branch
+	if scope.IsZero() {
+		scope = l.Directory.Genesis
 	}
-	if err := MayEnter(batch, place, r.head.Height+1); err != nil {
+	if err := MayEnter(batch, scope, r.head.Height+1); err != nil {
 		return nil, err
 	}
 	if MarkTooOld(batch.Mark.Height, r.head.Height+1) {
@@ -109,13 +108,13 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 	if at, ok := r.marks[batch.Mark]; ok {
 		blocks[at.ID] = at
 	}
-	if err := l.checkRecord(ctx, batch, l.Edition, blocks); err != nil {
+	if err := l.checkBatchRecord(ctx, batch, l.Edition, blocks); err != nil {
 		return nil, fmt.Errorf("batch %s: %w", batch.ID.Short(), err)
 	}
 	if _, ok := r.marks[batch.Mark]; ok {
 		return open, nil
 	}
-	if err := checkMark(ctx, r.before, batch.Mark, FaultBatchElsewhere); err != nil {
+	if err := checkMark(ctx, r.heights, batch.Mark, FaultBatchElsewhere); err != nil {
 		return nil, fmt.Errorf("batch %s: %w", batch.ID.Short(), err)
 	}
 	if len(r.marks) >= maxKnownMarks {
@@ -125,8 +124,8 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 	return open, nil
 }
 
-// Direct says whether a batch may enter the next block, which is sealed at now, without an
-// order: by its author's own right, regardless of the block's producer.
+// MayEnterDirectly reports whether the author's own permission admits batch to a block sealed at now, so that
+// it needs no order.
 func (r *Rehearsal) Direct(ctx context.Context, batch Batch, now uint64) (bool, error) {
 	err := r.checkAuthor(ctx, batch, now)
 	if errors.Is(err, ErrInvalid) {
@@ -141,26 +140,25 @@ func (r *Rehearsal) checkAuthor(ctx context.Context, batch Batch, now uint64) er
 	if l.Directory.Network() == nil {
 		next.Producer = l.Directory.Owner
 	}
-	return l.checkAuthor(ctx, &prepared{Block: Block{Header: next}, parent: &r.head, cited: l.Directory}, batch)
+	return l.checkAuthor(ctx, &preparedBlock{Block: Block{Header: next}, parent: &r.head, cited: l.Directory}, batch)
 }
 
 // Undecided returns the transactions of a batch that have no verdict at a block, ascending.
 func (l *Ledger) Undecided(ctx context.Context, at Block, batch Batch) ([]object.Run, error) {
 	have, err := l.AccountAt(at).Runs(ctx, batch.Mark.Height, batch.ID)
-	return without(batch, have), err
+	return undecidedRuns(batch, have), err
 }
 
-// without returns the transactions of a batch that are in none of the ascending runs.
-func without(batch Batch, have []object.Run) []object.Run {
+// undecidedRuns returns the transactions of batch that are not in the ascending runs have.
+func undecidedRuns(batch Batch, have []object.Run) []object.Run {
 	if batch.Count == 0 {
 		return nil
 	}
 	return runset.SubtractSorted([]object.Run{{Count: batch.Count}}, have)
 }
 
-// Run decides transactions of a batch, which are ascending runs of it, on top of all that was
-// run before. The chunks are those of the batch, and now is when the block would be made if it were the last
-// one. After an error the rehearsal is void.
+// Run executes the ascending runs which of batch, on top of all earlier batches. chunks are the batch's
+// chunks, and now is the time to assume for the block. After an error the rehearsal must be discarded.
 func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run, now uint64) (verdicts []object.Run, excluded []object.Exclusion, err error) {
 	r.overlay.By(batch.Author.Key, r.ledger.Directory).In(After(r.head, now))
 	trace := &dirtyrows.Trace{}
@@ -181,7 +179,7 @@ func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run,
 					return nil, nil, fmt.Errorf("transaction %s.%d: %w", batch.ID.Short(), i, err)
 				}
 				r.isTimed = r.isTimed || r.overlay.out.Timed
-				if r.overlay.out.Timed || exclusion != nil { // a call may be left out for its time
+				if r.overlay.out.Timed || exclusion != nil { // the outcome may depend on the time, so Repeat must not copy it
 					trace.Obscure()
 				}
 				if chunk.Transactions[i-first].Kind == object.TransactionCall {
@@ -199,9 +197,9 @@ func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run,
 	return runset.Join(verdicts), excluded, nil
 }
 
-// Repeat copies a batch's effects from an earlier rehearsal without running it, if that rehearsal ran the
-// whole batch and read the same rows. It says whether it did. The caller ensures that both have the same
-// edition, identities and limits.
+// Repeat copies the effects of batch from an earlier rehearsal instead of running it, and reports whether it
+// did. That is possible if the earlier rehearsal ran the whole batch and the rows that it read are unchanged.
+// The caller must ensure that both rehearsals have the same edition, identities and limits.
 func (r *Rehearsal) Repeat(earlier *Rehearsal, batch Batch, which []object.Run) (bool, error) {
 	if earlier == nil || runset.Count(which) != batch.Count {
 		return false, nil

@@ -13,37 +13,36 @@ import (
 	"aergo/table/execution"
 )
 
-// A resolver is asked what becomes of a cell, given what the source's transaction found there and left there.
-// That is not in the transaction, which has a hash of what its author saw. So before a merge by a resolver
-// runs, its transactions run on the states of the merge's grounds: blocks of the target's chain in which the
-// source's rows are as they were where the two parted, or as the last merge of the source left them. Where a
-// transaction applies there, the rows before and after it are the source's; where it does not, its conflicts
-// stay conflicts.
+// Merge logic decides a cell from three values: the base, ours and theirs. A transaction holds only a hash of
+// the value that its author saw, so edition 0 recovers the source's values by first running the transactions
+// on resolver bases. These are blocks of the target's chain whose rows are as they were when the branches
+// parted, or as the last merge of the source left them. If a transaction applies on such a block, the rows
+// before and after it are the base and theirs. If it does not, its conflicts stay open.
 
-// maxGrounds bounds the grounds of a merge.
-const maxGrounds = 2
+// maxResolverBases bounds the resolver bases of a merge.
+const maxResolverBases = 2
 
-// Resolving is what a merge by a resolver knows beforehand.
+// ResolverSession is compiled merge logic with the data that it needs for one merge.
 type Resolving struct {
 	Logic Logic
 	owner [object.PublicSize]byte
 	sides map[TxID][]execution.Side
 }
 
-// Resolve is what a merge by a resolver is made from.
+// ResolverInput holds the parameters of OpenResolver.
 type Resolve struct {
-	Next           Next            // the block of the merge
+	Next           Next            // the merge block
 	Logic          *MergeLogic     // of the target branch
-	Owner          object.Identity // of the repository where the merge is made: see directory.Directory.OwnerFor
+	Owner          object.Identity // of the repository that merges; see directory.Directory.OwnerFor
 	Target, Source Block
-	Grounds        []Block // of the target's chain
+	Grounds        []Block // resolver bases, on the target's chain
 }
 
-// EncodeGrounds returns the extension that names grounds.
-func EncodeGrounds(grounds []Block) object.Extension {
-	ids := make([]object.Hash, len(grounds))
-	for i := range grounds {
-		ids[i] = grounds[i].ID
+// EncodeResolverBases returns the header extension that names the given resolver bases.
+func EncodeGrounds(bases []Block) object.Extension {
+	ids := make([]object.Hash, len(bases))
+	for i := range bases {
+		ids[i] = bases[i].ID
 	}
 	return object.Extension{ID: object.ExtensionGrounds, Critical: true, Data: encodeHashes(ids)}
 }
@@ -69,26 +68,26 @@ func decodeHashes(data []byte, most int) ([]object.Hash, error) {
 	return ids, nil
 }
 
-// Grounds returns the blocks that a header names as grounds, none if it names none.
+// ResolverBases returns the resolver bases that the header of b names, if any.
 func Grounds(b Block) ([]object.Hash, error) {
 	data, ok := object.FindExtension(b.Extensions, object.ExtensionGrounds)
 	if !ok {
 		return nil, nil
 	}
-	ids, err := decodeHashes(data, maxGrounds)
+	ids, err := decodeHashes(data, maxResolverBases)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", FaultGrounds, err)
 	}
 	return ids, nil
 }
 
-// readGrounds returns the blocks that a header names as grounds: they are on its parent's chain.
-func (l *Ledger) readGrounds(ctx context.Context, p *prepared) ([]Block, error) {
+// loadResolverBases loads the block's resolver bases, and checks that they are on its parent's chain.
+func (l *Ledger) loadResolverBases(ctx context.Context, p *preparedBlock) ([]Block, error) {
 	ids, err := Grounds(p.Block)
 	if err != nil {
 		return nil, err
 	}
-	var grounds []Block
+	var bases []Block
 	for _, id := range ids {
 		b, err := l.Block(ctx, id)
 		if errors.Is(err, store.ErrNotFound) {
@@ -100,13 +99,13 @@ func (l *Ledger) readGrounds(ctx context.Context, p *prepared) ([]Block, error) 
 		if at, err := p.ancestors(l.Chain).At(ctx, b.Height); err != nil || at != id {
 			return nil, fmt.Errorf("%w: ground %s is not a block of its branch", FaultGrounds, id.Short())
 		}
-		grounds = append(grounds, b)
+		bases = append(bases, b)
 	}
-	return grounds, nil
+	return bases, nil
 }
 
-// PrepareResolving readies a merge by a resolver of the transactions in spans, and sets it
-// in them. The caller closes it.
+// OpenResolver compiles the merge logic and attaches the session to the spans that run as part of the merge.
+// The caller must close the session.
 func (l *Ledger) PrepareResolving(ctx context.Context, from Resolve, spans []Span) (*Resolving, error) {
 	logic, err := l.compile(from.Logic)
 	if err != nil {
@@ -132,8 +131,9 @@ func (r *Resolving) Close() error {
 	return r.Logic.Close()
 }
 
-// merging returns what a merge knows of a transaction of the span, nil for nothing.
-func (s *Span) merging(index uint64, m *execution.Merging) *execution.Merging {
+// mergeContext fills m with the merge's information about a transaction of the span, and returns it. It
+// returns nil if the span is not part of a merge or replay.
+func (s *Span) mergeContext(index uint64, m *execution.Merging) *execution.Merging {
 	isMoved := s.Merged || s.Replayed
 	if !isMoved && s.Settled == nil && s.Resolving == nil && s.Reconciled == nil {
 		return nil
@@ -147,7 +147,7 @@ func (s *Span) merging(index uint64, m *execution.Merging) *execution.Merging {
 	return m
 }
 
-// Author returns who made a batch, as merge logic sees it.
+// Author returns the author of b as merge logic sees it.
 func (r *Resolving) Author(b *Batch) execution.Author {
 	who := execution.Author{Key: b.Author.Key, Name: b.Author.Name}
 	if who.Key == r.owner {
@@ -156,7 +156,7 @@ func (r *Resolving) Author(b *Batch) execution.Author {
 	return who
 }
 
-// findSides finds the rows that both sides have changed, and what the source had of them.
+// findSides fills r.sides with the base and source versions of the rows that both sides have changed.
 func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, spans []Span) error {
 	if len(from.Grounds) == 0 {
 		return nil
@@ -167,7 +167,7 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 			merged = append(merged, spans[i])
 		}
 	}
-	contested, err := l.contested(ctx, from.Target, from.Grounds, merged)
+	contested, err := l.contestedRows(ctx, from.Target, from.Grounds, merged)
 	if err != nil || len(contested) == 0 {
 		return err
 	}
@@ -177,9 +177,9 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 			return err
 		}
 	}
-	for _, ground := range from.Grounds {
-		overlay := NewOverlay(ctx, l.Runtime, l.State(ground)).In(from.Next)
-		err := l.eachDeclared(ctx, merged, func(it *item, _ []execution.Access) error {
+	for _, base := range from.Grounds {
+		overlay := NewOverlay(ctx, l.Runtime, l.State(base)).In(from.Next)
+		err := l.eachDeclared(ctx, merged, func(it *stageTx, _ []execution.Access) error {
 			out := &overlay.out
 			if err := overlay.run(it.tx, it.dict, nil, out); err != nil || !out.Verdict.Applied() {
 				return err
@@ -196,7 +196,7 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 					})
 				}
 			}
-			overlay.take(out)
+			overlay.commitEffects(out)
 			return nil
 		})
 		if err != nil {
@@ -206,16 +206,16 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 	return nil
 }
 
-// eachDeclared calls fn for the transactions of spans, in order, with what each declares by itself.
-func (l *Ledger) eachDeclared(ctx context.Context, spans []Span, fn func(*item, []execution.Access) error) error {
-	return newFeed(l.Chain, l.Runtime, byItself{l.Runtime}, spans, l.Workers.Workers()).each(ctx, fn)
+// eachDeclared calls fn for the transactions of spans, in order, with their stateless declarations.
+func (l *Ledger) eachDeclared(ctx context.Context, spans []Span, fn func(*stageTx, []execution.Access) error) error {
+	return newFeed(l.Chain, l.Runtime, statelessDeclarer{l.Runtime}, spans, l.Workers.Workers()).each(ctx, fn)
 }
 
-// contested returns the rows that the merged transactions write and that the target holds otherwise than some
-// ground.
-func (l *Ledger) contested(ctx context.Context, target Block, grounds []Block, merged []Span) (map[string]bool, error) {
+// contestedRows returns the rows that the merged transactions write and that differ between the target and
+// one of the resolver bases.
+func (l *Ledger) contestedRows(ctx context.Context, target Block, bases []Block, merged []Span) (map[string]bool, error) {
 	written := map[string]bool{}
-	err := l.eachDeclared(ctx, merged, func(_ *item, declared []execution.Access) error {
+	err := l.eachDeclared(ctx, merged, func(_ *stageTx, declared []execution.Access) error {
 		for i := range declared {
 			if a := &declared[i]; a.Mode == execution.Write && !written[string(a.Key)] {
 				written[string(a.Key)] = true
@@ -235,8 +235,8 @@ func (l *Ledger) contested(ctx context.Context, target Block, grounds []Block, m
 		return nil, err
 	}
 	out := map[string]bool{}
-	for _, ground := range grounds {
-		before, err := l.State(ground).GetAll(ctx, keys, l.Workers.Workers())
+	for _, base := range bases {
+		before, err := l.State(base).GetAll(ctx, keys, l.Workers.Workers())
 		if err != nil {
 			return nil, err
 		}
@@ -249,9 +249,9 @@ func (l *Ledger) contested(ctx context.Context, target Block, grounds []Block, m
 	return out, nil
 }
 
-// LastChanges finds when the target last changed each field of the contested rows, by the times of the
-// batches that it has applied and the source has not decided. It enters them in times, by row and field; the
-// empty name stands for the row as a whole.
+// LastChanges finds when the target last changed each field of the contested rows, going by the times of the
+// batches that it has applied and the source has not seen. It stores them in times by row and field; the
+// empty field name stands for the whole row.
 func (l *Ledger) LastChanges(ctx context.Context, target, source Block, contested map[string]bool, times map[string]map[string]uint64) error {
 	var spans []Span
 	err := Missing(ctx, l.Account(source), l.Account(target), func(e AccountEntry) error {
@@ -266,7 +266,7 @@ func (l *Ledger) LastChanges(ctx context.Context, target, source Block, conteste
 	if err != nil {
 		return err
 	}
-	return l.eachDeclared(ctx, spans, func(it *item, declared []execution.Access) error {
+	return l.eachDeclared(ctx, spans, func(it *stageTx, declared []execution.Access) error {
 		at := spans[it.span].Batch.TimeMillis
 		for i := range declared {
 			a := &declared[i]

@@ -236,7 +236,7 @@ func (l *Ledger) foreseen(t *testing.T, b Block) ([object.PublicSize]byte, error
 	must.Do(t, err)
 	order, err := l.Order(t.Context(), body.Orders[0])
 	must.Do(t, err)
-	_, r, err := l.foresee(t.Context(), &prepared{Block: b, cited: l.Directory, parent: &parent, body: body, orders: []*object.Order{order}}, l.State(parent), l.Objects, nil)
+	_, r, err := l.prepareMerge(t.Context(), &preparedBlock{Block: b, cited: l.Directory, parent: &parent, body: body, orders: []*object.Order{order}}, l.State(parent), l.Objects, nil)
 	if err != nil {
 		return [object.PublicSize]byte{}, err
 	}

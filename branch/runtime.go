@@ -7,23 +7,24 @@ import (
 	"aergo/table/value"
 )
 
-// Runtime decides what a transaction does. It is a pure function of the transaction and
-// the view, and safe for concurrent use.
+// Runtime interprets transactions. Its results depend only on the transaction and the view of the state. It
+// is safe for concurrent use.
 type Runtime interface {
-	// Prepare turns the dictionary of a chunk into what the other methods take as dict.
+	// Prepare converts the name dictionary of a chunk into the dict argument of the other methods.
 	Prepare(names []string) (dict any)
 	// Declarer returns the declarer for the transactions of a block; base is the state before the block.
 	Declarer(base execution.View) execution.Declarer
-	// Declare calls add for every unit that the transaction may touch as far as it tells by itself, if the
-	// resolver, which may be nil, decides its conflicts. A transaction that cannot be read declares nothing.
+	// Declare calls add for every access that can be derived from tx alone, without reading the state.
+	// resolver is the merge logic that decides the conflicts of tx, or nil. A malformed transaction declares
+	// nothing.
 	Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access))
-	// Written returns the tables whose rows calls may change that run on a state, in any order and perhaps
-	// repeatedly.
+	// Written returns the tables that the contracts in state may write, in any order, perhaps with
+	// duplicates.
 	Written(state execution.View) ([]string, error)
 	// RuleColumns returns the IDs of the columns that a rule in a table's schema depends on.
 	RuleColumns(rule value.Field) []string
-	// Run decides the transaction on the view. m is what a merge knows beforehand; it is nil
-	// outside merges. An error is a failure to execute, never a verdict.
+	// Run executes tx against view and stores the verdict and the effects in out. m is nil outside merges. An
+	// error means that tx could not be executed; it is never a verdict.
 	Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error
 	// Lookup returns the encoded value of a field of a row.
 	Lookup(row []byte, name string) (value []byte, ok bool, err error)
@@ -32,17 +33,17 @@ type Runtime interface {
 	Apply(row []byte, exists bool, e *execution.Effect) ([]byte, bool, error)
 	// Operations passes a transaction's table operations to take. They are valid only during that call.
 	Operations(tx *object.Transaction, dict any, take func([]operation.Op))
-	// Settle prepares what a merge of edition 0 settles before it replays.
+	// Settle returns the settler that a merge of edition 0 uses to net out repeated changes of a row.
 	Settle() execution.Settler
-	// Force adds to a chunk a copy of tx without preconditions, leaving out what a merge has settled.
+	// Force appends a copy of tx without preconditions to a chunk, omitting the changes that settled cancels.
 	Force(tx *object.Transaction, dict any, settled *execution.Settlement, to *object.ChunkBuilder) error
-	// ForceEffects adds to a chunk the transaction that makes effects, which set fields or rows,
-	// without preconditions.
+	// ForceEffects appends to a chunk a transaction without preconditions that has the given effects. The
+	// effects must set fields or whole rows.
 	ForceEffects(effects []execution.Effect, to *object.ChunkBuilder) error
 }
 
-// WithNames adapts fn to ChunkReader.Transactions: in place of a transaction's chunk it gets the dictionary
-// that the runtime makes of it, once for each chunk. The result is for one goroutine.
+// WithNames adapts fn to ChunkReader.Transactions. fn receives the prepared dictionary instead of the chunk;
+// the dictionary is prepared once per chunk. The returned function is not safe for concurrent use.
 func WithNames(runtime Runtime, fn func(index uint64, tx *object.Transaction, dict any) error) func(uint64, *object.Transaction, *object.Chunk) error {
 	var last *object.Chunk
 	var dict any

@@ -17,34 +17,35 @@ import (
 	"aergo/table/value"
 )
 
-// Ledger has everything that is needed to extend and check the chains of one repository.
+// Ledger bundles the dependencies for making and validating the blocks of one repository.
 type Ledger struct {
 	Chain
 	Runtime Runtime
 	Workers *dtt.Pool
-	// Directory is the repository's own, at the block that new blocks cite.
+	// Directory is the version of the repository's Directory that new blocks cite.
 	Directory *directory.Directory
-	// Directories finds those that blocks cite.
+	// Directories loads the versions that existing blocks cite.
 	Directories *directory.Set
 	Keys        *key.Cache
 	// Edition is the edition of new blocks. Existing blocks keep their own.
 	Edition uint64
-	// Runtimes returns the runtime of an edition; Runtime is that of Edition. If it is nil, one does for all.
+	// Runtimes returns the runtime of an edition other than Edition. If it is nil, Runtime serves all
+	// editions.
 	Runtimes func(edition uint64) Runtime
-	// Mergers returns the merger of an edition, nil if there is none. A ledger without it neither makes nor
-	// validates merges of later editions than 0.
+	// Mergers returns the merger of an edition, or nil. Without it the ledger can only make and validate
+	// merges of edition 0.
 	Mergers func(edition uint64) Merger
-	// Executed remembers blocks of forks; nil remembers none.
+	// Executed caches validated blocks of forks. It may be nil.
 	Executed *Executed
-	// Logics readies merge logics; nil runs none.
+	// Logics compiles merge logic. If it is nil, merges that need merge logic fail.
 	Logics func(MergeLogic) (Logic, error)
-	// Nodes keeps what blocks read and write of states and accounts from one block to the
-	// next; without it each block begins with nothing in memory.
+	// Nodes caches the nodes of states and verdict trees across blocks. If it is nil, each block starts with
+	// an empty cache.
 	Nodes  *state.Cache
 	Erased erasure.Source
 }
 
-// Judge returns the checker for the rules of protected branches.
+// ProtectionChecker returns the checker for the rules of protected branches.
 func (l *Ledger) Judge() approval.Judge {
 	return approval.Judge{Chain: l.Chain, Directories: l.Directories, Keys: l.Keys}
 }
@@ -57,20 +58,20 @@ type Signer struct {
 
 // Draft is a block before it is sealed.
 type Draft struct {
-	Branch object.Hash // id of the branch
+	Branch object.Hash // ID of the branch; zero for the Directory
 	Mode   object.Mode
 	Orders []object.Hash
-	Run    *Executor // which knows what the block follows, and its time
-	// Resolver is the hash of the merge logic that a merge in mode object.ModeResolve ran.
+	Run    *Executor // has run the transactions, and knows the parent and the time
+	// Resolver is the hash of the merge logic, if Mode is object.ModeResolve.
 	Resolver   object.Hash
 	Extensions []object.Extension
-	// next is the next delegate, if it is a block of the Directory.
+	// next is the next delegate, for a block of the Directory.
 	next object.Identity
 }
 
-// Seal writes the block that the draft's executor has run, signed by the producer, and
-// returns it. Everything goes through w; the caller commits it. The error wraps ErrAhead if a call
-// has seen a time that has not come.
+// Seal writes the block that the draft's executor has run, signed by producer, and returns it. All writes go
+// through w, which the caller commits. The error wraps ErrAhead if a call has read a time that is in the
+// future.
 func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Signer) (Block, error) {
 	x, parent, absorbed := d.Run, d.Run.next.Parent, d.Run.next.Absorbed
 	edition, err := l.EditionFor(parent, absorbed)
@@ -90,7 +91,7 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 		Producer: producer.Identity, Delegates: directory.Delegates(producer.Identity), NextDelegates: directory.Delegates(producer.Identity),
 		State: x.State().Root(),
 	}
-	if x.isOpaque { // it has the highest number
+	if x.isOpaque { // this extension has the highest ID, so the list stays sorted
 		h.Extensions = append(h.Extensions, object.Extension{ID: object.ExtensionOpaque, Critical: true})
 	}
 	if d.Branch.IsZero() {
@@ -103,11 +104,11 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 	if absorbed != nil {
 		h.Absorbed = absorbed.ID
 	}
-	account, err := x.Account(ctx, base)
+	verdicts, err := x.Account(ctx, base)
 	if err != nil {
 		return Block{}, err
 	}
-	h.Account = account.Root()
+	h.Account = verdicts.Root()
 	body := object.Body{Orders: d.Orders, Entries: x.Entries()}
 	for _, part := range []struct {
 		kind object.Kind
@@ -130,7 +131,7 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 	return putBlock(w, h, producer)
 }
 
-// putBlock signs and writes a header. The first genesis of a ledger signs for itself.
+// putBlock signs and writes a header. The first genesis block uses its own ID as the lineage.
 func putBlock(w store.Writer, h *object.Header, producer Signer) (Block, error) {
 	data := h.Encode()
 	id := object.Sum(data)
@@ -145,7 +146,7 @@ func putBlock(w store.Writer, h *object.Header, producer Signer) (Block, error) 
 	return Block{ID: id, Header: h}, nil
 }
 
-// putLarge writes a record of any size and returns its name.
+// putLarge writes a record of any size, split into pieces if necessary, and returns its root hash.
 func putLarge(w store.Writer, kind object.Kind, data []byte) (object.Hash, error) {
 	pieces, err := object.Split(kind, data)
 	if err != nil {
@@ -169,7 +170,7 @@ func PutGenesis(w store.Writer, owner Signer, nonce [directory.NonceSize]byte, n
 	return putBlock(w, directory.Genesis(owner.Identity, nonce, now, upstream, empty), owner)
 }
 
-// putEmpty writes the records of a block in which nothing happens.
+// putEmpty writes the state, body, tree and receipts of an empty block.
 func putEmpty(w store.Writer) (directory.Roots, error) {
 	var roots directory.Roots
 	var err error
@@ -186,7 +187,7 @@ func putEmpty(w store.Writer) (directory.Roots, error) {
 	return roots, err
 }
 
-// PutRoot writes an empty root block, with which a branch of its own begins.
+// PutRoot writes an empty block without a parent, which starts an unrelated branch.
 func (l *Ledger) PutRoot(ctx context.Context, w store.Writer, branch object.Hash, now uint64, producer Signer) (Block, error) {
 	if _, err := putEmpty(w); err != nil {
 		return Block{}, err
@@ -195,8 +196,8 @@ func (l *Ledger) PutRoot(ctx context.Context, w store.Writer, branch object.Hash
 	return l.Seal(ctx, w, Draft{Branch: branch, Run: x}, producer)
 }
 
-// CheckText fails if a record could not be read again with this text in it. The error names what the text is,
-// and wraps value.ErrLimit or value.ErrSyntax.
+// CheckText fails if text is too long or not UTF-8, so that a record containing it could not be decoded. what
+// names the text in the error, which wraps value.ErrLimit or value.ErrSyntax.
 func CheckText(what, text string, maxBytes int) error {
 	switch {
 	case len(text) > maxBytes:

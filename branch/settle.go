@@ -7,8 +7,8 @@ import (
 	"aergo/repo/state"
 )
 
-// SettleSpans looks at the spans that come by a merge and gives each what they settle
-// among themselves, on the state before the block.
+// SettleSpans nets out the transactions of an edition 0 merge that change the same row repeatedly, and
+// attaches the resulting settlement to the spans. base is the state before the block.
 func SettleSpans(ctx context.Context, c Chain, runtime Runtime, base state.Tree, spans []Span, workers int) error {
 	settler := runtime.Settle()
 	if err := EachMerged(ctx, c, runtime, spans, func(_ *Span, _ uint64, tx *object.Transaction, dict any) { settler.Count(tx, dict) }); err != nil {
@@ -37,11 +37,11 @@ func SettleSpans(ctx context.Context, c Chain, runtime Runtime, base state.Tree,
 	return nil
 }
 
-// RunsMerged says whether the span's transactions come by a merge and are to be run.
+// RunsMerged reports whether the span is part of a merge and has to be executed.
 func (s *Span) RunsMerged() bool { return s.Merged && !s.Decided }
 
-// EachMerged calls fn for the transactions of a merge that are to be run, in their order. dict is
-// what the runtime has prepared for the chunk of each.
+// EachMerged calls fn, in order, for the transactions of the spans for which RunsMerged is true. dict is the
+// prepared dictionary of the transaction's chunk.
 func EachMerged(ctx context.Context, c Chain, runtime Runtime, spans []Span,
 	fn func(s *Span, index uint64, tx *object.Transaction, dict any)) error {
 	var span *Span

@@ -8,29 +8,29 @@ import (
 	"aergo/table/execution"
 )
 
-// slot is one row that a stage touches.
+// slot holds one row that a stage touches.
 type slot struct {
-	cell    // as it is now
+	cell    // current value
 	key     []byte
-	before  []byte // as the stage found it
+	before  []byte // value before the stage
 	existed bool
 
 	written bool             // some access is not a Read
-	shared  bool             // some access changes fields of it beside others
-	claimed bool             // some cut claims it: see spaces.go
-	lastTx  int32            // last transaction that declared it, while analysing
-	touches int32            // transactions that declare it
-	growth  execution.Growth // by which the stage may lengthen it
+	shared  bool             // some access is a Delta, so transactions may change the row in parallel
+	claimed bool             // a cut claims the row; see spaces.go
+	lastTx  int32            // last transaction that declared the row
+	touches int32            // number of transactions that declare the row
+	growth  execution.Growth // bound on the bytes that the stage adds
 }
 
-// cell holds a row, or that there is none.
+// cell holds the value of a row, which may be absent.
 type cell struct {
 	mu     sync.Mutex
-	row    []byte // never changed in place
+	row    []byte // never modified in place
 	exists bool
 }
 
-// contended says whether the order of two transactions can matter to the row.
+// contended reports whether the order of two transactions can affect the row.
 func (sl *slot) contended() bool { return sl.touches > 1 && sl.written }
 
 func (c *cell) read() ([]byte, bool) {
@@ -39,56 +39,56 @@ func (c *cell) read() ([]byte, bool) {
 	return c.row, c.exists
 }
 
-// slotTable numbers the rows of a stage in the order in which they are first named. Its
-// memory is used again from stage to stage. While transactions run it does not change, so
-// any number of goroutines may look into it.
+// slotTable assigns IDs to the rows of a stage in order of first use. It is an open-addressing hash table
+// whose memory is reused from stage to stage. It does not change while transactions run in parallel, so
+// lookups need no lock.
 type slotTable struct {
-	seed   maphash.Seed
-	places []place // a power of two of them, less than two thirds taken
-	slots  []*slot // those beyond count wait to be used again
-	count  int
-	fresh  []slot // memory of slots to come
-	keys   []byte // memory of their keys
+	seed    maphash.Seed
+	buckets []bucket // length is a power of two; less than two thirds are used
+	slots   []*slot  // slots[count:] are kept for reuse
+	count   int
+	fresh   []slot // preallocated slots
+	keys    []byte // arena for keys
 }
 
-// place is where a key hashes to, or the next free one after it.
-type place struct {
-	tag  uint32 // of the hash
-	slot uint32 // number of the slot plus one; 0 is none
+// bucket is an entry of the hash table. Collisions are resolved by linear probing.
+type bucket struct {
+	tag  uint32 // high bits of the hash
+	slot uint32 // slot ID plus one; 0 if the bucket is empty
 }
 
 func newSlotTable() slotTable { return slotTable{seed: maphash.MakeSeed()} }
 
 func (t *slotTable) reset() {
-	clear(t.places)
+	clear(t.buckets)
 	t.count = 0
 }
 
 func (t *slotTable) all() []*slot { return t.slots[:t.count] }
 
-// find returns the number of the slot of a key.
+// find returns the ID of the slot for key k.
 func (t *slotTable) find(k []byte) (id uint32, ok bool) {
-	if len(t.places) == 0 {
+	if len(t.buckets) == 0 {
 		return 0, false
 	}
 	id, _ = t.probe(k, maphash.Bytes(t.seed, k))
 	return id - 1, id > 0
 }
 
-// probe returns the number of the slot of a key plus one, or 0 and the free place for it.
+// probe returns the slot ID for k plus one, or 0 and the index of the empty bucket where k belongs.
 func (t *slotTable) probe(k []byte, hash uint64) (id uint32, at int) {
-	mask := len(t.places) - 1
+	mask := len(t.buckets) - 1
 	for at = int(hash) & mask; ; at = (at + 1) & mask {
-		p := t.places[at]
+		p := t.buckets[at]
 		if p.slot == 0 || p.tag == uint32(hash>>32) && bytes.Equal(t.slots[p.slot-1].key, k) {
 			return p.slot, at
 		}
 	}
 }
 
-// intern returns the number of the slot of a key, a new one if need be. It copies the key.
+// intern returns the ID of the slot for k, adding a slot with a copy of k if there is none.
 func (t *slotTable) intern(k []byte) uint32 {
-	if 3*(t.count+1) > 2*len(t.places) {
+	if 3*(t.count+1) > 2*len(t.buckets) {
 		t.grow()
 	}
 	hash := maphash.Bytes(t.seed, k)
@@ -96,17 +96,17 @@ func (t *slotTable) intern(k []byte) uint32 {
 	if id == 0 {
 		t.add(k)
 		id = uint32(t.count)
-		t.places[at] = place{tag: uint32(hash >> 32), slot: id}
+		t.buckets[at] = bucket{tag: uint32(hash >> 32), slot: id}
 	}
 	return id - 1
 }
 
 func (t *slotTable) grow() {
-	t.places = make([]place, max(64, 2*len(t.places)))
+	t.buckets = make([]bucket, max(64, 2*len(t.buckets)))
 	for i, sl := range t.all() {
 		hash := maphash.Bytes(t.seed, sl.key)
 		_, at := t.probe(sl.key, hash)
-		t.places[at] = place{tag: uint32(hash >> 32), slot: uint32(i) + 1}
+		t.buckets[at] = bucket{tag: uint32(hash >> 32), slot: uint32(i) + 1}
 	}
 }
 

@@ -11,13 +11,13 @@ import (
 	"aergo/table/execution"
 )
 
-// A cut of a tree claims what some rows are between its halves, so that the right half need
-// not wait for the left one: it runs in a space of its own, on copies of those rows. When
-// both are done the claims are compared with what the left half came to, and the copies
-// become the rows. The proposer has to run the block once anyway, and finds
-// the claims on the way.
+// Cuts let validators run a chain of dependent transactions in parallel. A cut splits the chain in two, and
+// claims the values that the shared rows have between the halves. The right half starts at once, in a space
+// of its own with copies of those rows. When both halves are done, the claims are compared with the left
+// half's results, and the copies replace the rows. The producer has to run the chain serially anyway, and
+// records the claims as it does.
 
-// space is what the right half of a cut has of its own.
+// space holds the private rows of the right half of a cut.
 type space struct {
 	outer  dtt.Space
 	copies []rowCopy
@@ -28,7 +28,7 @@ type rowCopy struct {
 	cell
 }
 
-// find returns the copy of a row, if the space has one.
+// find returns the space's copy of the row in slot id, or nil.
 func (in *space) find(id uint32) *cell {
 	for i := range in.copies {
 		if in.copies[i].slot == id {
@@ -38,7 +38,7 @@ func (in *space) find(id uint32) *cell {
 	return nil
 }
 
-// cell returns where a row is, as a space sees it.
+// cell returns the cell of slot id as seen from the space at: the innermost copy, or else the slot's own.
 func (s *stage) cell(at dtt.Space, id uint32) *cell {
 	sl := s.slot(id)
 	if sl.claimed {
@@ -53,27 +53,27 @@ func (s *stage) cell(at dtt.Space, id uint32) *cell {
 	return &sl.cell
 }
 
-// A claim's unit is named by where it is first declared: the transaction's place in the
-// stage, and the place of the access in its list, in the order of keys. This does not
-// depend on how the transactions came to be run together.
+// A published claim names its unit by the first declaration of it: the transaction's index in the stage,
+// shifted by claimBits, plus the index of the access among the transaction's accesses in key order. Unlike
+// unit numbers, this name does not depend on how the producer split the stage over calls of Propose.
 const (
 	claimBits    = 9
 	maxClaimedAt = 1<<claimBits - 1
 )
 
-// accessesOf returns what an item declares, in the order of keys.
-func (s *stage) accessesOf(tx int) []reach {
-	list := slices.Clone(s.reaches[s.starts[tx]:s.starts[tx+1]])
-	slices.SortFunc(list, func(a, b reach) int {
-		return cmp.Or(bytes.Compare(s.slot(a.slot).key, s.slot(b.slot).key), compareReach(a, b))
+// accessesOf returns the accesses of transaction tx in key order.
+func (s *stage) accessesOf(tx int) []slotAccess {
+	list := slices.Clone(s.accesses[s.starts[tx]:s.starts[tx+1]])
+	slices.SortFunc(list, func(a, b slotAccess) int {
+		return cmp.Or(bytes.Compare(s.slot(a.slot).key, s.slot(b.slot).key), compareAccess(a, b))
 	})
 	return list
 }
 
-// nameOfUnit returns the name by which claims publish a unit. offset is the place in the
-// stage of the first item.
+// nameOfUnit returns the published name of u. offset is the number of the stage's transactions that earlier
+// calls of Propose have run.
 func (s *stage) nameOfUnit(u dtt.Unit, offset int) (dtt.Unit, error) {
-	tx := int(s.named[u].tx)
+	tx := int(s.unitInfo[u].tx)
 	for i, r := range s.accessesOf(tx) {
 		if number, ok := s.units[r.unit()]; ok && number == u && i <= maxClaimedAt {
 			return dtt.Unit((offset+tx)<<claimBits | i), nil
@@ -82,10 +82,9 @@ func (s *stage) nameOfUnit(u dtt.Unit, offset int) (dtt.Unit, error) {
 	return 0, fmt.Errorf("transaction %d declares too much", tx)
 }
 
-// unitOfName is the inverse of nameOfUnit for a whole stage. It refuses what must not be
-// claimed.
+// unitOfName is the inverse of nameOfUnit for a whole stage. It fails if the unit may not be claimed.
 func (s *stage) unitOfName(name dtt.Unit) (dtt.Unit, error) {
-	r, ok := s.reachNamed(name)
+	r, ok := s.accessNamed(name)
 	if !ok {
 		return 0, fmt.Errorf("%w: nothing is declared there", FaultTreeCut)
 	}
@@ -96,33 +95,33 @@ func (s *stage) unitOfName(name dtt.Unit) (dtt.Unit, error) {
 	return u, nil
 }
 
-// reachNamed returns the access that a claim names, and false if nothing is declared there.
-func (s *stage) reachNamed(name dtt.Unit) (reach, bool) {
+// accessNamed returns the access that a published name refers to, and whether there is one.
+func (s *stage) accessNamed(name dtt.Unit) (slotAccess, bool) {
 	tx, i := int(name>>claimBits), int(name&maxClaimedAt)
-	if tx >= len(s.items) || i >= int(s.starts[tx+1]-s.starts[tx]) {
-		return reach{}, false
+	if tx >= len(s.txs) || i >= int(s.starts[tx+1]-s.starts[tx]) {
+		return slotAccess{}, false
 	}
 	return s.accessesOf(tx)[i], true
 }
 
-// claimable says whether cuts may claim a unit.
+// claimable reports whether cuts may claim u. classifyChanges must have been called.
 func (s *stage) claimable(u dtt.Unit) bool {
-	slot := s.named[u].slot
+	slot := s.unitInfo[u].slot
 	return slot != noSlot && !s.changes[slot].shared
 }
 
-// changes is what transactions change of one row.
-type changes struct {
+// rowChanges summarizes how transactions change one row.
+type rowChanges struct {
 	field  string
-	shared bool // two of them may change the row side by side
+	shared bool // two transactions may change the row in parallel
 }
 
-// judge finds the rows that cuts among consecutive transactions may not claim. What a cut
-// claims is a whole row, so nobody may change the row beside it: the row has one field
-// that changes, and neither that nor its existence changes by deltas.
-func (s *stage) judge(first, count int) {
-	s.changes = append(s.changes[:0], make([]changes, s.table.count)...)
-	for _, r := range s.reaches[s.starts[first]:s.starts[first+count]] {
+// classifyChanges finds the rows that cuts among count transactions from index first may not claim. A claim
+// covers a whole row, so the row's changes must be totally ordered: only one field is written, and neither a
+// field nor the row's existence changes by deltas.
+func (s *stage) classifyChanges(first, count int) {
+	s.changes = append(s.changes[:0], make([]rowChanges, s.table.count)...)
+	for _, r := range s.accesses[s.starts[first]:s.starts[first+count]] {
 		c := &s.changes[r.slot]
 		switch {
 		case r.mode == execution.Read || r.part == execution.PartRow:
@@ -135,21 +134,21 @@ func (s *stage) judge(first, count int) {
 	}
 }
 
-// resolveClaims returns a published tree of the stage with units in place of their names.
-// It refuses claims that could depend on who runs first. The children of a series are
-// judged by themselves, since they run by themselves.
+// resolveClaims replaces the names in a published tree's claims by unit numbers. It rejects claims whose
+// value could depend on scheduling. The children of the root series run one after another, so each is judged
+// separately.
 func (s *stage) resolveClaims(published dtt.Tree) (dtt.Tree, error) {
 	if published.Cuts() == 0 {
 		return published, nil
 	}
-	if n := published.Len(); n != len(s.items) {
-		return dtt.Tree{}, fmt.Errorf("%w: it is of %d transactions, not %d", dtt.ErrLength, n, len(s.items))
+	if n := published.Len(); n != len(s.txs) {
+		return dtt.Tree{}, fmt.Errorf("%w: it is of %d transactions, not %d", dtt.ErrLength, n, len(s.txs))
 	}
 	var parts []dtt.Tree
 	for _, n := range seriesOf(published) {
 		part := n.Tree()
 		if part.Cuts() > 0 {
-			s.judge(n.First(), n.Len())
+			s.classifyChanges(n.First(), n.Len())
 			var err error
 			if part, err = part.Rename(s.unitOfName); err != nil {
 				return dtt.Tree{}, err
@@ -160,38 +159,37 @@ func (s *stage) resolveClaims(published dtt.Tree) (dtt.Tree, error) {
 	return dtt.Seq(parts...), nil
 }
 
-// checkpoints runs a tree of transactions of the stage, the first of which is given, with
-// its cuts. It is a dtt.Checkpointer.
-type checkpoints struct {
+// checkpointer implements dtt.Checkpointer for a tree whose first transaction has index from in the stage.
+type checkpointer struct {
 	*stage
 	spans []Span
 	from  int
 }
 
-// checkpoints readies the stage for a tree. Claims name units by number.
-func (s *stage) checkpoints(spans []Span, t dtt.Tree, from int) checkpoints {
+// newCheckpointer prepares the stage for running t, whose claims refer to units by number.
+func (s *stage) newCheckpointer(spans []Span, t dtt.Tree, from int) checkpointer {
 	s.spaces = append(s.spaces[:0], make([]space, t.Cuts()+1)...)
 	for _, sl := range s.table.all() {
 		sl.claimed = false
 	}
 	for claim := range t.Claims() {
-		s.slot(s.named[claim.Unit].slot).claimed = true
+		s.slot(s.unitInfo[claim.Unit].slot).claimed = true
 	}
-	return checkpoints{s, spans, from}
+	return checkpointer{s, spans, from}
 }
 
 // RunLeaf implements dtt.Checkpointer.
-func (c checkpoints) RunLeaf(ctx context.Context, worker int, at dtt.Space, first, count int) error {
+func (c checkpointer) RunLeaf(ctx context.Context, worker int, at dtt.Space, first, count int) error {
 	return c.runLeaf(ctx, c.spans, worker, at, c.from+first, count)
 }
 
 // Install implements dtt.Checkpointer.
-func (c checkpoints) Install(at, outer dtt.Space, claims []dtt.Claim) error {
+func (c checkpointer) Install(at, outer dtt.Space, claims []dtt.Claim) error {
 	in := &c.spaces[at]
 	in.outer = outer
 	in.copies = make([]rowCopy, 0, len(claims))
 	for _, claim := range claims {
-		id := c.named[claim.Unit].slot
+		id := c.unitInfo[claim.Unit].slot
 		if there := in.find(id); there == nil {
 			in.copies = append(in.copies, rowCopy{slot: id})
 			fresh := in.find(id)
@@ -205,9 +203,9 @@ func (c checkpoints) Install(at, outer dtt.Space, claims []dtt.Claim) error {
 	return nil
 }
 
-// Snapshot implements dtt.Checkpointer: the row that the unit is of, nothing if there is none.
-func (c checkpoints) Snapshot(b []byte, at dtt.Space, u dtt.Unit) ([]byte, error) {
-	row, exists := c.cell(at, c.named[u].slot).read()
+// Snapshot implements dtt.Checkpointer. It appends the row that contains u, or nothing if the row is absent.
+func (c checkpointer) Snapshot(b []byte, at dtt.Space, u dtt.Unit) ([]byte, error) {
+	row, exists := c.cell(at, c.unitInfo[u].slot).read()
 	if !exists {
 		return b, nil
 	}
@@ -215,7 +213,7 @@ func (c checkpoints) Snapshot(b []byte, at dtt.Space, u dtt.Unit) ([]byte, error
 }
 
 // Adopt implements dtt.Checkpointer.
-func (c checkpoints) Adopt(at, outer dtt.Space, _ []dtt.Claim) error {
+func (c checkpointer) Adopt(at, outer dtt.Space, _ []dtt.Claim) error {
 	for i := range c.spaces[at].copies {
 		from := &c.spaces[at].copies[i]
 		to := c.cell(outer, from.slot)

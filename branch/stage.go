@@ -15,158 +15,157 @@ import (
 	"aergo/table/execution"
 )
 
-// item is one transaction on its way through a stage.
-type item struct {
-	tx    *object.Transaction
-	dict  any
-	span  int
-	index uint64   // in its batch
-	alone bool     // it declared execution.PartAll, or follows from what others of its block change
-	below []string // prefixes of all keys that it reads
-	// isPremise says that it may change a row from which follows what others touch.
-	isPremise bool
-	// list stands in the place of what a call declares; nil if it has none.
+// stageTx is a transaction in a stage.
+type stageTx struct {
+	tx       *object.Transaction
+	dict     any
+	span     int
+	index    uint64   // in its batch
+	alone    bool     // must not run in parallel with any other transaction
+	prefixes []string // key prefixes that it may scan
+	// changesDependency is set if the transaction may change a row that declarations depend on.
+	changesDependency bool
+	// list is the published access list that replaces a call's declaration, or nil.
 	list *object.AccessList
 }
 
-// decision is what became of an item.
-type decision struct {
-	verdict   object.Verdict
-	exclusion *object.Exclusion
-	hasDeltas bool
-	isTimed   bool
-	cost      uint64
-	told      *object.Hash // of what a call has told; nil for nothing
-	// watched are its effects on rows in which something is open.
+// txResult is the outcome of a stageTx.
+type txResult struct {
+	verdict    object.Verdict
+	exclusion  *object.Exclusion
+	hasDeltas  bool
+	isTimed    bool
+	cost       uint64
+	resultHash *object.Hash // hash of a call's result and events; nil if it has none
+	// watched holds the transaction's effects on rows with open conflicts.
 	watched []execution.Effect
 }
 
-// reach is one declared access with its row resolved to a slot.
-type reach struct {
+// slotAccess is a declared access whose row key has been resolved to a slot.
+type slotAccess struct {
 	field string
 	slot  uint32
 	part  execution.Part
 	mode  execution.Mode
 }
 
-// unitKey names a unit inside a stage.
+// unitKey identifies a unit, the granule at which transactions conflict: a row, its existence, or one of its
+// fields.
 type unitKey struct {
 	field string
 	slot  uint32
 	part  execution.Part
 }
 
-// stage is the working memory of one stage: its transactions, the rows they touch and
-// what they declared. It is reused from stage to stage.
+// stage is the working memory for up to StageTransactions transactions: the transactions, their declared
+// accesses, and the rows that they touch. It is reused from stage to stage.
 type stage struct {
-	runtime   Runtime
-	declarer  execution.Declarer // of the block
-	published *accesslist.Lists  // of the block
-	known     *directory.Directory
-	block     execution.Block
-	open      *conflicts.Book // nil before edition 2
-	items     []item
-	decisions []decision
-	starts    []uint32 // of each item's reaches, and the end
-	reaches   []reach
-	table     slotTable
-	sorted    []uint32 // slots by key
-	units     map[unitKey]dtt.Unit
-	named     []unit    // by number
-	spaces    []space   // of the tree that runs
-	changes   []changes // by slot, of the transactions judged last
-	lastKey   []byte
-	lastSlot  uint32
-	builder   dtt.ListBuilder
-	hands     []hand          // of the workers
-	base      state.Tree      // before the stage
-	alone     int             // items that run alone
-	ranges    map[string]bool // the prefixes of keys that items read
-	lengths   []int           // of those
-	rowBytes  int             // of the longest row
+	runtime       Runtime
+	declarer      execution.Declarer
+	published     *accesslist.Lists
+	directory     *directory.Directory
+	block         execution.Block
+	conflicts     *conflicts.Book // nil before edition 2
+	txs           []stageTx
+	results       []txResult
+	starts        []uint32 // transaction i has accesses[starts[i]:starts[i+1]]
+	accesses      []slotAccess
+	table         slotTable
+	sorted        []uint32 // slot IDs in key order
+	units         map[unitKey]dtt.Unit
+	unitInfo      []unit       // indexed by dtt.Unit
+	spaces        []space      // indexed by dtt.Space, for the running tree
+	changes       []rowChanges // indexed by slot; filled by classifyChanges
+	lastKey       []byte
+	lastSlot      uint32
+	builder       dtt.ListBuilder
+	workers       []workerState
+	base          state.Tree      // state before the stage
+	alone         int             // number of transactions that run alone
+	prefixes      map[string]bool // key prefixes that transactions scan
+	prefixLengths []int           // distinct lengths of the prefixes
+	rowBytes      int             // maximum size of a row
 }
 
 func newStage(runtime Runtime, workers int) *stage {
-	s := &stage{runtime: runtime, table: newSlotTable(), units: map[unitKey]dtt.Unit{}, hands: make([]hand, workers), rowBytes: state.MaxValueBytes}
+	s := &stage{runtime: runtime, table: newSlotTable(), units: map[unitKey]dtt.Unit{}, workers: make([]workerState, workers), rowBytes: state.MaxValueBytes}
 	s.reset()
 	return s
 }
 
 func (s *stage) reset() {
-	clear(s.items)
-	clear(s.decisions)
+	clear(s.txs)
+	clear(s.results)
 	clear(s.units)
-	s.named, s.spaces = s.named[:0], s.spaces[:0]
-	s.items, s.decisions = s.items[:0], s.decisions[:0]
-	s.starts, s.reaches = append(s.starts[:0], 0), s.reaches[:0]
+	s.unitInfo, s.spaces = s.unitInfo[:0], s.spaces[:0]
+	s.txs, s.results = s.txs[:0], s.results[:0]
+	s.starts, s.accesses = append(s.starts[:0], 0), s.accesses[:0]
 	s.table.reset()
 	s.lastKey, s.alone = nil, 0
-	clear(s.ranges)
-	s.lengths = s.lengths[:0]
+	clear(s.prefixes)
+	s.prefixLengths = s.prefixLengths[:0]
 }
 
 func (s *stage) slot(id uint32) *slot { return s.table.slots[id] }
 
-// expect makes room for a number of transactions, of which p has the first: slices that grow take three times
-// the memory.
-func (s *stage) expect(transactions int, p *portion) {
-	s.items = slices.Grow(s.items, transactions)
+// reserve preallocates for the given number of transactions, estimating their accesses from the first portion
+// p. Growing the slices by append would take three times the memory.
+func (s *stage) reserve(transactions int, p *portion) {
+	s.txs = slices.Grow(s.txs, transactions)
 	s.starts = slices.Grow(s.starts, transactions)
-	s.reaches = slices.Grow(s.reaches, transactions*min(len(p.accesses)/len(p.items)+1, usualAccesses))
+	s.accesses = slices.Grow(s.accesses, transactions*min(len(p.accesses)/len(p.txs)+1, usualAccesses))
 }
 
-// add appends a transaction and what it declares.
-func (s *stage) add(it item, declared []execution.Access) {
+// add appends a transaction and its declared accesses.
+func (s *stage) add(it stageTx, declared []execution.Access) {
 	for i := range declared {
 		switch declared[i].Part {
 		case execution.PartAll:
 			it.alone = true
 		case execution.PartBelow:
-			it.below = append(it.below, string(declared[i].Key))
-			s.readBelow(string(declared[i].Key))
+			it.prefixes = append(it.prefixes, string(declared[i].Key))
+			s.addPrefix(string(declared[i].Key))
 		default:
-			s.take(&declared[i])
+			s.addAccess(&declared[i])
 		}
 	}
 	if it.alone {
 		s.alone++
 	}
-	sortReaches(s.reaches[s.starts[len(s.items)]:])
-	s.items = append(s.items, it)
-	s.starts = append(s.starts, uint32(len(s.reaches)))
+	sortAccesses(s.accesses[s.starts[len(s.txs)]:])
+	s.txs = append(s.txs, it)
+	s.starts = append(s.starts, uint32(len(s.accesses)))
 }
 
-// take appends an access of the transaction that is being added.
-func (s *stage) take(a *execution.Access) {
-	// Operations of one table all name the same schema row, and each its own row a few
-	// times over, so the last key is worth remembering.
+// addAccess appends an access of the transaction that is being added.
+func (s *stage) addAccess(a *execution.Access) {
+	// Consecutive accesses often have the same key, so remembering the last one saves most lookups.
 	if s.lastKey == nil || !bytes.Equal(a.Key, s.lastKey) {
 		s.lastSlot = s.table.intern(a.Key)
 		s.lastKey = s.slot(s.lastSlot).key
 	}
 	sl := s.slot(s.lastSlot)
-	if tx := int32(len(s.items)); sl.lastTx != tx {
+	if tx := int32(len(s.txs)); sl.lastTx != tx {
 		sl.lastTx = tx
 		sl.touches++
 	}
 	sl.written = sl.written || a.Mode != execution.Read
 	sl.shared = sl.shared || a.Mode == execution.Delta && a.Part == execution.PartRow
 	sl.growth.Add(a)
-	s.reaches = append(s.reaches, reach{slot: s.lastSlot, part: a.Part, mode: a.Mode, field: a.Field})
+	s.accesses = append(s.accesses, slotAccess{slot: s.lastSlot, part: a.Part, mode: a.Mode, field: a.Field})
 }
 
-// sortReaches puts the accesses of one transaction in order. Most have a handful, and in
-// order already.
-func sortReaches(run []reach) {
+// sortAccesses sorts the accesses of one transaction, which are usually few and already sorted.
+func sortAccesses(run []slotAccess) {
 	for i := 1; i < len(run); i++ {
-		if compareReach(run[i-1], run[i]) > 0 {
-			slices.SortFunc(run, compareReach)
+		if compareAccess(run[i-1], run[i]) > 0 {
+			slices.SortFunc(run, compareAccess)
 			return
 		}
 	}
 }
 
-// load reads the rows as they are before the stage.
+// load reads the rows of all slots from tree.
 func (s *stage) load(ctx context.Context, tree state.Tree, workers int) error {
 	s.base = tree
 	keys := s.sortSlots(workers)
@@ -179,7 +178,7 @@ func (s *stage) load(ctx context.Context, tree state.Tree, workers int) error {
 	})
 }
 
-// sortSlots puts the slots in the order of their keys, and returns those.
+// sortSlots fills s.sorted and returns the keys of the slots in ascending order.
 func (s *stage) sortSlots(workers int) [][]byte {
 	keys := make([][]byte, s.table.count)
 	s.sorted = s.sorted[:0]
@@ -198,25 +197,26 @@ func (s *stage) sortSlots(workers int) [][]byte {
 	return ascending
 }
 
-// lists gives the access lists in dense units. Rows that only one transaction touches, or
-// that all only read, cannot carry a conflict and get no units.
+// accessLists returns the stage's accesses in the form that package dtt takes. Rows that only one transaction
+// touches, or that none writes, cannot cause a conflict and are omitted.
 //
-// Where a row might outgrow its limit, the order decides which change fits (see
-// execution.Access.GrowBytes): if careful is true, no two changes of such a row commute.
-func (s *stage) lists(careful bool) (*dtt.Lists, error) {
+// If a row might outgrow the size limit, the order of its changes decides which of them fit (see
+// execution.Access.GrowBytes). If careful is set, changes of such a row are listed as writes, so that they do
+// not commute.
+func (s *stage) accessLists(careful bool) (*dtt.Lists, error) {
 	s.builder.Reset()
-	s.builder.Grow(len(s.items), len(s.reaches))
-	for i := range s.items {
+	s.builder.Grow(len(s.txs), len(s.accesses))
+	for i := range s.txs {
 		s.builder.Begin()
-		s.passAll(i)
-		s.passBelow(i)
-		for _, r := range s.reaches[s.starts[i]:s.starts[i+1]] {
+		s.addGlobalAccess(i)
+		s.addPrefixAccesses(i)
+		for _, r := range s.accesses[s.starts[i]:s.starts[i+1]] {
 			sl := s.slot(r.slot)
 			if !sl.contended() {
 				continue
 			}
 			mode := dttMode(r.mode)
-			if careful && r.part == execution.PartRow && mode == dtt.Delta && s.isTight(sl) {
+			if careful && r.part == execution.PartRow && mode == dtt.Delta && s.mayOverflow(sl) {
 				mode = dtt.Write
 			}
 			s.builder.Add(s.unitOf(r, i), mode)
@@ -225,34 +225,34 @@ func (s *stage) lists(careful bool) (*dtt.Lists, error) {
 	return s.builder.Lists()
 }
 
-// passAll adds the unit that stands for the whole state, if any item of the stage touches it:
-// those write it, and all others read it.
-func (s *stage) passAll(i int) {
+// addGlobalAccess adds an access of transaction i to the unit that stands for the whole state. Transactions
+// that run alone write this unit and all others read it. The unit is omitted if none runs alone.
+func (s *stage) addGlobalAccess(i int) {
 	if s.alone == 0 {
 		return
 	}
 	mode := dtt.Read
-	if s.items[i].alone {
+	if s.txs[i].alone {
 		mode = dtt.Write
 	}
-	s.builder.Add(s.unitOf(reach{slot: noSlot, part: execution.PartAll}, i), mode)
+	s.builder.Add(s.unitOf(slotAccess{slot: noSlot, part: execution.PartAll}, i), mode)
 }
 
-// noSlot is the slot of what is no row.
+// noSlot is the slot ID of units that are not part of a row: the whole state, and key prefixes.
 const noSlot = 1<<32 - 1
 
-// tight says whether any row of the stage is.
-func (s *stage) tight() bool { return slices.ContainsFunc(s.table.all(), s.isTight) }
+// anyMayOverflow reports whether mayOverflow holds for any row of the stage.
+func (s *stage) anyMayOverflow() bool { return slices.ContainsFunc(s.table.all(), s.mayOverflow) }
 
-// isTight says whether transactions that change a row side by side might make it longer than a row may be.
-// Nobody knows by how much transactions lengthen rows that they did not declare.
-func (s *stage) isTight(sl *slot) bool {
+// mayOverflow reports whether transactions that change a row in parallel might make it exceed the size limit.
+// A transaction that runs alone may have grown any row by an unknown amount.
+func (s *stage) mayOverflow(sl *slot) bool {
 	return sl.shared && sl.contended() && (s.alone > 0 || len(sl.before)+sl.growth.Bytes() > s.rowBytes)
 }
 
-// declare calls add for what item i declares by itself, or by its list.
+// declare calls add for the accesses of transaction i, taken from its access list if it has one.
 func (s *stage) declare(i int, add func(execution.Access)) error {
-	it := &s.items[i]
+	it := &s.txs[i]
 	if it.list == nil {
 		return s.declarer.Declare(it.tx, it.dict, nil, add)
 	}
@@ -260,17 +260,17 @@ func (s *stage) declare(i int, add func(execution.Access)) error {
 	return nil
 }
 
-// tightLists gives the access lists of consecutive transactions, about to run on the rows
-// as they are now, as far as the limit of rows goes: changes of a row that these
-// transactions might make too long do not commute.
-func (s *stage) tightLists(first, count int) (*dtt.Lists, error) {
+// overflowLists returns access lists for count transactions from index first that express only the size
+// limit: changes of a row do not commute if together they might make it too large. It uses the current size
+// of each row, so it must be called just before these transactions run.
+func (s *stage) overflowLists(first, count int) (*dtt.Lists, error) {
 	growth := map[uint32]*execution.Growth{}
 	for i := first; i < first+count; i++ {
 		if s.starts[i] == s.starts[i+1] {
 			continue
 		}
 		err := s.declare(i, func(a execution.Access) {
-			if id, ok := s.table.find(a.Key); ok && a.GrowBytes > 0 && s.isTight(s.slot(id)) {
+			if id, ok := s.table.find(a.Key); ok && a.GrowBytes > 0 && s.mayOverflow(s.slot(id)) {
 				g := growth[id]
 				if g == nil {
 					g = &execution.Growth{}
@@ -286,8 +286,8 @@ func (s *stage) tightLists(first, count int) (*dtt.Lists, error) {
 	s.builder.Reset()
 	for i := first; i < first+count; i++ {
 		s.builder.Begin()
-		s.passAll(i)
-		for _, r := range s.reaches[s.starts[i]:s.starts[i+1]] {
+		s.addGlobalAccess(i)
+		for _, r := range s.accesses[s.starts[i]:s.starts[i+1]] {
 			if r.part != execution.PartRow || growth[r.slot] == nil || len(s.slot(r.slot).row)+growth[r.slot].Bytes() <= s.rowBytes {
 				continue
 			}
@@ -301,22 +301,22 @@ func (s *stage) tightLists(first, count int) (*dtt.Lists, error) {
 	return s.builder.Lists()
 }
 
-// unit is what a unit's number stands for.
+// unit locates a dtt.Unit in the stage.
 type unit struct {
 	slot uint32
-	tx   uint32 // the first item that declares it
+	tx   uint32 // first transaction that declares the unit
 }
 
-func (r reach) unit() unitKey { return unitKey{slot: r.slot, part: r.part, field: r.field} }
+func (r slotAccess) unit() unitKey { return unitKey{slot: r.slot, part: r.part, field: r.field} }
 
-// unitOf returns the number of the unit that item i reaches.
-func (s *stage) unitOf(r reach, i int) dtt.Unit {
+// unitOf returns the number of the unit that r accesses, allocating one for transaction i if it is new.
+func (s *stage) unitOf(r slotAccess, i int) dtt.Unit {
 	k := r.unit()
 	u, ok := s.units[k]
 	if !ok {
 		u = dtt.Unit(len(s.units))
 		s.units[k] = u
-		s.named = append(s.named, unit{slot: r.slot, tx: uint32(i)})
+		s.unitInfo = append(s.unitInfo, unit{slot: r.slot, tx: uint32(i)})
 	}
 	return u
 }
@@ -331,7 +331,7 @@ func dttMode(m execution.Mode) dtt.Mode {
 	return dtt.Write
 }
 
-// edits returns what the stage changed, in key order.
+// edits returns the rows that the stage has changed, in key order.
 func (s *stage) edits() []state.Edit {
 	edits := make([]state.Edit, 0, len(s.sorted))
 	for _, id := range s.sorted {

@@ -10,17 +10,17 @@ import (
 	"aergo/repo/object"
 )
 
-// The calls of a block take no more steps together than the Directory that it cites allows. Everybody counts
-// them alike, so no clock decides whether a block is too slow.
+// The Directory that a block cites limits the total steps of the block's calls. Steps are counted
+// deterministically, so no clock decides whether a block is too slow.
 
-// ErrSteps says that calls take more steps than one block may have.
+// ErrSteps means that calls exceed the step limit of a block.
 var ErrSteps = problem.New("branch.steps", "too many steps for one block")
 
-// StepsError is ErrSteps with the figures.
+// StepsError is ErrSteps with details.
 type StepsError struct {
 	Steps, Limit uint64
-	Batch        object.Hash // the first one with which the calls pass the limit
-	Before       uint64      // steps of the batches before that one
+	Batch        object.Hash // first batch with which the calls exceed the limit
+	Before       uint64      // steps of the batches before it
 }
 
 func (e *StepsError) Error() string {
@@ -30,12 +30,12 @@ func (e *StepsError) Error() string {
 // Is makes errors.Is(err, ErrSteps) true.
 func (e *StepsError) Is(target error) bool { return target == ErrSteps }
 
-// Hint says what to type.
+// Hint says how to proceed.
 func (e *StepsError) Hint() string {
 	return fmt.Sprintf("commit or merge fewer calls at once, or have an administrator type aergo directory limit --block-steps %d", e.Steps)
 }
 
-// Steps returns how many steps the calls of a block have taken, applied or not.
+// Steps returns the total steps of the calls in b, whether they were applied or not.
 func (l *Ledger) Steps(ctx context.Context, b Block) (uint64, error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {
@@ -45,13 +45,13 @@ func (l *Ledger) Steps(ctx context.Context, b Block) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return stepsOf(ctx, l.Chain, body.Entries, receipts, nil)
+	return sumSteps(ctx, l.Chain, body.Entries, receipts, nil)
 }
 
-// stepsOf adds up the costs of those transactions of entries that are calls. It tells each entry's batch,
-// with the sum so far, to after, which may be nil.
-func stepsOf(ctx context.Context, c Chain, entries []object.Entry, receipts *object.Receipts, after func(batch object.Hash, steps uint64)) (steps uint64, err error) {
-	left, used := receipts.Runs, uint64(0) // used is how many transactions have had the first one
+// sumSteps adds up the costs of the calls in entries. If after is not nil, it is called after each entry with
+// the entry's batch and the sum so far.
+func sumSteps(ctx context.Context, c Chain, entries []object.Entry, receipts *object.Receipts, after func(batch object.Hash, steps uint64)) (steps uint64, err error) {
+	left, used := receipts.Runs, uint64(0) // used counts the transactions consumed from left[0]
 	add := func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {
 		if len(left) == 0 {
 			return fmt.Errorf("%w: it has more transactions than receipts", FaultReceipts)
@@ -83,16 +83,15 @@ func stepsOf(ctx context.Context, c Chain, entries []object.Entry, receipts *obj
 	return steps, nil
 }
 
-// checkSteps fails with a *StepsError if the calls that an executor has run take more steps than a block may
-// have. c has their batches.
+// checkSteps returns a *StepsError if the executed calls exceed the step limit. c holds their batches.
 func (x *Executor) checkSteps(ctx context.Context, c Chain) error {
 	if !editions.Of(x.edition).StepLimits {
 		return nil
 	}
 
-	// Receipts have the costs of operations on tables, too. If all of it is within the limit, no transaction
-	// has to be read again.
-	limit, cost := x.known.Limits().BlockSteps, uint64(0)
+	// Receipts also include the costs of table operations. If even that total is within the limit, there is
+	// no need to read the transactions again to tell calls apart.
+	limit, cost := x.directory.Limits().BlockSteps, uint64(0)
 	for _, run := range x.receipts.Runs {
 		cost += run.Count * run.Receipt.Cost
 	}
@@ -101,7 +100,7 @@ func (x *Executor) checkSteps(ctx context.Context, c Chain) error {
 	}
 
 	many := &StepsError{Limit: limit}
-	steps, err := stepsOf(ctx, c, x.Entries(), &x.receipts, func(batch object.Hash, steps uint64) {
+	steps, err := sumSteps(ctx, c, x.Entries(), &x.receipts, func(batch object.Hash, steps uint64) {
 		if steps <= limit {
 			many.Before = steps
 		} else if many.Batch.IsZero() {
@@ -114,7 +113,7 @@ func (x *Executor) checkSteps(ctx context.Context, c Chain) error {
 	return err
 }
 
-// validateSteps is checkSteps for a block that somebody else has made.
+// validateSteps is checkSteps for a validator: exceeding the limit is a fault of the block.
 func (x *Executor) validateSteps(ctx context.Context, c Chain) error {
 	err := x.checkSteps(ctx, c)
 	if many := new(StepsError); errors.As(err, &many) {

@@ -10,40 +10,40 @@ import (
 	"aergo/table/execution"
 )
 
-// Traced is one applied transaction of a block with what it did to each row.
+// TxTrace is an applied transaction with its effects on rows.
 type Traced struct {
 	Batch   Batch
 	Index   uint64
 	Effects []execution.Effect
-	Before  [][]byte        // the row of each effect before it; nil for none
-	After   [][]byte        // and after
-	Told    *execution.Told // by a call of a contract, nil for nothing
+	Before  [][]byte        // row before each effect; nil if absent
+	After   [][]byte        // row after each effect; nil if absent
+	Told    *execution.Told // result and events of a call, or nil
 }
 
-// Trace runs a block's transactions again, one by one in block order, and calls fn for
-// each that applied. fn may keep what it is given.
+// Trace executes the transactions of b again, serially, and calls fn for each that has effects, events or a
+// result. fn may retain its argument.
 func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) error {
 	p, err := l.prepare(ctx, b)
 	if err != nil {
 		return err
 	}
-	if err := p.seals.wait(); err != nil {
+	if err := p.signatures.wait(); err != nil {
 		return err
 	}
 	spans, err := l.checkEntries(ctx, p)
 	if err != nil {
 		return err
 	}
-	base := state.New(l.Objects, p.next().before())
-	spans, resolving, err := l.foresee(ctx, p, base, l.Objects, spans)
+	base := state.New(l.Objects, p.next().parentState())
+	spans, resolving, err := l.prepareMerge(ctx, p, base, l.Objects, spans)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = resolving.Close() }()
 
 	overlay := NewOverlay(ctx, l.RuntimeOf(p.edition), base).In(p.next())
-	if p.merging != nil {
-		overlay.Edit(p.merging.Edits)
+	if p.reconciliation != nil {
+		overlay.Edit(p.reconciliation.Edits)
 	}
 	for i := range spans {
 		if spans[i].Decided {
@@ -60,7 +60,7 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn func(Traced) error) error {
 	return l.Transactions(ctx, span.Batch, span.First, span.Count, WithNames(overlay.runtime, func(index uint64, tx *object.Transaction, dict any) error {
 		out := &execution.Outcome{}
-		if err := overlay.run(tx, dict, span.merging(index, &execution.Merging{}), out); err != nil {
+		if err := overlay.run(tx, dict, span.mergeContext(index, &execution.Merging{}), out); err != nil {
 			return fmt.Errorf("transaction %s.%d: %w", span.Batch.ID.Short(), index, err)
 		}
 		if len(out.Effects)+len(out.Events)+len(out.Result) == 0 {
@@ -72,7 +72,7 @@ func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn
 			t.Before = append(t.Before, rowOrNil(before.Data, before.Exists))
 			t.After = append(t.After, rowOrNil(overlay.after[i].Data, overlay.after[i].Exists))
 		}
-		overlay.take(out)
+		overlay.commitEffects(out)
 		return fn(t)
 	}))
 }

@@ -127,7 +127,7 @@ func (k *bank) fill(b *testing.B, blocks, perBlock int) {
 			x := k.NewExecutor(w, After(head, k.tick()))
 			must.Do(b, x.Propose(b.Context(), spans))
 			var edits []state.Edit
-			for _, e := range x.scratch.edits() {
+			for _, e := range x.stage.edits() {
 				edits = append(edits, state.Edit{Key: bytes.Clone(e.Key), Value: bytes.Clone(e.Value)})
 			}
 			var err error

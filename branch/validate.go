@@ -20,20 +20,20 @@ import (
 	"aergo/table/execution"
 )
 
-// markWindow is how many blocks back a batch's mark may lie if the batch enters without an order.
+// markWindow is the maximum age, in blocks, of the mark of an order or of a batch that enters without one. A
+// mark is the head on which the record was signed.
 const markWindow = 4096
 
-// MarkTooOld says whether a batch marked at height mark may no longer enter directly at
-// the given height.
+// MarkTooOld reports whether a mark at height mark is outside the window of a block at the given height.
 func MarkTooOld(mark, height uint64) bool { return height > mark+markWindow }
 
-// Validate checks a block by executing it again on its parent's state: every signature,
-// every right to enter, the tree, every verdict and every root. The parent has been
-// validated, and so has what the block absorbed, at least as a foreign block.
+// Validate checks b by executing it again on its parent's state. It checks every signature and permission,
+// the transaction tree, every verdict and every root. The parent must have been validated, and so must the
+// absorbed head, at least as a foreign block.
 func (l *Ledger) Validate(ctx context.Context, b Block) error {
 	p, err := l.prepare(ctx, b)
 	if err == nil {
-		err = l.finish(ctx, p, func() (*Executor, error) {
+		err = l.finishValidation(ctx, p, func() (*Executor, error) {
 			w, err := store.NewScratch(ctx, l.Objects)
 			w.Again = true
 			return l.newExecutor(l.Chain, w, p.next(), newStage(l.Runtime, l.Workers.Workers())), err
@@ -42,8 +42,8 @@ func (l *Ledger) Validate(ctx context.Context, b Block) error {
 	return atBlock(b, err)
 }
 
-// Accept is Validate that keeps what execution writes: the nodes of the block's trees go to
-// w, which holds those of its parent. If it fails, w must be rolled back.
+// Accept is like Validate, but writes the nodes of the block's trees to w, which must hold the parent's. If
+// it fails, w must be rolled back.
 func (l *Ledger) Accept(ctx context.Context, w store.Writer, b Block) error {
 	p, err := l.prepare(ctx, b)
 	if err == nil {
@@ -52,30 +52,27 @@ func (l *Ledger) Accept(ctx context.Context, w store.Writer, b Block) error {
 	return atBlock(b, err)
 }
 
-// accept executes a prepared block through w. What it writes is kept in memory too: the next
-// block reads it.
-func (l *Ledger) accept(ctx context.Context, w store.Writer, p *prepared, scratch *stage) error {
-	return l.finish(ctx, p, func() (*Executor, error) {
+// accept validates a prepared block, writing through w. Written nodes are also cached for the next block.
+func (l *Ledger) accept(ctx context.Context, w store.Writer, p *preparedBlock, scratch *stage) error {
+	return l.finishValidation(ctx, p, func() (*Executor, error) {
 		x := l.newExecutor(l.Chain, w, p.next(), scratch)
 		x.writer = x.nodes.Through(w)
 		return x, nil
 	})
 }
 
-// preparedAhead is how many blocks AcceptAll prepares before the one that is executed is done:
-// what is in memory is bounded by it.
+// preparedAhead is the number of prepared blocks that AcceptAll queues, which bounds its memory.
 const preparedAhead = 1
 
-// AcceptAll is Accept for blocks one after another, each of which may be the parent of a
-// later one. While one is executed the next is read and its signatures are checked, so that
-// no processor waits for another. next gives the blocks, and false after the last one; it
-// runs beside the execution of earlier blocks. done, which may be nil, is told of each block
-// that has been accepted. After a failure nothing is accepted any more; the error is that of
-// the first block that fails.
+// AcceptAll calls Accept for a sequence of blocks in which parents come first. While one block is executed,
+// the next is read and its signatures are verified.
+//
+// next returns the blocks, and false after the last; it is called on another goroutine. done, if not nil, is
+// called for each accepted block. AcceptAll stops at the first block that fails, and returns its error.
 func (l *Ledger) AcceptAll(ctx context.Context, w store.Writer, next func() (Block, bool, error), done func(Block) error) error {
 	ctx, cancel := context.WithCancel(ctx)
-	ready := make(chan *prepared, preparedAhead)
-	var failure error // of reading ahead; to be looked at when ready is closed
+	ready := make(chan *preparedBlock, preparedAhead)
+	var failure error // set by the goroutine; read only after ready is closed
 	go func() {
 		defer close(ready)
 		for {
@@ -92,7 +89,7 @@ func (l *Ledger) AcceptAll(ctx context.Context, w store.Writer, next func() (Blo
 			select {
 			case ready <- p:
 			case <-ctx.Done():
-				failure = errors.Join(ctx.Err(), p.seals.wait())
+				failure = errors.Join(ctx.Err(), p.signatures.wait())
 				return
 			}
 		}
@@ -101,7 +98,7 @@ func (l *Ledger) AcceptAll(ctx context.Context, w store.Writer, next func() (Blo
 	scratch := newStage(l.Runtime, l.Workers.Workers())
 	for p := range ready {
 		if err != nil {
-			_ = p.seals.wait()
+			_ = p.signatures.wait()
 			continue
 		}
 		if err = atBlock(p.Block, l.accept(ctx, w, p, scratch)); err == nil && done != nil {
@@ -125,35 +122,35 @@ func atBlock(b Block, err error) error {
 	return nil
 }
 
-// prepared is a block of which all has been checked that needs nothing of what the blocks
-// before it lead to. Its signatures are being checked.
-type prepared struct {
+// preparedBlock is a block that has passed all checks that do not need the state of earlier blocks. Its
+// signatures are being verified in the background.
+type preparedBlock struct {
 	Block
-	cited   *directory.Directory // that judges it
-	parent  *Block
-	line    *chain.Line // the parent with what is before it; see ancestors
-	body    *object.Body
-	orders  []*object.Order
-	batches []Batch
-	batchOf []int32 // of each entry, among batches
-	tree    dtt.Tree
-	lists   *object.Access // nil if it publishes none
-	seals   *seals
-	edition uint64 // of the rules that the block was made by
-	merging *Reconciled
+	cited          *directory.Directory // determines permissions for the block
+	parent         *Block
+	heights        *chain.Line // built on demand by ancestors
+	body           *object.Body
+	orders         []*object.Order
+	batches        []Batch
+	batchOf        []int32 // for each entry, the index in batches
+	tree           dtt.Tree
+	lists          *object.Access // nil if the block publishes none
+	signatures     *signatureBatch
+	edition        uint64
+	reconciliation *Reconciled
 }
 
-// ancestors returns the block's parent, which is there, with what is before it.
-func (p *prepared) ancestors(c Chain) *chain.Line {
-	if p.line == nil {
-		p.line = chain.LineOf(c, *p.parent)
+// ancestors returns the index of the block's parent chain. The block must have a parent.
+func (p *preparedBlock) ancestors(c Chain) *chain.Line {
+	if p.heights == nil {
+		p.heights = chain.LineOf(c, *p.parent)
 	}
-	return p.line
+	return p.heights
 }
 
-// prepare reads a block whose parent has been read.
-func (l *Ledger) prepare(ctx context.Context, b Block) (*prepared, error) {
-	p := &prepared{Block: b, seals: l.newSeals()}
+// prepare loads and checks the parts of b. The parent must be stored, but need not have been executed.
+func (l *Ledger) prepare(ctx context.Context, b Block) (*preparedBlock, error) {
+	p := &preparedBlock{Block: b, signatures: l.newSignatureBatch()}
 	var err error
 	if err = l.checkHeader(ctx, p); err != nil {
 		return nil, err
@@ -169,7 +166,7 @@ func (l *Ledger) prepare(ctx context.Context, b Block) (*prepared, error) {
 	}
 	ids, batchOf := batchesOf(p.body)
 	p.batchOf = batchOf
-	if p.batches, err = l.loadBatches(ctx, ids, p.edition, p.seals); err != nil {
+	if p.batches, err = l.loadBatches(ctx, ids, p.edition, p.signatures); err != nil {
 		return nil, err
 	}
 	if err = l.Judge().Block(ctx, b, p.cited); err != nil {
@@ -181,14 +178,14 @@ func (l *Ledger) prepare(ctx context.Context, b Block) (*prepared, error) {
 	if p.lists, err = l.Access(ctx, b); err != nil {
 		return nil, err
 	}
-	// Signatures are half of the work, and need nothing of the rest.
-	p.seals.start(ctx, l.Workers.Workers())
+	// Signatures are half of the work and independent of the rest, so verification starts now.
+	p.signatures.start(ctx, l.Workers.Workers())
 	return p, nil
 }
 
-// finish executes a prepared block. What is wrong with a signature comes before what is
-// wrong with what was signed.
-func (l *Ledger) finish(ctx context.Context, p *prepared, executor func() (*Executor, error)) error {
+// finishValidation checks the entries of a prepared block and executes it. A bad signature takes precedence
+// over any other error.
+func (l *Ledger) finishValidation(ctx context.Context, p *preparedBlock, executor func() (*Executor, error)) error {
 	spans, err := l.checkEntries(ctx, p)
 	if err == nil {
 		var x *Executor
@@ -196,28 +193,29 @@ func (l *Ledger) finish(ctx context.Context, p *prepared, executor func() (*Exec
 			err = l.execute(ctx, x, p, spans)
 		}
 	}
-	if bad := p.seals.wait(); bad != nil {
+	if bad := p.signatures.wait(); bad != nil {
 		return bad
 	}
 	return err
 }
 
-// foresee finds what the merge of a block settles and, if it is one by a resolver, what that needs to know.
-// It returns the spans to run. The block begins with base; nodes reads other states.
-func (l *Ledger) foresee(ctx context.Context, p *prepared, base state.Tree, nodes state.NodeReader, spans []Span) ([]Span, *Resolving, error) {
-	resolving, err := l.foreseeResolver(ctx, p, base, spans)
+// prepareMerge repeats the analysis that the producer made before running the block's merge or replay, if it
+// has one. It returns the spans to run and the resolver session, which may be nil. base is the state before
+// the block, and nodes reads other states.
+func (l *Ledger) prepareMerge(ctx context.Context, p *preparedBlock, base state.Tree, nodes state.NodeReader, spans []Span) ([]Span, *Resolving, error) {
+	resolving, err := l.prepareResolver(ctx, p, base, spans)
 	if err != nil || !editions.Of(p.edition).ComparesStates || p.parent == nil {
 		return spans, resolving, err
 	}
 	m := Sides{Next: p.next(), Target: *p.parent, Source: *p.parent, Mode: p.MergeMode, Spans: spans, Resolving: resolving, Nodes: nodes, Directory: p.cited}
-	if p.merges() {
-		m.Source, err = l.mergedIn(ctx, p)
+	if p.isMerge() {
+		m.Source, err = l.mergeSource(ctx, p)
 	}
 	if err == nil && editions.Of(p.edition).CellMerge {
-		spans, err = p.followLaw(ctx, l, m)
-	} else if err == nil && p.merges() {
-		if p.merging, err = l.Reconcile(ctx, p.edition, m); err == nil {
-			err = checkAgain(p.merging.Again, spans)
+		spans, err = p.reconcileAndCheck(ctx, l, m)
+	} else if err == nil && p.isMerge() {
+		if p.reconciliation, err = l.Reconcile(ctx, p.edition, m); err == nil {
+			err = checkRetried(p.reconciliation.Again, spans)
 		}
 	}
 	if err != nil && resolving != nil {
@@ -226,14 +224,13 @@ func (l *Ledger) foresee(ctx context.Context, p *prepared, base state.Tree, node
 	return spans, resolving, err
 }
 
-// merges says whether the block has an order that merges something.
-func (p *prepared) merges() bool {
+// isMerge reports whether the block has a merge order.
+func (p *preparedBlock) isMerge() bool {
 	return slices.ContainsFunc(p.orders, func(o *object.Order) bool { return o.Kind == object.OrderMerge })
 }
 
-// checkAgain checks that a merge decides again what it has to of what was excluded before, and
-// nothing else.
-func checkAgain(want, spans []Span) error {
+// checkRetried checks that the spans marked Again are exactly the transactions in want.
+func checkRetried(want, spans []Span) error {
 	open := map[TxID]bool{}
 	for i := range want {
 		open[TxID{Batch: want[i].Batch.ID, Index: want[i].First}] = true
@@ -254,9 +251,9 @@ func checkAgain(want, spans []Span) error {
 	return nil
 }
 
-// foreseeResolver finds what the merge of a block by a resolver needs to know, and what one of
-// edition 0 settles.
-func (l *Ledger) foreseeResolver(ctx context.Context, p *prepared, base state.Tree, spans []Span) (*Resolving, error) {
+// prepareResolver settles the spans of an edition 0 block, and opens the resolver session if the block merges
+// by merge logic.
+func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base state.Tree, spans []Span) (*Resolving, error) {
 	if !editions.Of(p.edition).ComparesStates {
 		if err := SettleSpans(ctx, l.Chain, l.RuntimeOf(0), base, spans, l.Workers.Workers()); err != nil {
 			return nil, err
@@ -277,20 +274,20 @@ func (l *Ledger) foreseeResolver(ctx context.Context, p *prepared, base state.Tr
 	case logic.Hash() != p.Resolver:
 		return nil, fmt.Errorf("%w: it merges by resolver %s, its branch has %s", FaultResolver, p.Resolver.Short(), logic.Hash().Short())
 	}
-	source, err := l.mergedIn(ctx, p)
+	source, err := l.mergeSource(ctx, p)
 	if err != nil {
 		return nil, err
 	}
-	grounds, err := l.readGrounds(ctx, p)
+	bases, err := l.loadResolverBases(ctx, p)
 	if err != nil {
 		return nil, err
 	}
 	owner := p.cited.OwnerFor(p.Producer, p.edition)
-	return l.PrepareResolving(ctx, Resolve{Next: p.next(), Logic: logic, Owner: owner, Target: *p.parent, Source: source, Grounds: grounds}, spans)
+	return l.PrepareResolving(ctx, Resolve{Next: p.next(), Logic: logic, Owner: owner, Target: *p.parent, Source: source, Grounds: bases}, spans)
 }
 
-// mergedIn returns the head that a block's order merges.
-func (l *Ledger) mergedIn(ctx context.Context, p *prepared) (Block, error) {
+// mergeSource returns the source head of the block's merge order.
+func (l *Ledger) mergeSource(ctx context.Context, p *preparedBlock) (Block, error) {
 	for _, o := range p.orders {
 		if o.Kind == object.OrderMerge {
 			return l.Block(ctx, o.Source)
@@ -299,28 +296,28 @@ func (l *Ledger) mergedIn(ctx context.Context, p *prepared) (Block, error) {
 	return Block{}, fmt.Errorf("%w: it merges by a resolver, and no order merges anything", FaultResolver)
 }
 
-// next returns the block as its maker has begun it. Its time has been checked against what it follows and
-// absorbs.
-func (p *prepared) next() Next { return Next{Parent: p.parent, Now: p.TimeMillis} }
+// next describes the block as its producer began it. The absorbed head is not needed, since the block's time
+// has already been checked against it.
+func (p *preparedBlock) next() Next { return Next{Parent: p.parent, Now: p.TimeMillis} }
 
-// execute runs what a block takes and compares what comes of it with what the block says.
-func (l *Ledger) execute(ctx context.Context, x *Executor, p *prepared, spans []Span) error {
-	x.by(l, p.edition)
-	x.known = p.cited
-	account := state.EmptyRoot()
+// execute runs the spans of a block and compares the results with its header and body.
+func (l *Ledger) execute(ctx context.Context, x *Executor, p *preparedBlock, spans []Span) error {
+	x.useEdition(l, p.edition)
+	x.directory = p.cited
+	parentVerdicts := state.EmptyRoot()
 	if p.parent != nil {
-		account = p.parent.Header.Account
+		parentVerdicts = p.parent.Header.Account
 	}
 	f, err := l.checkFounding(p)
 	if err != nil {
 		return err
 	}
 	if f != nil {
-		if err := x.found(ctx, p.Branch, f); err != nil {
+		if err := x.storeMergeLogic(ctx, p.Branch, f); err != nil {
 			return err
 		}
 	}
-	spans, resolving, err := l.foresee(ctx, p, x.State(), x.Nodes(l.Objects), spans)
+	spans, resolving, err := l.prepareMerge(ctx, p, x.State(), x.Nodes(l.Objects), spans)
 	if errors.Is(err, execution.ErrResolver) && editions.Of(p.edition).CellMerge {
 		return fmt.Errorf("%w: %w", FaultLogic, err)
 	}
@@ -329,18 +326,18 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *prepared, spans []
 	}
 	defer func() { _ = resolving.Close() }()
 
-	x.Merges(p.merging)
-	// The new account needs the verdicts alone, and is made beside the new state.
-	after := &pendingAccount{done: make(chan struct{})}
+	x.Merges(p.reconciliation)
+	// The verdict tree needs only the verdicts, so it is written concurrently with the last state update.
+	after := &verdictsFuture{done: make(chan struct{})}
 	begin := sync.OnceFunc(func() {
 		go func() {
 			defer close(after.done)
-			after.account, after.err = x.Account(ctx, account)
+			after.tree, after.err = x.Account(ctx, parentVerdicts)
 		}()
 	})
-	x.decided = begin
+	x.onDecided = begin
 	err = l.runAsPublished(ctx, x, p, spans)
-	begin() // a block without transactions has not begun it
+	begin() // in case the executor has not, as in a block without transactions
 	<-after.done
 	if err != nil {
 		if errors.Is(err, execution.ErrResolver) {
@@ -348,21 +345,21 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *prepared, spans []
 		}
 		return err
 	}
-	if err := l.compare(ctx, p.Block, p.body, x, after); err != nil || !p.Branch.IsZero() {
+	if err := l.compareResults(ctx, p.Block, p.body, x, after); err != nil || !p.Branch.IsZero() {
 		return err
 	}
 	return p.checkDirectory(ctx, x.State())
 }
 
-// pendingAccount is an account that is being made.
-type pendingAccount struct {
-	done    chan struct{}
-	account Account
-	err     error
+// verdictsFuture is a verdict tree that is being written. The other fields are valid once done is closed.
+type verdictsFuture struct {
+	done chan struct{}
+	tree Account
+	err  error
 }
 
-// compare checks what an execution came to against what the block says.
-func (l *Ledger) compare(ctx context.Context, b Block, body *object.Body, x *Executor, made *pendingAccount) error {
+// compareResults checks the results of x against the header and body of b.
+func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body, x *Executor, made *verdictsFuture) error {
 	ran := object.Body{Orders: body.Orders, Entries: x.Entries()}
 	erased := l.Erased.Allow(b.ID, body, &ran)
 	if err := compareBodies(body, &ran); err != nil {
@@ -381,22 +378,22 @@ func (l *Ledger) compare(ctx context.Context, b Block, body *object.Body, x *Exe
 	if err := cmp.Or(made.err, checkOpaque(b, x.isOpaque), x.validateSteps(ctx, l.Chain)); err != nil {
 		return err
 	}
-	if got := made.account.Root(); got != b.Header.Account {
+	if got := made.tree.Root(); got != b.Header.Account {
 		return fmt.Errorf("%w: account root is %s, execution gives %s", FaultAccountRoot, b.Header.Account.Short(), got.Short())
 	}
-	if b.Absorbed.IsZero() || b.Branch.IsZero() { // a Directory takes no transactions of the one that it follows
+	if b.Absorbed.IsZero() || b.Branch.IsZero() { // a Directory takes no transactions from the Directory that it follows
 		return nil
 	}
 	source, err := l.Block(ctx, b.Absorbed)
 	if err != nil {
 		return err
 	}
-	return Missing(ctx, made.account, l.Account(source), func(e AccountEntry) error {
+	return Missing(ctx, made.tree, l.Account(source), func(e AccountEntry) error {
 		return fmt.Errorf("%w: it absorbs %s but decides nothing of transaction %s.%d", FaultUndecided, source.ID.Short(), e.Batch.Short(), e.Runs[0].First)
 	})
 }
 
-// compareBodies names the first verdict on which two bodies differ.
+// compareBodies returns an error for the first difference between a published and an executed body.
 func compareBodies(want, got *object.Body) error {
 	for i := range want.Entries {
 		if i >= len(got.Entries) {
@@ -425,8 +422,8 @@ func sameExclusion(a, b *object.Exclusion) bool {
 		a.Field == b.Field && string(a.Found) == string(b.Found) && a.Block == b.Block
 }
 
-// addSeal reads the signature beside a record and gathers it for checking.
-func (l *Ledger) addSeal(ctx context.Context, to *seals, domain key.Domain, who object.Identity, id object.Hash) error {
+// addSignature loads the signature of the record id and adds it to a signatureBatch.
+func (l *Ledger) addSignature(ctx context.Context, to *signatureBatch, domain key.Domain, who object.Identity, id object.Hash) error {
 	sig, err := l.Chain.Seal(ctx, id)
 	if err != nil {
 		return err
@@ -435,5 +432,5 @@ func (l *Ledger) addSeal(ctx context.Context, to *seals, domain key.Domain, who 
 	return nil
 }
 
-// ErrForeign is wrapped when something belongs to another lineage.
+// ErrForeign is wrapped when a block, batch or order belongs to another lineage.
 var ErrForeign = problem.New("branch.foreign", "foreign lineage")

@@ -12,19 +12,19 @@ import (
 	"aergo/table/execution"
 )
 
-// view confines one transaction to what it declared. It reads the rows of the stage as
-// the transactions before it in the tree left them.
+// view is the execution.View that confines a transaction to its declared accesses. It shows the stage's rows
+// as the preceding transactions of the tree have left them.
 type view struct {
 	stage    *stage
 	space    dtt.Space
-	declared []reach // in the order of compareReach
+	declared []slotAccess // sorted by compareAccess
 	ctx      context.Context
-	below    []string // prefixes of all keys that it may read
-	authorship
+	prefixes []string // key prefixes that the transaction may scan
+	txContext
 }
 
-// slotOf returns the number of the slot of a row, if the transaction declared any of it.
-// Most transactions declare a handful, for which a look at each beats a search.
+// slotOf returns the slot of the row with key k. It may fail to find a row that the transaction has not
+// declared: short declarations, the usual case, are scanned instead of using the hash table.
 func (v *view) slotOf(k []byte) (uint32, bool) {
 	if len(v.declared) > 16 {
 		return v.stage.table.find(k)
@@ -41,12 +41,12 @@ func (v *view) slotOf(k []byte) (uint32, bool) {
 	return 0, false
 }
 
-// Exists implements execution.View. A Delta of existence is the right to make the row, not
-// to look whether others have.
+// Exists implements execution.View. Delta access to existence allows creating the row, but not reading
+// whether it exists.
 func (v *view) Exists(k []byte) (bool, error) {
 	id, ok := v.slotOf(k)
-	if !ok || !v.reads(reach{slot: id, part: execution.PartExistence}) {
-		_, exists, err := v.rowBelow(k, "existence")
+	if !ok || !v.mayRead(slotAccess{slot: id, part: execution.PartExistence}) {
+		_, exists, err := v.scannedRow(k, "existence")
 		return exists, err
 	}
 	_, exists := v.stage.cell(v.space, id).read()
@@ -56,8 +56,8 @@ func (v *view) Exists(k []byte) (bool, error) {
 // Field implements execution.View.
 func (v *view) Field(k []byte, name string) ([]byte, bool, error) {
 	id, ok := v.slotOf(k)
-	if !ok || !v.declares(id, execution.PartField, name, execution.Read) && !v.reads(reach{slot: id, part: execution.PartRow}) {
-		row, exists, err := v.rowBelow(k, "field "+name)
+	if !ok || !v.declares(id, execution.PartField, name, execution.Read) && !v.mayRead(slotAccess{slot: id, part: execution.PartRow}) {
+		row, exists, err := v.scannedRow(k, "field "+name)
 		if err != nil || !exists {
 			return nil, false, err
 		}
@@ -70,44 +70,44 @@ func (v *view) Field(k []byte, name string) ([]byte, bool, error) {
 	return v.stage.runtime.Lookup(row, name)
 }
 
-// Row implements execution.View. A Delta of the row is the right to change fields of its
-// own, not to read the others.
+// Row implements execution.View. Delta access to a row allows changing declared fields, but not reading the
+// others.
 func (v *view) Row(k []byte) ([]byte, bool, error) {
 	id, ok := v.slotOf(k)
-	if !ok || !v.reads(reach{slot: id, part: execution.PartRow}) {
-		return v.rowBelow(k, "row")
+	if !ok || !v.mayRead(slotAccess{slot: id, part: execution.PartRow}) {
+		return v.scannedRow(k, "row")
 	}
 	row, exists := v.stage.cell(v.space, id).read()
 	return row, exists, nil
 }
 
-// rowBelow returns a row that the transaction has not named, if it may read all rows below a prefix of its
-// key.
-func (v *view) rowBelow(k []byte, what string) (row []byte, exists bool, err error) {
-	if !v.readsBelow(k) {
+// scannedRow returns a row that the transaction has not declared by key but may read through a declared
+// prefix. what describes the access for the error.
+func (v *view) scannedRow(k []byte, what string) (row []byte, exists bool, err error) {
+	if !v.mayScan(k) {
 		return nil, false, undeclared(k, what)
 	}
-	if id, ok := v.stage.table.find(k); ok { // some transaction names it, and may have changed it
+	if id, ok := v.stage.table.find(k); ok { // another transaction declares it, and may have changed it
 		row, exists = v.stage.cell(v.space, id).read()
 		return row, exists, nil
 	}
 	return v.stage.base.Get(v.ctx, k)
 }
 
-func (v *view) readsBelow(k []byte) bool {
-	return slices.ContainsFunc(v.below, func(p string) bool { return strings.HasPrefix(string(k), p) })
+func (v *view) mayScan(k []byte) bool {
+	return slices.ContainsFunc(v.prefixes, func(p string) bool { return strings.HasPrefix(string(k), p) })
 }
 
-// declares says whether the transaction declared a unit at least so strongly.
+// declares reports whether the transaction has declared a unit in mode atLeast or a stronger one.
 func (v *view) declares(id uint32, part execution.Part, field string, atLeast execution.Mode) bool {
-	want := reach{slot: id, part: part, field: field, mode: atLeast}
+	want := slotAccess{slot: id, part: part, field: field, mode: atLeast}
 	at := v.find(want)
 	return at < len(v.declared) && sameUnit(v.declared[at], want)
 }
 
-// reads says whether the transaction declared a unit as more than a Delta. want is of mode
-// Read, the first in the order of one unit's accesses.
-func (v *view) reads(want reach) bool {
+// mayRead reports whether the transaction has declared the unit of want in a mode other than Delta. want must
+// have mode Read, which sorts first among the accesses of a unit.
+func (v *view) mayRead(want slotAccess) bool {
 	for at := v.find(want); at < len(v.declared) && sameUnit(v.declared[at], want); at++ {
 		if v.declared[at].mode != execution.Delta {
 			return true
@@ -116,24 +116,26 @@ func (v *view) reads(want reach) bool {
 	return false
 }
 
-// find returns the first declared access that does not sort before want. Most
-// transactions declare a handful, for which a scan beats a search.
-func (v *view) find(want reach) int {
+// find returns the index of the first declared access that does not sort before want. For short declarations
+// a scan is faster than a binary search.
+func (v *view) find(want slotAccess) int {
 	if len(v.declared) > 16 {
-		at, _ := slices.BinarySearchFunc(v.declared, want, compareReach)
+		at, _ := slices.BinarySearchFunc(v.declared, want, compareAccess)
 		return at
 	}
 	for i := range v.declared {
-		if compareReach(v.declared[i], want) >= 0 {
+		if compareAccess(v.declared[i], want) >= 0 {
 			return i
 		}
 	}
 	return len(v.declared)
 }
 
-func sameUnit(a, b reach) bool { return a.slot == b.slot && a.part == b.part && a.field == b.field }
+func sameUnit(a, b slotAccess) bool {
+	return a.slot == b.slot && a.part == b.part && a.field == b.field
+}
 
-func compareReach(a, b reach) int {
+func compareAccess(a, b slotAccess) int {
 	switch {
 	case a.slot != b.slot:
 		return cmp.Compare(a.slot, b.slot)
@@ -147,15 +149,15 @@ func compareReach(a, b reach) int {
 
 // Rows implements execution.View.
 func (v *view) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	if !v.readsBelow(prefix) {
+	if !v.mayScan(prefix) {
 		return undeclared(prefix, "all rows below it,")
 	}
 	return v.stage.eachRow(v.ctx, v.space, prefix, fn)
 }
 
-// writable returns the slot of an effect's row, if the transaction declared all that the
-// effect changes.
-func (v *view) writable(e *execution.Effect) (uint32, error) {
+// writableSlot returns the slot of the row that e changes, or an error if the transaction has not declared
+// all that e changes.
+func (v *view) writableSlot(e *execution.Effect) (uint32, error) {
 	id, ok := v.slotOf(e.Key)
 	if !ok {
 		return 0, undeclared(e.Key, "row")

@@ -8,9 +8,9 @@ import (
 	"aergo/repo/object"
 )
 
-// walk returns the best common ancestors of two heads, latest first, and the blocks that
-// only the source has.
-func walk(ctx context.Context, c branch.Chain, target, source branch.Block) (bases []branch.Block, sourceOnly map[object.Hash]ancestry.Block, err error) {
+// findBases returns the best common ancestors of two heads, latest first, and the blocks that only the source
+// has.
+func findBases(ctx context.Context, c branch.Chain, target, source branch.Block) (bases []branch.Block, sourceOnly map[object.Hash]ancestry.Block, err error) {
 	common, sourceOnly, err := ancestry.Common(ctx, c.Node, ancestry.Head{Block: target.Node()}, ancestry.Head{Block: source.Node()})
 	for _, b := range common {
 		at, err := c.Block(ctx, b.ID)
@@ -22,16 +22,15 @@ func walk(ctx context.Context, c branch.Chain, target, source branch.Block) (bas
 	return bases, sourceOnly, err
 }
 
-// Base returns the merge bases of two blocks: the common ancestors, over parents and
-// absorbed heads, that are ancestors of no other common ancestor. There may be several,
-// after criss-cross merges, or none, between branches with root blocks of their own. It
-// costs as much as the two have diverged.
+// Base returns the merge bases of two blocks: the common ancestors, through parents and absorbed heads, that
+// are not ancestors of another common ancestor. There may be several after criss-cross merges, and none for
+// unrelated branches. The cost is proportional to how far the two have diverged.
 func Base(ctx context.Context, c branch.Chain, target, source branch.Block) ([]branch.Block, error) {
-	bases, _, err := walk(ctx, c, target, source)
+	bases, _, err := findBases(ctx, c, target, source)
 	return bases, err
 }
 
-// IsAncestor says whether a is b or an ancestor of b.
+// IsAncestor reports whether a is b or an ancestor of b.
 func IsAncestor(ctx context.Context, c branch.Chain, a, b branch.Block) (bool, error) {
 	if a.ID == b.ID {
 		return true, nil

@@ -84,7 +84,7 @@ func TestBasesOfRandomHistories(t *testing.T) {
 		d := randomDAG(t, rng, 3+rng.IntN(45))
 		for x := range d.blocks {
 			for y := range d.blocks {
-				bases, sourceOnly, err := walk(t.Context(), d.chain, d.blocks[x], d.blocks[y])
+				bases, sourceOnly, err := findBases(t.Context(), d.chain, d.blocks[x], d.blocks[y])
 				must.Do(t, err)
 				want := d.bases(x, y)
 				if len(bases) != len(want) {

@@ -1,25 +1,18 @@
-// Package merge brings what one branch decided to another, and accounts for all of it.
+// Package merge makes the blocks that bring transactions from one branch, the source, to another, the target.
 //
-// An automatic merge dissolves the source's blocks into transactions and replays those on
-// the target, in the order of the source's chain, that the target has not decided. Each
-// keeps its author's signature. The block names what it leaves out, with the reason: applied +
-// excluded is always what the source had. Cherry-picks, and the replay or dropping of what was
-// excluded before, name their transactions.
+// A merge replays on the target the transactions that the source has decided and the target has not, in the
+// order of the source's chain. Each keeps its author's signature. The block records every transaction that it
+// excludes, with the reason, so nothing is lost silently. NewPlan finds the transactions, and Merge makes the
+// block. Select makes blocks that pick, replay or drop transactions by name.
 //
-// The branch.Merger of the block's edition (see Mergers) says what each transaction does there, and
-// validators ask the same one: package edition2 follows the law of package table/cellmerge, and package edition1
-// is frozen. A target is fast-forwarded to a source that descends from it only if a merge would show nothing
-// else.
+// The branch.Merger of the block's edition determines the effect of each transaction, and validators call the
+// same one (see Mergers). Package edition2 implements the current rules, and package edition1 is frozen.
+// Edition 0 has no Merger: transactions run by their preconditions, after repeated changes of a row have been
+// netted out (execution.Settlement), so that a change that its own branch took back neither conflicts with
+// the target nor undoes it.
 //
-// Editions are closed, so a result that their rules get wrong is refused before it is sealed: see
-// SchemaConflict.
+// The rules of a released edition cannot change. Where they would damage a schema, the merge fails before the
+// block is sealed; see SchemaConflict.
 //
-// Blocks of edition 0 merge by what the author of each transaction saw. There the transactions
-// that touch one row more than once are settled against each other first (execution.Settlement),
-// so that a change which its own branch took back neither conflicts with nor undoes what the
-// target did.
-//
-// The package refuses to know names of branches, remotes or permissions of commands
-// (package repo); what a transaction means (package execution); and to move a ref: it
-// returns blocks.
+// The package returns blocks. It does not move refs, and knows no branch names or remotes.
 package merge

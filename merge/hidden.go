@@ -17,14 +17,14 @@ import (
 	"aergo/table/value"
 )
 
-// A drop of a column conflicts with an edit of it that the drop's author has not seen. Edition 2 makes the
-// drop wait only if the target has changed the column since the merge base, which misses two cases:
+// Dropping a column conflicts with an edit of the column that the drop's author has not seen. Edition 2 makes
+// the drop wait only if the target has changed the column since the merge base, which misses two cases:
 //
 //   - The source has merged the target, and the edit waits there. The merge base then has the edit.
 //   - The target has also changed the column's type or position, so the merged cell is not the drop's own.
 //
-// In both the column would be dropped, and the conflict would vanish without a decision. A dropped column's
-// values stay in the rows, so comparing states finds these edits.
+// In both cases the column would be dropped, and the conflict would vanish without a decision. A dropped
+// column's values stay in the rows, so comparing states finds these edits.
 
 // hiddenEditConflicts returns a conflict for each column that a merge drops together with an unseen edit.
 func hiddenEditConflicts(ctx context.Context, l *branch.Ledger, p *Plan, result state.Tree) ([]SchemaConflict, error) {
@@ -56,7 +56,7 @@ func isDropped(schema []byte, field string) bool {
 	return dropped
 }
 
-// columnDrop is a column that the target has and the result of a merge has not.
+// columnDrop is a column that exists on the target and is dropped in the result of a merge.
 type columnDrop struct {
 	ledger *branch.Ledger
 	plan   *Plan
@@ -141,12 +141,12 @@ func (d *columnDrop) targetEditFilter(ctx context.Context) (func(row, hidden []b
 		if open.Row(string(row)).Open[d.column.Field()] != nil {
 			return false, nil
 		}
-		isOurs, err := d.holds(ctx, d.plan.Target, row, hidden)
+		isOurs, err := d.hasValue(ctx, d.plan.Target, row, hidden)
 		if err != nil || !isOurs || isWaiting {
 			return isOurs, err
 		}
 		for _, base := range d.plan.Bases {
-			isOld, err := d.holds(ctx, base, row, hidden)
+			isOld, err := d.hasValue(ctx, base, row, hidden)
 			if err != nil || isOld {
 				return false, err
 			}
@@ -155,8 +155,8 @@ func (d *columnDrop) targetEditFilter(ctx context.Context) (func(row, hidden []b
 	}, nil
 }
 
-// holds reports whether a block has a value in the column of a row.
-func (d *columnDrop) holds(ctx context.Context, b branch.Block, row, v []byte) (bool, error) {
+// hasValue reports whether row has the value v in the column at block b.
+func (d *columnDrop) hasValue(ctx context.Context, b branch.Block, row, v []byte) (bool, error) {
 	data, _, err := d.ledger.State(b).Get(ctx, row)
 	has, _ := table.Lookup(data, d.column.Field())
 	return value.Equal(has, v), err
@@ -164,11 +164,11 @@ func (d *columnDrop) holds(ctx context.Context, b branch.Block, row, v []byte) (
 
 // waitsOnSource reports whether a transaction that the target has applied waits on the source.
 func waitsOnSource(ctx context.Context, l *branch.Ledger, p *Plan) (bool, error) {
-	standings, err := conflicts.Standings(ctx, l.State(p.Source))
+	statuses, err := conflicts.Standings(ctx, l.State(p.Source))
 	if err != nil {
 		return false, err
 	}
-	for tx, s := range standings {
+	for tx, s := range statuses {
 		if !s.Waits() {
 			continue
 		}
@@ -212,7 +212,7 @@ func dependentFields(runtime branch.Runtime, row []byte, columnID string) []valu
 
 // describeRow returns the key of a row for a message.
 func describeRow(stateKey []byte) string {
-	_, _, tuple, _ := key.Split(stateKey) // it comes from a state
+	_, _, tuple, _ := key.Split(stateKey) // keys from a state are well-formed
 	components, _ := key.Decode(tuple)
 	parts := make([]string, len(components))
 	for i, c := range components {

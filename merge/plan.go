@@ -16,69 +16,69 @@ import (
 type Plan struct {
 	Target, Source branch.Block
 	Bases          []branch.Block
-	UpToDate       bool // the source is an ancestor of the target, or goes on from it with nothing but other verdicts
-	FastForward    bool // the target is an ancestor of the source, which overturns none of its verdicts: see MayForward
+	UpToDate       bool // a merge would bring nothing
+	FastForward    bool // the target is an ancestor of the source and may move to it; see also MayForward
 	Spans          []branch.Span
 	Replayed       uint64 // transactions to run
-	Inherited      uint64 // excluded on the source already
-	Dropped        uint64 // dropped on the source already
-	Already        uint64 // made on the source, and decided on the target already
-	// Overruled are what the source has applied and the target holds as excluded, in account
-	// order. They are not among Already, and stay excluded: a verdict changes only by an
-	// order about its transaction.
+	Inherited      uint64 // already excluded on the source
+	Dropped        uint64 // already dropped on the source
+	Already        uint64 // made on the source and already decided on the target
+	// Overruled are the transactions that the source has applied and the target has excluded, in the order of
+	// the verdict tree. They are not counted in Already. In edition 0 they stay excluded; later editions may
+	// decide them again.
 	Overruled []branch.AccountEntry
 }
 
-// Reopen lets a merge that chooses a side go ahead although it brings nothing: it decides what is still open
-// between the two.
+// Reopen makes a merge go ahead although it brings no transactions. A merge that chooses a side can still
+// resolve open conflicts.
 func (p *Plan) Reopen() { p.UpToDate, p.FastForward = false, false }
 
-// hasBase says whether a block is the only merge base. For one of the heads, the other one then descends from
-// it.
+// hasBase reports whether b is the only merge base. If b is one of the heads, the other descends from it.
 func (p *Plan) hasBase(b branch.Block) bool { return len(p.Bases) == 1 && p.Bases[0].ID == b.ID }
 
-// NewPlan finds what source has decided and target has not: the difference of their
-// accounts, in the order of the source's chain.
+// NewPlan finds the transactions that source has decided and target has not, in the order of the source's
+// chain, for a merge by the given edition.
 //
-// A source that descends from the target may still overturn the target's verdicts. Then its block cannot
-// become the target's head: what is missing is brought by a merge, and if nothing is, the target has all
-// there is. The merge will be made by the rules of the edition given.
+// Before edition 2, a source that descends from the target is no fast-forward if it has changed one of the
+// target's verdicts: a merge has to bring the missing transactions instead.
 func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source branch.Block) (*Plan, error) {
 	p := &Plan{Target: target, Source: source}
-	bases, sourceOnly, err := walk(ctx, c, target, source)
+	bases, sourceOnly, err := findBases(ctx, c, target, source)
 	if err != nil {
 		return nil, err
 	}
 	p.Bases = bases
-	disputed, err := findDisputes(ctx, c.Account(target), c.Account(source))
+	disputed, err := findDisagreements(ctx, c.Account(target), c.Account(source))
 	if err != nil {
 		return nil, err
 	}
 	p.Overruled = disputed.overruled
 	if len(sourceOnly) == 0 {
-		// From edition 2 on each merge tries again what waits.
+		// The source is an ancestor of the target. From edition 1 on, a merge can still bring in transactions
+		// that the source applied and the target excluded. Edition 1 tries that once per source, and later
+		// editions at every merge.
 		if p.UpToDate = !editions.Of(edition).RevisitsExclusions || len(p.Overruled) == 0; !p.UpToDate && !editions.Of(edition).RetriesWaiting {
 			p.UpToDate, err = hasMerged(ctx, c, target, source)
 		}
 		return p, err
 	}
-	g := gatherer{
-		chain: c, plan: p, apart: map[object.Hash][]object.Run{}, needed: map[object.Hash][]object.Run{},
+	g := spanCollector{
+		chain: c, plan: p, missing: map[object.Hash][]object.Run{}, needed: map[object.Hash][]object.Run{},
 		counted: map[object.Hash][]object.Run{}, loaded: map[object.Hash]branch.Batch{},
 	}
 	err = branch.Missing(ctx, c.Account(target), c.Account(source), func(e branch.AccountEntry) error {
-		g.apart[e.Batch], g.needed[e.Batch] = e.Runs, e.Runs
+		g.missing[e.Batch], g.needed[e.Batch] = e.Runs, e.Runs
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	for _, e := range p.Overruled {
-		g.apart[e.Batch] = slices.Concat(g.apart[e.Batch], e.Runs)
+		g.missing[e.Batch] = slices.Concat(g.missing[e.Batch], e.Runs)
 	}
 	if p.hasBase(target) {
 		p.FastForward = !disputed.any || editions.Of(edition).CellMerge
-		// What was left out may come in all the same, if the source has decided what it was about.
+		// Excluded transactions can still come in if the source has resolved their conflicts.
 		mayDecide := editions.Of(edition).RevisitsExclusions
 		if p.UpToDate = disputed.any && len(g.needed) == 0 && !mayDecide; p.UpToDate {
 			return p, nil
@@ -90,14 +90,15 @@ func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source
 
 	backwards := p.Spans
 	p.Spans = nil
-	for _, s := range slices.Backward(backwards) { // joined, so that a batch is read once
+	for _, s := range slices.Backward(backwards) { // join spans, so that each batch is read once
 		p.Spans = branch.AppendSpan(p.Spans, s)
 	}
 	return p, nil
 }
 
-// hasMerged says whether a target has merged a source itself, or goes on from it. What has come by another
-// branch was compared with what that had, and may have been left out because of it.
+// hasMerged reports whether source is on target's parent chain, or was merged directly by a block of it. An
+// indirect merge does not count: its transactions were compared with the intermediate branch, and may have
+// been excluded because of that branch's changes.
 func hasMerged(ctx context.Context, c branch.Chain, target, source branch.Block) (bool, error) {
 	at := target.Node()
 	for at.TimeMillis > source.TimeMillis && at.Absorbed != source.ID && !at.Parent.IsZero() {
@@ -109,24 +110,24 @@ func hasMerged(ctx context.Context, c branch.Chain, target, source branch.Block)
 	return at.ID == source.ID || at.Absorbed == source.ID, nil
 }
 
-// gatherer collects the needed transactions while walking the source's chain back from
-// its head: the last block that decided a transaction is the one that counts.
-type gatherer struct {
+// spanCollector collects the transactions of a plan while walking the source's chain backwards. For each
+// transaction, the latest block that decided it counts.
+type spanCollector struct {
 	chain   branch.Chain
 	plan    *Plan
-	apart   map[object.Hash][]object.Run // what the target has not decided, or has overruled
-	needed  map[object.Hash][]object.Run // what it has not decided, and has not been found yet
-	counted map[object.Hash][]object.Run // what was made on the source, as far as seen
+	missing map[object.Hash][]object.Run // undecided or overruled on the target
+	needed  map[object.Hash][]object.Run // undecided on the target, and not found yet
+	counted map[object.Hash][]object.Run // made on the source, in the blocks visited so far
 	loaded  map[object.Hash]branch.Batch
 }
 
-func (g *gatherer) walkBack(ctx context.Context, sourceOnly map[object.Hash]ancestry.Block) error {
+func (g *spanCollector) walkBack(ctx context.Context, sourceOnly map[object.Hash]ancestry.Block) error {
 	for b := g.plan.Source; ; {
 		_, only := sourceOnly[b.ID]
 		if !only && len(g.needed) == 0 {
 			return nil
 		}
-		if err := g.block(ctx, b, only); err != nil {
+		if err := g.visitBlock(ctx, b, only); err != nil {
 			return fmt.Errorf("block %s: %w", b.ID.Short(), err)
 		}
 		if b.Parent.IsZero() {
@@ -144,13 +145,13 @@ func (g *gatherer) walkBack(ctx context.Context, sourceOnly map[object.Hash]ance
 	return nil
 }
 
-// block takes what is needed from one block, last entry first.
-func (g *gatherer) block(ctx context.Context, b branch.Block, only bool) error {
+// visitBlock collects the needed transactions of b, last entry first. only is set if the target lacks b.
+func (g *spanCollector) visitBlock(ctx context.Context, b branch.Block, only bool) error {
 	body, err := g.chain.Body(ctx, b)
 	if err != nil {
 		return err
 	}
-	merges := make([]bool, 1+len(body.Orders)) // by the number of the order in entries
+	merges := make([]bool, 1+len(body.Orders)) // indexed by Entry.Order
 	for i, id := range body.Orders {
 		o, err := g.chain.Order(ctx, id)
 		if err != nil {
@@ -163,30 +164,30 @@ func (g *gatherer) block(ctx context.Context, b branch.Block, only bool) error {
 		if runset.Count(runset.Union(e.Runs)) != runset.Count(e.Runs) {
 			return fmt.Errorf("%w: it takes a transaction of batch %s twice", branch.FaultTwice, e.Batch.Short())
 		}
-		// What a merge brought in was not made on the source.
+		// Transactions that came by a merge were not made on the source.
 		if only && !merges[e.Order] {
-			g.count(e)
+			g.countDecided(e)
 		}
-		if err := g.entry(ctx, b, e); err != nil {
+		if err := g.visitEntry(ctx, b, e); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// count accounts for what an entry made on the source that the target has decided.
-func (g *gatherer) count(e *object.Entry) {
+// countDecided adds to Plan.Already the transactions of e that the target has decided.
+func (g *spanCollector) countDecided(e *object.Entry) {
 	made := runset.Subtract(runset.Union(e.Runs), g.counted[e.Batch])
-	g.plan.Already += runset.Count(runset.Subtract(made, g.apart[e.Batch]))
+	g.plan.Already += runset.Count(runset.Subtract(made, g.missing[e.Batch]))
 	g.counted[e.Batch] = append(g.counted[e.Batch], made...)
 }
 
-func (g *gatherer) entry(ctx context.Context, b branch.Block, e *object.Entry) error {
+func (g *spanCollector) visitEntry(ctx context.Context, b branch.Block, e *object.Entry) error {
 	needed := g.needed[e.Batch]
 	if len(needed) == 0 {
 		return nil
 	}
-	batch, err := g.batch(ctx, e.Batch)
+	batch, err := g.loadBatch(ctx, e.Batch)
 	if err != nil {
 		return err
 	}
@@ -200,7 +201,7 @@ func (g *gatherer) entry(ctx context.Context, b branch.Block, e *object.Entry) e
 		}
 		took := runset.Clip(needed, run)
 		for j := len(took) - 1; j >= 0; j-- {
-			g.take(b, batch, took[j], run, reasons)
+			g.addSpans(b, batch, took[j], run, reasons)
 		}
 	}
 	if needed = runset.Subtract(needed, e.Runs); len(needed) == 0 {
@@ -211,8 +212,9 @@ func (g *gatherer) entry(ctx context.Context, b branch.Block, e *object.Entry) e
 	return nil
 }
 
-// take appends the span, or spans, of one run. The list is built backwards.
-func (g *gatherer) take(b branch.Block, batch branch.Batch, took, run object.Run, reasons []object.Exclusion) {
+// addSpans appends, in reverse order, the spans for took, which is part of run. reasons are the exclusions of
+// run.
+func (g *spanCollector) addSpans(b branch.Block, batch branch.Batch, took, run object.Run, reasons []object.Exclusion) {
 	span := branch.Span{Batch: batch, Order: 1, First: took.First, Count: took.Count, Merged: true, Partly: run.Verdict != object.VerdictApplied}
 	switch run.Verdict {
 	case object.VerdictDropped:
@@ -237,7 +239,7 @@ func (g *gatherer) take(b branch.Block, batch branch.Batch, took, run object.Run
 	g.plan.Spans = append(g.plan.Spans, span)
 }
 
-func (g *gatherer) batch(ctx context.Context, id object.Hash) (branch.Batch, error) {
+func (g *spanCollector) loadBatch(ctx context.Context, id object.Hash) (branch.Batch, error) {
 	if b, ok := g.loaded[id]; ok {
 		return b, nil
 	}

@@ -16,53 +16,53 @@ import (
 var (
 	// ErrNothing is wrapped when an order would decide nothing.
 	ErrNothing = problem.New("merge.nothing", "nothing to do")
-	// ErrExcluded is wrapped when a pick names what is excluded on the target: only a replay
-	// decides that again.
+	// ErrExcluded is wrapped when a pick names a transaction that the target has excluded. Only a replay can
+	// decide it again.
 	ErrExcluded = errors.New("excluded here")
 )
 
-// Request has the settings of an order.
+// Request holds the parameters of an order: a merge, pick, replay or drop.
 type Request struct {
-	Branch  object.Hash        // id of the target branch
-	Mode    object.Mode        // of a merge
-	Logic   *branch.MergeLogic // of the target branch, in mode object.ModeResolve
-	Message string             // of the order
-	Signer  branch.Signer      // of the order, of the forced batch, and of the block
-	Now     uint64             // milliseconds since the Unix epoch
+	Branch  object.Hash        // ID of the target branch
+	Mode    object.Mode        // how a merge handles conflicts
+	Logic   *branch.MergeLogic // the target's merge logic, if Mode is object.ModeResolve
+	Message string
+	Signer  branch.Signer // signs the order, any batch of choices, and the block
+	Now     uint64        // milliseconds since the Unix epoch
 
-	Extensions []object.Extension // of the order
-	// Settled are the fields of schemas that the caller sets after the merge, so that they are no conflicts.
+	Extensions []object.Extension // added to the order
+	// Settled are schema fields that the caller will set after the merge, so their conflicts are ignored.
 	Settled map[SchemaField]bool
 }
 
-// Result is the account of an order: what became of every transaction that it was about.
+// Result summarizes what became of the transactions of an order.
 type Result struct {
 	Block     branch.Block
 	Entries   []object.Entry
-	Applied   uint64 // applied in full, no-op or resolved
-	Noop      uint64 // of those: held already
-	Resolved  uint64 // of those: decided by the resolver
+	Applied   uint64 // applied in full, including Noop and Resolved
+	Noop      uint64 // changed nothing
+	Resolved  uint64 // decided by merge logic
 	Excluded  []Excluded
 	Inherited uint64
 	Dropped   uint64
 	Already   uint64
-	Forced    uint64 // transactions that --theirs added and that applied; others are among Excluded
-	// Again are transactions that the target had excluded and that have come in now, since the
-	// source has decided what they were about. They are among the others.
+	Forced    uint64 // applied transactions that --theirs added; those that failed are in Excluded
+	// Again are transactions that the target had excluded and that were decided again. They are included in
+	// the counts.
 	Again []object.Selection
-	// Overruled are what a pick named and the target holds as excluded, in the pick's order.
+	// Overruled are transactions that a pick named and the target has excluded, in the pick's order.
 	Overruled []branch.AccountEntry
 }
 
-// Excluded is one transaction left out, and why.
+// Excluded is an excluded transaction with the reason.
 type Excluded struct {
 	Batch object.Hash
 	object.Exclusion
-	Partial bool // other cells of it have been applied
+	Partial bool // some of its cells were applied
 }
 
-// making is the block of an order under way: of a merge, a pick, a replay or a drop.
-type making struct {
+// orderBuilder builds the block that carries out an order: a merge, pick, replay or drop.
+type orderBuilder struct {
 	Request
 	ledger *branch.Ledger
 	writer store.Writer
@@ -71,24 +71,24 @@ type making struct {
 	result *Result // nil until the order's transactions have run
 }
 
-// begin starts the block that follows target, and absorbs a head unless that is nil.
-func begin(l *branch.Ledger, w store.Writer, target branch.Block, absorbed *branch.Block, req Request) *making {
+// newOrderBuilder starts the block that follows target. absorbed is the source of a merge, or nil.
+func newOrderBuilder(l *branch.Ledger, w store.Writer, target branch.Block, absorbed *branch.Block, req Request) *orderBuilder {
 	x := l.NewExecutor(w, branch.Next{Parent: &target, Absorbed: absorbed, Now: req.Now})
-	return &making{Request: req, ledger: l, writer: w, target: target, draft: branch.Draft{Branch: req.Branch, Run: x}}
+	return &orderBuilder{Request: req, ledger: l, writer: w, target: target, draft: branch.Draft{Branch: req.Branch, Run: x}}
 }
 
-// Merge replays what the plan found on the target's state and seals the block, through w. The block passes
-// branch.Ledger.Validate. Merge fails with a *SchemaConflictError rather than damage a schema.
+// Merge runs the transactions of p on the target's state and seals the block, writing through w. The block
+// passes branch.Ledger.Validate. Merge fails with a *SchemaConflictError rather than damage a schema.
 func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req Request) (*Result, error) {
 	if p.UpToDate {
 		return nil, fmt.Errorf("merge: %w: the target has all of the source", ErrNothing)
 	}
 
-	m := begin(l, w, p.Target, &p.Source, req)
+	m := newOrderBuilder(l, w, p.Target, &p.Source, req)
 	m.draft.Mode = req.Mode
-	merge := m.mergeByLaw
+	merge := m.mergeCells
 	if !editions.Of(l.Edition).CellMerge {
-		merge = m.mergeEarlier
+		merge = m.mergeLegacy
 	}
 	err := merge(ctx, p)
 	if err == nil {
@@ -102,11 +102,11 @@ func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req R
 	return m.seal(ctx, &object.Order{Kind: object.OrderMerge, Source: p.Source.ID, Mode: req.Mode})
 }
 
-// errDecided says that a merge would bring nothing, although its plan could not tell.
+// errDecided is returned when a merge turns out to bring nothing, although its plan was not UpToDate.
 var errDecided = fmt.Errorf("merge: %w: the target has decided all of the source", ErrNothing)
 
-// mayEnter checks that the batches of a merge may go to the target.
-func (m *making) mayEnter(spans []branch.Span) error {
+// checkScopes checks that the expiry and scope of each batch allow it on the target.
+func (m *orderBuilder) checkScopes(spans []branch.Span) error {
 	for i := range spans {
 		if err := branch.MayEnter(spans[i].Batch, m.Branch, m.target.Height+1); err != nil {
 			return fmt.Errorf("merge: %w", err)
@@ -115,19 +115,19 @@ func (m *making) mayEnter(spans []branch.Span) error {
 	return nil
 }
 
-// run executes the transactions that the order is about. found is nil in a merge of edition 0.
-func (m *making) run(ctx context.Context, found *branch.Reconciled, spans []branch.Span) error {
+// run executes the order's transactions. found is nil in a merge of edition 0.
+func (m *orderBuilder) run(ctx context.Context, found *branch.Reconciled, spans []branch.Span) error {
 	x := m.draft.Run
 	x.Merges(found)
 	if err := x.Propose(ctx, spans); err != nil {
 		return err
 	}
-	m.result = account(x.Entries())
+	m.result = summarize(x.Entries())
 	return nil
 }
 
-// carry runs a batch of the signer's own with one transaction for each effect: see branch.Reconciled.Carried.
-func (m *making) carry(ctx context.Context, effects []execution.Effect, message string) error {
+// runEffects runs a batch of the signer's with one transaction per effect; see branch.Reconciliation.Carried.
+func (m *orderBuilder) runEffects(ctx context.Context, effects []execution.Effect, message string) error {
 	p := branch.NewPending(m.target)
 	for i := range effects {
 		if err := m.ledger.Runtime.ForceEffects(effects[i:i+1], p.Open); err != nil {
@@ -137,12 +137,12 @@ func (m *making) carry(ctx context.Context, effects []execution.Effect, message 
 			return err
 		}
 	}
-	return m.runOwn(ctx, p, message)
+	return m.signAndRun(ctx, p, message)
 }
 
-// runOwn signs pending transactions as a batch of the order's signer, and runs it. The result counts it apart
-// from the source's transactions.
-func (m *making) runOwn(ctx context.Context, p *branch.Pending, message string) error {
+// signAndRun signs p as a batch of the order's signer, and runs it. Its applied transactions count as
+// Result.Forced.
+func (m *orderBuilder) signAndRun(ctx context.Context, p *branch.Pending, message string) error {
 	signed := branch.Commitment{Head: m.target, Author: m.Signer, Message: message, Authored: m.Now, IsByMerge: editions.Of(m.ledger.Edition).BatchExtensions}
 	batch, err := m.ledger.SignPending(m.writer, p, signed, object.Hash{})
 	if err != nil {
@@ -154,14 +154,14 @@ func (m *making) runOwn(ctx context.Context, p *branch.Pending, message string) 
 	if err := x.Propose(ctx, []branch.Span{{Batch: batch, Count: batch.Count}}); err != nil {
 		return err
 	}
-	own := account(x.Entries()[before:])
+	own := summarize(x.Entries()[before:])
 	m.result.Forced += own.Applied
 	m.result.Excluded = append(m.result.Excluded, own.Excluded...)
 	return nil
 }
 
-// seal signs the order, and seals the block that has carried it out.
-func (m *making) seal(ctx context.Context, o *object.Order) (*Result, error) {
+// seal completes and signs the order, and seals the block.
+func (m *orderBuilder) seal(ctx context.Context, o *object.Order) (*Result, error) {
 	o.Lineage, o.Branch, o.Mark = m.ledger.Directory.Lineage, m.Branch, m.target.Mark()
 	o.Message, o.TimeMillis, o.Extensions = m.Message, m.Now, m.Extensions
 	order, err := branch.PutOrder(m.writer, o, m.Signer)
@@ -175,8 +175,8 @@ func (m *making) seal(ctx context.Context, o *object.Order) (*Result, error) {
 	return m.result, err
 }
 
-// again returns the transactions of a merge that were excluded before.
-func again(spans []branch.Span) []object.Selection {
+// retriedIn returns the transactions of spans that the target had excluded before.
+func retriedIn(spans []branch.Span) []object.Selection {
 	var out []object.Selection
 	for i := range spans {
 		if s := &spans[i]; s.Again {
@@ -186,8 +186,8 @@ func again(spans []branch.Span) []object.Selection {
 	return out
 }
 
-// account counts what became of the transactions of entries.
-func account(entries []object.Entry) *Result {
+// summarize counts the verdicts in entries.
+func summarize(entries []object.Entry) *Result {
 	res := &Result{}
 	for i := range entries {
 		e := &entries[i]
@@ -201,7 +201,7 @@ func account(entries []object.Entry) *Result {
 			case object.VerdictDropped:
 				res.Dropped += run.Count
 			case object.VerdictExcluded, object.VerdictPartial:
-				res.leaveOut(e.Batch, excluded[:run.Count], run.Verdict == object.VerdictPartial)
+				res.addExcluded(e.Batch, excluded[:run.Count], run.Verdict == object.VerdictPartial)
 				excluded = excluded[run.Count:]
 				continue
 			}
@@ -213,8 +213,8 @@ func account(entries []object.Entry) *Result {
 	return res
 }
 
-// leaveOut counts transactions of a batch that are excluded, or partial.
-func (r *Result) leaveOut(batch object.Hash, list []object.Exclusion, partial bool) {
+// addExcluded records excluded or partly applied transactions of a batch.
+func (r *Result) addExcluded(batch object.Hash, list []object.Exclusion, partial bool) {
 	for _, x := range list {
 		if x.Reason == object.ReasonInherited {
 			r.Inherited++

@@ -40,7 +40,7 @@ func newDefects(before, after []byte) []table.SchemaDefect {
 	})
 }
 
-// defectConflicts returns a conflict for each defect that a state has and the target has not.
+// defectConflicts returns a conflict for each schema defect that result has and target does not.
 func defectConflicts(ctx context.Context, target, result state.Tree) ([]SchemaConflict, error) {
 	var conflicts []SchemaConflict
 	err := eachChangedSchema(ctx, target, result, func(name string, before, after []byte) error {
@@ -70,9 +70,9 @@ func defectConflict(name string, row []byte, d table.SchemaDefect) SchemaConflic
 	return c
 }
 
-// checkResult refuses a block that would add a defect to a schema, or hide an edit. p is nil unless the
-// block merges. Conflicts in Request.Settled pass.
-func (m *making) checkResult(ctx context.Context, p *Plan) error {
+// checkResult fails if the block would add a defect to a schema, or hide an edit. p is nil unless the block
+// is a merge. Conflicts in Request.Settled are ignored.
+func (m *orderBuilder) checkResult(ctx context.Context, p *Plan) error {
 	target, result := state.New(m.writer, m.target.Header.State), m.draft.Run.State()
 	conflicts, err := defectConflicts(ctx, target, result)
 	if err != nil {
@@ -85,11 +85,11 @@ func (m *making) checkResult(ctx context.Context, p *Plan) error {
 		}
 		conflicts = append(conflicts, hidden...)
 	}
-	return refuseConflicts(slices.DeleteFunc(conflicts, func(c SchemaConflict) bool { return m.Settled[c.SchemaField] }))
+	return newConflictError(slices.DeleteFunc(conflicts, func(c SchemaConflict) bool { return m.Settled[c.SchemaField] }))
 }
 
-// blameSource replaces the failure of a merge by a better one if the cause is a table that is unreadable on
-// the source already.
+// blameSource returns a more helpful error than cause if the merge failed because a table is already
+// unreadable on the source.
 func blameSource(ctx context.Context, l *branch.Ledger, p *Plan, cause error) error {
 	var unreadable *table.SchemaError
 	var refused *SchemaConflictError
@@ -118,7 +118,7 @@ func blameSource(ctx context.Context, l *branch.Ledger, p *Plan, cause error) er
 	if err != nil || len(conflicts) == 0 {
 		return cmp.Or(err, cause)
 	}
-	return refuseConflicts(conflicts)
+	return newConflictError(conflicts)
 }
 
 // joinWatcher collects the fields of schemas that the merge rules join element by element, with a wrong
@@ -157,7 +157,7 @@ func (w *joinWatcher) observe(j cellmerge.ListJoin) {
 
 // isSoundJoin reports whether joining two values of a schema field as lists has given a usable result. The
 // elements of a column are independent, and so are the ledgers that rows were handed over to. Any other
-// mixture is a key, index or rule that nobody has written.
+// mixture is a key, index or rule that neither side wrote.
 func isSoundJoin(j cellmerge.ListJoin) bool {
 	if table.IsColumnField(j.Field) {
 		return table.IsValidSchemaField(j.Field, j.Joined)

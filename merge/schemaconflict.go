@@ -15,13 +15,13 @@ var ErrSchemaConflict = problem.New("merge.schema-conflict", "schemas conflict")
 // SchemaField names a field of a table's schema row: a column, the key, an index or a rule.
 type SchemaField struct{ Table, Field string }
 
-// SchemaConflict is a field of a schema that the rules of a closed edition would merge wrongly. Those rules
-// cannot change, so the merge is refused. The conflict also tells how to get the right result with ordinary
-// commits around the merge: Before on the target, then the merge, then Merged, Ours or Theirs.
+// SchemaConflict is a field of a schema that the rules of a released edition would merge wrongly. The rules
+// cannot change, so the merge fails. The conflict also says how to get the right result with ordinary commits
+// around the merge: set Before on the target, merge, and then set Merged, Ours or Theirs.
 type SchemaConflict struct {
 	SchemaField
 	Problem string // a clause for the error message
-	Advice  string // for its hint
+	Advice  string // a clause for the error's hint
 
 	// Before is a value that the field must have on the target for the merge to run; nil if it runs as it is.
 	Before []byte
@@ -57,8 +57,8 @@ func (e *SchemaConflictError) Unwrap() error { return ErrSchemaConflict }
 // Hint returns the advice for the first conflict.
 func (e *SchemaConflictError) Hint() string { return e.Conflicts[0].Advice }
 
-// refuseConflicts returns the error for conflicts, nil if there are none.
-func refuseConflicts(conflicts []SchemaConflict) error {
+// newConflictError returns a *SchemaConflictError, or nil if there are no conflicts.
+func newConflictError(conflicts []SchemaConflict) error {
 	if len(conflicts) == 0 {
 		return nil
 	}

@@ -12,16 +12,16 @@ import (
 	"aergo/repo/store"
 )
 
-// Selected is what an order that names its transactions is about.
+// Selection describes an order that names its transactions.
 type Selected struct {
 	Target branch.Block
-	Kind   object.OrderKind // a pick, a replay or a drop
+	Kind   object.OrderKind // pick, replay or drop
 	Items  []object.Selection
 }
 
-// Select runs an order that names its transactions. Those that the target has decided, in a way that the
-// order may not change, are left out and counted in Result.Already. A pick of transactions that are excluded
-// on the target fails with ErrExcluded, and the result lists them.
+// Select carries out a pick, replay or drop, and seals the block. Transactions whose verdict the order cannot
+// change are skipped and counted in Result.Already. A pick of transactions that the target has excluded fails
+// with ErrExcluded, and Result.Overruled lists them.
 func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selected, req Request) (*Result, error) {
 	spans, left, err := s.spans(ctx, branch.Chain{Objects: w}, req.Branch)
 	switch {
@@ -37,14 +37,14 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selected, r
 		order.Items = append(order.Items, object.Selection{Batch: span.Batch.ID, First: span.First, Count: span.Count})
 	}
 
-	m := begin(l, w, s.Target, nil, req)
+	m := newOrderBuilder(l, w, s.Target, nil, req)
 	found := &branch.Reconciled{Spans: spans}
 	if s.Kind != object.OrderReplay || !editions.Of(l.Edition).CellMerge {
 		l.LeaveOut(spans)
 	} else if found, err = m.reconcile(ctx, branch.Sides{Target: s.Target, Source: s.Target, Spans: spans}); err != nil {
 		return nil, err
 	}
-	if err := m.runFound(ctx, found); err != nil {
+	if err := m.runReconciled(ctx, found); err != nil {
 		return nil, err
 	}
 	if err := m.checkResult(ctx, nil); err != nil {
@@ -55,7 +55,7 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selected, r
 	return m.seal(ctx, order)
 }
 
-// spans returns the named transactions that the order may decide on a branch, each once. left counts the
+// spans returns, without duplicates, the named transactions that the order may decide. left counts the
 // others.
 func (s Selected) spans(ctx context.Context, c branch.Chain, onBranch object.Hash) (spans []branch.Span, left Result, err error) {
 	taken := map[object.Hash][]object.Run{}
@@ -72,7 +72,7 @@ func (s Selected) spans(ctx context.Context, c branch.Chain, onBranch object.Has
 			return nil, left, fmt.Errorf("%s: %w", s.Kind, err)
 		}
 
-		// A pick decides what has no verdict yet, a replay or a drop what is excluded.
+		// A pick decides transactions without a verdict; a replay or a drop decides excluded ones.
 		named := object.Run{First: item.First, Count: item.Count}
 		open := runset.Union(runset.Intersect(runset.Only(have, object.VerdictExcluded), named))
 		left.Already += item.Count - runset.Count(open)

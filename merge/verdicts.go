@@ -8,17 +8,17 @@ import (
 	"aergo/repo/object"
 )
 
-// disputes is where two accounts give verdicts of different kinds on one transaction. That
-// one side found a transaction to be a no-op and the other applied it is no dispute.
-type disputes struct {
+// disagreements describes where two branches have different verdicts for the same transaction. Applied and
+// no-op count as the same.
+type disagreements struct {
 	any       bool
-	overruled []branch.AccountEntry // applied by the source, excluded on the target; in account order
+	overruled []branch.AccountEntry // applied by the source, excluded on the target; in key order
 }
 
-// findDisputes compares what a target and a source have both decided. It costs as much as
-// their accounts differ, whatever their size.
-func findDisputes(ctx context.Context, target, source branch.Account) (disputes, error) {
-	var d disputes
+// findDisagreements compares the verdicts of the transactions that both trees have decided. The cost is
+// proportional to the difference between the trees.
+func findDisagreements(ctx context.Context, target, source branch.Account) (disagreements, error) {
+	var d disagreements
 	err := branch.Decided(ctx, target, source, func(mark uint64, batch object.Hash, ours, theirs []object.Run) error {
 		for _, run := range ours {
 			for _, other := range runset.Clip(theirs, run) {
@@ -36,7 +36,7 @@ func findDisputes(ctx context.Context, target, source branch.Account) (disputes,
 	return d, err
 }
 
-func (d *disputes) add(mark uint64, batch object.Hash, run object.Run) {
+func (d *disagreements) add(mark uint64, batch object.Hash, run object.Run) {
 	if n := len(d.overruled); n == 0 || d.overruled[n-1].Batch != batch {
 		d.overruled = append(d.overruled, branch.AccountEntry{MarkHeight: mark, Batch: batch})
 	}
@@ -44,7 +44,7 @@ func (d *disputes) add(mark uint64, batch object.Hash, run object.Run) {
 	last.Runs = append(last.Runs, run)
 }
 
-// kindOf is a verdict for what it means to the rows: applied, excluded or dropped.
+// kindOf maps all verdicts that count as applied to VerdictApplied.
 func kindOf(v object.Verdict) object.Verdict {
 	if v.Applied() {
 		return object.VerdictApplied

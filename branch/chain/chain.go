@@ -1,7 +1,7 @@
-// Package chain reads the blocks of a branch and the objects that they refer to, and keeps the account of
-// what became of transactions.
+// Package chain reads blocks and the objects that they refer to, and implements the tree of a branch's
+// verdicts.
 //
-// The package refuses to know what a transaction does, and whether a block is valid.
+// It checks that objects are well-formed, but neither executes transactions nor validates blocks.
 package chain
 
 import (
@@ -19,20 +19,19 @@ import (
 	"aergo/repo/store"
 )
 
-// Block is a header with the id that names it.
+// Block is a header with its ID.
 type Block struct {
 	ID object.Hash
 	*object.Header
 }
 
-// Batch is a batch with the id that names it.
+// Batch is a batch with its ID.
 type Batch struct {
 	ID object.Hash
 	*object.Batch
 }
 
-// Chain reads blocks and the objects that they refer to. It is safe for concurrent use as far as
-// its store is.
+// Chain reads blocks and the objects that they refer to. It is safe for concurrent use if its store is.
 type Chain struct{ Objects store.Reader }
 
 // Block loads the header named id.
@@ -65,7 +64,7 @@ func (c Chain) Node(ctx context.Context, id object.Hash) (ancestry.Block, error)
 	return b.Node(), nil
 }
 
-// Body loads what a block did.
+// Body loads the orders and entries of b.
 func (c Chain) Body(ctx context.Context, b Block) (*object.Body, error) {
 	data, err := object.Join(ctx, c.Objects, b.Entries, object.MaxLargeBytes)
 	if err != nil {
@@ -125,31 +124,30 @@ func (c Chain) Chunk(ctx context.Context, b Batch, i int) (*object.Chunk, error)
 	return chunk, nil
 }
 
-// Transactions calls fn for the transactions first to first+count-1 of a batch, in order,
-// with the chunk that each is in, since payloads refer to its names.
+// Transactions calls fn for count transactions of b from index first, in order. It also passes each
+// transaction's chunk, whose dictionary the payload refers to.
 func (c Chain) Transactions(ctx context.Context, b Batch, first, count uint64,
 	fn func(index uint64, tx *object.Transaction, chunk *object.Chunk) error) error {
 	r := ChunkReader{Chain: c}
 	return r.Transactions(ctx, b, first, count, fn)
 }
 
-// ChunkReader reads the transactions of one span after another. It keeps the last chunk,
-// where the next span often begins, and reads the next one ahead. It is used by one
-// goroutine.
+// ChunkReader reads the transactions of successive spans. It caches the last chunk, in which the next span
+// often begins, and reads ahead within a span. It is not safe for concurrent use.
 type ChunkReader struct {
 	Chain Chain
 	last  object.Hash
 	chunk *object.Chunk
 }
 
-// chunkRead is a chunk that is being read.
+// chunkRead is a background read of a chunk. The other fields are valid once done is closed.
 type chunkRead struct {
 	chunk *object.Chunk
 	err   error
 	done  chan struct{}
 }
 
-// Transactions is Chain.Transactions.
+// Transactions is like Chain.Transactions.
 func (r *ChunkReader) Transactions(ctx context.Context, b Batch, first, count uint64,
 	fn func(index uint64, tx *object.Transaction, chunk *object.Chunk) error) error {
 	if first+count > b.Count || first+count < first {
@@ -188,7 +186,7 @@ func (r *ChunkReader) Transactions(ctx context.Context, b Batch, first, count ui
 	return nil
 }
 
-// readAhead begins to read a chunk.
+// readAhead starts reading chunk i of b in the background.
 func (c Chain) readAhead(ctx context.Context, b Batch, i int) *chunkRead {
 	ahead := &chunkRead{done: make(chan struct{})}
 	go func() {
@@ -219,16 +217,16 @@ func (r *ChunkReader) read(ctx context.Context, b Batch, i int, ahead *chunkRead
 // State returns the state after a block.
 func (c Chain) State(b Block) state.Tree { return state.New(c.Objects, b.Header.State) }
 
-// Account returns the account after a block.
+// Verdicts returns the verdict tree after b.
 func (c Chain) Account(b Block) Account { return Account{state.New(c.Objects, b.Header.Account)} }
 
-// Disputes returns the cells about which something is left to decide after a block, in the order of their
-// rows and fields, by whichever edition they were recorded.
+// Disputes returns the cells with open conflicts after a block, recorded by any edition, sorted by row and
+// field.
 func (c Chain) Disputes(ctx context.Context, at Block) ([]conflictsv1.Dispute, error) {
 	return conflicts.Disputes(ctx, c.State(at))
 }
 
-// Tree loads the DTT of a block.
+// Tree loads the transaction tree of b.
 func (c Chain) Tree(ctx context.Context, b Block) (dtt.Tree, error) {
 	data, err := object.Join(ctx, c.Objects, b.Header.Tree, object.MaxLargeBytes)
 	if err != nil {
@@ -241,7 +239,7 @@ func (c Chain) Tree(ctx context.Context, b Block) (dtt.Tree, error) {
 	return tree, nil
 }
 
-// Access loads the access lists of a block, nil if it publishes none.
+// Access loads the access lists of b, or returns nil if it publishes none.
 func (c Chain) Access(ctx context.Context, b Block) (*object.Access, error) {
 	if b.Header.Access.IsZero() {
 		return nil, nil
@@ -269,7 +267,7 @@ func (c Chain) Receipts(ctx context.Context, b Block) (*object.Receipts, error) 
 	return object.DecodeReceipts(data)
 }
 
-// Seal returns the signature that lies beside a sealed object.
+// Seal returns the signature that is stored with the object id.
 func (c Chain) Seal(ctx context.Context, id object.Hash) (key.Signature, error) {
 	seal, err := c.Objects.Seal(ctx, id)
 	if err != nil {

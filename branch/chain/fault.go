@@ -6,16 +6,15 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrInvalid is wrapped by every refusal of a block or batch: its bytes are sound but it
-// breaks a rule.
+// ErrInvalid is wrapped by the error for any block or batch that is well-formed but breaks a rule.
 var ErrInvalid = problem.New("branch.invalid", "invalid block")
 
-// Fault is a word for the rule that a block, or something that came with one, breaks. It is an
-// error that wraps ErrInvalid. Words are part of what programs rely on: they go over the wire
-// and stand in what is printed as JSON. docs/faults.md lists them.
+// Fault is a word for the rule that a block, or an object that came with it, breaks. It is an error that
+// wraps ErrInvalid. The words are stable: they are sent over the wire and printed in JSON. docs/faults.md
+// lists them.
 type Fault string
 
-// Faults that reading finds. Package branch has the others.
+// Faults that are found while reading objects. Package branch declares the others.
 const (
 	FaultHeader        Fault = "header-record"
 	FaultBody          Fault = "body-record"
@@ -41,8 +40,8 @@ func (f Fault) Error() string { return ErrInvalid.Error() }
 // Unwrap makes errors.Is find ErrInvalid.
 func (f Fault) Unwrap() error { return ErrInvalid }
 
-// Of gives an error of another kind, such as object.ErrMalformed, the fault as its word, and
-// changes nothing else of it; nil stays nil, and an error that has a fault keeps it.
+// Of attaches f to err, for FaultOf, without changing its text or the errors that it wraps. It returns err
+// itself if that is nil or already has a fault.
 func (f Fault) Of(err error) error {
 	if err == nil || FaultOf(err) != "" {
 		return err
@@ -50,7 +49,7 @@ func (f Fault) Of(err error) error {
 	return &faultyError{f, err}
 }
 
-// faultyError is an error of another kind that has a fault.
+// faultyError is an error with a fault attached.
 type faultyError struct {
 	fault Fault
 	err   error
@@ -59,7 +58,7 @@ type faultyError struct {
 func (e *faultyError) Error() string { return e.err.Error() }
 func (e *faultyError) Unwrap() error { return e.err }
 
-// As gives away the fault.
+// As lets errors.As find the fault.
 func (e *faultyError) As(target any) bool {
 	f, ok := target.(*Fault)
 	if ok {
@@ -68,9 +67,9 @@ func (e *faultyError) As(target any) bool {
 	return ok
 }
 
-// FaultOf returns the fault of an error, the outermost if it has several, or none.
+// FaultOf returns the outermost fault in err, or "" if there is none.
 func FaultOf(err error) Fault {
 	var f Fault
-	_ = errors.As(err, &f) // otherwise it stays empty
+	_ = errors.As(err, &f) // f stays empty if there is none
 	return f
 }

@@ -8,9 +8,9 @@ import (
 	"aergo/repo/store"
 )
 
-// FreshChunks writes chunks, and keeps each until it is read for the first time. So executing what was just
-// written does not read it back from a pack. An erased chunk is not kept: the writer stores a replacement,
-// which every later execution sees.
+// FreshChunks is a store.Writer that keeps each written chunk in memory until its first read, so that
+// executing new chunks does not read them back from disk. An erased chunk is not kept: the store holds its
+// replacement, which all executions must see.
 type FreshChunks struct {
 	store.Writer
 	mu   sync.Mutex
@@ -22,7 +22,7 @@ func NewFreshChunks(w store.Writer) *FreshChunks {
 	return &FreshChunks{Writer: w, held: map[object.Hash][]byte{}}
 }
 
-// Put implements store.Writer. The caller leaves data as it is.
+// Put implements store.Writer. The caller must not modify data afterwards.
 func (f *FreshChunks) Put(kind object.Kind, h object.Hash, data []byte) error {
 	if err := f.Writer.Put(kind, h, data); err != nil || f.Replaces(h) {
 		return err

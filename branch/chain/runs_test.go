@@ -117,7 +117,7 @@ func has(m model, i uint64) bool { _, ok := m[i]; return ok }
 func TestSpansCutRunsAtTheirBoundaries(t *testing.T) {
 	rng := random.New(t)
 	for range 300 {
-		runs := randomRuns(rng, 1+rng.IntN(6), 3*accountSpan)
+		runs := randomRuns(rng, 1+rng.IntN(6), 3*verdictSpan)
 		var all []object.Run
 		last := -1
 		splitSpans(shuffled(rng, runs), func(span uint64, part []object.Run) {
@@ -125,7 +125,7 @@ func TestSpansCutRunsAtTheirBoundaries(t *testing.T) {
 				t.Fatalf("span %d with %d runs after span %d", span, len(part), last)
 			}
 			last = int(span)
-			if part[0].First/accountSpan != span || (runset.End(part[len(part)-1])-1)/accountSpan != span {
+			if part[0].First/verdictSpan != span || (runset.End(part[len(part)-1])-1)/verdictSpan != span {
 				t.Fatalf("span %d gets %v", span, part)
 			}
 			all = append(all, part...)

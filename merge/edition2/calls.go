@@ -9,12 +9,13 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// What a call has done is in no act, so the law is more careful with rows that one may have changed. Which
-// rows a call touches may show only when it runs, and even which contracts it calls. But every contract says
-// which tables its functions write. Rows of all other tables are merged as if there were no calls.
+// A contract call has no cell operations, so cellmerge is more conservative with rows that a call may have
+// changed. The rows that a call touches, and even the contracts that it calls, may be known only when it
+// runs. But every contract declares the tables that it writes, so rows of all other tables are merged as if
+// there were no calls.
 
-// callable are the tables that calls may have changed.
-type callable struct {
+// callableTables is the set of tables that calls may have changed.
+type callableTables struct {
 	tables map[string]bool
 	isAll  bool
 }
@@ -27,7 +28,7 @@ func (p *planner) Call(in, notIn cellmerge.Block, row string) cellmerge.Tx {
 	return cellmerge.Tx{}
 }
 
-// mayBeCalled says whether calls may have changed a row, on either side.
+// mayBeCalled reports whether calls on either side may have changed row.
 func (p *planner) mayBeCalled(row string) bool {
 	if p.callable == nil {
 		p.callable = p.findCallable()
@@ -36,15 +37,15 @@ func (p *planner) mayBeCalled(row string) bool {
 	return p.callable.isAll || err == nil && kind == key.KindRow && p.callable.tables[name]
 }
 
-// findCallable finds the tables that contracts write, as the sides have them and as they had them in common.
-func (p *planner) findCallable() *callable {
-	if p.bringsPassingContract() {
-		return &callable{isAll: true}
+// findCallable returns the tables that the contracts of both sides and of the merge bases write.
+func (p *planner) findCallable() *callableTables {
+	if p.changesContractTwice() {
+		return &callableTables{isAll: true}
 	}
 
-	blocks, found := []*blockView{p.ours, p.theirs}, &callable{tables: map[string]bool{}}
+	blocks, found := []*blockView{p.ours, p.theirs}, &callableTables{tables: map[string]bool{}}
 	for _, base := range p.common {
-		blocks = append(blocks, p.at(base.ID))
+		blocks = append(blocks, p.view(base.ID))
 	}
 	for _, b := range blocks {
 		tables, err := p.ledger.Runtime.Written(branch.NewOverlay(p.ctx, p.ledger.Runtime, b.state))
@@ -56,10 +57,10 @@ func (p *planner) findCallable() *callable {
 	return found
 }
 
-// bringsPassingContract says whether the merge changes a contract more than once. Then calls may run by a
-// version of it that no side has any more.
-func (p *planner) bringsPassingContract() bool {
-	contracts, isChanged := string(key.TablePrefix(table.ContractTable)), map[*touched]bool{}
+// changesContractTwice reports whether the merge changes a contract more than once. Calls may then run an
+// intermediate version that neither side has.
+func (p *planner) changesContractTwice() bool {
+	contracts, isChanged := string(key.TablePrefix(table.ContractTable)), map[*touchedRow]bool{}
 	for i := range p.txs {
 		for _, row := range p.txs[i].rows {
 			if !strings.HasPrefix(row.key, contracts) {

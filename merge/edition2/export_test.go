@@ -13,10 +13,10 @@ func PlainRows(ctx context.Context, l *branch.Ledger, target, source branch.Bloc
 	if err != nil {
 		return nil, err
 	}
-	p.readIncoming(p.gather())
+	p.readIncoming(p.findIncoming())
 	p.findContested()
 	p.findDecided()
-	p.spread()
+	p.spreadContested()
 	plain := map[string]cellmerge.Row{}
 	for row := range p.touched {
 		if !p.contested[row] {
@@ -26,7 +26,7 @@ func PlainRows(ctx context.Context, l *branch.Ledger, target, source branch.Bloc
 	if len(plain) == 0 {
 		return nil, p.err
 	}
-	p.follow(&trial{planner: p, frozen: map[string]bool{}})
+	p.mergeContested(&trial{planner: p, frozen: map[string]bool{}})
 	for row := range plain {
 		plain[row] = p.merge.Row(row).Row
 	}

@@ -14,42 +14,43 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// history reads the past of two heads, and keeps what it has read. With a planner it implements cellmerge.History:
-// its first error sticks, and the answers after it mean nothing.
+// history reads and caches the past of two heads. Together with planner it implements cellmerge.History.
+//
+// Its methods return no errors. The first error is kept in err, and all later answers are meaningless.
 type history struct {
 	ctx    context.Context
 	ledger *branch.Ledger
 	nodes  state.NodeReader
 	err    error
-	// horizonMillis is the time of the oldest block that the law has asked about, 0 for none.
+	// horizonMillis is the time of the oldest block that was needed, or 0; see branch.Horizon.
 	horizonMillis uint64
 
 	blocks  map[object.Hash]*blockView
 	batches map[object.Hash]branch.Batch
 	bases   map[[2]cellmerge.Block][]cellmerge.Block
 	chunks  branch.ChunkReader
-	origins origins
-	// wanted are the rows whose acts are kept. What follows from them is forgotten when they change.
-	wanted map[string]bool
-	read   map[object.Hash]*batchActs
-	diffs  map[[2]cellmerge.Block]*difference
+	origins originIndex
+	// wanted are the rows whose cell operations are loaded. The two caches below depend on it.
+	wanted     map[string]bool
+	opsByBatch map[object.Hash]*batchOps
+	diffs      map[[2]cellmerge.Block]*difference
 }
 
-// blockView is a block with what has been read of its state and its account.
+// blockView is a block with caches of its state and its verdicts.
 type blockView struct {
 	branch.Block
-	state     state.Tree
-	account   branch.Account
-	verdicts  map[object.Hash][]object.Run
-	rows      map[string][]byte // as their tables have them
-	standings map[cellmerge.Tx]conflicts.Standing
-	anyOpen   bool
-	earlier   map[string]cellmerge.Row // what edition 1 has left open, as edition 2 has it
+	state       state.Tree
+	verdictTree branch.Account
+	verdicts    map[object.Hash][]object.Run
+	rows        map[string][]byte // shown values
+	statuses    map[cellmerge.Tx]conflicts.Standing
+	anyOpen     bool
+	converted   map[string]cellmerge.Row // open conflicts of edition 1; see convertEdition1
 }
 
-// difference is what one block has and another has not.
+// difference holds the cell operations, by row, and the latest call that one block has and another lacks.
 type difference struct {
-	acts map[string][]*cellmerge.Act
+	ops  map[string][]*cellmerge.Act
 	call cellmerge.Tx
 }
 
@@ -58,17 +59,17 @@ func newHistory(ctx context.Context, l *branch.Ledger, nodes state.NodeReader, h
 		ctx: ctx, ledger: l, nodes: nodes, chunks: branch.ChunkReader{Chain: l.Chain},
 		blocks: map[object.Hash]*blockView{}, batches: map[object.Hash]branch.Batch{}, bases: map[[2]cellmerge.Block][]cellmerge.Block{},
 	}
-	h.want(nil)
-	h.origins.begin(heads)
+	h.setWantedRows(nil)
+	h.origins.init(heads)
 	return h
 }
 
-// want says which rows the law is going to ask about.
-func (h *history) want(rows map[string]bool) {
-	h.wanted, h.read, h.diffs = rows, map[object.Hash]*batchActs{}, map[[2]cellmerge.Block]*difference{}
+// setWantedRows sets the rows that cellmerge will ask about, and clears the dependent caches.
+func (h *history) setWantedRows(rows map[string]bool) {
+	h.wanted, h.opsByBatch, h.diffs = rows, map[object.Hash]*batchOps{}, map[[2]cellmerge.Block]*difference{}
 }
 
-// fail keeps the first error, and says whether there has been any.
+// fail records err if it is the first error, and reports whether any error has occurred.
 func (h *history) fail(err error) bool {
 	if h.err == nil {
 		h.err = err
@@ -76,14 +77,14 @@ func (h *history) fail(err error) bool {
 	return h.err != nil
 }
 
-// reach notes that the law has needed what came after a time.
-func (h *history) reach(millis uint64) {
+// extendHorizon records that the merge needs the history back to the given time.
+func (h *history) extendHorizon(millis uint64) {
 	if h.horizonMillis == 0 || millis < h.horizonMillis {
 		h.horizonMillis = max(millis, 1)
 	}
 }
 
-// header returns a block without looking at its state.
+// header returns the block id without reading its state.
 func (h *history) header(id object.Hash) branch.Block {
 	if b := h.blocks[id]; b != nil {
 		return b.Block
@@ -96,8 +97,8 @@ func (h *history) header(id object.Hash) branch.Block {
 	return b
 }
 
-// at returns a block with the standings of its transactions.
-func (h *history) at(id object.Hash) *blockView {
+// view returns the view of the block id, loading its conflict records on first use.
+func (h *history) view(id object.Hash) *blockView {
 	header := h.header(id)
 	b := h.blocks[id]
 	if b == nil {
@@ -106,14 +107,14 @@ func (h *history) at(id object.Hash) *blockView {
 	if b.verdicts != nil {
 		return b
 	}
-	b.state, b.account = state.New(h.nodes, b.Header.State), branch.Account{Tree: state.New(h.nodes, b.Header.Account)}
+	b.state, b.verdictTree = state.New(h.nodes, b.Header.State), branch.Account{Tree: state.New(h.nodes, b.Header.Account)}
 	b.verdicts, b.rows = map[object.Hash][]object.Run{}, map[string][]byte{}
 	var err error
-	b.standings, err = conflicts.Standings(h.ctx, b.state)
+	b.statuses, err = conflicts.Standings(h.ctx, b.state)
 	h.fail(err)
 	b.anyOpen, err = conflicts.AnyOpen(h.ctx, b.state)
 	h.fail(err)
-	h.takeOver(b)
+	h.convertEdition1(b)
 	return b
 }
 
@@ -129,21 +130,21 @@ func (h *history) batch(id object.Hash) branch.Batch {
 	return b
 }
 
-// verdict returns what a block's account says of a transaction, and false if it says nothing.
+// verdict returns the verdict of tx at b, and whether it has one.
 func (h *history) verdict(b *blockView, tx cellmerge.Tx) (object.Verdict, bool) {
 	runs, known := b.verdicts[tx.Batch]
 	if !known {
 		var err error
-		runs, err = b.account.Runs(h.ctx, h.batch(tx.Batch).Mark.Height, tx.Batch)
+		runs, err = b.verdictTree.Runs(h.ctx, h.batch(tx.Batch).Mark.Height, tx.Batch)
 		h.fail(err)
 		b.verdicts[tx.Batch] = runs
 	}
 	return runset.VerdictOf(runs, tx.Index)
 }
 
-// prefetch reads rows of a block in one pass. They ascend.
+// prefetch loads the given ascending rows of a block in one pass.
 func (h *history) prefetch(at cellmerge.Block, rows []string) {
-	b := h.at(at)
+	b := h.view(at)
 	var keys [][]byte
 	for _, row := range rows {
 		if _, known := b.rows[row]; !known {
@@ -159,8 +160,8 @@ func (h *history) prefetch(at cellmerge.Block, rows []string) {
 	}
 }
 
-// shown returns a row as its table has it at a block, nil for none.
-func (h *history) shown(b *blockView, row string) []byte {
+// shownRow returns the row as its table shows it at b, or nil if it is absent.
+func (h *history) shownRow(b *blockView, row string) []byte {
 	v, known := b.rows[row]
 	if !known {
 		var err error
@@ -173,19 +174,19 @@ func (h *history) shown(b *blockView, row string) []byte {
 
 // Row implements cellmerge.History.
 func (h *history) Row(at cellmerge.Block, row string) cellmerge.Row {
-	b := h.at(at)
-	if r, is := b.earlier[row]; is {
+	b := h.view(at)
+	if r, is := b.converted[row]; is {
 		return r
 	}
-	r, err := conflicts.RowOf(h.ctx, b.state, row, h.shown(b, row), h.Open(at, row))
+	r, err := conflicts.RowOf(h.ctx, b.state, row, h.shownRow(b, row), h.Open(at, row))
 	h.fail(err)
 	return r
 }
 
 // Open implements cellmerge.History.
 func (h *history) Open(at cellmerge.Block, row string) map[string]cellmerge.Cell {
-	b := h.at(at)
-	if r, is := b.earlier[row]; is || !b.anyOpen {
+	b := h.view(at)
+	if r, is := b.converted[row]; is || !b.anyOpen {
 		return r.Open
 	}
 	open, err := conflicts.Cells(h.ctx, b.state, row)
@@ -198,14 +199,14 @@ func (h *history) Has(at cellmerge.Block, tx cellmerge.Tx) bool {
 	if tx == (cellmerge.Tx{}) {
 		return true
 	}
-	b := h.at(at)
+	b := h.view(at)
 	_, decided := h.verdict(b, tx)
-	return decided && !b.standings[tx].IsAbsent
+	return decided && !b.statuses[tx].IsAbsent
 }
 
 // Lacks implements cellmerge.History.
 func (h *history) Lacks(at cellmerge.Block, tx cellmerge.Tx) bool {
-	return h.at(at).standings[tx].IsAbsent
+	return h.view(at).statuses[tx].IsAbsent
 }
 
 // Bases implements cellmerge.History.
@@ -218,7 +219,7 @@ func (h *history) Bases(a, b cellmerge.Block) []cellmerge.Block {
 	h.fail(err)
 	for _, base := range common {
 		bases = append(bases, base.ID)
-		h.reach(base.TimeMillis)
+		h.extendHorizon(base.TimeMillis)
 	}
 	h.bases[[2]cellmerge.Block{a, b}] = bases
 	return bases
@@ -226,33 +227,33 @@ func (h *history) Bases(a, b cellmerge.Block) []cellmerge.Block {
 
 // Only implements cellmerge.History.
 func (h *history) Only(in, notIn cellmerge.Block, row string) []*cellmerge.Act {
-	return h.difference(in, notIn).acts[row]
+	return h.difference(in, notIn).ops[row]
 }
 
-// difference reads the transactions that one block has and another has not. It costs as much as they differ.
-// What edition 1 has dropped was seen, and has done nothing.
+// difference returns the operations of the transactions that the block in has and notIn lacks. The cost is
+// proportional to their number. A transaction that edition 1 dropped counts as seen, but has no operations.
 func (h *history) difference(in, notIn cellmerge.Block) *difference {
 	if d := h.diffs[[2]cellmerge.Block{in, notIn}]; d != nil {
 		return d
 	}
-	d := &difference{acts: map[string][]*cellmerge.Act{}}
+	d := &difference{ops: map[string][]*cellmerge.Act{}}
 	h.diffs[[2]cellmerge.Block{in, notIn}] = d
-	a, b := h.at(in), h.at(notIn)
+	a, b := h.view(in), h.view(notIn)
 	var last cellmerge.Place
 	add := func(batch object.Hash, run object.Run) {
-		for _, t := range h.actsOf(batch).within(run) {
-			if a.standings[t.Tx].IsAbsent {
+		for _, t := range h.loadBatchOps(batch).within(run) {
+			if a.statuses[t.Tx].IsAbsent {
 				continue
 			}
 			for row, acts := range t.byRow {
-				d.acts[row] = append(d.acts[row], acts...)
+				d.ops[row] = append(d.ops[row], acts...)
 			}
-			if t.byRow == nil && t.place.Compare(last) > 0 {
-				d.call, last = t.Tx, t.place
+			if t.byRow == nil && t.position.Compare(last) > 0 {
+				d.call, last = t.Tx, t.position
 			}
 		}
 	}
-	h.fail(branch.Missing(h.ctx, b.account, a.account, func(e branch.AccountEntry) error {
+	h.fail(branch.Missing(h.ctx, b.verdictTree, a.verdictTree, func(e branch.AccountEntry) error {
 		for _, run := range e.Runs {
 			if run.Verdict != object.VerdictDropped {
 				add(e.Batch, run)
@@ -260,8 +261,8 @@ func (h *history) difference(in, notIn cellmerge.Block) *difference {
 		}
 		return h.err
 	}))
-	for _, tx := range sortedTxs(b.standings) {
-		if b.standings[tx].IsAbsent && !a.standings[tx].IsAbsent && h.Has(in, tx) {
+	for _, tx := range sortedTxs(b.statuses) {
+		if b.statuses[tx].IsAbsent && !a.statuses[tx].IsAbsent && h.Has(in, tx) {
 			add(tx.Batch, object.Run{First: tx.Index, Count: 1})
 		}
 	}

@@ -12,25 +12,25 @@ import (
 	"aergo/table/operation"
 )
 
-// incoming is a transaction that the source has decided, and that the target has not or lets wait.
-type incoming struct {
+// incomingTx is a transaction that the source has decided, and that is undecided or waiting on the target.
+type incomingTx struct {
 	cellmerge.Tx
-	span *branch.Span // that it is in, with the source's verdict and the block that has excluded it there
+	span *branch.Span // has the source's verdict, and the block that excluded it there
 	tx   *object.Transaction
 	dict any
-	rows []*touched // that its operations are on, in their order
+	rows []*touchedRow // row of each operation
 
-	// isOut says that the merge goes without it whatever it does: the source has not got it either, somebody
-	// has given it up, or its author's key is revoked.
+	// isOut is set if the merge omits the transaction regardless of its effects: it is not in effect on the
+	// source either, it was given up, or its author's key is revoked.
 	isOut bool
 	ops   []operation.Op // nil unless its rows are contested
 }
 
-func (t *incoming) isCall() bool { return t.tx.Kind == object.TransactionCall }
+func (t *incomingTx) isCall() bool { return t.tx.Kind == object.TransactionCall }
 
-// rowKeys returns the state keys of the rows of a transaction in the order of its operations, each once.
-func (t *incoming) rowKeys() []string {
-	keys, seen := make([]string, 0, len(t.rows)), map[*touched]bool{}
+// rowKeys returns the distinct state keys of the transaction's rows, in the order of its operations.
+func (t *incomingTx) rowKeys() []string {
+	keys, seen := make([]string, 0, len(t.rows)), map[*touchedRow]bool{}
 	for _, row := range t.rows {
 		if !seen[row] {
 			keys, seen[row] = append(keys, row.key), true
@@ -39,38 +39,38 @@ func (t *incoming) rowKeys() []string {
 	return keys
 }
 
-// touched is a row that incoming transactions are on.
-type touched struct {
+// touchedRow is a row that incoming transactions operate on.
+type touchedRow struct {
 	key string
-	was []byte // as the target has it
-	now []byte // as they leave it, while they are plain
-	ops int    // of those that have yet to be looked at
-	// isOlder says that one of them was made before the source had all that the sides have in common.
+	was []byte // value on the target
+	now []byte // value after the operations so far, while the row is plain
+	ops int    // number of operations still to be examined
+	// isOlder is set if one of the transactions was made before the source had the merge base.
 	isOlder bool
-	// isWritten says that one of them does more than add.
+	// isWritten is set if one of the operations is not an addition.
 	isWritten bool
 }
 
-// gather finds the transactions that a merge brings, in the order in which the source's chain has decided
-// them last.
-func (p *planner) gather() []branch.Span {
+// findIncoming returns the transactions that the merge brings, in the order in which the source's chain last
+// decided them.
+func (p *planner) findIncoming() []branch.Span {
 	needed := map[object.Hash][]object.Run{}
-	p.fail(branch.Missing(p.ctx, p.ours.account, p.theirs.account, func(e branch.AccountEntry) error {
+	p.fail(branch.Missing(p.ctx, p.ours.verdictTree, p.theirs.verdictTree, func(e branch.AccountEntry) error {
 		needed[e.Batch] = e.Runs
-		p.fresh += runset.Count(e.Runs)
+		p.undecidedCount += runset.Count(e.Runs)
 		return nil
 	}))
-	for _, tx := range sortedTxs(p.ours.standings) {
-		if p.ours.standings[tx].IsAbsent && !p.theirs.standings[tx].IsAbsent && p.Has(p.theirs.ID, tx) {
+	for _, tx := range sortedTxs(p.ours.statuses) {
+		if p.ours.statuses[tx].IsAbsent && !p.theirs.statuses[tx].IsAbsent && p.Has(p.theirs.ID, tx) {
 			p.origin(tx)
 			needed[tx.Batch] = append(needed[tx.Batch], object.Run{First: tx.Index, Count: 1})
 		}
 	}
 
-	var spans []branch.Span // backwards
+	var spans []branch.Span // in reverse order
 	for b := p.theirs.Block; len(needed) > 0 && p.err == nil; b = p.header(b.Parent) {
-		if _, isOwn := p.alone[b.ID]; !isOwn {
-			p.reach(b.TimeMillis)
+		if _, isOwn := p.sourceOnly[b.ID]; !isOwn {
+			p.extendHorizon(b.TimeMillis)
 		}
 		body, err := p.ledger.Body(p.ctx, b)
 		if p.fail(err) {
@@ -95,7 +95,7 @@ func (p *planner) gather() []branch.Span {
 	return spans
 }
 
-// decidedBy returns those of some transactions that an entry of a block decides, backwards.
+// decidedBy returns, in reverse order, the spans of wanted that the entry e of b decides.
 func (p *planner) decidedBy(b branch.Block, e *object.Entry, wanted []object.Run) (spans []branch.Span) {
 	reasons := e.Excluded
 	for _, run := range e.Runs {
@@ -120,28 +120,28 @@ func (p *planner) decidedBy(b branch.Block, e *object.Entry, wanted []object.Run
 	return spans
 }
 
-// readIncoming reads the transactions of spans, and notes their rows.
+// readIncoming loads the transactions of spans into p.txs, and their rows into p.touched.
 func (p *planner) readIncoming(spans []branch.Span) {
 	count := min(branch.CountOf(spans), branch.StageTransactions)
-	p.txs, p.touched = make([]incoming, 0, count), make(map[string]*touched, count)
-	var rows []touched
-	var lists []*touched
+	p.txs, p.touched = make([]incomingTx, 0, count), make(map[string]*touchedRow, count)
+	var rows []touchedRow
+	var lists []*touchedRow
 	chunks := &branch.ChunkReader{Chain: p.ledger.Chain}
 	for i := range spans {
 		s := &spans[i]
 		isRevoked := p.Directory.KeyState(s.Batch.Author.Key) == directory.Revoked
 		p.eachTransaction(chunks, s.Batch, s.First, s.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
-			t := incoming{Tx: id, span: s, tx: tx, dict: dict}
-			t.isOut = isRevoked || s.Merged && (s.Verdict == object.VerdictDropped || p.theirs.standings[id].IsAbsent)
+			t := incomingTx{Tx: id, span: s, tx: tx, dict: dict}
+			t.isOut = isRevoked || s.Merged && (s.Verdict == object.VerdictDropped || p.theirs.statuses[id].IsAbsent)
 			p.hasCalls = p.hasCalls || t.isCall() && !t.isOut
 			p.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
-				t.rows = room(&lists, len(ops))
+				t.rows = allocate(&lists, len(ops))
 				for j := range ops {
 					row := p.touched[string(ops[j].Key)]
 					if row == nil {
-						row = &room(&rows, 1)[0]
+						row = &allocate(&rows, 1)[0]
 						row.key = string(ops[j].Key)
-						p.touched[row.key], p.order = row, append(p.order, row)
+						p.touched[row.key], p.sortedRows = row, append(p.sortedRows, row)
 					}
 					row.ops++
 					t.rows[j] = row
@@ -152,8 +152,9 @@ func (p *planner) readIncoming(spans []branch.Span) {
 	}
 }
 
-// room returns n items of a slab, which has many at a time since they all live as long as the merge.
-func room[T any](slab *[]T, n int) []T {
+// allocate returns n zero values from a slab. They all live as long as the merge, so allocating in bulk
+// wastes nothing.
+func allocate[T any](slab *[]T, n int) []T {
 	if len(*slab) < n {
 		*slab = make([]T, max(n, 256))
 	}

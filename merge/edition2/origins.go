@@ -11,36 +11,39 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// origins finds where transactions were first done, by no merge. Its author there had all that the block
-// had before it. That is more than the batch's mark says: a submission runs behind others that were accepted.
+// originIndex finds the origin of a transaction: the block that first applied it other than by a merge. The
+// author is taken to have seen everything that precedes the transaction there. That can be more than the
+// batch's mark implies, since a submitted batch runs after others that were accepted before it.
 //
-// It walks back from the heads, the latest block first, and no further than it is asked to: no transaction is
-// done before the block that its batch is marked with.
-type origins struct {
-	queue  []branch.Block // by time, the latest last
+// The index walks back from the heads, latest block first, and only as far as needed: an origin is never
+// older than the block that the batch is marked with.
+type originIndex struct {
+	queue  []branch.Block // blocks to visit, latest last
 	queued map[object.Hash]bool
-	done   map[object.Hash][]doneRun // by batch
-	// choosing are the blocks that merge or replay: a batch of their own has the choices of their signer.
+	runs   map[object.Hash][]originRun // by batch
+	// choosing are the blocks that merge or replay. A batch generated in such a block holds its signer's
+	// choices.
 	choosing map[object.Hash]bool
 }
 
-// doneRun is transactions of a batch that a block has done by no merge.
-type doneRun struct {
+// originRun is a run of transactions that a block has applied other than by a merge.
+type originRun struct {
 	object.Run
-	place cellmerge.Place // of the first; its Number counts transactions
+	position cellmerge.Place // of the first transaction; Number counts transactions, not cell operations
 }
 
-// actBits is how many bits of the number of a place count the acts of one transaction.
-const actBits = 24
+// cellOpBits is the number of low bits in a position's Number that count the cell operations of one
+// transaction.
+const cellOpBits = 24
 
-func (o *origins) begin(heads []branch.Block) {
-	o.queued, o.done, o.choosing = map[object.Hash]bool{{}: true}, map[object.Hash][]doneRun{}, map[object.Hash]bool{}
+func (o *originIndex) init(heads []branch.Block) {
+	o.queued, o.runs, o.choosing = map[object.Hash]bool{{}: true}, map[object.Hash][]originRun{}, map[object.Hash]bool{}
 	for _, b := range heads {
 		o.push(b)
 	}
 }
 
-func (o *origins) push(b branch.Block) {
+func (o *originIndex) push(b branch.Block) {
 	if o.queued[b.ID] {
 		return
 	}
@@ -51,14 +54,14 @@ func (o *origins) push(b branch.Block) {
 	o.queue = slices.Insert(o.queue, at, b)
 }
 
-// walkTo reads the blocks that are later than a time.
-func (h *history) walkTo(millis uint64) {
+// indexBackTo indexes all blocks that are later than the given time.
+func (h *history) indexBackTo(millis uint64) {
 	o := &h.origins
-	h.reach(millis)
+	h.extendHorizon(millis)
 	for h.err == nil && len(o.queue) > 0 && o.queue[len(o.queue)-1].TimeMillis > millis {
 		b := o.queue[len(o.queue)-1]
 		o.queue = o.queue[:len(o.queue)-1]
-		h.fail(h.noteDone(b))
+		h.fail(h.indexBlock(b))
 		for _, id := range [...]object.Hash{b.Parent, b.Absorbed} {
 			if !o.queued[id] {
 				o.push(h.header(id))
@@ -67,13 +70,13 @@ func (h *history) walkTo(millis uint64) {
 	}
 }
 
-// noteDone notes what a block has done by no merge.
-func (h *history) noteDone(b branch.Block) error {
+// indexBlock records the transactions that b has applied other than by a merge.
+func (h *history) indexBlock(b branch.Block) error {
 	body, err := h.ledger.Body(h.ctx, b)
 	if err != nil {
 		return err
 	}
-	merges := make([]bool, 1+len(body.Orders)) // by the number of the order in entries
+	merges := make([]bool, 1+len(body.Orders)) // indexed by Entry.Order
 	for i, id := range body.Orders {
 		order, err := h.ledger.Order(h.ctx, id)
 		if err != nil {
@@ -83,31 +86,31 @@ func (h *history) noteDone(b branch.Block) error {
 			h.origins.choosing[b.ID] = true
 		}
 	}
-	place := cellmerge.Place{TimeMillis: b.TimeMillis, Block: b.ID}
+	pos := cellmerge.Place{TimeMillis: b.TimeMillis, Block: b.ID}
 	for _, e := range body.Entries {
 		for _, run := range e.Runs {
 			if !merges[e.Order] && run.Verdict.Applied() {
-				h.origins.done[e.Batch] = append(h.origins.done[e.Batch], doneRun{run, place})
+				h.origins.runs[e.Batch] = append(h.origins.runs[e.Batch], originRun{run, pos})
 			}
-			place.Number += run.Count
+			pos.Number += run.Count
 		}
 	}
 	return nil
 }
 
-// placeIn returns the place of a transaction in a run, and false if it is not in it.
-func (r *doneRun) placeIn(index uint64) (cellmerge.Place, bool) {
-	place := r.place
-	place.Number = (place.Number + index - r.First) << actBits
-	return place, index >= r.First && index < runset.End(r.Run)
+// positionOf returns the position of the transaction with the given index, and whether the run contains it.
+func (r *originRun) positionOf(index uint64) (cellmerge.Place, bool) {
+	pos := r.position
+	pos.Number = (pos.Number + index - r.First) << cellOpBits
+	return pos, index >= r.First && index < runset.End(r.Run)
 }
 
-// origin returns where a transaction was first done, and false if it has never been.
+// origin returns the position at which tx was first applied, and whether it ever was.
 func (h *history) origin(tx cellmerge.Tx) (first cellmerge.Place, is bool) {
-	h.walkTo(h.header(h.batch(tx.Batch).Mark.Block).TimeMillis)
-	for _, run := range slices.Backward(h.origins.done[tx.Batch]) {
-		if place, in := run.placeIn(tx.Index); in {
-			return place, true
+	h.indexBackTo(h.header(h.batch(tx.Batch).Mark.Block).TimeMillis)
+	for _, run := range slices.Backward(h.origins.runs[tx.Batch]) {
+		if pos, in := run.positionOf(tx.Index); in {
+			return pos, true
 		}
 	}
 	return cellmerge.Place{}, false
@@ -115,8 +118,8 @@ func (h *history) origin(tx cellmerge.Tx) (first cellmerge.Place, is bool) {
 
 // Before implements cellmerge.History.
 func (h *history) Before(tx cellmerge.Tx) cellmerge.Block {
-	if place, is := h.origin(tx); is && !h.header(place.Block).Parent.IsZero() {
-		return h.header(place.Block).Parent
+	if pos, is := h.origin(tx); is && !h.header(pos.Block).Parent.IsZero() {
+		return h.header(pos.Block).Parent
 	}
 	return h.batch(tx.Batch).Mark.Block
 }
@@ -130,11 +133,11 @@ func (h *history) Saw(by, tx cellmerge.Tx) bool {
 	if !is {
 		return h.Has(h.Before(by), tx)
 	}
-	for _, run := range h.origins.done[tx.Batch] {
-		if place, in := run.placeIn(tx.Index); in && place.Block == at.Block {
-			return place.Number < at.Number
+	for _, run := range h.origins.runs[tx.Batch] {
+		if pos, in := run.positionOf(tx.Index); in && pos.Block == at.Block {
+			return pos.Number < at.Number
 		}
 	}
-	// A later transaction of the block may have given it up.
+	// A later transaction of the same block may have given tx up.
 	return h.Has(at.Block, tx) || h.Lacks(at.Block, tx) && h.Has(h.Before(by), tx)
 }

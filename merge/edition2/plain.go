@@ -24,69 +24,71 @@ import (
 	"aergo/table/roweffect"
 )
 
-// A row is plain if running its transactions gives the law's result. They were all made in sight of the one
-// block that the sides have in common, and each finds on the target what its author saw: one comparison for
-// each cell. Transactions from before the source took in that block do as well, if the target has not changed
-// the row and they lead to the source's. Values do not tell of choices, nor of additions and deletions that
-// were set back, so rows with those are contested like all others. The tests hold each plain row to the law.
+// A row is plain if simply running its transactions gives the same result as cellmerge would. That is the
+// case if there is one merge base, all authors had seen it, and each operation finds on the target the value
+// that its author saw, which takes one comparison per cell. Older transactions qualify too, if the target has
+// not changed the row and they lead to the source's row.
+//
+// Values do not reveal choices, or additions and deletions that cancel out, so rows with any of these are
+// contested like all other rows. The tests check each plain row against cellmerge.
 
-// findContested finds the rows that need the law.
+// findContested fills p.contested with the rows that are not plain.
 func (p *planner) findContested() {
-	slices.SortFunc(p.order, func(a, b *touched) int { return strings.Compare(a.key, b.key) })
-	rows := p.rowsAt(p.ours, p.order)
+	slices.SortFunc(p.sortedRows, func(a, b *touchedRow) int { return strings.Compare(a.key, b.key) })
+	rows := p.rowsAt(p.ours, p.sortedRows)
 	if p.err != nil {
 		return
 	}
-	for i, row := range p.order {
-		if row.was, row.now = rows[i], rows[i]; p.book.Row(row.key).Open != nil {
+	for i, row := range p.sortedRows {
+		if row.was, row.now = rows[i], rows[i]; p.conflicts.Row(row.key).Open != nil {
 			p.contested[row.key] = true
 		}
 	}
 
-	p.findChosen()
-	p.findLacked()
-	inSight := p.inSight()
+	p.contestOpenInBase()
+	p.contestLackedBySource()
+	sawBase := p.descendantsOfBase()
 	for i := range p.txs {
 		t := &p.txs[i]
 		isPlain := len(p.common) == 1 && t.span.Verdict == object.VerdictApplied && !t.isOut && !p.Lacks(p.ours.ID, t.Tx)
 		p.ledger.Runtime.Operations(t.tx, t.dict, func(ops []operation.Op) {
 			for j := range ops {
 				row := t.rows[j]
-				if row.isOlder = row.isOlder || !inSight[t.span.Batch.Mark.Block]; !p.contested[row.key] && !(isPlain && row.takes(&ops[j])) {
+				if row.isOlder = row.isOlder || !sawBase[t.span.Batch.Mark.Block]; !p.contested[row.key] && !(isPlain && row.applyIfPlain(&ops[j])) {
 					p.contested[row.key] = true
 				}
 			}
 		})
 	}
-	p.findOutdated()
-	p.findSetBack()
-	p.findRecorded()
-	p.findUnaccounted()
+	p.contestOutdated()
+	p.contestHiddenChanges()
+	p.contestDifferingRecords()
+	p.contestUnaccounted()
 }
 
-// findChosen adds the rows in which something was open for both sides. The target may have decided that for
-// the very value that an author of the source saw.
-func (p *planner) findChosen() {
+// contestOpenInBase marks the rows that had open cells in the merge base. The target may have resolved such a
+// cell to the very value that an author of the source saw.
+func (p *planner) contestOpenInBase() {
 	if len(p.common) != 1 {
 		return
 	}
-	base := p.at(p.common[0].ID)
+	base := p.view(p.common[0].ID)
 	open, err := conflicts.Open(p.ctx, base.state)
 	if p.fail(err) {
 		return
 	}
-	for _, row := range slices.AppendSeq(open.Rows(), maps.Keys(base.earlier)) {
+	for _, row := range slices.AppendSeq(open.Rows(), maps.Keys(base.converted)) {
 		if p.touched[row] != nil {
 			p.contested[row] = true
 		}
 	}
 }
 
-// findLacked adds the rows of what the target has and the source goes without. Its authors have not seen
-// that, though it may be in the block that the sides have in common.
-func (p *planner) findLacked() {
-	for _, tx := range sortedTxs(p.theirs.standings) {
-		if len(p.order) == 0 || !p.Lacks(p.theirs.ID, tx) || !p.Has(p.ours.ID, tx) {
+// contestLackedBySource marks the rows of transactions that the target has and that are not in effect on the
+// source. The source's authors have not seen them, even if the merge base has them.
+func (p *planner) contestLackedBySource() {
+	for _, tx := range sortedTxs(p.theirs.statuses) {
+		if len(p.sortedRows) == 0 || !p.Lacks(p.theirs.ID, tx) || !p.Has(p.ours.ID, tx) {
 			continue
 		}
 		ops, _ := p.operations(tx)
@@ -98,12 +100,12 @@ func (p *planner) findLacked() {
 	}
 }
 
-// findSetBack adds the rows that the source writes, and that the target has added to, deleted or decided
-// though they show nothing of it. An addition counts for a value whose author did not see it, whatever has
-// come since.
-func (p *planner) findSetBack() {
-	isAsked := func(row *touched) bool { return row != nil && row.isWritten && !p.contested[row.key] }
-	if !slices.ContainsFunc(p.order, isAsked) {
+// contestHiddenChanges marks the rows that the source writes, and that the target has added to, deleted or
+// decided although their values do not show it. An addition applies to any write whose author did not see it,
+// whatever happened afterwards.
+func (p *planner) contestHiddenChanges() {
+	isAsked := func(row *touchedRow) bool { return row != nil && row.isWritten && !p.contested[row.key] }
+	if !slices.ContainsFunc(p.sortedRows, isAsked) {
 		return
 	}
 	for _, batch := range p.opaqueBatches() {
@@ -120,8 +122,8 @@ func (p *planner) findSetBack() {
 	}
 }
 
-// opaqueBatches returns the batches of the opaque blocks that lead to the target alone, ascending by their
-// names. Blocks of earlier editions do not say whether they are.
+// opaqueBatches returns the batches of the opaque blocks that only the target has, sorted by ID. Blocks of
+// earlier editions are not marked, so all of them count as opaque.
 func (p *planner) opaqueBatches() []branch.Batch {
 	_, alone, err := ancestry.Common(p.ctx, p.ledger.Node, ancestry.Head{Block: p.Source.Node()}, ancestry.Head{Block: p.Target.Node()})
 	p.fail(err)
@@ -131,7 +133,7 @@ func (p *planner) opaqueBatches() []branch.Batch {
 		if edition, err := branch.EditionOf(b); p.fail(err) || editions.Of(edition).CellMerge && !branch.IsOpaque(b) {
 			continue
 		}
-		p.reach(b.TimeMillis)
+		p.extendHorizon(b.TimeMillis)
 		body, err := p.ledger.Body(p.ctx, b)
 		for i := 0; !p.fail(err) && i < len(body.Entries); i++ {
 			batches[body.Entries[i].Batch] = p.batch(body.Entries[i].Batch)
@@ -140,8 +142,8 @@ func (p *planner) opaqueBatches() []branch.Batch {
 	return slices.SortedFunc(maps.Values(batches), func(a, b branch.Batch) int { return bytes.Compare(a.ID[:], b.ID[:]) })
 }
 
-// rowsAt reads some rows of a block in one pass. They ascend.
-func (p *planner) rowsAt(b *blockView, rows []*touched) [][]byte {
+// rowsAt reads the given ascending rows of b in one pass.
+func (p *planner) rowsAt(b *blockView, rows []*touchedRow) [][]byte {
 	keys := make([][]byte, len(rows))
 	var memory []byte
 	for i, row := range rows {
@@ -153,14 +155,14 @@ func (p *planner) rowsAt(b *blockView, rows []*touched) [][]byte {
 	return values
 }
 
-// findOutdated adds the rows with older transactions that the target has changed, or the source's merges
-// have.
-func (p *planner) findOutdated() {
-	older := slices.DeleteFunc(slices.Clone(p.order), func(row *touched) bool { return !row.isOlder || p.contested[row.key] })
+// contestOutdated marks the rows with transactions older than the merge base, if the target has changed the
+// row or the transactions do not lead to the source's row.
+func (p *planner) contestOutdated() {
+	older := slices.DeleteFunc(slices.Clone(p.sortedRows), func(row *touchedRow) bool { return !row.isOlder || p.contested[row.key] })
 	if len(older) == 0 {
 		return
 	}
-	base, theirs := p.rowsAt(p.at(p.common[0].ID), older), p.rowsAt(p.theirs, older)
+	base, theirs := p.rowsAt(p.view(p.common[0].ID), older), p.rowsAt(p.theirs, older)
 	for i := 0; i < len(older) && p.err == nil; i++ {
 		if row := older[i]; !bytes.Equal(row.was, base[i]) || !bytes.Equal(row.now, theirs[i]) {
 			p.contested[row.key] = true
@@ -168,30 +170,30 @@ func (p *planner) findOutdated() {
 	}
 }
 
-// inSight returns the blocks of the source that have all that the sides have in common; none unless that is
-// what one block has.
-func (p *planner) inSight() map[object.Hash]bool {
+// descendantsOfBase returns the merge base and the source's blocks that descend from it. It returns nil
+// unless there is one merge base, and it has every transaction that the sides share.
+func (p *planner) descendantsOfBase() map[object.Hash]bool {
 	if len(p.common) != 1 {
 		return nil
 	}
 	base, since := p.common[0].ID, uint64(0)
-	p.fail(branch.Missing(p.ctx, p.at(base).account, p.theirs.account, func(e branch.AccountEntry) error {
+	p.fail(branch.Missing(p.ctx, p.view(base).verdictTree, p.theirs.verdictTree, func(e branch.AccountEntry) error {
 		since += runset.Count(e.Runs)
 		return nil
 	}))
-	if since != p.fresh { // the target has some of it by other ways, such as picks
+	if since != p.undecidedCount { // the target got some by another way, such as a pick
 		return nil
 	}
 	out := map[object.Hash]bool{base: true}
-	for _, b := range slices.SortedFunc(maps.Values(p.alone), func(a, b ancestry.Block) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }) {
+	for _, b := range slices.SortedFunc(maps.Values(p.sourceOnly), func(a, b ancestry.Block) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }) {
 		out[b.ID] = out[b.Parent] || out[b.Absorbed]
 	}
 	return out
 }
 
-// takes says whether an operation finds in the row what its author saw, and does it there. A deletion never
-// does: the target may have made payments that cancel each other.
-func (row *touched) takes(op *operation.Op) bool {
+// applyIfPlain reports whether op finds the values that its author saw, and if so applies it to row.now. A
+// deletion is never plain: the target may have made additions that cancel out.
+func (row *touchedRow) applyIfPlain(op *operation.Op) bool {
 	if op.Flags != 0 || op.Code == operation.Del || op.Code == operation.Replace || changesRules(op) {
 		return false
 	}
@@ -207,7 +209,7 @@ func (row *touched) takes(op *operation.Op) bool {
 			return false
 		case op.Code.IsFieldwise() && !operation.SeenMatches(f.Seen, now):
 			return false
-		case op.Code == operation.Append, op.Code == operation.Remove: // what is put in and taken out is no change
+		case op.Code == operation.Append, op.Code == operation.Remove: // an element that was added and removed again would not show
 			return false
 		}
 	}
@@ -223,7 +225,7 @@ func (row *touched) takes(op *operation.Op) bool {
 	return err == nil
 }
 
-// changesRules says whether an operation drops a column, or states rules of a table.
+// changesRules reports whether op drops a column or sets rules of a table.
 func changesRules(op *operation.Op) bool {
 	return op.Code == operation.Define && (table.ChangesRules(op) || slices.ContainsFunc(op.Fields, func(f operation.Arg) bool {
 		_, isDropped := table.DroppedColumn(f.Name, f.Value)
@@ -231,13 +233,13 @@ func changesRules(op *operation.Op) bool {
 	}))
 }
 
-// findRecorded adds the rows in which the sides have other things open, or all that have anything open if the
-// merge chooses a side.
-func (p *planner) findRecorded() {
+// contestDifferingRecords marks the rows whose conflict records differ between the sides and, if the merge
+// chooses a side, all rows with open cells.
+func (p *planner) contestDifferingRecords() {
 	rows, err := conflicts.Differing(p.ctx, p.ours.state, p.theirs.state)
 	p.fail(err)
-	if len(p.common) == 1 && len(rows) > 0 { // what the target alone has opened or decided stays as it is
-		changed, err := conflicts.Differing(p.ctx, p.at(p.common[0].ID).state, p.theirs.state)
+	if len(p.common) == 1 && len(rows) > 0 { // cells that only the target has opened or decided stay as they are
+		changed, err := conflicts.Differing(p.ctx, p.view(p.common[0].ID).state, p.theirs.state)
 		p.fail(err)
 		slices.Sort(changed)
 		rows = slices.DeleteFunc(rows, func(row string) bool {
@@ -245,32 +247,33 @@ func (p *planner) findRecorded() {
 			return !is && p.touched[row] == nil
 		})
 	}
-	if p.chooses() {
-		rows = append(rows, p.book.Rows()...)
+	if p.choosesSide() {
+		rows = append(rows, p.conflicts.Rows()...)
 	}
-	for _, row := range slices.Concat(rows, slices.Collect(maps.Keys(p.ours.earlier)), slices.Collect(maps.Keys(p.theirs.earlier))) {
+	for _, row := range slices.Concat(rows, slices.Collect(maps.Keys(p.ours.converted)), slices.Collect(maps.Keys(p.theirs.converted))) {
 		p.contested[row] = true
 	}
 }
 
-// findUnaccounted adds the rows that merges of the source have changed, though no transaction comes for them.
-// Calls account for what they may change, and closed tables are what calls make of them on each branch.
-func (p *planner) findUnaccounted() {
+// contestUnaccounted marks the rows that merges on the source have changed, although no incoming transaction
+// touches them. It skips rows that incoming calls may change, and rows of closed tables, which on each branch
+// are whatever the calls make of them.
+func (p *planner) contestUnaccounted() {
 	isMerge := func(b ancestry.Block) bool { return !b.Absorbed.IsZero() }
-	if len(p.common) < 2 && !slices.ContainsFunc(slices.Collect(maps.Values(p.alone)), isMerge) {
+	if len(p.common) < 2 && !slices.ContainsFunc(slices.Collect(maps.Values(p.sourceOnly)), isMerge) {
 		return
 	}
 	for _, base := range p.common {
-		p.fail(state.Diff(p.ctx, p.at(base.ID).state, p.theirs.state, func(k, _, theirs []byte) error {
+		p.fail(state.Diff(p.ctx, p.view(base.ID).state, p.theirs.state, func(k, _, theirs []byte) error {
 			kind, name, _, err := key.Split(k)
 			if err != nil || kind != key.KindRow && kind != key.KindSchema || p.touched[string(k)] != nil {
-				return nil //nolint:nilerr // it lies beside the tables
+				return nil //nolint:nilerr // not part of a table
 			}
 			if p.hasCalls && p.mayBeCalled(string(k)) {
 				return p.err
 			}
 			_, isClosed := rowcodec.Lookup(p.schemaRow(p.ours, name), table.RuleField(table.ClosedRule))
-			if ours := p.shown(p.ours, string(k)); !bytes.Equal(ours, theirs) && (!isClosed || kind == key.KindSchema) {
+			if ours := p.shownRow(p.ours, string(k)); !bytes.Equal(ours, theirs) && (!isClosed || kind == key.KindSchema) {
 				p.contested[string(k)] = true
 			}
 			return p.err
@@ -278,32 +281,33 @@ func (p *planner) findUnaccounted() {
 	}
 }
 
-// schemaRow returns the row that states a table's columns at a block, nil for none.
+// schemaRow returns the schema row of a table at b, or nil.
 func (p *planner) schemaRow(b *blockView, name string) []byte {
 	k, err := key.Schema(name)
 	if p.fail(err) {
 		return nil
 	}
-	return p.shown(b, string(k))
+	return p.shownRow(b, string(k))
 }
 
-// spread makes all rows of a transaction contested of which one is, since it may have to wait as a whole, and
-// reads the operations of those transactions. It returns them by row, in their order.
-func (p *planner) spread() map[string][]*incoming {
-	byRow := map[string][]*incoming{}
+// spreadContested marks all rows of a transaction as contested if one is, since the transaction may have to
+// wait as a whole, and repeats that to a fixed point. It decodes the transactions on contested rows, and
+// returns them by row, in order.
+func (p *planner) spreadContested() map[string][]*incomingTx {
+	byRow := map[string][]*incomingTx{}
 	if len(p.contested) == 0 {
 		return byRow
 	}
-	tied := map[string][]*incoming{}
+	multiRow := map[string][]*incomingTx{}
 	for i := range p.txs {
 		if t := &p.txs[i]; len(t.rows) > 1 {
 			for _, row := range t.rows {
-				tied[row.key] = append(tied[row.key], t)
+				multiRow[row.key] = append(multiRow[row.key], t)
 			}
 		}
 	}
 	for queue := slices.Collect(maps.Keys(p.contested)); len(queue) > 0; queue = queue[1:] {
-		for _, t := range tied[queue[0]] {
+		for _, t := range multiRow[queue[0]] {
 			if t.ops != nil {
 				continue
 			}
@@ -328,14 +332,14 @@ func (p *planner) spread() map[string][]*incoming {
 	return byRow
 }
 
-// mayBeRefused says whether anything but a cell can be in the way of plain transactions: a contract, the
-// rules of a table, or columns that have changed. Then they are tried before they count, as all others are.
+// mayBeRefused reports whether a contract, a table's rules or a changed schema could reject a plain
+// transaction. If so, plain transactions have to take part in the trial.
 func (p *planner) mayBeRefused() bool {
 	if p.hasCalls || p.isReplay() {
 		return true
 	}
 	last := ""
-	for _, row := range p.order {
+	for _, row := range p.sortedRows {
 		if last != "" && strings.HasPrefix(row.key, last) {
 			continue
 		}
@@ -348,7 +352,7 @@ func (p *planner) mayBeRefused() bool {
 		if schema, err := table.ParseSchema(ours); ours != nil && (err != nil || schema.HasRules()) {
 			return true
 		}
-		if len(p.common) == 1 && !bytes.Equal(ours, p.schemaRow(p.at(p.common[0].ID), name)) {
+		if len(p.common) == 1 && !bytes.Equal(ours, p.schemaRow(p.view(p.common[0].ID), name)) {
 			return true
 		}
 	}

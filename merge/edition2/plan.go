@@ -14,31 +14,59 @@ import (
 	"aergo/table/operation"
 )
 
-// Merger makes merges and replays of edition 2.
+// Merger computes the merges and replays of edition 2.
 type Merger struct{}
 
-// planner works out the result of one merge.
+// planner computes one merge. The target is called ours and the source theirs. It works in five steps:
+//
+//  1. Find the incoming transactions, which the source has and the target lacks (incoming.go).
+//  2. Classify their rows. On a plain row each transaction finds the values that its author saw, and needs no
+//     special treatment. All other rows are contested (plain.go).
+//  3. Have package cellmerge merge the contested rows cell by cell, and divide each row's change among its
+//     transactions as rulings (rulings.go).
+//  4. Run the result in memory, since a rule or contract may reject a transaction (trial.go). A rejected
+//     transaction waits, and its rows are merged again without it.
+//  5. List the transactions in order, and write the conflict records (result.go).
+//
+// The invariant is that executing the block leaves each row as cellmerge has merged it, although the block
+// has only the authors' own transactions. For a contested row that holds because the rulings, together with
+// the remainder that no transaction accounts for, add up to the row's change. A trial can invalidate its own
+// input, by finding another contested row or a change that a rule forbids. Steps 3 and 4 then start over;
+// they end because the sets contested, kept and trial.frozen only grow.
+//
+// For example:
+//
+//	base:   ada {balance: 100, city: Oslo}, bob {city: Rome}
+//	ours:   t1: put ada city=Bergen
+//	theirs: t2: put bob city=Milan
+//	        t3: incr ada balance 5
+//	        t4: put ada city=Paris
+//
+// t2, t3 and t4 are incoming. Row bob is plain, since t2 finds Rome, so t2 runs without a ruling. Row ada is
+// contested, since t4 expects Oslo and finds Bergen. It is merged to a balance of 105 and an open city, which
+// shows Bergen and lists Paris. The ruling of t3 adds 5. The ruling of t4 has no effect, and an exclusion
+// that names the cell. The cell stays open until an edit or a choice resolves it.
 type planner struct {
 	*history
 	branch.Sides
 	ours, theirs *blockView
-	common       []ancestry.Block               // the newest blocks that lead to both
-	alone        map[object.Hash]ancestry.Block // that lead to the source alone
-	book         *conflicts.Book                // of the target, and in the end of the merge
+	common       []ancestry.Block               // merge bases
+	sourceOnly   map[object.Hash]ancestry.Block // blocks that only the source has
+	conflicts    *conflicts.Book                // starts as the target's, and ends as the result's
 	found        *branch.Reconciled
 
-	txs       []incoming
-	fresh     uint64 // how many of them the target has no verdict on
-	hasCalls  bool
-	callable  *callable // nil until it is asked for
-	touched   map[string]*touched
-	order     []*touched
-	contested map[string]bool
+	txs            []incomingTx
+	undecidedCount uint64 // number of txs without a verdict on the target
+	hasCalls       bool
+	callable       *callableTables // computed on demand
+	touched        map[string]*touchedRow
+	sortedRows     []*touchedRow
+	contested      map[string]bool
 
 	decided   []cellmerge.Decided
 	decisions map[cellmerge.Tx]cellmerge.Decision
-	undone    map[cellmerge.Tx][]string // given up, and the target has them: with their rows
-	kept      map[cellmerge.Tx]bool     // given up, and cannot be taken back
+	undone    map[cellmerge.Tx][]string // given up but in effect on the target, with their rows
+	kept      map[cellmerge.Tx]bool     // given up but impossible to undo
 
 	merge    *cellmerge.Merge
 	resolver *resolver
@@ -51,24 +79,24 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 	if err != nil {
 		return nil, err
 	}
-	if err := l.CheckForeign(ctx, p.common, p.alone); err != nil {
+	if err := l.CheckForeign(ctx, p.common, p.sourceOnly); err != nil {
 		return nil, err
 	}
 	if p.isReplay() {
 		p.readIncoming(slices.Clone(m.Spans))
-		p.findWaiting()
+		p.contestWaiting()
 	} else {
-		p.readIncoming(p.gather())
+		p.readIncoming(p.findIncoming())
 		p.findContested()
 		p.findDecided()
 	}
 
-	t := &trial{planner: p, isAll: p.mayBeRefused(), frozen: map[string]bool{}, isVoid: true}
-	for t.isVoid && p.err == nil {
-		p.follow(t)
+	t := &trial{planner: p, includesPlain: p.mayBeRefused(), frozen: map[string]bool{}, mustRestart: true}
+	for t.mustRestart && p.err == nil {
+		p.mergeContested(t)
 	}
 	if p.err == nil {
-		p.conclude(t)
+		p.buildResult(t)
 	}
 	if p.err != nil {
 		return nil, p.err
@@ -82,29 +110,29 @@ func newPlanner(ctx context.Context, l *branch.Ledger, m branch.Sides) (*planner
 		history: newHistory(ctx, l, m.Nodes, m.Target, m.Source), Sides: m, contested: map[string]bool{}, kept: map[cellmerge.Tx]bool{},
 		found: &branch.Reconciled{Source: m.Source, Rulings: map[branch.TxID]*execution.Ruling{}},
 	}
-	p.ours, p.theirs = p.at(m.Target.ID), p.at(m.Source.ID)
+	p.ours, p.theirs = p.view(m.Target.ID), p.view(m.Source.ID)
 	var err error
-	p.common, p.alone, err = ancestry.Common(ctx, l.Node, ancestry.Head{Block: m.Target.Node()}, ancestry.Head{Block: m.Source.Node()})
+	p.common, p.sourceOnly, err = ancestry.Common(ctx, l.Node, ancestry.Head{Block: m.Target.Node()}, ancestry.Head{Block: m.Source.Node()})
 	if p.fail(err) {
 		return nil, p.err
 	}
-	p.book, err = conflicts.Open(ctx, p.ours.state)
+	p.conflicts, err = conflicts.Open(ctx, p.ours.state)
 	return p, err
 }
 
 func (p *planner) isReplay() bool { return len(p.Spans) > 0 && p.Spans[0].Replayed }
 
-// chooses says whether the merge decides for a side.
-func (p *planner) chooses() bool { return p.Mode == object.ModeOurs || p.Mode == object.ModeTheirs }
+// choosesSide reports whether the merge was ordered with --ours or --theirs.
+func (p *planner) choosesSide() bool { return p.Mode == object.ModeOurs || p.Mode == object.ModeTheirs }
 
-// isRuled says whether the law says what a transaction does. A replay of one that has never been done
-// anywhere, or does not wait, runs by its preconditions.
-func (p *planner) isRuled(t *incoming) bool {
+// needsRuling reports whether cellmerge determines the effects of t. In a replay, a transaction that does not
+// wait or was never applied anywhere runs by its preconditions instead.
+func (p *planner) needsRuling(t *incomingTx) bool {
 	return t.ops != nil && (!p.isReplay() || p.merge.Insisted[t.Tx])
 }
 
-// findWaiting makes the rows of the transactions contested that a replay does after they have waited.
-func (p *planner) findWaiting() {
+// contestWaiting marks the rows of the waiting transactions that a replay names.
+func (p *planner) contestWaiting() {
 	for i := range p.txs {
 		if t := &p.txs[i]; p.hasWaited(t) {
 			for _, row := range t.rows {
@@ -114,25 +142,25 @@ func (p *planner) findWaiting() {
 	}
 }
 
-func (p *planner) hasWaited(t *incoming) bool {
+func (p *planner) hasWaited(t *incomingTx) bool {
 	_, isDone := p.origin(t.Tx)
 	return isDone && !t.isOut && p.Lacks(p.ours.ID, t.Tx)
 }
 
-// findDecided finds the transactions about which the sides have other decisions. Their rows are contested if
-// one side has them and the other has not.
+// findDecided finds the transactions on which the sides have recorded different decisions. Their rows are
+// contested if the transaction is in effect on only one side.
 func (p *planner) findDecided() {
-	all := maps.Clone(p.ours.standings)
-	maps.Copy(all, p.theirs.standings)
+	all := maps.Clone(p.ours.statuses)
+	maps.Copy(all, p.theirs.statuses)
 	for _, tx := range sortedTxs(all) {
-		ours, theirs := p.ours.standings[tx], p.theirs.standings[tx]
+		ours, theirs := p.ours.statuses[tx], p.theirs.statuses[tx]
 		if ours.Round+theirs.Round == 0 || ours.Decision == theirs.Decision && ours.IsAbsent == theirs.IsAbsent {
 			continue
 		}
 		d := cellmerge.Decided{Incoming: cellmerge.Incoming{Tx: tx}, Ours: ours.Decision, Theirs: theirs.Decision}
 		if has := p.Has(p.ours.ID, tx); has != p.Has(p.theirs.ID, tx) {
 			ops, isCall := p.operations(tx)
-			p.kept[tx] = isCall && has // nothing says how a call is taken back
+			p.kept[tx] = isCall && has // a call cannot be undone
 			for _, op := range ops {
 				d.Rows, p.contested[string(op.Key)] = append(d.Rows, string(op.Key)), true
 			}
@@ -141,23 +169,24 @@ func (p *planner) findDecided() {
 	}
 }
 
-// follow merges the contested rows by the law, and finds what waits.
-func (p *planner) follow(t *trial) {
-	t.isVoid, t.late, t.refusals = false, nil, map[cellmerge.Tx]*object.Exclusion{}
-	t.byRow, t.byTx = p.spread(), map[cellmerge.Tx]*incoming{}
-	p.begin()
+// mergeContested merges the contested rows and finds the transactions that have to wait. It sets
+// t.mustRestart if it has to be called again.
+func (p *planner) mergeContested(t *trial) {
+	t.mustRestart, t.late, t.refusals = false, nil, map[cellmerge.Tx]*object.Exclusion{}
+	t.byRow, t.byTx = p.spreadContested(), map[cellmerge.Tx]*incomingTx{}
+	p.resetMerge()
 	var all []cellmerge.Incoming
 	for i := range p.txs {
 		in := &p.txs[i]
 		switch {
 		case in.isOut && (in.span.Verdict != object.VerdictDropped || p.Lacks(p.theirs.ID, in.Tx)):
 			p.merge.Left[in.Tx] = true
-		case in.isOut: // edition 1 has dropped it, and it counts as seen
+		case in.isOut: // dropped by edition 1, so it counts as seen
 		case p.merge.Left[in.Tx] || p.isInherited(in) || p.hasOriginal(in):
-		case in.ops != nil || t.isAll:
+		case in.ops != nil || t.includesPlain:
 			t.byTx[in.Tx] = in
 			all = append(all, cellmerge.Incoming{Tx: in.Tx})
-			if p.isRuled(in) {
+			if p.needsRuling(in) {
 				all[len(all)-1].Rows = in.rowKeys()
 			}
 		}
@@ -167,16 +196,16 @@ func (p *planner) follow(t *trial) {
 	}
 
 	p.waiting = p.merge.Hold(all, t)
-	// A merge by theirs does what only the target is in the way of. Then others may come, or have to wait.
-	for p.Mode == object.ModeTheirs && !t.isVoid && p.insist(t) {
+	// --theirs forces the transactions that only conflicts block. That may unblock or block others.
+	for p.Mode == object.ModeTheirs && !t.mustRestart && p.forceBlocked(t) {
 		t.late = nil
 		p.waiting = p.merge.Hold(all, t)
 	}
 }
 
-// isInherited says whether a transaction has done nothing on the source, though it does not wait there: an
-// earlier edition has left it out for good.
-func (p *planner) isInherited(t *incoming) bool {
+// isInherited reports whether an earlier edition has permanently excluded t on the source, so that it has no
+// effect there and does not wait either.
+func (p *planner) isInherited(t *incomingTx) bool {
 	if !t.span.Merged || t.span.Verdict != object.VerdictExcluded {
 		return false
 	}
@@ -184,9 +213,9 @@ func (p *planner) isInherited(t *incoming) bool {
 	return !isDone || t.ops == nil
 }
 
-// begin readies the law for the rows that are contested by now.
-func (p *planner) begin() {
-	p.want(maps.Clone(p.contested))
+// resetMerge sets up p.merge for the rows that are currently contested.
+func (p *planner) resetMerge() {
+	p.setWantedRows(maps.Clone(p.contested))
 	p.resolver = &resolver{planner: p, answers: map[[2]string]answer{}, resolved: map[string][]string{}}
 	p.merge = &cellmerge.Merge{
 		History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Join: p.resolver.join, Left: map[cellmerge.Tx]bool{}, Insisted: map[cellmerge.Tx]bool{},
@@ -213,18 +242,18 @@ func (p *planner) begin() {
 	for i := range p.txs {
 		if t := &p.txs[i]; t.ops != nil && p.hasWaited(t) {
 			p.merge.Insisted[t.Tx] = true
-			for _, done := range p.actsOf(t.Batch).within(object.Run{First: t.Index, Count: 1}) {
-				for row, acts := range done.byRow {
-					p.merge.Done[row] = append(p.merge.Done[row], acts...)
+			for _, done := range p.loadBatchOps(t.Batch).within(object.Run{First: t.Index, Count: 1}) {
+				for row, cellOps := range done.byRow {
+					p.merge.Done[row] = append(p.merge.Done[row], cellOps...)
 				}
 			}
 		}
 	}
 }
 
-// insist insists on the transactions that wait because of a conflict, and lets all others try again. It says
-// whether there are any.
-func (p *planner) insist(t *trial) (more bool) {
+// forceBlocked forces the transactions that wait because of a conflict, and reports whether there were any
+// new ones. If so, all waiting transactions get another try.
+func (p *planner) forceBlocked(t *trial) (more bool) {
 	for tx := range p.waiting {
 		if p.isInConflict(t, tx) && !p.merge.Insisted[tx] {
 			p.merge.Insisted[tx], more = true, true
@@ -238,31 +267,32 @@ func (p *planner) insist(t *trial) (more bool) {
 	return more
 }
 
-// isInConflict says whether a transaction waits for what others have done to its cells, and not for a rule.
+// isInConflict reports whether tx waits because of other changes to its cells, not because of a rule.
 func (p *planner) isInConflict(t *trial, tx cellmerge.Tx) bool {
 	isDefine := func(op operation.Op) bool { return op.Code == operation.Define }
 	return p.waiting[tx] != nil || t.refusals[tx].Reason.Conflict() && slices.ContainsFunc(t.byTx[tx].ops, isDefine)
 }
 
-// MayForward says whether a target that leads to a source can move to it: the source has all that the target
-// has, but for what is given up, and shows of each open cell what the target would.
+// MayForward reports whether target, an ancestor of source, can be fast-forwarded. It can if no transaction
+// of the target waits on the source, and each open cell of the source shows the value that a merge would
+// show.
 func MayForward(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
 	p, err := newPlanner(ctx, l, branch.Sides{Target: target, Source: source, Nodes: l.Objects, Directory: l.Directory})
 	if err != nil {
 		return false, err
 	}
-	for tx, s := range p.theirs.standings {
+	for tx, s := range p.theirs.statuses {
 		if s.Waits() && p.Has(target.ID, tx) {
 			return false, p.err
 		}
 	}
-	p.findRecorded()
+	p.contestDifferingRecords()
 	maps.DeleteFunc(p.contested, func(row string, _ bool) bool { return p.Open(source.ID, row) == nil })
 	if len(p.contested) == 0 {
 		return p.err == nil, p.err
 	}
 	p.findDecided()
-	p.begin()
+	p.resetMerge()
 	for row := range p.contested {
 		merged := p.merge.Row(row)
 		for field, cell := range merged.Theirs.Open {

@@ -15,22 +15,22 @@ import (
 	"aergo/table/rowcodec"
 )
 
-// resolver answers the law where both sides have changed a field: a column of a schema is merged by its
-// parts, and a field of a row as the target's merge logic says.
+// resolver combines the values of a field that both sides have changed. A column definition is merged by its
+// parts, and a field of a row by the target's merge logic.
 type resolver struct {
 	*planner
-	answers  map[[2]string]answer // by row and field, the last ones
-	resolved map[string][]string  // the fields of each row that there are answers about
+	answers  map[[2]string]answer // latest answer, by row and field
+	resolved map[string][]string  // fields with answers, by row
 	times    map[string]map[string]uint64
 }
 
-// answer is what merge logic has said about the value of a transaction.
+// answer is the decision of merge logic on the value that tx wrote.
 type answer struct {
 	tx cellmerge.Tx
 	execution.Resolution
 }
 
-// join is cellmerge.Merge.Join.
+// join implements cellmerge.Merge.Join.
 func (r *resolver) join(c cellmerge.Clash) ([]byte, bool) {
 	kind, name, tuple, err := key.Split([]byte(c.Row))
 	if r.fail(err) {
@@ -40,35 +40,36 @@ func (r *resolver) join(c cellmerge.Clash) ([]byte, bool) {
 		value := func(row []byte) []byte { v, _ := rowcodec.Lookup(row, c.Field); return v }
 		return table.MergeColumn(c.Field, value(c.Base), value(c.Ours), value(c.Theirs))
 	}
-	if r.Resolving == nil || c.Writer == nil || r.meansIt(c.Writer.Tx) {
+	if r.Resolving == nil || c.Writer == nil || r.isExactOrForced(c.Writer.Tx) {
 		return nil, false
 	}
 
 	batch, changed := r.batch(c.Writer.Batch), r.lastChanges()[c.Row]
 	schema := r.schemaRow(r.ours, name)
-	said, err := r.Resolving.Logic.Resolve(&execution.Conflict{
+	resolution, err := r.Resolving.Logic.Resolve(&execution.Conflict{
 		Table: name, Tuple: tuple, Field: c.Field, Base: c.Base, Ours: c.Ours, Theirs: c.Theirs, Schema: schema,
 		Author: r.Resolving.Author(&batch), TimeMillis: batch.TimeMillis, OursMillis: max(changed[c.Field], changed[""]),
 	})
-	if errors.Is(err, execution.ErrResolver) && hasException(schema, c) { // rules count on values of the column's type
+	if errors.Is(err, execution.ErrResolver) && hasException(schema, c) { // merge logic assumes values of the column's type
 		return nil, false
 	}
-	if r.fail(err) || said.Unruled {
+	if r.fail(err) || resolution.Unruled {
 		return nil, false
 	}
-	r.answers[[2]string{c.Row, c.Field}], r.resolved[c.Row] = answer{c.Writer.Tx, said}, append(r.resolved[c.Row], c.Field)
-	if said.Exclude {
+	r.answers[[2]string{c.Row, c.Field}], r.resolved[c.Row] = answer{c.Writer.Tx, resolution}, append(r.resolved[c.Row], c.Field)
+	if resolution.Exclude {
 		return nil, false
 	}
 	if parsed, err := table.ParseSchema(schema); schema != nil && err == nil {
-		if reason := parsed.FitsIn(table.TypesEdition, c.Field, said.Value); reason != object.ReasonNone {
+		if reason := parsed.FitsIn(table.TypesEdition, c.Field, resolution.Value); reason != object.ReasonNone {
 			r.fail(fmt.Errorf("%w: %s.%s: the answer does not fit: %v", execution.ErrResolver, name, c.Field, reason))
 		}
 	}
-	return present(said.Value), true
+	return nilIfAbsent(resolution.Value), true
 }
 
-// hasException says whether a side of a clash, or their base, holds an exception.
+// hasException reports whether the base or a side of c holds an exception: a value that does not fit the
+// column's type.
 func hasException(schemaRow []byte, c cellmerge.Clash) bool {
 	schema, err := table.ParseSchema(schemaRow)
 	if err != nil {
@@ -81,8 +82,8 @@ func hasException(schemaRow []byte, c cellmerge.Clash) bool {
 	})
 }
 
-// meansIt says whether a transaction is exact or forced, which no logic changes.
-func (r *resolver) meansIt(tx cellmerge.Tx) bool {
+// isExactOrForced reports whether tx has an exact or forced operation, which merge logic must not alter.
+func (r *resolver) isExactOrForced(tx cellmerge.Tx) bool {
 	ops, _ := r.operations(tx)
 	for _, op := range ops {
 		if op.Flags&(operation.Exact|operation.Force) != 0 {
@@ -92,7 +93,8 @@ func (r *resolver) meansIt(tx cellmerge.Tx) bool {
 	return false
 }
 
-// lastChanges returns when the target has changed the fields of contested rows last, if the logic asks.
+// lastChanges returns when the target last changed each field of the contested rows, or nil if the merge
+// logic does not need that.
 func (r *resolver) lastChanges() map[string]map[string]uint64 {
 	if r.times == nil && r.Resolving.Logic.NeedsTimes() {
 		r.times = map[string]map[string]uint64{}
@@ -101,7 +103,7 @@ func (r *resolver) lastChanges() map[string]map[string]uint64 {
 	return r.times
 }
 
-// hasResolved says whether merge logic has given a field of a row its value in place of a transaction's.
+// hasResolved reports whether merge logic has replaced a value that tx wrote in row.
 func (r *resolver) hasResolved(row string, tx cellmerge.Tx) bool {
 	for _, field := range r.resolved[row] {
 		if a := r.answers[[2]string{row, field}]; a.tx == tx && !a.Exclude {

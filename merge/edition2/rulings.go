@@ -13,34 +13,35 @@ import (
 	"aergo/table/value"
 )
 
-// The law says what a row comes to. A block says what each transaction does, and rules, calls, blame and
-// revert go by that. So the change of a row is shared out: each transaction does what it says as far as that
-// leads to the law's row, and the last one that writes a field makes up the difference.
+// Package cellmerge gives the merged value of a row, but a block has to say what each transaction does:
+// rules, calls, blame and revert depend on that. So a row's change is divided into shares. Each transaction
+// does what it says as far as that leads to the merged row, and the last writer of a field makes up the
+// difference.
 
-// sharing is the change of one row on its way to the transactions.
-type sharing struct {
+// rowSplit divides the change of one row among transactions.
+type rowSplit struct {
 	key      string
-	from, to []byte // the row before the merge and after it, nil for none
+	from, to []byte // row before and after the merge; nil if absent
 	merged   *cellmerge.Merged
-	txs      []*incoming // that the merge takes, in their order
-	shares   map[*incoming]*execution.Effect
-	// rest is what none of them accounts for, and comes before them; nil for nothing.
+	txs      []*incomingTx // the merge's transactions on the row, in order
+	shares   map[*incomingTx]*execution.Effect
+	// rest is the part that no transaction accounts for, or nil. It is applied before all transactions.
 	rest *execution.Effect
-	// carrier makes what none of them accounts for; nil if that is the rest.
-	carrier *incoming
+	// carrier, if not nil, gets the part that would otherwise go to rest.
+	carrier *incomingTx
 }
 
-// step is what an operation says about one field.
+// step is the effect of one operation on one field.
 type step struct {
-	tx     *incoming
+	tx     *incomingTx
 	effect execution.FieldEffect
 	op     *operation.Op
-	seen   []byte // the hash of what its author saw
+	seen   []byte // hash of the value that the author saw
 }
 
 func (s *step) adds() bool { return s.effect.Kind > execution.FieldUnset }
 
-// fieldEffect returns what an operation does to a field that it names.
+// fieldEffect returns the effect of op on its field f.
 func fieldEffect(op *operation.Op, f *operation.Arg) execution.FieldEffect {
 	switch op.Code {
 	case operation.Incr:
@@ -50,10 +51,10 @@ func fieldEffect(op *operation.Op, f *operation.Arg) execution.FieldEffect {
 	case operation.Remove:
 		return execution.FieldEffect{Name: f.Name, Kind: execution.FieldRemove, Value: f.Value}
 	}
-	return setting(f.Name, f.Value)
+	return setEffect(f.Name, f.Value)
 }
 
-func setting(field string, v []byte) execution.FieldEffect {
+func setEffect(field string, v []byte) execution.FieldEffect {
 	var e execution.Effect
 	roweffect.AddField(&e, field, v)
 	return e.Fields[0]
@@ -67,10 +68,10 @@ func valuesOf(row []byte) map[string][]byte {
 	return out
 }
 
-// shareOut fills in the shares and the rest. mayMake says that the row can be made by an operation which
-// expects it to be there.
-func (s *sharing) shareOut(mayMake bool) {
-	s.shares = map[*incoming]*execution.Effect{}
+// divide fills s.shares and s.rest. If mayMake is set, an operation that expects the row to exist may create
+// it.
+func (s *rowSplit) divide(mayMake bool) {
+	s.shares = map[*incomingTx]*execution.Effect{}
 	if s.to == nil {
 		s.shareDeletion()
 		return
@@ -87,7 +88,7 @@ func (s *sharing) shareOut(mayMake bool) {
 	}
 
 	if s.rest == nil && len(s.shares) == 0 {
-		s.share(s.carrier) // the row has no fields
+		s.shareOf(s.carrier) // the row has no fields
 	}
 	for _, t := range s.txs {
 		if e := s.shares[t]; e != nil {
@@ -99,8 +100,8 @@ func (s *sharing) shareOut(mayMake bool) {
 	}
 }
 
-// share returns the effect of a transaction on the row; for nil that is the rest.
-func (s *sharing) share(t *incoming) *execution.Effect {
+// shareOf returns the effect of t on the row, creating it if necessary. For nil it returns the rest.
+func (s *rowSplit) shareOf(t *incomingTx) *execution.Effect {
 	if t == nil {
 		if s.rest == nil {
 			s.rest = &execution.Effect{Key: []byte(s.key)}
@@ -114,8 +115,8 @@ func (s *sharing) share(t *incoming) *execution.Effect {
 	return s.shares[t]
 }
 
-// shareDeletion gives the deletion of the row to the last transaction that says so.
-func (s *sharing) shareDeletion() {
+// shareDeletion assigns the row's deletion to the last transaction that deletes it.
+func (s *rowSplit) shareDeletion() {
 	if s.from == nil {
 		return
 	}
@@ -125,12 +126,12 @@ func (s *sharing) shareDeletion() {
 			by = t
 		}
 	}
-	s.share(by).Kind = execution.EffectDelete
+	s.shareOf(by).Kind = execution.EffectDelete
 }
 
-// steps returns what the operations say about each of some fields. One that makes the row as a whole says
-// that those are absent which it does not name.
-func (s *sharing) steps(fields map[string][]byte) map[string][]step {
+// steps returns the steps of the transactions, by field. An operation that writes the whole row also unsets
+// each of fields that it does not name and that ends up absent.
+func (s *rowSplit) steps(fields map[string][]byte) map[string][]step {
 	out := map[string][]step{}
 	for _, t := range s.txs {
 		for i := range t.ops {
@@ -148,7 +149,7 @@ func (s *sharing) steps(fields map[string][]byte) map[string][]step {
 			}
 			for name := range fields {
 				if !named[name] && s.merged.Cells[name] != nil && s.merged.Cells[name].Shown() == nil {
-					out[name] = append(out[name], step{tx: t, effect: setting(name, nil), op: op})
+					out[name] = append(out[name], step{tx: t, effect: setEffect(name, nil), op: op})
 				}
 			}
 		}
@@ -156,8 +157,8 @@ func (s *sharing) steps(fields map[string][]byte) map[string][]step {
 	return out
 }
 
-// added returns a value with the additions among some steps, and false if one does not fit.
-func added(v []byte, steps []step) ([]byte, bool) {
+// applyAdditions returns v with the additions among steps applied, and whether all of them fit.
+func applyAdditions(v []byte, steps []step) ([]byte, bool) {
 	for i := range steps {
 		if !steps[i].adds() {
 			continue
@@ -170,10 +171,10 @@ func added(v []byte, steps []step) ([]byte, bool) {
 	return v, true
 }
 
-// without returns what comes to a value with the additions among some steps, and false if nothing does. guess
-// is tried first, for what joins a set cannot be taken out again.
-func without(v, guess []byte, steps []step) ([]byte, bool) {
-	if sum, fits := added(guess, steps); fits && value.Same(sum, v) {
+// undoAdditions returns a value that the additions among steps turn into v, and whether it found one. It
+// tries guess first, because adding an element to a list cannot be inverted.
+func undoAdditions(v, guess []byte, steps []step) ([]byte, bool) {
+	if sum, fits := applyAdditions(guess, steps); fits && value.Same(sum, v) {
 		return guess, true
 	}
 	before := v
@@ -187,15 +188,15 @@ func without(v, guess []byte, steps []step) ([]byte, bool) {
 		}
 		before, _ = cellmerge.Plus(before, execution.FieldEffect{Kind: execution.FieldIncr, Value: negated})
 	}
-	sum, fits := added(before, steps)
+	sum, fits := applyAdditions(before, steps)
 	return before, fits && value.Same(sum, v)
 }
 
-// shareField shares out the change of one field.
-func (s *sharing) shareField(name string, from, to []byte, steps []step) {
+// shareField divides the change of one field.
+func (s *rowSplit) shareField(name string, from, to []byte, steps []step) {
 	additions := slices.DeleteFunc(slices.Clone(steps), func(x step) bool { return !x.adds() })
-	if sum, fits := added(from, additions); fits && value.Same(sum, to) {
-		s.give(from, additions)
+	if sum, fits := applyAdditions(from, additions); fits && value.Same(sum, to) {
+		s.assignSteps(from, additions)
 		return
 	}
 	if value.Same(from, to) {
@@ -205,23 +206,23 @@ func (s *sharing) shareField(name string, from, to []byte, steps []step) {
 	last := s.lastWrite(name, steps)
 	var guess []byte
 	if last >= 0 {
-		guess = present(steps[last].effect.Value)
+		guess = nilIfAbsent(steps[last].effect.Value)
 	}
 	later := slices.DeleteFunc(slices.Clone(steps[last+1:]), func(x step) bool { return !x.adds() })
-	written, is := without(to, guess, later)
+	written, is := undoAdditions(to, guess, later)
 	switch {
 	case !is:
-		s.give(from, []step{{tx: later[len(later)-1].tx, effect: setting(name, to)}})
+		s.assignSteps(from, []step{{tx: later[len(later)-1].tx, effect: setEffect(name, to)}})
 	case last < 0:
-		s.give(from, slices.Concat([]step{{tx: s.carrier, effect: setting(name, written)}}, later))
+		s.assignSteps(from, slices.Concat([]step{{tx: s.carrier, effect: setEffect(name, written)}}, later))
 	default:
-		s.give(from, slices.Concat(s.leadingTo(name, from, steps[:last]), []step{{tx: steps[last].tx, effect: setting(name, written)}}, later))
+		s.assignSteps(from, slices.Concat(s.consistentSteps(name, from, steps[:last]), []step{{tx: steps[last].tx, effect: setEffect(name, written)}}, later))
 	}
 }
 
-// lastWrite returns the place of the step that has written what a field shows, else that of the last one
-// whose value is not listed as open; -1 if there is none.
-func (s *sharing) lastWrite(name string, steps []step) int {
+// lastWrite returns the index of the step that wrote the field's shown value, or else of the last write whose
+// value the cell does not list, or -1.
+func (s *rowSplit) lastWrite(name string, steps []step) int {
 	cell, found := s.merged.Cells[name], -1
 	for i, x := range slices.Backward(steps) {
 		at := slices.IndexFunc(cell, func(a cellmerge.Alternative) bool { return a.By == x.tx.Tx })
@@ -236,13 +237,14 @@ func (s *sharing) lastWrite(name string, steps []step) int {
 	return found
 }
 
-// leadingTo returns those of some steps that find what their authors saw, one after another. A later write
-// replaces them, but rules and calls may need them on the way.
-func (s *sharing) leadingTo(name string, now []byte, steps []step) (out []step) {
+// consistentSteps returns the steps that apply in sequence from the value now: additions that fit, and writes
+// that find what their authors saw. A later write replaces them, but rules and calls may need the
+// intermediate values.
+func (s *rowSplit) consistentSteps(name string, now []byte, steps []step) (out []step) {
 	for _, x := range steps {
 		isListed := slices.ContainsFunc(s.merged.Cells[name], func(a cellmerge.Alternative) bool { return a.By == x.tx.Tx })
 		if !x.adds() && !isListed && operation.SeenMatches(x.seen, now) {
-			now, out = present(x.effect.Value), append(out, x)
+			now, out = nilIfAbsent(x.effect.Value), append(out, x)
 		} else if x.adds() {
 			if sum, fits := cellmerge.Plus(now, x.effect); fits {
 				now, out = sum, append(out, x)
@@ -252,8 +254,9 @@ func (s *sharing) leadingTo(name string, now []byte, steps []step) (out []step) 
 	return out
 }
 
-// give adds steps on one field to the effects of their transactions. now is the field's value before them.
-func (s *sharing) give(now []byte, steps []step) {
+// assignSteps adds the steps on one field to the shares of their transactions. now is the field's value
+// before them.
+func (s *rowSplit) assignSteps(now []byte, steps []step) {
 	for len(steps) > 0 {
 		t, onlyAdds := steps[0].tx, true
 		var effects []execution.FieldEffect
@@ -261,14 +264,14 @@ func (s *sharing) give(now []byte, steps []step) {
 			if effects = append(effects, steps[0].effect); steps[0].adds() {
 				now, _ = cellmerge.Plus(now, steps[0].effect)
 			} else {
-				now, onlyAdds = present(steps[0].effect.Value), false
+				now, onlyAdds = nilIfAbsent(steps[0].effect.Value), false
 			}
 		}
-		e := s.share(t)
+		e := s.shareOf(t)
 		if onlyAdds {
 			e.Fields = append(e.Fields, fieldeffect.Join(effects)...)
 		} else {
-			e.Fields = append(e.Fields, setting(effects[0].Name, now))
+			e.Fields = append(e.Fields, setEffect(effects[0].Name, now))
 		}
 	}
 }

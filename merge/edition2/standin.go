@@ -6,15 +6,14 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// A call that was signed again stands in for its original, which is given up with it. Nothing takes a call
-// back, so a branch on which the original has run must not run the new one: what its author wanted happens
-// once.
+// A call that was signed again stands in for its original, which is given up. A call cannot be undone, so a
+// branch on which the original has run must not run the stand-in too: the author wanted it to happen once.
 
-// settledOtherwise are the words of a stand-in that waits because of isSettledOtherwise.
+// settledOtherwise is the text of the exclusion for a stand-in that waits because of isSettledOtherwise.
 const settledOtherwise = "the call that it stands in for has been given up or signed anew here, too"
 
-// hasOriginal says whether the target has done a call that a transaction stands in for.
-func (p *planner) hasOriginal(in *incoming) bool {
+// hasOriginal reports whether the target has applied a call that the transaction stands in for.
+func (p *planner) hasOriginal(in *incomingTx) bool {
 	for _, o := range originalsOf(in) {
 		verdict, isDecided := p.verdictOf(o)
 		if isDecided && verdict.Applied() && !p.Lacks(p.ours.ID, cellmerge.Tx{Batch: o.Batch, Index: o.Index}) {
@@ -24,9 +23,9 @@ func (p *planner) hasOriginal(in *incoming) bool {
 	return false
 }
 
-// isSettledOtherwise says whether the target has given up a call without knowing of the one that stands in
-// for it here. It may have another stand-in then, so somebody has to decide.
-func (p *planner) isSettledOtherwise(in *incoming) bool {
+// isSettledOtherwise reports whether the target has given up an original of the call without knowing its
+// successor. The target may then have a different stand-in, so a user has to decide.
+func (p *planner) isSettledOtherwise(in *incomingTx) bool {
 	originals := originalsOf(in)
 	if len(originals) == 0 || p.isReplay() {
 		return false
@@ -42,17 +41,17 @@ func (p *planner) isSettledOtherwise(in *incoming) bool {
 	return false
 }
 
-func originalsOf(in *incoming) []object.Original {
+func originalsOf(in *incomingTx) []object.Original {
 	if !in.isCall() {
 		return nil
 	}
 	return in.span.Batch.Originals()
 }
 
-// verdictOf returns the target's verdict on an original. It asks the account alone: the batch need not be
-// here.
+// verdictOf returns the target's verdict on an original. It reads only the verdict tree, since the batch may
+// not be stored here.
 func (p *planner) verdictOf(o object.Original) (object.Verdict, bool) {
-	runs, err := p.ours.account.Runs(p.ctx, o.MarkHeight, o.Batch)
+	runs, err := p.ours.verdictTree.Runs(p.ctx, o.MarkHeight, o.Batch)
 	p.fail(err)
 	return runset.VerdictOf(runs, o.Index)
 }

@@ -18,32 +18,32 @@ import (
 	"aergo/table/value"
 )
 
-// trial runs what the law has come to on an overlay of the target, as the block will. It implements
-// cellmerge.Trial.
+// trial runs the merged result on an overlay of the target, as the block will, to find the transactions that
+// rules or contracts reject. It implements cellmerge.Trial.
 type trial struct {
 	*planner
-	byRow map[string][]*incoming     // of contested rows
-	byTx  map[cellmerge.Tx]*incoming // that are tried
-	isAll bool                       // plain transactions are tried, too
+	byRow         map[string][]*incomingTx     // transactions on each contested row
+	byTx          map[cellmerge.Tx]*incomingTx // transactions that take part
+	includesPlain bool                         // plain transactions take part too
 
 	overlay  *branch.Overlay
-	rest     map[string]state.Edit // what no transaction accounts for, with what rules keep beside it
-	frozen   map[string]bool       // rows that stay as the target has them, since rules refuse their rest
+	rest     map[string]state.Edit // changes that no transaction accounts for, with the system rows of rules
+	frozen   map[string]bool       // rows that keep the target's value, since a rule rejects their rest
 	refusals map[cellmerge.Tx]*object.Exclusion
-	late     []*incoming // that run behind all others
-	// isVoid says that the trial has found more contested rows, or a transaction that cannot be taken back:
-	// the law has to begin again.
-	isVoid bool
+	late     []*incomingTx // transactions that run after all others
+	// mustRestart is set if the trial has found another contested row, or a change that a rule forbids, so
+	// that the rows have to be merged again.
+	mustRestart bool
 }
 
 // All implements cellmerge.Trial.
 func (t *trial) All() (refused []cellmerge.Tx) {
-	if t.isVoid || t.err != nil {
+	if t.mustRestart || t.err != nil {
 		return nil
 	}
 	t.overlay = branch.NewOverlay(t.ctx, t.ledger.Runtime, t.ours.state).In(t.Next)
 	clear(t.found.Rulings)
-	if t.runRest(t.rule()); t.isVoid {
+	if t.runRest(t.makeRulings()); t.mustRestart {
 		return nil
 	}
 	for i := range t.txs {
@@ -52,39 +52,40 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 			continue
 		}
 		refused = append(refused, in.Tx)
-		for _, row := range in.rows { // the next ones on it would miss what this one has done
+		for _, row := range in.rows { // later transactions on these rows would miss its changes
 			if !t.contested[row.key] && !t.isReplay() {
-				t.isVoid, t.contested[row.key] = true, true
+				t.mustRestart, t.contested[row.key] = true, true
 			}
 		}
 	}
-	if t.isVoid {
+	if t.mustRestart {
 		return nil
 	}
 	return refused
 }
 
-// rule gives each transaction on contested rows its ruling, and returns what none of them accounts for.
-func (t *trial) rule() (rest []execution.Effect) {
+// makeRulings gives a ruling to each transaction on contested rows, and returns the effects that none
+// accounts for.
+func (t *trial) makeRulings() (rest []execution.Effect) {
 	for _, row := range slices.Sorted(maps.Keys(t.contested)) {
 		merged := t.merge.Row(row)
-		txs := slices.DeleteFunc(slices.Clone(t.byRow[row]), func(in *incoming) bool { return t.merge.Left[in.Tx] || t.byTx[in.Tx] == nil || !t.isRuled(in) })
-		s := sharing{key: row, from: merged.Ours.Shown(), to: merged.Shown(), merged: merged, txs: txs}
-		if s.from == nil && len(txs) > 0 && key.Kind(row[0]) == key.KindRow { // a row may have to come at once
+		txs := slices.DeleteFunc(slices.Clone(t.byRow[row]), func(in *incomingTx) bool { return t.merge.Left[in.Tx] || t.byTx[in.Tx] == nil || !t.needsRuling(in) })
+		s := rowSplit{key: row, from: merged.Ours.Shown(), to: merged.Shown(), merged: merged, txs: txs}
+		if s.from == nil && len(txs) > 0 && key.Kind(row[0]) == key.KindRow { // rules may require a new row to be complete at once
 			s.carrier = txs[0]
 		}
-		if t.share(&s); s.rest != nil && !t.frozen[row] {
+		if t.addShares(&s); s.rest != nil && !t.frozen[row] {
 			rest = append(rest, *s.rest)
 		}
 	}
 	return rest
 }
 
-// share shares out the change of a row, and adds the shares to the rulings.
-func (t *trial) share(s *sharing) {
-	// A row that a call has made comes by that call, or not at all.
+// addShares divides the change of a row, and adds the shares to the rulings.
+func (t *trial) addShares(s *rowSplit) {
+	// A row that a call has created is created by that call, or not at all.
 	isKnown := func(b cellmerge.Block) bool { return t.Row(b, s.key).Fields != nil }
-	s.shareOut(s.from != nil || !t.hasCalls || !t.mayBeCalled(s.key) || isKnown(t.ours.ID) || slices.ContainsFunc(t.Bases(t.ours.ID, t.theirs.ID), isKnown))
+	s.divide(s.from != nil || !t.hasCalls || !t.mayBeCalled(s.key) || isKnown(t.ours.ID) || slices.ContainsFunc(t.Bases(t.ours.ID, t.theirs.ID), isKnown))
 	for _, in := range s.txs {
 		ruling := t.found.Rulings[in.Tx]
 		if ruling == nil {
@@ -98,14 +99,14 @@ func (t *trial) share(s *sharing) {
 	}
 }
 
-// restRows is how many rows of the rest are changed at once, so that they fit a transaction.
+// restRows is the number of unaccounted rows that are changed together, so that they fit in one transaction.
 const restRows = 64
 
-// runRest makes the changes that no transaction accounts for, by the rules of their tables.
+// runRest applies the effects that no transaction accounts for, subject to the rules of their tables.
 func (t *trial) runRest(effects []execution.Effect) {
 	t.rest = map[string]state.Edit{}
 	t.overlay.By([object.PublicSize]byte{}, t.Directory)
-	for queue := slices.Collect(slices.Chunk(effects, restRows)); len(queue) > 0 && t.err == nil && !t.isVoid; queue = queue[1:] {
+	for queue := slices.Collect(slices.Chunk(effects, restRows)); len(queue) > 0 && t.err == nil && !t.mustRestart; queue = queue[1:] {
 		part, chunk := queue[0], object.NewChunkBuilder()
 		err := t.ledger.Runtime.ForceEffects(part, chunk)
 		if err != nil && len(part) > 1 {
@@ -136,9 +137,10 @@ func (t *trial) runRest(effects []execution.Effect) {
 	}
 }
 
-// refuseRest notes that a row cannot have its rest. What was to be taken back there stays; else the row does.
+// refuseRest handles a row whose unaccounted change was rejected. If the change undoes a transaction, that
+// transaction stays in effect; otherwise the row is frozen.
 func (t *trial) refuseRest(row string) {
-	t.isVoid = true
+	t.mustRestart = true
 	for _, tx := range sortedTxs(t.undone) {
 		if slices.Contains(t.undone[tx], row) {
 			t.kept[tx] = true
@@ -148,9 +150,9 @@ func (t *trial) refuseRest(row string) {
 	t.frozen[row] = true
 }
 
-// run runs a transaction on the overlay, and says whether it holds. If not, it notes why.
-func (t *trial) run(in *incoming, keep bool) bool {
-	if x := t.dropsEdited(in); x != nil {
+// run runs a transaction on the overlay, and reports whether it applies. If not, it records the reason.
+func (t *trial) run(in *incomingTx, keep bool) bool {
+	if x := t.checkColumnDrop(in); x != nil {
 		t.refusals[in.Tx] = x
 		return false
 	}
@@ -175,9 +177,9 @@ func (t *trial) run(in *incoming, keep bool) bool {
 // errEdited ends a walk over rows.
 var errEdited = errors.New("edited")
 
-// dropsEdited says why a transaction waits that drops a column in which the target has changed values since
-// the sides last had the same; nil if it drops none such.
-func (t *trial) dropsEdited(in *incoming) *object.Exclusion {
+// checkColumnDrop returns an exclusion if the transaction drops a column in which the target has changed
+// values since the merge base, and nil otherwise.
+func (t *trial) checkColumnDrop(in *incomingTx) *object.Exclusion {
 	if len(t.common) == 0 || t.merge.Insisted[in.Tx] {
 		return nil
 	}
@@ -188,14 +190,14 @@ func (t *trial) dropsEdited(in *incoming) *object.Exclusion {
 				continue
 			}
 			prefix := key.TablePrefix(op.Table)
-			err := state.DiffWithin(t.ctx, t.at(t.common[0].ID).state, t.ours.state, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(_, was, is []byte) error {
+			err := state.DiffWithin(t.ctx, t.view(t.common[0].ID).state, t.ours.state, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(_, was, is []byte) error {
 				before, _ := rowcodec.Lookup(was, field)
 				if now, has := rowcodec.Lookup(is, field); has && !value.Equal(before, now) {
 					return errEdited
 				}
 				return nil
 			})
-			ours, _ := rowcodec.Lookup(t.shown(t.ours, string(op.Key)), f.Name)
+			ours, _ := rowcodec.Lookup(t.shownRow(t.ours, string(op.Key)), f.Name)
 			if _, isToo := table.DroppedColumn(f.Name, ours); errors.Is(err, errEdited) && !isToo {
 				return &object.Exclusion{Reason: object.ReasonFieldChanged, Op: uint64(i), Key: op.Key, Field: f.Name, Found: operation.Found(ours)}
 			}
@@ -207,11 +209,11 @@ func (t *trial) dropsEdited(in *incoming) *object.Exclusion {
 	return nil
 }
 
-// Might implements cellmerge.Trial. What only adds can be tried as it is, without the law: a thousand overdrafts of
-// one account would else merge it a thousand times.
+// Might implements cellmerge.Trial. A transaction that only adds is tried directly, without merging its rows.
+// Otherwise a thousand overdrafts of one account would merge that row a thousand times.
 func (t *trial) Might(id cellmerge.Incoming) bool {
 	in := t.byTx[id.Tx]
-	if t.isVoid || t.err != nil {
+	if t.mustRestart || t.err != nil {
 		return false
 	}
 	if slices.ContainsFunc(in.ops, func(op operation.Op) bool { return !op.Code.IsDelta() }) || in.ops == nil {
@@ -227,17 +229,17 @@ func (t *trial) Might(id cellmerge.Incoming) bool {
 // Late implements cellmerge.Trial.
 func (t *trial) Late(id cellmerge.Incoming, before []*cellmerge.Merged) bool {
 	in := t.byTx[id.Tx]
-	if t.isVoid || t.err != nil {
+	if t.mustRestart || t.err != nil {
 		return false
 	}
 	delete(t.found.Rulings, in.Tx)
 	for i, row := range id.Rows {
 		merged := t.merge.Row(row)
-		t.share(&sharing{key: row, from: before[i].Shown(), to: merged.Shown(), merged: merged, txs: []*incoming{in}, carrier: in})
+		t.addShares(&rowSplit{key: row, from: before[i].Shown(), to: merged.Shown(), merged: merged, txs: []*incomingTx{in}, carrier: in})
 	}
 	refusal := t.refusals[in.Tx]
 	if !t.run(in, true) {
-		if refusal != nil { // that is where the source has it
+		if refusal != nil { // keep the reason from its position in the source's order
 			t.refusals[in.Tx] = refusal
 		}
 		return false

@@ -98,7 +98,7 @@ func TestHotRowsAreWhereTransactionsMeet(t *testing.T) {
 			x.stageTransactions = stage
 			must.Do(t, x.Propose(t.Context(), spans))
 			tree := x.Tree()
-			h, err := hot(t.Context(), b.feedOf(spans), tree, 4, stage)
+			h, err := countContention(t.Context(), b.feedOf(spans), tree, 4, stage)
 			must.Do(t, err)
 			rows, fields := b.meetings(spans, stage)
 			meeting := 0
@@ -160,7 +160,7 @@ func checkHot(t *testing.T, h *contention.Hotness, got []contention.HotCount, to
 // are of: in these blocks each row is of a table, and no two are alike.
 func TestHotNamesTheClaimedRows(t *testing.T) {
 	b, _, spans, tree := cutBlock(t)
-	h, err := hot(t.Context(), b.feedOf(spans), tree, 2, StageTransactions)
+	h, err := countContention(t.Context(), b.feedOf(spans), tree, 2, StageTransactions)
 	must.Do(t, err)
 	cuts, claims := 0, 0
 	at := 0
@@ -192,11 +192,11 @@ func TestHotNamesTheClaimedRows(t *testing.T) {
 
 	forged, err := withClaims(tree, func(c *dtt.Claim) { c.Unit += 601 << claimBits })
 	must.Do(t, err)
-	if _, err := hot(t.Context(), b.feedOf(spans), forged, 2, StageTransactions); !errors.Is(err, ErrInvalid) {
+	if _, err := countContention(t.Context(), b.feedOf(spans), forged, 2, StageTransactions); !errors.Is(err, ErrInvalid) {
 		t.Errorf("claims of nothing: %v", err)
 	}
 	for name, tree := range map[string]dtt.Tree{"short": dtt.Serial(9), "long": dtt.Serial(601)} {
-		if _, err := hot(t.Context(), b.feedOf(spans), tree, 2, StageTransactions); !errors.Is(err, ErrInvalid) {
+		if _, err := countContention(t.Context(), b.feedOf(spans), tree, 2, StageTransactions); !errors.Is(err, ErrInvalid) {
 			t.Errorf("a tree too %s: %v", name, err)
 		}
 	}
@@ -207,11 +207,11 @@ func TestHotLeavesOutWhatIsDecided(t *testing.T) {
 	b := newBook(t, 1)
 	first := b.commit(b.root, put("a", num("n", 1)))
 	batch := b.stranded(b.ada, first, nil, put("a", num("n", 2)), put("a", num("n", 3)), put("a", num("n", 4)), put("a", num("n", 5)))
-	spans := decidedApart(batch, &object.Entry{
+	spans := entrySpans(batch, &object.Entry{
 		Runs:     []object.Run{{First: 0, Count: 1}, {First: 1, Count: 2, Verdict: object.VerdictExcluded}, {First: 3, Count: 1, Verdict: object.VerdictDropped}},
 		Excluded: []object.Exclusion{{Index: 1, Reason: object.ReasonInherited}, {Index: 2, Reason: object.ReasonFieldChanged}},
 	})
-	h, err := hot(t.Context(), b.feedOf(spans), dtt.Serial(4), 3, StageTransactions)
+	h, err := countContention(t.Context(), b.feedOf(spans), dtt.Serial(4), 3, StageTransactions)
 	must.Do(t, err)
 	if h.Meeting != 2 || len(h.Counts[0]) != 1 || h.Counts[0][0].Transactions != 2 || !slices.Equal(h.Rows[0].Fields, []string{"n"}) {
 		t.Errorf("%+v", h)
@@ -236,7 +236,7 @@ func TestHotCountsWhatRunsAlone(t *testing.T) {
 	b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(b.root)), put("a", num("n", 1)), put("b", num("n", 1)))
 	p.Open.Add(&object.Transaction{Kind: object.TransactionCall, Payload: []byte("a")})
 	batch := b.sign(b.ada, b.root, p, nil)
-	h, err := hot(t.Context(), b.feedOf([]Span{{Batch: batch, Count: 3}}), dtt.Serial(3), 3, StageTransactions)
+	h, err := countContention(t.Context(), b.feedOf([]Span{{Batch: batch, Count: 3}}), dtt.Serial(3), 3, StageTransactions)
 	must.Do(t, err)
 	if h.Meeting != 3 || len(h.Counts[0]) != 1 || h.Counts[0][0].Transactions != 1 || h.Rows[h.Counts[0][0].Row].Key != nil {
 		t.Errorf("%+v", h)
@@ -261,5 +261,5 @@ func BenchmarkHot(bench *testing.B) {
 }
 
 func (b *book) feedOf(spans []Span) *feed {
-	return newFeed(b.Chain, b.Runtime, byItself{b.Runtime}, spans, b.Workers.Workers())
+	return newFeed(b.Chain, b.Runtime, statelessDeclarer{b.Runtime}, spans, b.Workers.Workers())
 }

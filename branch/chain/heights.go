@@ -8,21 +8,21 @@ import (
 	"aergo/repo/store"
 )
 
-// Line is a block with those before it, as far as somebody has asked for them: however many marks
-// are looked for among them, each block is read once. It is used by one goroutine.
+// HeightIndex finds the blocks on a head's parent chain by height. It walks back on demand, and reads each
+// block at most once. It is not safe for concurrent use.
 type Line struct {
 	chain  Chain
-	ids    []object.Hash // of the head, its parent and so on, down to lowest
-	head   uint64        // its height
+	ids    []object.Hash // IDs of the head, its parent and so on, down to lowest
+	head   uint64        // height of the head
 	lowest Block
 }
 
-// LineOf returns the line that ends with a block.
+// NewHeightIndex returns the index of the chain that ends with head.
 func LineOf(c Chain, head Block) *Line {
 	return &Line{chain: c, ids: []object.Hash{head.ID}, head: head.Height, lowest: head}
 }
 
-// At returns the block of a height, or an error that wraps store.ErrNotFound.
+// At returns the ID of the block at the given height, or an error that wraps store.ErrNotFound.
 func (l *Line) At(ctx context.Context, height uint64) (object.Hash, error) {
 	if height > l.head {
 		return object.Hash{}, fmt.Errorf("height %d: %w: the head is at %d", height, store.ErrNotFound, l.head)

@@ -59,7 +59,7 @@ func randomEntries(rng *rand.Rand, ids []object.Hash) []object.Entry {
 		if rng.IntN(2) == 0 {
 			continue
 		}
-		runs := shuffled(rng, randomRuns(rng, 1+rng.IntN(5), []uint64{3, 50, 2 * accountSpan}[rng.IntN(3)]))
+		runs := shuffled(rng, randomRuns(rng, 1+rng.IntN(5), []uint64{3, 50, 2 * verdictSpan}[rng.IntN(3)]))
 		n := rng.IntN(len(runs) + 1)
 		for _, part := range [][]object.Run{runs[:n], runs[n:]} {
 			if len(part) > 0 {
@@ -160,13 +160,13 @@ func TestMissingIsWhatTheTargetHasNotDecided(t *testing.T) {
 }
 
 func TestDamagedAccountsAreReported(t *testing.T) {
-	good := accountKey(1, object.Hash{1}, 0)
+	good := verdictKey(1, object.Hash{1}, 0)
 	ok := object.AppendRuns(nil, []object.Run{{First: 0, Count: 1}})
 	for name, row := range map[string][2][]byte{
 		"short key":       {good[:20], ok},
 		"no runs":         {good, []byte{0x01}},
-		"outside":         {good, object.AppendRuns(nil, []object.Run{{First: accountSpan, Count: 1}})},
-		"beyond its end":  {good, object.AppendRuns(nil, []object.Run{{First: 1, Count: accountSpan}})},
+		"outside":         {good, object.AppendRuns(nil, []object.Run{{First: verdictSpan, Count: 1}})},
+		"beyond its end":  {good, object.AppendRuns(nil, []object.Run{{First: 1, Count: verdictSpan}})},
 		"of all numbers":  {good, object.AppendRuns(nil, []object.Run{{First: 0, Count: object.MaxBatchItems}})},
 		"overlapping":     {good, object.AppendRuns(nil, []object.Run{{First: 0, Count: 5}, {First: 4, Count: 5}})},
 		"not in order":    {good, object.AppendRuns(nil, []object.Run{{First: 10, Count: 5}, {First: 4, Count: 2}})},
@@ -209,7 +209,7 @@ func FuzzAccountRuns(f *testing.F) {
 		if _, twice := runset.Overlap(runs); twice {
 			t.Error("runs that overlap are accepted")
 		}
-		if len(runs) > 0 && (runs[0].First/accountSpan != span || (runset.End(runs[len(runs)-1])-1)/accountSpan != span) {
+		if len(runs) > 0 && (runs[0].First/verdictSpan != span || (runset.End(runs[len(runs)-1])-1)/verdictSpan != span) {
 			t.Error("runs outside the span are accepted")
 		}
 	})

@@ -9,11 +9,12 @@ import (
 	"aergo/repo/object"
 )
 
-// From edition 2 on the law says which transactions a merge or a replay takes, in which order, and what each
-// does. A validator asks the law as the block's producer did, and compares the block with the answer.
+// From edition 2 on, the Merger determines which transactions a merge or replay contains, their order, and
+// their effects. A validator calls the Merger as the producer did, and compares the block with the answer.
 
-// followLaw returns the spans that a block has to run, given those that it says to take.
-func (p *prepared) followLaw(ctx context.Context, l *Ledger, m Sides) ([]Span, error) {
+// reconcileAndCheck calls the Merger, checks that the block's spans (m.Spans) and horizon match its answer,
+// and returns the spans to run.
+func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Sides) ([]Span, error) {
 	order := uint64(0)
 	for i, o := range p.orders {
 		if o.Kind != object.OrderMerge && o.Kind != object.OrderReplay {
@@ -38,19 +39,19 @@ func (p *prepared) followLaw(ctx context.Context, l *Ledger, m Sides) ([]Span, e
 		if slices.ContainsFunc(all[others:], func(s Span) bool { return s.Order == order }) {
 			return nil, fmt.Errorf("%w: what it merges or replays does not come first", FaultEntryForm)
 		}
-		if m.Spans, err = l.replayed(ctx, p.orders[order-1]); err != nil {
+		if m.Spans, err = l.replaySpans(ctx, p.orders[order-1]); err != nil {
 			return nil, err
 		}
 		if found, err = l.Reconcile(ctx, p.edition, m); err != nil {
 			return nil, err
 		}
-		if err := checkSame(found.Spans, all[:others]); err != nil {
+		if err := checkSameTransactions(found.Spans, all[:others]); err != nil {
 			return nil, err
 		}
 		for i := range found.Spans {
 			found.Spans[i].Order = order
 		}
-		p.merging, all = found, slices.Concat(found.Spans, all[others:])
+		p.reconciliation, all = found, slices.Concat(found.Spans, all[others:])
 	}
 	if horizon != found.HorizonMillis {
 		return nil, fmt.Errorf("%w: its horizon is %d, and the law reads back to %d", FaultExtensionForm, horizon, found.HorizonMillis)
@@ -58,8 +59,8 @@ func (p *prepared) followLaw(ctx context.Context, l *Ledger, m Sides) ([]Span, e
 	return all, nil
 }
 
-// replayed returns the transactions that an order replays, none if it merges.
-func (l *Ledger) replayed(ctx context.Context, o *object.Order) ([]Span, error) {
+// replaySpans returns the transactions that o replays. A merge order names none.
+func (l *Ledger) replaySpans(ctx context.Context, o *object.Order) ([]Span, error) {
 	spans := make([]Span, len(o.Items))
 	for i, item := range o.Items {
 		batch, err := l.Batch(ctx, item.Batch)
@@ -84,8 +85,8 @@ func transactionsOf(spans []Span) iter.Seq[TxID] {
 	}
 }
 
-// checkSame checks that a block takes the transactions that it has to, in their order, and no others.
-func checkSame(wanted, taken []Span) error {
+// checkSameTransactions checks that taken has exactly the transactions of wanted, in the same order.
+func checkSameTransactions(wanted, taken []Span) error {
 	want, got := slices.Collect(transactionsOf(wanted)), slices.Collect(transactionsOf(taken))
 	if slices.Equal(want, got) {
 		return nil
@@ -106,9 +107,9 @@ func checkSame(wanted, taken []Span) error {
 	return fmt.Errorf("%w: the merge takes its transactions in another order than the source", FaultEntryForm)
 }
 
-// Horizon returns the time of the oldest block that is needed to execute a block's merge or replay again,
-// apart from its bases and its source's own chain; 0 if none is needed. Partial clones use it to decide what
-// to fetch.
+// Horizon returns the time of the oldest block that validating b's merge or replay reads, apart from the
+// merge bases and the source's own chain, or 0 if there is none. Partial clones use it to decide what to
+// fetch.
 func Horizon(b Block) (uint64, error) {
 	data, ok := object.FindExtension(b.Extensions, object.ExtensionHorizon)
 	if !ok {
@@ -122,14 +123,15 @@ func Horizon(b Block) (uint64, error) {
 	return millis, nil
 }
 
-// IsOpaque says whether a block of edition 2 or later adds, deletes or decides an open cell. Values may not
-// show that, so a merge reads the transactions of such blocks, and of no others.
+// IsOpaque reports whether b, of edition 2 or later, increments a value, deletes a row or resolves a
+// conflict. Comparing values may not reveal such changes (+5 and -5 cancel), so a merge reads the
+// transactions of the target's opaque blocks, and can skip the others.
 func IsOpaque(b Block) bool {
 	_, has := object.FindExtension(b.Extensions, object.ExtensionOpaque)
 	return has
 }
 
-// checkOpaque checks that a header says so if and only if its block is opaque.
+// checkOpaque checks that b has the opaque extension if and only if want is set.
 func checkOpaque(b Block, want bool) error {
 	if data, has := object.FindExtension(b.Extensions, object.ExtensionOpaque); has != want || len(data) > 0 {
 		return fmt.Errorf("%w: it does not say rightly whether it adds, deletes or decides", FaultExtensionForm)
@@ -137,7 +139,7 @@ func checkOpaque(b Block, want bool) error {
 	return nil
 }
 
-// Extensions returns what the header of the merge says of it.
+// Extensions returns the extensions that the merge's header must have.
 func (r *Reconciled) Extensions() []object.Extension {
 	if r.HorizonMillis == 0 {
 		return nil

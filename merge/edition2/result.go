@@ -19,38 +19,39 @@ import (
 	"aergo/table/value"
 )
 
-// conclude turns what the law and the trial have found into what an executor takes.
-func (p *planner) conclude(t *trial) {
-	for row, r := range p.ours.earlier {
-		p.book.SetRow(row, r)
+// buildResult fills p.found from the merged rows and the trial.
+func (p *planner) buildResult(t *trial) {
+	for row, r := range p.ours.converted {
+		p.conflicts.SetRow(row, r)
 	}
 	for _, row := range slices.Sorted(maps.Keys(p.contested)) {
 		if merged := p.merge.Row(row); !t.frozen[row] {
-			p.book.SetRow(row, merged.Row)
-			p.choose(row, merged)
+			p.conflicts.SetRow(row, merged.Row)
+			p.addChoices(row, merged)
 		}
 	}
 	for i := range p.txs {
-		p.explain(t, &p.txs[i])
+		p.addExclusion(t, &p.txs[i])
 	}
-	p.stand(t)
-	p.arrange(t)
+	p.recordStatuses(t)
+	p.orderSpans(t)
 
 	earlier, err := conflictsv1.Removal(p.ctx, p.ours.state)
 	p.fail(err)
-	p.found.Edits = slices.Concat(p.book.Edits(), earlier, slices.Collect(maps.Values(t.rest)))
+	p.found.Edits = slices.Concat(p.conflicts.Edits(), earlier, slices.Collect(maps.Values(t.rest)))
 	slices.SortFunc(p.found.Edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
 }
 
-// explain adds to the ruling of a transaction why it waits, or which cell does not show its value.
-func (p *planner) explain(t *trial, in *incoming) {
+// addExclusion adds an exclusion to the ruling of a transaction that waits, or whose value an open cell lists
+// but does not show.
+func (p *planner) addExclusion(t *trial, in *incomingTx) {
 	obstacle, waits := p.waiting[in.Tx]
 	switch {
 	case waits && obstacle == nil:
 		p.found.Rulings[in.Tx] = &execution.Ruling{Exclusion: t.refusals[in.Tx]}
 		return
 	case waits:
-		p.found.Rulings[in.Tx] = &execution.Ruling{Exclusion: p.exclusion(in, obstacle.Row, obstacle.Field)}
+		p.found.Rulings[in.Tx] = &execution.Ruling{Exclusion: p.cellExclusion(in, obstacle.Row, obstacle.Field)}
 		return
 	}
 	ruling := p.found.Rulings[in.Tx]
@@ -59,26 +60,27 @@ func (p *planner) explain(t *trial, in *incoming) {
 	}
 	for _, row := range slices.Sorted(slices.Values(in.rowKeys())) {
 		merged := p.merge.Row(row)
-		for _, field := range slices.Sorted(maps.Keys(merged.Open)) { // an operation may write what it does not name
+		for _, field := range slices.Sorted(maps.Keys(merged.Open)) { // an operation may write fields that it does not name
 			isListed := slices.ContainsFunc(merged.Open[field].Listed(), func(a cellmerge.Alternative) bool { return a.By == in.Tx })
-			if isListed { // of the edits of a hidden row the newest stands for all
-				ruling.Exclusion = p.exclusion(in, row, field)
+			if isListed { // for a hidden row, only the newest edit is listed
+				ruling.Exclusion = p.cellExclusion(in, row, field)
 				return
 			}
 		}
 	}
 }
 
-// exclusion says that a transaction is left out, or not shown, because of a cell.
-func (p *planner) exclusion(in *incoming, row, field string) *object.Exclusion {
+// cellExclusion returns the exclusion for a transaction that waits, or is not shown, because of the given
+// cell.
+func (p *planner) cellExclusion(in *incomingTx, row, field string) *object.Exclusion {
 	shown := p.merge.Row(row).Shown()
-	if _, waits := p.waiting[in.Tx]; !waits && field != cellmerge.Existence { // its value is listed, if in a hidden row
+	if _, waits := p.waiting[in.Tx]; !waits && field != cellmerge.Existence { // its value is listed, perhaps in a hidden row
 		shown = p.merge.Row(row).Fields
 	}
 	x := &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(row), Field: field}
-	switch said := p.resolver.answers[[2]string{row, field}]; {
-	case said.Exclude && said.tx == in.Tx:
-		x.Reason, x.Found = object.ReasonResolver, []byte(said.Words())
+	switch resolution := p.resolver.answers[[2]string{row, field}]; {
+	case resolution.Exclude && resolution.tx == in.Tx:
+		x.Reason, x.Found = object.ReasonResolver, []byte(resolution.Words())
 	case shown == nil:
 		x.Reason, x.Field = object.ReasonRowGone, cellmerge.Existence
 	case field == cellmerge.Existence:
@@ -96,14 +98,15 @@ func (p *planner) exclusion(in *incoming, row, field string) *object.Exclusion {
 	return x
 }
 
-// choose adds the choices in a row that the merge's author has to sign: for what they have insisted on, and
-// for their side where the two sides show different values. What others dispute is not theirs to decide.
-func (p *planner) choose(row string, merged *cellmerge.Merged) {
+// addChoices adds the choices in row that the merge's author has to sign: the values of forced transactions
+// and, with --ours or --theirs, that side's value wherever the two sides show different ones. Conflicts
+// between third parties stay open.
+func (p *planner) addChoices(row string, merged *cellmerge.Merged) {
 	chosen := map[string][]byte{}
 	for field, cell := range merged.Open {
 		if slices.Contains(merged.Insisted, field) {
 			chosen[field] = cell.Shown()
-		} else if p.chooses() {
+		} else if p.choosesSide() {
 			ours, isOurs := merged.Of(0, field)
 			theirs, isTheirs := merged.Of(1, field)
 			if isOurs && isTheirs && !value.Equal(ours, theirs) {
@@ -132,24 +135,24 @@ func (p *planner) choose(row string, merged *cellmerge.Merged) {
 	}
 }
 
-// stand notes the standing of each transaction that waits, or has waited on a side.
-func (p *planner) stand(t *trial) {
-	all := maps.Clone(p.theirs.standings)
-	maps.Copy(all, p.ours.standings)
+// recordStatuses updates the status of each transaction that waits, or has waited on either side.
+func (p *planner) recordStatuses(t *trial) {
+	all := maps.Clone(p.theirs.statuses)
+	maps.Copy(all, p.ours.statuses)
 	for _, tx := range slices.Concat(sortedTxs(all), sortedTxs(p.merge.Left), sortedTxs(p.merge.Insisted)) {
 		s := all[tx]
 		if d, is := p.decisions[tx]; is {
 			s.Decision = d
 		}
-		isNowhere := p.ours.standings[tx].IsAbsent && !p.Has(p.theirs.ID, tx) || p.theirs.standings[tx].IsAbsent && !p.Has(p.ours.ID, tx)
+		isNowhere := p.ours.statuses[tx].IsAbsent && !p.Has(p.theirs.ID, tx) || p.theirs.statuses[tx].IsAbsent && !p.Has(p.ours.ID, tx)
 		s.IsAbsent = isNowhere || p.merge.Left[tx]
-		p.book.SetStanding(tx, p.withCell(t, tx, s))
+		p.conflicts.SetStanding(tx, p.completeStatus(t, tx, s))
 	}
 }
 
-// withCell completes the standing of a transaction by what this merge has found in its way, and by what the
-// merge's author has said about it.
-func (p *planner) withCell(t *trial, tx cellmerge.Tx, s conflicts.Standing) conflicts.Standing {
+// completeStatus adds to s the cell that blocks tx in this merge, and the decision of the merge's author, if
+// any.
+func (p *planner) completeStatus(t *trial, tx cellmerge.Tx, s conflicts.Standing) conflicts.Standing {
 	if _, waits := p.waiting[tx]; !waits {
 		if p.merge.Insisted[tx] {
 			s.Decision, s.IsAbsent = s.Next(cellmerge.Done), false
@@ -159,12 +162,12 @@ func (p *planner) withCell(t *trial, tx cellmerge.Tx, s conflicts.Standing) conf
 	if p.Mode == object.ModeOurs && p.isInConflict(t, tx) {
 		s.Decision = s.Next(cellmerge.GivenUp)
 	}
-	if s.IsAbsent = true; p.ours.standings[tx].Waits() { // the block that has excluded it says why
+	if s.IsAbsent = true; p.ours.statuses[tx].Waits() { // keep the cell that the first exclusion recorded
 		return s
 	}
 	x := p.found.Rulings[tx].Exclusion
 	s.Row, s.Field = string(x.Key), x.Field
-	// What is left to decide about a new rule is the rule, and not the row that breaks it.
+	// For a new rule that a row breaks, the cell to decide is the rule, not the row.
 	ops := t.byTx[tx].ops
 	isOnRow := func(op operation.Op) bool { return string(op.Key) == s.Row }
 	if at := slices.IndexFunc(ops, func(op operation.Op) bool { return key.Kind(op.Key[0]) == key.KindSchema }); at >= 0 && !slices.ContainsFunc(ops, isOnRow) {
@@ -173,37 +176,37 @@ func (p *planner) withCell(t *trial, tx cellmerge.Tx, s conflicts.Standing) conf
 	return s
 }
 
-// arrange lists the transactions that the block takes: in the source's order, then those that have had to
-// wait for later ones, then those that the target had decided and that are given up now.
-func (p *planner) arrange(t *trial) {
-	isLate := map[*incoming]bool{}
+// orderSpans lists the block's transactions: first those that run in the source's order, then those that had
+// to wait for later ones, and last those that the target had decided and that are now given up.
+func (p *planner) orderSpans(t *trial) {
+	isLate := map[*incomingTx]bool{}
 	for _, in := range t.late {
 		isLate[in] = true
 	}
 	for i := range p.txs {
 		if in := &p.txs[i]; !isLate[in] {
-			p.take(in)
+			p.addTx(in)
 		}
 	}
 	for _, in := range t.late {
-		p.take(in)
+		p.addTx(in)
 	}
 	for _, d := range p.decided {
 		ours, isDecided := p.verdict(p.ours, d.Tx)
 		theirs, _ := p.verdict(p.theirs, d.Tx)
 		if isDecided && ours != object.VerdictDropped && (p.undone[d.Tx] != nil || theirs == object.VerdictDropped) && p.isGivenUp(d.Tx) {
-			p.add(branch.Span{Batch: p.batch(d.Batch), First: d.Index, Count: 1, Merged: true, Again: true, Decided: true, Verdict: object.VerdictDropped})
+			p.addSpan(branch.Span{Batch: p.batch(d.Batch), First: d.Index, Count: 1, Merged: true, Again: true, Decided: true, Verdict: object.VerdictDropped})
 		}
 	}
 }
 
 func (p *planner) isGivenUp(tx cellmerge.Tx) bool {
-	s := p.book.Standing(tx)
+	s := p.conflicts.Standing(tx)
 	return s.IsAbsent && s.Said == cellmerge.GivenUp
 }
 
-// take adds a transaction to the block, unless it goes on waiting as it has.
-func (p *planner) take(in *incoming) {
+// addTx adds a transaction to the block, unless it was already waiting on the target and keeps its verdict.
+func (p *planner) addTx(in *incomingTx) {
 	s := branch.Span{Batch: in.span.Batch, First: in.Index, Count: 1, Merged: in.span.Merged, Replayed: in.span.Replayed}
 	ruling := p.found.Rulings[in.Tx]
 	_, waits := p.waiting[in.Tx]
@@ -226,11 +229,11 @@ func (p *planner) take(in *incoming) {
 	case p.hasOriginal(in):
 		s.Decided, s.Verdict = true, object.VerdictNoop
 	}
-	p.add(s)
+	p.addSpan(s)
 }
 
-// add appends a span of one transaction, or lengthens the last one.
-func (p *planner) add(s branch.Span) {
+// addSpan appends a span of one transaction to the block.
+func (p *planner) addSpan(s branch.Span) {
 	s.Order, s.Mode = 1, p.Mode
 	if !s.Decided {
 		s.Reconciled, s.Resolving = p.found, p.Resolving

@@ -12,11 +12,11 @@ import (
 	"aergo/table/execution"
 )
 
-// mergeEarlier runs a merge in a repository of edition 0 or 1.
-func (m *making) mergeEarlier(ctx context.Context, p *Plan) error {
+// mergeLegacy runs a merge of edition 0 or 1.
+func (m *orderBuilder) mergeLegacy(ctx context.Context, p *Plan) error {
 	l := m.ledger
 	spans := slices.Clone(p.Spans)
-	if err := m.mayEnter(spans); err != nil {
+	if err := m.checkScopes(spans); err != nil {
 		return err
 	}
 	for i := range spans {
@@ -29,14 +29,14 @@ func (m *making) mergeEarlier(ctx context.Context, p *Plan) error {
 			return err
 		}
 	}
-	resolving, err := m.resolve(ctx, p, spans)
+	resolving, err := m.openResolver(ctx, p, spans)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = resolving.Close() }()
 	var found *branch.Reconciled
 	if editions.Of(l.Edition).ComparesStates {
-		if spans, found, err = m.compare(ctx, p, spans, resolving); err != nil {
+		if spans, found, err = m.reconcileEdition1(ctx, p, spans, resolving); err != nil {
 			return err
 		}
 	}
@@ -44,21 +44,21 @@ func (m *making) mergeEarlier(ctx context.Context, p *Plan) error {
 	if err := m.run(ctx, found, spans); err != nil {
 		return err
 	}
-	m.result.Again = again(spans)
+	m.result.Again = retriedIn(spans)
 	if found != nil && len(found.Carried) > 0 {
-		if err := m.carry(ctx, found.Carried, "Take over what the source has come to"); err != nil {
+		if err := m.runEffects(ctx, found.Carried, "Take over what the source has come to"); err != nil {
 			return err
 		}
 	}
 	if m.Mode != object.ModeTheirs {
 		return nil
 	}
-	return m.force(ctx, settledBy(spans), found)
+	return m.forceTheirs(ctx, settlementOf(spans), found)
 }
 
-// compare compares the two sides by the rules of edition 1, and returns the spans to run. It fails with
-// ErrNothing if the block would only repeat what the target knows.
-func (m *making) compare(ctx context.Context, p *Plan, spans []branch.Span, resolving *branch.Resolving) ([]branch.Span, *branch.Reconciled, error) {
+// reconcileEdition1 compares the two sides by the rules of edition 1, and returns the spans to run. It fails
+// with ErrNothing if the block would add nothing to the target.
+func (m *orderBuilder) reconcileEdition1(ctx context.Context, p *Plan, spans []branch.Span, resolving *branch.Resolving) ([]branch.Span, *branch.Reconciled, error) {
 	l, x := m.ledger, m.draft.Run
 	found, err := l.Reconcile(ctx, l.Edition, branch.Sides{
 		Next: x.Next(), Target: p.Target, Source: p.Source, Mode: m.Mode, Spans: spans, Resolving: resolving, Nodes: x.Nodes(l.Objects),
@@ -71,7 +71,7 @@ func (m *making) compare(ctx context.Context, p *Plan, spans []branch.Span, reso
 	}
 	spans = append(found.Again, spans...)
 
-	// The choice of a side is a statement about all of the source, even if it brings no transaction.
+	// Choosing a side decides all conflicts with the source, so it matters even without transactions.
 	chooses := m.Mode == object.ModeOurs || m.Mode == object.ModeTheirs
 	isKnown := p.hasBase(p.Source)
 	isEmpty := len(spans) == 0 && len(found.Carried) == 0 && (!found.Decides || isKnown && !chooses)
@@ -81,8 +81,8 @@ func (m *making) compare(ctx context.Context, p *Plan, spans []branch.Span, reso
 	return spans, found, nil
 }
 
-// settledBy returns what the transactions of a merge settled among themselves.
-func settledBy(spans []branch.Span) *execution.Settlement {
+// settlementOf returns the settlement that branch.SettleSpans has attached to spans, or nil.
+func settlementOf(spans []branch.Span) *execution.Settlement {
 	for i := range spans {
 		if spans[i].Settled != nil {
 			return spans[i].Settled
@@ -91,9 +91,10 @@ func settledBy(spans []branch.Span) *execution.Settlement {
 	return nil
 }
 
-// force runs a batch of the signer's own with the effects of the transactions that conflicted, without their
-// preconditions, except for what the merge has settled. The originals stay excluded, as superseded.
-func (m *making) force(ctx context.Context, settled *execution.Settlement, found *branch.Reconciled) error {
+// forceTheirs implements --theirs in editions 0 and 1. It runs a batch, signed by the merging user, that
+// repeats the conflicting transactions without their preconditions and without the changes that settled
+// cancels. The originals stay excluded as superseded.
+func (m *orderBuilder) forceTheirs(ctx context.Context, settled *execution.Settlement, found *branch.Reconciled) error {
 	var superseded []object.Selection
 	if found != nil {
 		superseded = found.Kept
@@ -101,7 +102,7 @@ func (m *making) force(ctx context.Context, settled *execution.Settlement, found
 	for _, e := range m.result.Excluded {
 		left, compared := found.Left(e.Batch, e.Index)
 		if e.Reason != object.ReasonSuperseded || compared && len(left) == 0 {
-			continue // other transactions bring its effects, or they are given up
+			continue // other transactions bring its effects, or they were given up
 		}
 		superseded = runset.Extend(superseded, object.Selection{Batch: e.Batch, First: e.Index, Count: 1})
 	}
@@ -133,5 +134,5 @@ func (m *making) force(ctx context.Context, settled *execution.Settlement, found
 			return err
 		}
 	}
-	return m.runOwn(ctx, p, cmp.Or(m.Message, "Force the source's conflicting changes"))
+	return m.signAndRun(ctx, p, cmp.Or(m.Message, "Force the source's conflicting changes"))
 }

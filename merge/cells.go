@@ -9,8 +9,9 @@ import (
 	"aergo/repo/object"
 )
 
-// MayForward reports whether the target, the head of a branch, can move to the source's head, so that no
-// block is made. It cannot if the branch would lose its merge logic, or gain a damaged schema.
+// MayForward reports whether the branch can be fast-forwarded from the target to the source, so that no block
+// is needed. It cannot if it would lose its merge logic, gain a damaged schema, or show other values than a
+// merge would.
 func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger, branchID object.Hash) (bool, error) {
 	if !p.FastForward {
 		return false, nil
@@ -30,9 +31,9 @@ func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger, branchID object
 	return edition2.MayForward(ctx, l, p.Target, p.Source)
 }
 
-// mergeByLaw runs a merge from edition 2 on.
-func (m *making) mergeByLaw(ctx context.Context, p *Plan) error {
-	resolving, err := m.resolve(ctx, p, nil)
+// mergeCells runs a merge of edition 2 or later.
+func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
+	resolving, err := m.openResolver(ctx, p, nil)
 	if err != nil {
 		return err
 	}
@@ -45,21 +46,21 @@ func (m *making) mergeByLaw(ctx context.Context, p *Plan) error {
 	if (p.hasBase(p.Target) || p.hasBase(p.Source)) && len(found.Spans)+len(found.Edits)+len(found.Carried) == 0 {
 		return errDecided
 	}
-	if err := m.mayEnter(found.Spans); err != nil {
+	if err := m.checkScopes(found.Spans); err != nil {
 		return err
 	}
 
-	if err := m.runFound(ctx, found); err != nil {
+	if err := m.runReconciled(ctx, found); err != nil {
 		return err
 	}
-	m.result.Again = again(found.Spans)
+	m.result.Again = retriedIn(found.Spans)
 	return nil
 }
 
-// reconcile asks the law what the block takes.
-func (m *making) reconcile(ctx context.Context, sides branch.Sides) (*branch.Reconciled, error) {
+// reconcile calls the edition's Merger, and adds the extensions of its result to the block.
+func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*branch.Reconciled, error) {
 	reader, x := *m.ledger, m.draft.Run
-	if sides.Source.ID == sides.Target.ID { // which may be a block of the same change
+	if sides.Source.ID == sides.Target.ID { // a replay, whose target may not be committed yet
 		reader.Objects = m.writer
 	}
 	sides.Next, sides.Nodes, sides.Directory = x.Next(), x.Nodes(reader.Objects), reader.Directory
@@ -68,7 +69,7 @@ func (m *making) reconcile(ctx context.Context, sides branch.Sides) (*branch.Rec
 	sides.OnListJoin = joins.observe
 	found, err := reader.Reconcile(ctx, reader.Edition, sides)
 	if len(joins.conflicts) > 0 { // a wrong join is also the likely cause of err
-		return nil, refuseConflicts(joins.conflicts)
+		return nil, newConflictError(joins.conflicts)
 	}
 	if err == nil {
 		m.draft.Extensions = append(m.draft.Extensions, found.Extensions()...)
@@ -76,8 +77,8 @@ func (m *making) reconcile(ctx context.Context, sides branch.Sides) (*branch.Rec
 	return found, err
 }
 
-// runFound runs what the law has found, and then the choices of the order's signer.
-func (m *making) runFound(ctx context.Context, found *branch.Reconciled) error {
+// runReconciled runs the transactions that the Merger has found, and then the signer's choices.
+func (m *orderBuilder) runReconciled(ctx context.Context, found *branch.Reconciled) error {
 	if err := m.run(ctx, found, found.Spans); err != nil || len(found.Carried) == 0 {
 		return err
 	}
@@ -86,9 +87,9 @@ func (m *making) runFound(ctx context.Context, found *branch.Reconciled) error {
 	if m.Mode != object.ModeExclude {
 		message = "Choose " + m.Mode.String() + " where both sides have changed a cell"
 	}
-	err := m.carry(ctx, found.Carried, message)
+	err := m.runEffects(ctx, found.Carried, message)
 	if m.Mode != object.ModeTheirs {
-		m.result.Forced = 0 // they change no row
+		m.result.Forced = 0 // these choices keep the shown values
 	}
 	return err
 }

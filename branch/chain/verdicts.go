@@ -13,34 +13,34 @@ import (
 	"aergo/repo/state"
 )
 
-// Account is the tree that says what became of every transaction on a branch. A batch's
-// transactions are cut in spans of accountSpan, so that no value grows with the batch: the
-// key is the batch's mark height (8 bytes, big-endian), its id, and the span (4 bytes,
-// big-endian); the value is the span's runs in ascending order. A transaction in no run
-// has not been decided here.
+// VerdictTree holds the verdict of every transaction that a branch has seen. Its root is Header.Account.
+//
+// A batch is cut into spans of verdictSpan transactions, so that values stay small. A key is the batch's mark
+// height (8 bytes, big-endian), its ID, and the span's number (4 bytes, big-endian). The value is the span's
+// runs in ascending order. A transaction that is in no run is undecided on the branch.
 type Account struct{ state.Tree }
 
 const (
-	accountSpan    = 4096
-	accountKeySize = 8 + object.HashSize + 4
+	verdictSpan    = 4096
+	verdictKeySize = 8 + object.HashSize + 4
 
-	usualValueBytes = 5 // of a span with one run of few transactions
+	usualValueBytes = 5 // typical size of a value with one short run
 )
 
-// accountKey returns the key of one span of a batch.
-func accountKey(markHeight uint64, batch object.Hash, span uint64) []byte {
-	return appendAccountKey(make([]byte, 0, accountKeySize), markHeight, batch, span)
+// verdictKey returns the key of one span of a batch.
+func verdictKey(markHeight uint64, batch object.Hash, span uint64) []byte {
+	return appendVerdictKey(make([]byte, 0, verdictKeySize), markHeight, batch, span)
 }
 
-func appendAccountKey(k []byte, markHeight uint64, batch object.Hash, span uint64) []byte {
+func appendVerdictKey(k []byte, markHeight uint64, batch object.Hash, span uint64) []byte {
 	k = binary.BigEndian.AppendUint64(k, markHeight)
 	k = append(k, batch[:]...)
 	return binary.BigEndian.AppendUint32(k, uint32(span))
 }
 
-// splitAccountKey is the inverse of accountKey.
-func splitAccountKey(k []byte) (markHeight uint64, batch object.Hash, span uint64, err error) {
-	if len(k) != accountKeySize {
+// splitVerdictKey is the inverse of verdictKey.
+func splitVerdictKey(k []byte) (markHeight uint64, batch object.Hash, span uint64, err error) {
+	if len(k) != verdictKeySize {
 		return 0, object.Hash{}, 0, fmt.Errorf("account: %w: key of %d bytes", object.ErrMalformed, len(k))
 	}
 	return binary.BigEndian.Uint64(k), object.Hash(k[8 : 8+object.HashSize]), uint64(binary.BigEndian.Uint32(k[8+object.HashSize:])), nil
@@ -48,21 +48,21 @@ func splitAccountKey(k []byte) (markHeight uint64, batch object.Hash, span uint6
 
 // splitSpans cuts runs at span boundaries and calls fn for each span that has any.
 func splitSpans(runs []object.Run, fn func(span uint64, runs []object.Run)) {
-	if len(runs) == 1 && runs[0].First/accountSpan == (runset.End(runs[0])-1)/accountSpan { // as in most batches
-		fn(runs[0].First/accountSpan, runs[:1:1])
+	if len(runs) == 1 && runs[0].First/verdictSpan == (runset.End(runs[0])-1)/verdictSpan { // the usual case
+		fn(runs[0].First/verdictSpan, runs[:1:1])
 		return
 	}
 	var part []object.Run
 	var span uint64
 	for _, run := range runset.Sorted(runs) {
 		for run.Count > 0 {
-			s := run.First / accountSpan
+			s := run.First / verdictSpan
 			if s != span && len(part) > 0 {
 				fn(span, part)
 				part = nil
 			}
 			span = s
-			n := min(run.Count, (s+1)*accountSpan-run.First)
+			n := min(run.Count, (s+1)*verdictSpan-run.First)
 			part = append(part, object.Run{First: run.First, Count: n, Verdict: run.Verdict})
 			run.First, run.Count = run.First+n, run.Count-n
 		}
@@ -72,16 +72,16 @@ func splitSpans(runs []object.Run, fn func(span uint64, runs []object.Run)) {
 	}
 }
 
-// decodeRuns reads the value of a span: runs that ascend and lie within it.
+// decodeRuns decodes the value of a span, and checks that its runs ascend and lie within the span.
 func decodeRuns(value []byte, span uint64) ([]object.Run, error) {
 	r := object.NewReader(value)
 	runs := r.Runs()
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("account: %w", err)
 	}
-	at := span * accountSpan
+	at := span * verdictSpan
 	for _, run := range runs {
-		if run.First < at || runset.End(run) > (span+1)*accountSpan {
+		if run.First < at || runset.End(run) > (span+1)*verdictSpan {
 			return nil, fmt.Errorf("account: %w: runs overlap or leave their span", object.ErrMalformed)
 		}
 		at = runset.End(run)
@@ -89,14 +89,14 @@ func decodeRuns(value []byte, span uint64) ([]object.Run, error) {
 	return runs, nil
 }
 
-// Runs returns the verdicts of a batch's transactions in ascending order, none if the
-// batch never came here.
+// Runs returns the verdicts of a batch's transactions in ascending order, or nil if the branch has not seen
+// the batch.
 func (a Account) Runs(ctx context.Context, markHeight uint64, batch object.Hash) ([]object.Run, error) {
 	var all []object.Run
-	from := accountKey(markHeight, batch, 0)
-	to := append(accountKey(markHeight, batch, 1<<32-1), 0)
+	from := verdictKey(markHeight, batch, 0)
+	to := append(verdictKey(markHeight, batch, 1<<32-1), 0)
 	err := a.Range(ctx, from, to, func(k, value []byte) error {
-		_, _, span, err := splitAccountKey(k)
+		_, _, span, err := splitVerdictKey(k)
 		if err != nil {
 			return err
 		}
@@ -107,12 +107,12 @@ func (a Account) Runs(ctx context.Context, markHeight uint64, batch object.Hash)
 	return runset.Join(all), err
 }
 
-// RunsOf returns Runs of each batch. It looks up all together.
+// RunsOf returns Runs for each batch, looking most of them up in one pass.
 func (a Account) RunsOf(ctx context.Context, batches []Batch, workers int) ([][]object.Run, error) {
 	out := make([][]object.Run, len(batches))
-	var small []int // those that have a single span
+	var small []int // indices of batches with a single span
 	for i, b := range batches {
-		if b.Count <= accountSpan {
+		if b.Count <= verdictSpan {
 			small = append(small, i)
 			continue
 		}
@@ -125,10 +125,10 @@ func (a Account) RunsOf(ctx context.Context, batches []Batch, workers int) ([][]
 	slices.SortFunc(small, func(i, j int) int {
 		return cmp.Or(cmp.Compare(batches[i].Mark.Height, batches[j].Mark.Height), bytes.Compare(batches[i].ID[:], batches[j].ID[:]))
 	})
-	memory := make([]byte, 0, len(small)*accountKeySize)
+	memory := make([]byte, 0, len(small)*verdictKeySize)
 	for k, i := range small {
-		memory = appendAccountKey(memory, batches[i].Mark.Height, batches[i].ID, 0)
-		keys[k] = memory[k*accountKeySize : len(memory) : len(memory)]
+		memory = appendVerdictKey(memory, batches[i].Mark.Height, batches[i].ID, 0)
+		keys[k] = memory[k*verdictKeySize : len(memory) : len(memory)]
 	}
 	err := a.GetMany(ctx, keys, workers, func(k int, value []byte, ok bool) (err error) {
 		if ok {
@@ -139,16 +139,16 @@ func (a Account) RunsOf(ctx context.Context, batches []Batch, workers int) ([][]
 	return out, err
 }
 
-// AccountEntry is verdicts of one batch on a branch.
+// BatchVerdicts holds verdicts of one batch on a branch.
 type AccountEntry struct {
 	MarkHeight uint64
 	Batch      object.Hash
 	Runs       []object.Run // ascending
 }
 
-// Missing calls fn for every batch of which source has decided transactions that target
-// has not, in account order: the runs are those transactions, with the source's verdicts.
-// It costs as much as the accounts differ, whatever their size.
+// EachMissing calls fn, in key order, for every batch with transactions that source has decided and target
+// has not. The runs carry the source's verdicts. The cost is proportional to the difference between the
+// trees.
 func Missing(ctx context.Context, target, source Account, fn func(AccountEntry) error) error {
 	var last AccountEntry
 	flush := func() error {
@@ -162,7 +162,7 @@ func Missing(ctx context.Context, target, source Account, fn func(AccountEntry) 
 		if theirs == nil {
 			return nil
 		}
-		mark, batch, span, err := splitAccountKey(k)
+		mark, batch, span, err := splitVerdictKey(k)
 		if err != nil {
 			return err
 		}
@@ -192,18 +192,18 @@ func Missing(ctx context.Context, target, source Account, fn func(AccountEntry) 
 	return flush()
 }
 
-// Add returns the account with the runs of a block's entries added. marks tells the
-// mark height of each batch.
+// Add returns the tree with the verdicts of a block's entries added. marks maps each batch to its mark
+// height.
 func (a Account) Add(ctx context.Context, w state.NodeWriter, entries []object.Entry, marks map[object.Hash]uint64, workers int) (Account, error) {
-	changes := make([]accountChange, 0, len(entries))
-	memory := make([]byte, 0, len(entries)*(accountKeySize+usualValueBytes)) // of keys and values
+	changes := make([]verdictChange, 0, len(entries))
+	memory := make([]byte, 0, len(entries)*(verdictKeySize+usualValueBytes)) // arena for keys and values
 	for i := range entries {
 		e := &entries[i]
 		mark := marks[e.Batch]
 		splitSpans(e.Runs, func(span uint64, runs []object.Run) {
 			from := len(memory)
-			memory = appendAccountKey(memory, mark, e.Batch, span)
-			changes = append(changes, accountChange{memory[from:len(memory):len(memory)], span, runs})
+			memory = appendVerdictKey(memory, mark, e.Batch, span)
+			changes = append(changes, verdictChange{memory[from:len(memory):len(memory)], span, runs})
 		})
 	}
 	changes = joinChanges(sortChanges(changes))
@@ -238,22 +238,21 @@ func (a Account) Add(ctx context.Context, w state.NodeWriter, entries []object.E
 	return Account{tree}, nil
 }
 
-// accountChange is verdicts that one span of a batch gets.
-type accountChange struct {
+// verdictChange holds the new verdicts for one span of a batch.
+type verdictChange struct {
 	key  []byte
 	span uint64
 	runs []object.Run
 }
 
-// Decided calls fn, in account order, for what both accounts have decided of a batch, or of a
-// span of a large one, unless they are the same throughout. Runs ascend. It costs as much as
-// the accounts differ, whatever their size.
+// EachDecidedInBoth calls fn, in key order, for every span of a batch for which both trees have verdicts,
+// unless they are identical. The runs ascend. The cost is proportional to the difference between the trees.
 func Decided(ctx context.Context, a, b Account, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error) error {
 	return state.Diff(ctx, a.Tree, b.Tree, func(k, inA, inB []byte) error {
 		if inA == nil || inB == nil {
 			return nil
 		}
-		mark, batch, span, err := splitAccountKey(k)
+		mark, batch, span, err := splitVerdictKey(k)
 		if err != nil {
 			return err
 		}
@@ -269,20 +268,19 @@ func Decided(ctx context.Context, a, b Account, fn func(markHeight uint64, batch
 	})
 }
 
-// sortChanges returns changes in the order of their keys, those of one key as they came. What
-// moves while it sorts is a number and the first bytes that tell keys apart, so that few of the
-// keys themselves are looked at.
-func sortChanges(changes []accountChange) []accountChange {
-	type place struct {
-		mark, batch uint64 // the mark height, and the first bytes of the batch's id
+// sortChanges returns changes stably sorted by key. For speed it sorts small records with the first 16 bytes
+// of each key, and reads whole keys only to break ties.
+func sortChanges(changes []verdictChange) []verdictChange {
+	type sortKey struct {
+		mark, batch uint64 // mark height, and first bytes of the batch ID
 		number      int32
 	}
-	places := make([]place, len(changes))
+	order := make([]sortKey, len(changes))
 	for i := range changes {
 		k := changes[i].key
-		places[i] = place{binary.BigEndian.Uint64(k), binary.BigEndian.Uint64(k[8:]), int32(i)}
+		order[i] = sortKey{binary.BigEndian.Uint64(k), binary.BigEndian.Uint64(k[8:]), int32(i)}
 	}
-	slices.SortFunc(places, func(x, y place) int {
+	slices.SortFunc(order, func(x, y sortKey) int {
 		if x.mark != y.mark {
 			return cmp.Compare(x.mark, y.mark)
 		}
@@ -294,15 +292,15 @@ func sortChanges(changes []accountChange) []accountChange {
 		}
 		return cmp.Compare(x.number, y.number)
 	})
-	sorted := make([]accountChange, len(changes))
-	for i := range places {
-		sorted[i] = changes[places[i].number]
+	sorted := make([]verdictChange, len(changes))
+	for i := range order {
+		sorted[i] = changes[order[i].number]
 	}
 	return sorted
 }
 
-// joinChanges joins the changes of one span, which follow each other, in place.
-func joinChanges(changes []accountChange) []accountChange {
+// joinChanges merges adjacent changes with the same key, in place.
+func joinChanges(changes []verdictChange) []verdictChange {
 	out := changes[:0]
 	for _, c := range changes {
 		if n := len(out); n > 0 && bytes.Equal(out[n-1].key, c.key) {
@@ -314,10 +312,10 @@ func joinChanges(changes []accountChange) []accountChange {
 	return out
 }
 
-// Excluded calls fn for every transaction whose verdict is excluded, in account order.
+// EachExcluded calls fn for every excluded transaction, in key order.
 func (a Account) Excluded(ctx context.Context, fn func(batch object.Hash, index uint64) error) error {
 	return a.Range(ctx, nil, nil, func(k, value []byte) error {
-		_, batch, span, err := splitAccountKey(k)
+		_, batch, span, err := splitVerdictKey(k)
 		if err != nil {
 			return err
 		}

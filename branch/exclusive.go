@@ -6,17 +6,16 @@ import (
 	"slices"
 )
 
-// aloneView is the state as a transaction sees it that runs alone: all of it. Rows that
-// nobody declared get slots when they are first touched; as nothing else runs, nobody sees
-// the table of slots change.
-type aloneView struct {
+// exclusiveView is the unconfined view of a transaction that runs alone. It adds slots for undeclared rows on
+// first use, which is safe because no other transaction is running.
+type exclusiveView struct {
 	ctx   context.Context
 	stage *stage
-	authorship
+	txContext
 }
 
-// slotOf returns the number of the slot of a row.
-func (v *aloneView) slotOf(k []byte) (uint32, error) {
+// slotOf returns the slot of the row with key k, loading the row if it has none.
+func (v *exclusiveView) slotOf(k []byte) (uint32, error) {
 	s := v.stage
 	if id, ok := s.table.find(k); ok {
 		return id, nil
@@ -35,7 +34,7 @@ func (v *aloneView) slotOf(k []byte) (uint32, error) {
 }
 
 // Exists implements execution.View.
-func (v *aloneView) Exists(k []byte) (bool, error) {
+func (v *exclusiveView) Exists(k []byte) (bool, error) {
 	id, err := v.slotOf(k)
 	if err != nil {
 		return false, err
@@ -44,7 +43,7 @@ func (v *aloneView) Exists(k []byte) (bool, error) {
 }
 
 // Field implements execution.View.
-func (v *aloneView) Field(k []byte, name string) ([]byte, bool, error) {
+func (v *exclusiveView) Field(k []byte, name string) ([]byte, bool, error) {
 	id, err := v.slotOf(k)
 	if err != nil || !v.stage.slot(id).exists {
 		return nil, false, err
@@ -53,7 +52,7 @@ func (v *aloneView) Field(k []byte, name string) ([]byte, bool, error) {
 }
 
 // Row implements execution.View.
-func (v *aloneView) Row(k []byte) ([]byte, bool, error) {
+func (v *exclusiveView) Row(k []byte) ([]byte, bool, error) {
 	id, err := v.slotOf(k)
 	if err != nil {
 		return nil, false, err
@@ -62,6 +61,6 @@ func (v *aloneView) Row(k []byte) ([]byte, bool, error) {
 }
 
 // Rows implements execution.View.
-func (v *aloneView) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
+func (v *exclusiveView) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	return v.stage.eachRow(v.ctx, 0, prefix, fn)
 }

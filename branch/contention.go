@@ -12,16 +12,16 @@ import (
 	"aergo/table/execution"
 )
 
-// Hot finds, from what transactions declare and their access lists, at which rows they meet. It runs nothing
-// and checks no signature. Transactions of different stages (see StageTransactions) never run side by side,
-// so only those of one stage count as meeting, and memory follows the stage and the nodes of the tree, not
-// the block. It keeps top rows for each node, and for the block contention.RootRows.
+// Contention finds the rows at which the transactions of b conflict, from their declarations and access
+// lists. It executes nothing and checks no signature. Only transactions of one stage count as conflicting,
+// since different stages never run in parallel. The result has the top rows for each node of tree, and
+// contention.RootRows for the whole block.
 func (l *Ledger) Hot(ctx context.Context, b Block, tree dtt.Tree, top int) (*contention.Hotness, error) {
 	spans, err := l.spansOf(ctx, b)
 	if err != nil {
 		return nil, err
 	}
-	touches, err := l.Touching(ctx, b)
+	declarer, err := l.Touching(ctx, b)
 	if err != nil {
 		return nil, err
 	}
@@ -30,25 +30,25 @@ func (l *Ledger) Hot(ctx context.Context, b Block, tree dtt.Tree, top int) (*con
 		return nil, err
 	}
 
-	in := newFeed(l.Chain, l.Runtime, touches, spans, l.Workers.Workers())
+	in := newFeed(l.Chain, l.Runtime, declarer, spans, l.Workers.Workers())
 	*in.lists = accesslist.ListsOf(published)
-	return hot(ctx, in, tree, top, StageTransactions)
+	return countContention(ctx, in, tree, top, StageTransactions)
 }
 
-// hot is Hot for the transactions of a feed, in stages of the given size.
-func hot(ctx context.Context, in *feed, tree dtt.Tree, top, stageTransactions int) (*contention.Hotness, error) {
+// countContention implements Contention for the transactions of a feed, in stages of the given size.
+func countContention(ctx context.Context, in *feed, tree dtt.Tree, top, stageTransactions int) (*contention.Hotness, error) {
 	s, counter, count := newStage(in.runtime, 1), contention.NewCounter(tree, top), 0
-	err := in.each(ctx, func(it *item, declared []execution.Access) error {
+	err := in.each(ctx, func(it *stageTx, declared []execution.Access) error {
 		s.add(*it, declared)
 		if count++; count%stageTransactions != 0 {
 			return nil
 		}
-		return s.countIn(counter)
+		return s.flushTo(counter)
 	})
 	if err != nil {
 		return nil, err
 	}
-	if err := s.countIn(counter); err != nil {
+	if err := s.flushTo(counter); err != nil {
 		return nil, err
 	}
 
@@ -58,29 +58,28 @@ func hot(ctx context.Context, in *feed, tree dtt.Tree, top, stageTransactions in
 	return counter.Result(), nil
 }
 
-// countIn gives what the stage declares to a counter, and empties the stage.
-func (s *stage) countIn(counter *contention.Counter) error {
+// flushTo passes the stage's declarations to counter, and resets the stage.
+func (s *stage) flushTo(counter *contention.Counter) error {
 	defer s.reset()
-	described := contention.Stage{Transactions: make([]contention.Transaction, len(s.items))}
+	described := contention.Stage{Transactions: make([]contention.Transaction, len(s.txs))}
 	described.Claimed = func(name dtt.Unit) (uint32, bool) {
-		r, ok := s.reachNamed(name)
+		r, ok := s.accessNamed(name)
 		return r.slot, ok
 	}
 	for _, sl := range s.table.all() {
 		described.Rows = append(described.Rows, contention.Row{Key: sl.key, IsContended: sl.contended()})
 	}
 
-	accesses := make([]contention.Access, len(s.reaches))
-	for i, r := range s.reaches {
+	accesses := make([]contention.Access, len(s.accesses))
+	for i, r := range s.accesses {
 		accesses[i] = contention.Access{Unit: contention.Unit{Row: r.slot, Part: r.part, Field: r.field}, Mode: r.mode}
-		// Changes of a row that they might make too long do not commute. What it held before is not looked
-		// at.
-		if r.part == execution.PartRow && r.mode == execution.Delta && s.isTight(s.slot(r.slot)) {
+		// Changes that might make a row too large do not commute. The row's earlier size is ignored here.
+		if r.part == execution.PartRow && r.mode == execution.Delta && s.mayOverflow(s.slot(r.slot)) {
 			accesses[i].Mode = execution.Write
 		}
 	}
-	for i := range s.items {
-		described.Transactions[i] = contention.Transaction{Accesses: accesses[s.starts[i]:s.starts[i+1]], IsAlone: s.items[i].alone}
+	for i := range s.txs {
+		described.Transactions[i] = contention.Transaction{Accesses: accesses[s.starts[i]:s.starts[i+1]], IsAlone: s.txs[i].alone}
 	}
 
 	switch err := counter.Add(&described); {
@@ -92,8 +91,8 @@ func (s *stage) countIn(counter *contention.Counter) error {
 	return nil
 }
 
-// spansOf returns what a block takes, in block order, without looking at its right to. What
-// the source of a merge decided does not run, and declares nothing.
+// spansOf returns the transactions of b in block order, without checking that they may enter it. Inherited
+// and dropped transactions are marked Decided, so they declare nothing.
 func (l *Ledger) spansOf(ctx context.Context, b Block) ([]Span, error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {
@@ -106,13 +105,13 @@ func (l *Ledger) spansOf(ctx context.Context, b Block) ([]Span, error) {
 		if err != nil {
 			return nil, err
 		}
-		spans = append(spans, decidedApart(batch, e)...)
+		spans = append(spans, entrySpans(batch, e)...)
 	}
 	return spans, nil
 }
 
-// decidedApart returns what an entry takes, with what had been decided before apart.
-func decidedApart(batch Batch, e *object.Entry) []Span {
+// entrySpans returns the spans of an entry, with inherited and dropped transactions in spans of their own.
+func entrySpans(batch Batch, e *object.Entry) []Span {
 	var spans []Span
 	add := func(first, count uint64, decided bool) {
 		if count > 0 {

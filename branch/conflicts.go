@@ -1,0 +1,123 @@
+package branch
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"aergo/branch/conflicts"
+	"aergo/branch/conflictsv1"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+)
+
+// An executor keeps the state's records of open conflicts up to date. Edition 0 has none, edition 1 uses
+// package conflictsv1, and later editions use package conflicts. In later editions, edits still resolve
+// conflicts that edition 1 recorded, until a merge converts the records.
+
+// SetReconciliation passes the Merger's result to the executor. It must be called before the merge's
+// transactions run.
+func (x *Executor) Merges(r *Reconciled) { x.reconciliation = r }
+
+// loadConflicts applies the edits of a pending reconciliation, and loads the conflict records.
+func (x *Executor) loadConflicts(ctx context.Context) (err error) {
+	found := x.reconciliation
+	x.reconciliation = nil
+	if !editions.Of(x.edition).RecordsConflicts {
+		return nil
+	}
+	if found != nil {
+		if err := x.applyEdits(ctx, found.Edits); err != nil {
+			return err
+		}
+	}
+	if x.disputes == nil {
+		if x.disputes, err = conflictsv1.Open(ctx, x.tree); err != nil {
+			return err
+		}
+	}
+	if found != nil {
+		found.applyDisputes(x.disputes)
+	}
+	if editions.Of(x.edition).CellMerge && x.conflicts == nil {
+		x.conflicts, err = conflicts.Open(ctx, x.tree)
+	}
+	return err
+}
+
+// saveConflicts writes the conflict records that have changed.
+func (x *Executor) saveConflicts(ctx context.Context) error {
+	if x.disputes != nil {
+		if err := x.applyEdits(ctx, x.disputes.Edits()); err != nil {
+			return err
+		}
+	}
+	if x.conflicts == nil {
+		return nil
+	}
+	return x.applyEdits(ctx, x.conflicts.Edits())
+}
+
+func (x *Executor) applyEdits(ctx context.Context, edits []state.Edit) (err error) {
+	if len(edits) > 0 {
+		x.tree, err = x.tree.Update(ctx, x.writer, edits, x.pool.Workers())
+	}
+	return err
+}
+
+// watchedEffects returns deep copies of the effects on rows that the conflict set watches.
+func watchedEffects(set *conflicts.Book, effects []execution.Effect) (out []execution.Effect) {
+	if set == nil || !set.IsWatching() {
+		return nil
+	}
+	for _, e := range effects {
+		if !set.Watches(e.Key) {
+			continue
+		}
+		e.Key, e.Row, e.Fields = bytes.Clone(e.Key), bytes.Clone(e.Row), slices.Clone(e.Fields)
+		for i := range e.Fields {
+			e.Fields[i].Value = bytes.Clone(e.Fields[i].Value)
+		}
+		out = append(out, e)
+	}
+	return out
+}
+
+// recordOutcome updates the block's flags and the conflict records with the outcome of transaction i.
+func (x *Executor) recordOutcome(span *Span, i int) {
+	s := x.stage
+	it, d := &s.txs[i], &s.results[i]
+	x.isTimed = x.isTimed || d.isTimed
+	x.isOpaque = x.isOpaque || d.hasDeltas && !span.Decided && editions.Of(x.edition).CellMerge
+	if x.disputes != nil && (x.conflicts == nil || x.disputes.Count() > 0 && d.exclusion == nil) {
+		s.recordDisputes(x.disputes, span, i)
+	}
+	if x.conflicts == nil || span.Merged && span.Decided || span.ruling(it.index) != nil {
+		return // the Merger has already written the records
+	}
+	switch id := (TxID{Batch: span.Batch.ID, Index: it.index}); {
+	case d.verdict == object.VerdictDropped:
+		x.conflicts.Decide(id, cellmerge.GivenUp)
+	case d.exclusion != nil:
+		waits := conflicts.Standing{Decision: x.conflicts.Standing(id).Decision, IsAbsent: true}
+		if len(d.exclusion.Key) > 0 {
+			cell := s.conflictCells(i, d.exclusion)[0]
+			waits.Row, waits.Field, waits.EndsByEdit = cell.Key, cell.Field, !span.Merged
+		}
+		if !span.Replayed {
+			x.conflicts.SetStanding(id, waits)
+		}
+	case span.Replayed:
+		x.conflicts.Decide(id, cellmerge.Done)
+	}
+	for j := range d.watched {
+		if it.tx.Kind == object.TransactionCall {
+			x.conflicts.Call(&d.watched[j])
+		} else if !span.Merged && x.conflicts.Edit(&d.watched[j]) {
+			x.isOpaque = true
+		}
+	}
+}

@@ -1,0 +1,101 @@
+package branch
+
+import (
+	"bytes"
+	"context"
+
+	"aergo/repo/state"
+	"aergo/table/execution"
+)
+
+// Schema dependencies. A transaction's declaration is derived from some rows of the state before the block,
+// such as a table's rules or a contract's source. Once a transaction may have changed such a row, the
+// declarations that depend on it may be wrong, so later transactions with these declarations run alone.
+//
+// A validator sees the whole block and tracks all dependencies. An executor that resumes from a stored
+// PendingResult has not seen the earlier transactions, and could run transactions in parallel that the
+// validator would not. So when a declaration depends on a row that differs from the parent's state, it reads
+// the earlier transactions again. Comparing the rows suffices because no result is stored in which a
+// dependency may have been changed and has its old value (see findRevertedDependency).
+
+// trackDependencies makes a transaction run alone if its declaration depends on a row that an earlier
+// transaction of the block may have changed, and records the dependencies that it may change itself.
+func (x *Executor) trackDependencies(it *stageTx, declared []execution.Access) {
+	for i := range declared {
+		a := &declared[i]
+		if a.Mode == execution.Read && a.Premise&x.dependencies[string(a.Key)] != 0 {
+			it.alone = true
+		}
+	}
+	for i := range declared {
+		if a := &declared[i]; a.Premise != 0 && a.Mode != execution.Read {
+			x.dependencies[string(a.Key)] |= a.Premise
+			it.changesDependency = true
+		}
+	}
+}
+
+// resumeState is the dependency tracking of an executor that resumes from a PendingResult.
+type resumeState struct {
+	parent, stored state.Tree      // states before the block, and after the transactions of the stored result
+	unseen         Span            // these transactions; empty once their dependencies are tracked
+	unchanged      map[string]bool // dependencies that are equal in both states
+	// isReverted is set if a dependency that a transaction may have changed has the same value as before the
+	// block.
+	isReverted bool
+}
+
+// checkUnseenDependencies calls trackUnseen if one of the declared accesses depends on a row that the stored
+// result has changed.
+func (x *Executor) checkUnseenDependencies(ctx context.Context, declared []execution.Access) error {
+	p := x.resumed
+	for i := 0; i < len(declared) && p.unseen.Count > 0; i++ {
+		a := &declared[i]
+		if a.Premise == 0 || a.Mode != execution.Read || p.unchanged[string(a.Key)] {
+			continue
+		}
+		same, err := haveSameRow(ctx, p.parent, p.stored, a.Key)
+		if err != nil {
+			return err
+		}
+		if !same {
+			return x.trackUnseen(ctx)
+		}
+		p.unchanged[string(a.Key)] = true
+	}
+	return nil
+}
+
+// trackUnseen reads the transactions of the stored result, and records the dependencies that they may have
+// changed.
+func (x *Executor) trackUnseen(ctx context.Context) error {
+	declarer := DeclarerOver(ctx, x.runtime, x.resumed.parent, x.directory)
+	in := newFeed(x.chain, x.runtime, declarer, []Span{x.resumed.unseen}, x.pool.Workers())
+	x.resumed.unseen = Span{}
+	return in.each(ctx, func(it *stageTx, declared []execution.Access) error {
+		x.trackDependencies(it, declared)
+		return nil
+	})
+}
+
+// findRevertedDependency sets x.resumed.isReverted.
+func (x *Executor) findRevertedDependency(ctx context.Context) (err error) {
+	if x.resumed == nil {
+		return nil
+	}
+	for k := range x.dependencies {
+		if x.resumed.isReverted, err = haveSameRow(ctx, x.resumed.parent, x.tree, []byte(k)); err != nil || x.resumed.isReverted {
+			break
+		}
+	}
+	return err
+}
+
+func haveSameRow(ctx context.Context, a, b state.Tree, k []byte) (bool, error) {
+	inA, _, err := a.Get(ctx, k)
+	if err != nil {
+		return false, err
+	}
+	inB, _, err := b.Get(ctx, k)
+	return bytes.Equal(inA, inB), err
+}

@@ -1,0 +1,124 @@
+package branch
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/branch/conflictsv1"
+	"aergo/consensus/directory"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+)
+
+// Merger compares the two sides of a merge by the rules of one edition. The producer and all validators must
+// get the same answer, so it may depend only on the blocks. It is safe for concurrent use.
+type Merger interface {
+	// Reconcile compares the two sides of a merge.
+	Reconcile(ctx context.Context, l *Ledger, m Sides) (*Reconciled, error)
+}
+
+// Sides is the input of a Merger. From edition 2 on, a replay is a merge of the target with itself.
+type Sides struct {
+	Next           Next // the merge block, in which calls run
+	Target, Source Block
+	Mode           object.Mode
+	// Spans are the transactions of a replay or, in edition 1, of a merge, which the Merger annotates in
+	// place. Later editions find the transactions of a merge themselves.
+	Spans     []Span
+	Resolving *Resolving           // the target's merge logic, or nil
+	Nodes     state.NodeReader     // reads states
+	Directory *directory.Directory // the version that the block cites
+	// OnListJoin lets the maker of a block observe the lists that edition 2 joins. Validators leave it nil.
+	OnListJoin func(cellmerge.ListJoin)
+}
+
+// Reconcile compares the sides of a merge by the given edition. Edition 0 has no Merger; see SettleSpans.
+func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Reconciled, error) {
+	if l.Mergers == nil || l.Mergers(edition) == nil {
+		return nil, fmt.Errorf("the ledger has no merger of edition %d", edition)
+	}
+	if editions.Of(edition).CellMerge && edition != l.Edition {
+		// A clone in progress has no edition yet, and the Merger must try calls with the block's runtime.
+		later := *l
+		later.Edition, later.Runtime = edition, l.RuntimeOf(edition)
+		l = &later
+	}
+	return l.Mergers(edition).Reconcile(ctx, l, m)
+}
+
+// Reconciliation is a Merger's result: everything that is determined before the merge's transactions run.
+type Reconciled struct {
+	// Rulings prescribe the effects of transactions. A transaction without a ruling runs by its
+	// preconditions.
+	Rulings map[TxID]*execution.Ruling
+	// Carried are effects that the merge's author signs, one transaction each. In edition 1 they bring source
+	// values that no transaction of the source produces; in later editions they record the author's choices.
+	Carried []execution.Effect
+
+	// From edition 2 on:
+
+	// Spans are the transactions that the block must begin with.
+	Spans []Span
+	// Edits are applied to the state before any transaction runs, and are sorted by key. They hold the
+	// conflict records, and row changes that belong to no transaction of the block.
+	Edits []state.Edit
+	// HorizonMillis is the value for Horizon.
+	HorizonMillis uint64
+
+	// Only in edition 1:
+
+	// Decides is set if the merge resolves conflicts of the target, even if it brings no transaction.
+	Decides bool
+	// Kept are transactions that the target had excluded and excludes again.
+	Kept []object.Selection
+	// Again are transactions that the target had excluded and now applies, since the source has resolved
+	// their conflicts.
+	Again []Span
+
+	// Source is the head that is merged.
+	Source Block
+	// Disputes lists, for each excluded transaction, the cells whose conflicts stay open.
+	Disputes map[TxID][]conflictsv1.Cell
+	// Decided are the conflicts that the merge order resolves by choosing a side.
+	Decided []conflictsv1.At
+	// Over are removed from the target's conflict records without a decision, and Passed are added to them.
+	Over, Passed []conflictsv1.At
+	// Said are the source's decisions that the target adopts, by cell.
+	Said map[conflictsv1.Cell][]LeftOut
+}
+
+// applyDisputes applies the merge's changes to the conflict records of edition 1.
+func (r *Reconciled) applyDisputes(book *conflictsv1.Book) {
+	for _, p := range r.Decided {
+		book.Rule(p.Cell, p.LeftOut)
+	}
+	for _, p := range r.Over {
+		book.Settle(p.Cell, func(l LeftOut) bool { return l == p.LeftOut })
+	}
+	for _, p := range r.Passed {
+		book.Add(p.Cell, p.LeftOut)
+	}
+	for c, disputes := range r.Said {
+		book.Said(c, disputes)
+	}
+}
+
+// ruling returns the ruling for the transaction with the given index in the span's batch, or nil.
+func (s *Span) ruling(index uint64) *execution.Ruling {
+	if s.Reconciled == nil {
+		return nil
+	}
+	return s.Reconciled.Rulings[TxID{Batch: s.Batch.ID, Index: index}]
+}
+
+// Left returns the effects of a transaction that the merge has excluded, and whether the transaction has a
+// ruling. r may be nil.
+func (r *Reconciled) Left(batch object.Hash, index uint64) (left []execution.Effect, compared bool) {
+	if r == nil || r.Rulings[TxID{Batch: batch, Index: index}] == nil {
+		return nil, false
+	}
+	return r.Rulings[TxID{Batch: batch, Index: index}].Left, true
+}

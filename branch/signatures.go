@@ -1,0 +1,42 @@
+package branch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// signatureBatch collects the signatures of a block under validation. They are verified as a batch, which is
+// several times faster than one by one, while the block is executed.
+type signatureBatch struct {
+	verifier *key.Verifier
+	lineage  object.Hash
+	done     chan error
+}
+
+func (l *Ledger) newSignatureBatch() *signatureBatch {
+	return &signatureBatch{verifier: key.NewVerifier(l.Keys), lineage: l.Directory.Lineage}
+}
+
+// add adds the signature of the record id.
+func (s *signatureBatch) add(domain key.Domain, who object.Identity, id object.Hash, sig key.Signature) {
+	s.verifier.Add(key.Public(who.Key), domain, s.lineage, id, sig)
+}
+
+// start begins verification in the background. No signature may be added afterwards.
+func (s *signatureBatch) start(ctx context.Context, workers int) {
+	s.done = make(chan error, 1)
+	go func() { s.done <- s.verifier.VerifyAll(ctx, workers) }()
+}
+
+// wait waits for the verification. The error names the first bad signature, in the order of addition.
+func (s *signatureBatch) wait() error {
+	err := <-s.done
+	if bad := new(key.BatchError); errors.As(err, &bad) {
+		return fmt.Errorf("%w: %s: %w", SignatureFault(bad.Domain), bad.ID.Short(), err)
+	}
+	return err
+}

@@ -1,0 +1,148 @@
+package edition2
+
+import (
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+	"aergo/table/value"
+)
+
+// batchOps holds the calls of a batch, and its transactions that touch the wanted rows.
+type batchOps struct{ txs []txOps }
+
+// txOps holds the cell operations of a transaction that some block has applied. byRow is nil for a call.
+type txOps struct {
+	cellmerge.Tx
+	position cellmerge.Place
+	byRow    map[string][]*cellmerge.Act
+}
+
+// within returns the transactions that lie in run.
+func (b *batchOps) within(run object.Run) []txOps {
+	find := func(index uint64) int {
+		at, _ := slices.BinarySearchFunc(b.txs, index, func(t txOps, index uint64) int { return int(int64(t.Index - index)) })
+		return at
+	}
+	return b.txs[find(run.First):find(runset.End(run))]
+}
+
+// eachTransaction calls fn for count transactions of b from index first, with their prepared dictionaries.
+func (h *history) eachTransaction(chunks *branch.ChunkReader, b branch.Batch, first, count uint64, fn func(cellmerge.Tx, *object.Transaction, any)) {
+	h.fail(chunks.Transactions(h.ctx, b, first, count, branch.WithNames(h.ledger.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
+		fn(cellmerge.Tx{Batch: b.ID, Index: index}, tx, dict)
+		return h.err
+	})))
+}
+
+// operations returns the table operations of a transaction. Calls and malformed transactions have none.
+func (h *history) operations(id cellmerge.Tx) (ops []operation.Op, isCall bool) {
+	h.origin(id) // extends the horizon to its batch
+	h.eachTransaction(&h.chunks, h.batch(id.Batch), id.Index, 1, func(_ cellmerge.Tx, tx *object.Transaction, dict any) {
+		ops, isCall = h.decode(tx, dict), tx.Kind == object.TransactionCall
+	})
+	return ops, isCall
+}
+
+// decode returns a copy of the table operations of tx that the caller may retain.
+func (h *history) decode(tx *object.Transaction, dict any) (ops []operation.Op) {
+	h.ledger.Runtime.Operations(tx, dict, func(decoded []operation.Op) {
+		ops = slices.Clone(decoded)
+		for i := range ops {
+			ops[i].Key, ops[i].Fields = slices.Clone(ops[i].Key), slices.Clone(ops[i].Fields)
+		}
+	})
+	return ops
+}
+
+// loadBatchOps returns the cell operations of a batch on the wanted rows. The result is cached.
+func (h *history) loadBatchOps(id object.Hash) *batchOps {
+	if b := h.opsByBatch[id]; b != nil {
+		return b
+	}
+	batch, out := h.batch(id), &batchOps{}
+	h.opsByBatch[id] = out
+	h.extendHorizon(h.header(batch.Mark.Block).TimeMillis)
+	isWanted := func(op operation.Op) bool { return h.wanted[string(op.Key)] }
+	h.eachTransaction(&branch.ChunkReader{Chain: h.ledger.Chain}, batch, 0, batch.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
+		h.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
+			if tx.Kind != object.TransactionCall && !slices.ContainsFunc(ops, isWanted) {
+				return
+			}
+			place, isDone := h.origin(id)
+			if !isDone {
+				return
+			}
+			t := txOps{Tx: id, position: place}
+			if ops != nil {
+				t.byRow = cellOpsOf(cellmerge.Act{Tx: id, Place: place, Whole: groupHash(id, batch, ops), Chooses: batch.ByMerge() && h.origins.choosing[place.Block]}, ops, isWanted)
+			}
+			out.txs = append(out.txs, t)
+		})
+	})
+	return out
+}
+
+// cellOpsOf converts the table operations that pass keep into cell operations, by row: one on the row's
+// existence, and one per field. like is the template for their common fields.
+func cellOpsOf(like cellmerge.Act, ops []operation.Op, keep func(operation.Op) bool) map[string][]*cellmerge.Act {
+	kinds := [...]cellmerge.Kind{operation.Incr: cellmerge.Add, operation.Append: cellmerge.Append, operation.Remove: cellmerge.Remove, operation.Define: cellmerge.Write}
+	byRow := map[string][]*cellmerge.Act{}
+	for _, op := range ops {
+		if !keep(op) {
+			continue
+		}
+		like.Exact, like.Replaces = op.Flags&operation.Exact != 0, op.Code == operation.Replace
+		like.Makes = op.Code != operation.Del && makesRow(&op)
+		cellOps := make([]cellmerge.Act, 1+len(op.Fields))
+		for i := range cellOps {
+			like.Place.Number++
+			cellOps[i] = like
+			if i > 0 {
+				cellOps[i].Field, cellOps[i].Kind, cellOps[i].Value = op.Fields[i-1].Name, kinds[op.Code], nilIfAbsent(op.Fields[i-1].Value)
+			} else if op.Code != operation.Del {
+				cellOps[i].Value = cellmerge.There()
+			}
+			byRow[string(op.Key)] = append(byRow[string(op.Key)], &cellOps[i])
+		}
+	}
+	return byRow
+}
+
+// makesRow reports whether op creates its row if the row is absent.
+func makesRow(op *operation.Op) bool {
+	return op.Code == operation.Insert || op.Code.IsFieldwise() && !op.SawRow || op.Flags&(operation.Create|operation.Force) != 0
+}
+
+// nilIfAbsent returns v, or nil if v encodes the absent value.
+func nilIfAbsent(v []byte) []byte {
+	if value.Absent(v) {
+		return nil
+	}
+	return v
+}
+
+// groupHash returns cellmerge.CellOp.Whole for a transaction: zero if its cells are independent, and
+// otherwise a hash that identifies it as an atomic group. Two transactions that write the same values get the
+// same hash and count as one. A transaction that adds or is exact gets a unique hash, since each occurrence
+// counts. The cells in a batch that a merge generated are independent.
+func groupHash(id cellmerge.Tx, batch branch.Batch, ops []operation.Op) object.Hash {
+	isExact := func(op operation.Op) bool { return op.Flags&operation.Exact != 0 }
+	if batch.ByMerge() || len(ops) == 1 && !isExact(ops[0]) {
+		return object.Hash{}
+	}
+	var encoded []byte
+	for _, op := range ops {
+		if op.Code.IsDelta() || isExact(op) {
+			return object.Sum(object.AppendUint(id.Batch[:], id.Index))
+		}
+		encoded = object.AppendArray(object.AppendBytes(value.AppendBool(encoded, op.Code == operation.Del), op.Key), len(op.Fields))
+		for _, f := range op.Fields {
+			encoded = append(object.AppendText(encoded, f.Name), f.Value...)
+		}
+	}
+	return object.Sum(encoded)
+}

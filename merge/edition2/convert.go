@@ -1,0 +1,117 @@
+package edition2
+
+import (
+	"maps"
+	"slices"
+
+	"aergo/branch/conflicts"
+	"aergo/branch/conflictsv1"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+	"aergo/table/value"
+)
+
+// convertEdition1 presents the open conflicts that edition 1 recorded in b in the form of edition 2. A
+// transaction that was excluded as a whole waits, until the next merge of a branch that has it. For a partly
+// applied transaction, the cell lists the value of the head that it was merged from.
+func (h *history) convertEdition1(b *blockView) {
+	list, err := conflictsv1.List(h.ctx, b.state)
+	if h.fail(err) || len(list) == 0 {
+		return
+	}
+	b.converted = map[string]cellmerge.Row{}
+	var parts []conflictsv1.At
+	rows := map[string]bool{}
+	for _, d := range list {
+		for _, left := range d.Left {
+			tx := cellmerge.Tx{Batch: left.Batch, Index: left.Index}
+			if verdict, _ := h.verdict(b, tx); verdict == object.VerdictExcluded {
+				h.convertExcluded(b, d.Cell(), tx)
+			} else if !left.Head.IsZero() {
+				parts, rows[string(d.Key)] = append(parts, conflictsv1.At{Cell: d.Cell(), LeftOut: left}), true
+			}
+		}
+	}
+
+	// cellmerge may be in the middle of other rows, so their caches are restored afterwards.
+	wanted, read, diffs := h.wanted, h.opsByBatch, h.diffs
+	h.setWantedRows(rows)
+	for _, at := range parts {
+		h.convertPartial(b, at.Cell, cellmerge.Tx{Batch: at.Batch, Index: at.Index}, at.Head)
+	}
+	h.wanted, h.opsByBatch, h.diffs = wanted, read, diffs
+}
+
+// convertExcluded marks tx as waiting. An edit of the cell gives it up only if it is a single operation that
+// conflicts in no other cell; otherwise its other values would be lost with it.
+func (h *history) convertExcluded(b *blockView, cell conflictsv1.Cell, tx cellmerge.Tx) {
+	if s, known := b.statuses[tx]; known {
+		if s.Waits() && (s.Row != cell.Key || s.Field != cell.Field) {
+			s.EndsByEdit = false
+			b.statuses[tx] = s
+		}
+		return
+	}
+	ops, _ := h.operations(tx)
+	isSingle := len(ops) == 1 && ops[0].Flags&operation.Exact == 0
+	b.statuses[tx] = conflicts.Standing{IsAbsent: true, EndsByEdit: isSingle, Row: cell.Key, Field: cell.Field}
+}
+
+// convertPartial lists head's value in the cell, unless b has overwritten it. Edition 1 does not record the
+// writer of either value, so both are looked up: a value without a writer would yield to any other.
+func (h *history) convertPartial(b *blockView, cell conflictsv1.Cell, tx cellmerge.Tx, head object.Hash) {
+	h.extendHorizon(h.header(head).TimeMillis)
+	row, is := b.converted[cell.Key]
+	if !is {
+		row = h.Row(b.ID, cell.Key)
+	}
+	theirs := cellmerge.Row{Fields: h.shownRow(h.view(head), cell.Key)}
+	other := cellmerge.Alternative{Value: theirs.Cell(cell.Field).Shown(), By: tx}
+	if row.Cell(cell.Field).Has(other.Value) || row.Fields == nil && cell.Field != cellmerge.Existence {
+		return
+	}
+	if by := writerOf(h.opsOnCell(head, h.Before(tx), cell), other.Value); by != (cellmerge.Tx{}) && h.Has(b.ID, by) {
+		other.By = by
+	}
+	own := h.opsOnCell(b.ID, head, cell)
+	replaces := func(a *cellmerge.Act) bool { return a.Kind == cellmerge.Write && h.Saw(a.Tx, other.By) }
+	if cell.Field != cellmerge.Existence && slices.ContainsFunc(own, replaces) {
+		return
+	}
+
+	values := append(slices.Clone(row.Cell(cell.Field)), other)
+	if values[0].By == (cellmerge.Tx{}) {
+		values[0].By = writerOf(own, values[0].Value)
+	}
+	open := map[string]cellmerge.Cell{}
+	maps.Copy(open, row.Open)
+	open[cell.Field] = values
+	if row.Fields == nil {
+		row.Fields = theirs.Fields
+	}
+	b.converted[cell.Key] = cellmerge.Row{Fields: row.Fields, Open: open}
+}
+
+// opsOnCell returns the operations on cell that the block in has and notIn lacks, latest first.
+func (h *history) opsOnCell(in, notIn cellmerge.Block, cell conflictsv1.Cell) []*cellmerge.Act {
+	cellOps := slices.DeleteFunc(slices.Clone(h.Only(in, notIn, cell.Key)), func(a *cellmerge.Act) bool { return a.Field != cell.Field })
+	slices.SortFunc(cellOps, func(a, b *cellmerge.Act) int { return b.Place.Compare(a.Place) })
+	return cellOps
+}
+
+// writerOf returns the transaction to which the value v is attributed, given the operations on its cell,
+// latest first: the latest write of v, else the latest write, else the latest operation. It is zero if there
+// are none.
+func writerOf(cellOps []*cellmerge.Act, v []byte) cellmerge.Tx {
+	for _, fits := range [...]func(*cellmerge.Act) bool{
+		func(a *cellmerge.Act) bool { return a.Kind == cellmerge.Write && value.Equal(a.Value, v) },
+		func(a *cellmerge.Act) bool { return a.Kind == cellmerge.Write },
+		func(*cellmerge.Act) bool { return true },
+	} {
+		if at := slices.IndexFunc(cellOps, fits); at >= 0 {
+			return cellOps[at].Tx
+		}
+	}
+	return cellmerge.Tx{}
+}
