@@ -10,42 +10,43 @@ import (
 	"aergo/table/value"
 )
 
-// Tx names a transaction. The zero Tx is one that everybody has seen, and nobody needs to name.
+// Tx identifies a transaction. The zero Tx stands for a writer that every branch has seen, and whose identity
+// therefore does not matter.
 type Tx struct {
 	Batch object.Hash
 	Index uint64
 }
 
-// Compare orders transactions by their names, which says nothing about their time.
+// Compare orders transactions by batch hash and index. The order is unrelated to time.
 func (t Tx) Compare(u Tx) int {
 	return cmp.Or(bytes.Compare(t.Batch[:], u.Batch[:]), cmp.Compare(t.Index, u.Index))
 }
 
-// Existence is the field that stands for whether a row is there. Its value is There, or absent.
+// Existence is the name of the pseudo-field that holds whether a row exists. Its value is Present() or nil.
 const Existence = ""
 
-// There is the value of Existence in a row that is there.
+// Present returns the value of Existence in a row that exists.
 func There() []byte { return value.AppendBool(nil, true) }
 
-// Alternative is a value of a cell, with all additions that count for it.
+// Alternative is one value of a cell, with all additions that count for it already applied.
 type Alternative struct {
 	Value []byte // encoded; nil is absent
-	By    Tx     // that wrote it
+	By    Tx     // the transaction that wrote the value
 }
 
-// Cell is what a branch has in a cell: the value that it shows, then those that are open beside it. A value
-// that several have written stands once for each. A Cell is never empty.
+// Cell is the content of a cell on one branch: first the shown value, then the other values if the cell is
+// open. A value that several transactions wrote appears once for each. A Cell is never empty.
 type Cell []Alternative
 
 // Shown returns the value that the branch shows.
 func (c Cell) Shown() []byte { return c[0].Value }
 
-// IsOpen says whether there is something to decide.
+// IsOpen reports whether the cell has more than one distinct value.
 func (c Cell) IsOpen() bool {
 	return slices.ContainsFunc(c, func(a Alternative) bool { return !value.Equal(a.Value, c[0].Value) })
 }
 
-// Has says whether a value is shown or listed.
+// Has reports whether v is shown or listed.
 func (c Cell) Has(v []byte) bool {
 	return slices.ContainsFunc(c, func(a Alternative) bool { return value.Equal(a.Value, v) })
 }
@@ -55,15 +56,15 @@ func (c Cell) Listed() []Alternative {
 	return slices.DeleteFunc(slices.Clone(c), func(a Alternative) bool { return value.Equal(a.Value, c[0].Value) })
 }
 
-// alike says whether two cells have the same values, whichever they show.
-func (c Cell) alike(other Cell) bool {
+// sameValues reports whether two cells have the same set of values, regardless of which is shown.
+func (c Cell) sameValues(other Cell) bool {
 	lacks := func(c Cell) func(Alternative) bool { return func(a Alternative) bool { return !c.Has(a.Value) } }
 	return !slices.ContainsFunc(c, lacks(other)) && !slices.ContainsFunc(other, lacks(c))
 }
 
-// showing returns the cell with the first of some values in front that it has, and the others in the order
-// of their transactions.
-func (c Cell) showing(wanted ...[]byte) Cell {
+// withShown returns a copy of the cell in canonical order: in front the first of the wanted values that the
+// cell has, then the others by transaction, without duplicates.
+func (c Cell) withShown(wanted ...[]byte) Cell {
 	c = slices.Clone(c)
 	slices.SortStableFunc(c, func(a, b Alternative) int { return cmp.Or(a.By.Compare(b.By), bytes.Compare(a.Value, b.Value)) })
 	c = slices.CompactFunc(c, func(a, b Alternative) bool { return a.By == b.By && value.Equal(a.Value, b.Value) })
@@ -76,22 +77,22 @@ func (c Cell) showing(wanted ...[]byte) Cell {
 	return c
 }
 
-// Row is what a branch has of a row.
+// Row is the content of a row on one branch, including its open cells.
 type Row struct {
-	// Fields is the encoded row with the values that its cells show. It is nil if the row is not there, and
-	// nobody disputes that.
+	// Fields is the encoded row of the shown values. A hidden row keeps its fields here. It is nil if the row
+	// is absent and its existence is not open.
 	Fields []byte
-	// Open has the cells that are open, by field.
+	// Open holds the open cells, by field.
 	Open map[string]Cell
 }
 
-// IsHidden says whether the branch shows the row as deleted, though that is open.
+// IsHidden reports whether the row's existence is open and the branch shows the row as deleted.
 func (r Row) IsHidden() bool {
 	c := r.Open[Existence]
 	return c != nil && c.Shown() == nil
 }
 
-// Shown returns the row as its table has it, nil for none.
+// Shown returns the row as it appears in its table, or nil if it is absent or hidden.
 func (r Row) Shown() []byte {
 	if r.IsHidden() {
 		return nil
@@ -99,7 +100,7 @@ func (r Row) Shown() []byte {
 	return r.Fields
 }
 
-// Cell returns a cell of the row. It costs a walk over the row.
+// Cell returns one cell of the row. It takes time linear in the size of the row.
 func (r Row) Cell(field string) Cell {
 	if c := r.Open[field]; c != nil {
 		return c
@@ -111,14 +112,14 @@ func (r Row) Cell(field string) Cell {
 	return Cell{{Value: v}}
 }
 
-// indexedRow is the Row of a block, whose cells are found at once.
+// indexedRow is a block's Row with its fields decoded, so that a cell is found by binary search.
 type indexedRow struct {
 	Row
 	block  Block
 	values []value.Field
 }
 
-func index(b Block, r Row) *indexedRow { return &indexedRow{r, b, rowcodec.List(r.Fields)} }
+func newIndexedRow(b Block, r Row) *indexedRow { return &indexedRow{r, b, rowcodec.List(r.Fields)} }
 
 func (r *indexedRow) cell(field string) Cell {
 	if field == Existence || r.Open[field] != nil {

@@ -2,28 +2,28 @@ package cellmerge
 
 import "slices"
 
-// Decision is what people have said about a transaction that has waited. It travels with merges.
+// Decision records how users have resolved a waiting transaction. Merges carry it from branch to branch.
 type Decision struct {
-	// Round counts how often it was said: whoever decides has seen all earlier rounds.
+	// Round is a logical clock: the author of a decision has seen a decision of each earlier round.
 	Round uint64
 	Said  Said
 }
 
-// Said is one decision about a transaction.
+// DecisionKind is the content of a Decision.
 type Said uint8
 
-// What can be said. The numbers are part of the format.
+// The kinds of decision. The numbers are part of the stored format.
 const (
-	Undecided Said = iota // it counts wherever it can, and waits elsewhere
-	Done                  // somebody has done it in spite of what was in its way
-	GivenUp               // it counts nowhere
+	Undecided Said = iota // the transaction applies where it can, and waits elsewhere
+	Done                  // a user has forced it in spite of its obstacle
+	GivenUp               // it applies on no branch
 )
 
-// Next returns the decision of somebody who knows this one.
+// Next returns the decision that supersedes d.
 func (d Decision) Next(said Said) Decision { return Decision{d.Round + 1, said} }
 
-// Join returns what two branches' decisions come to. If each has said otherwise without knowing of the other,
-// it is open between them.
+// Join merges the decisions of two branches. The higher round wins. Different decisions of the same round
+// were made independently, and cancel out to Undecided in the next round.
 func (d Decision) Join(other Decision) Decision {
 	switch {
 	case d.Round > other.Round, d == other:
@@ -34,18 +34,20 @@ func (d Decision) Join(other Decision) Decision {
 	return d.Next(Undecided)
 }
 
-// Decided is a transaction about which a side of a merge has a decision.
+// DecidedTx is a transaction on which at least one side of a merge has a decision.
 type Decided struct {
 	Incoming
 	Ours, Theirs Decision
 }
 
-// Agree returns what the decisions of both sides come to, and adds what is given up to Left. It comes before
-// Hold. If each side has given up a transaction of the other one on the same row, each has meant to keep its
-// own: that is open between them again.
+// MergeDecisions joins the decisions of both sides. It adds to m.Left each transaction that is given up and
+// that exactly one side has. Call it before FindBlocked.
+//
+// If each side has given up a transaction of the other on the same row, each meant to keep its own. Honoring
+// both decisions would lose both transactions, so they become Undecided again.
 func (m *Merge) Agree(decided []Decided) map[Tx]Decision {
 	out := make(map[Tx]Decision, len(decided))
-	var undone [2]map[string][]Tx // of each side, by row: what it has, and the other one has given up
+	var undone [2]map[string][]Tx // per side, by row: its transactions that the other side gave up
 	for _, d := range decided {
 		out[d.Tx] = d.Ours.Join(d.Theirs)
 		for side, own := range [...]Decision{d.Ours, d.Theirs} {

@@ -9,9 +9,9 @@ import (
 	"aergo/table/value"
 )
 
-// Edited returns the cells of a row that are still open after somebody on its branch has had an effect on it:
-// rule 5. To write a cell decides it, to add to it does not, and any edit says whether the row is there.
-// Recreating a hidden row says nothing about the fields that come back as they were.
+// OpenAfterEdit returns the cells of a row that are still open after a user's edit e (rule 5). A write
+// resolves its cell, an addition applies to all values and resolves nothing, and any edit resolves the row's
+// existence. Recreating a hidden row does not resolve the fields that come back unchanged.
 func Edited(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	isHidden := Row{Open: open}.IsHidden()
 	if e.Kind == execution.EffectDelete || e.Kind == execution.EffectPut && !isHidden {
@@ -30,24 +30,24 @@ func Edited(open map[string]Cell, e *execution.Effect) map[string]Cell {
 		}
 	}
 
-	var left map[string]Cell
+	var stillOpen map[string]Cell
 	for field, cell := range open {
 		v, isWritten := written[field]
 		if field == Existence || isHidden && (!value.Equal(v, cell.Shown()) || added[field] != nil) || !isHidden && isWritten {
 			continue
 		}
-		if cell = cell.with(added[field]); cell.IsOpen() {
-			if left == nil {
-				left = map[string]Cell{}
+		if cell = cell.withEffects(added[field]); cell.IsOpen() {
+			if stillOpen == nil {
+				stillOpen = map[string]Cell{}
 			}
-			left[field] = cell
+			stillOpen[field] = cell
 		}
 	}
-	return left
+	return stillOpen
 }
 
-// Called is Edited for an effect of a call of a contract. What that writes takes the place of the value that
-// is shown, and decides nothing.
+// OpenAfterCall is like OpenAfterEdit for an effect of a contract call. A contract cannot see that a cell is
+// open, so its write replaces the shown value and leaves the listed values in place.
 func Called(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	if e.Kind == execution.EffectDelete || (Row{Open: open}).IsHidden() {
 		return Edited(open, e)
@@ -61,20 +61,22 @@ func Called(open map[string]Cell, e *execution.Effect) map[string]Cell {
 			if f.Name == field && f.Kind <= execution.FieldUnset {
 				shown = f.Value
 			} else if f.Name == field {
-				cell = cell.with([]execution.FieldEffect{f})
+				cell = cell.withEffects([]execution.FieldEffect{f})
 				shown = cell.Shown()
 			}
 		}
-		open = withCell(open, field, cell.restated(shown))
+		open = withCell(open, field, cell.replaceShown(shown))
 	}
 	return open
 }
 
-// Restated returns open cells of which one shows another value, in the place of the one that it showed.
+// ReplaceShown returns a copy of open in which the cell of field shows a new value in place of the old one.
+// The cell is dropped if it is no longer open.
 func Restated(open map[string]Cell, field string, shown []byte) map[string]Cell {
-	return withCell(open, field, open[field].restated(shown))
+	return withCell(open, field, open[field].replaceShown(shown))
 }
 
+// withCell returns a copy of open with field set to c, or without field if c is not open.
 func withCell(open map[string]Cell, field string, c Cell) map[string]Cell {
 	open = maps.Clone(open)
 	if open[field] = c; !c.IsOpen() {
@@ -83,7 +85,7 @@ func withCell(open map[string]Cell, field string, c Cell) map[string]Cell {
 	return open
 }
 
-func (c Cell) restated(shown []byte) Cell {
+func (c Cell) replaceShown(shown []byte) Cell {
 	out := slices.Clone(c)
 	for i := range out {
 		if value.Equal(out[i].Value, c.Shown()) {
@@ -93,8 +95,8 @@ func (c Cell) restated(shown []byte) Cell {
 	return out
 }
 
-// with returns the cell with some additions in each value that they fit.
-func (c Cell) with(additions []execution.FieldEffect) Cell {
+// withEffects returns a copy of the cell with the additions applied to each value that they fit.
+func (c Cell) withEffects(additions []execution.FieldEffect) Cell {
 	out := make(Cell, len(c))
 	for i, a := range c {
 		for _, f := range additions {

@@ -14,12 +14,12 @@ var (
 	strict    = flag.Bool("strict", false, "a question too many is a fault, which shows its history")
 )
 
-// TestHistories holds the law to the book, in random histories of three to five people. In every eighth each
+// TestHistories checks the merge rules against the reference model in random histories of three to five people. In every eighth each
 // merge is made the other way round, too.
 func TestHistories(t *testing.T) {
 	for name, opts := range map[string]book.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
 		t.Run(name, func(t *testing.T) { play(t, opts, false, *histories, 500) })
-		// What a call has done is in no act, so that more is in doubt.
+		// The effects of calls are not available as ops, so more cells stay open.
 		t.Run(name+" with calls", func(t *testing.T) { play(t, opts, true, *histories/20, 10) })
 	}
 }

@@ -7,90 +7,95 @@ import (
 	"aergo/table/value"
 )
 
-// Block names a state of a branch with all that led to it.
+// Block identifies a state of a branch together with its history.
 type Block = object.Hash
 
-// History answers what a merge asks about the past. Rows are named by their state keys. Its methods return
-// no errors: one that fails answers anything, and the History's owner discards the merge.
+// History gives a merge access to the past. Rows are identified by their state keys. The methods return no
+// errors: an implementation that fails records the error and returns any answer, and its owner discards the
+// merge.
 //
-// A block has a transaction if it has taken it in, whether or not its value is shown. It does not have one
-// that waits there, or was given up.
+// A block "has" a transaction if it has taken the transaction in, whether or not its values are shown. It
+// does not have a transaction that waits there or was given up.
 type History interface {
-	// Row returns what a block has of a row. Open returns its open cells alone, which costs less.
+	// Row returns a row as of a block. Open returns only its open cells, which is cheaper.
 	Row(at Block, row string) Row
 	Open(at Block, row string) map[string]Cell
-	// Only returns the acts on a row that one block has and another has not, in any order.
+	// Only returns the ops on a row that block in has and block notIn does not, in any order.
 	Only(in, notIn Block, row string) []*Act
-	// Call returns the last call of a contract that one block has and another has not, zero if there is
-	// none or if no call can change the row. What calls do is in no act.
+	// Call returns the last contract call that block in has and block notIn does not. It returns the zero Tx
+	// if there is none, or if no call can change the row. The effects of calls are not available as ops.
 	Call(in, notIn Block, row string) Tx
-	// Has says whether a block has a transaction, Lacks whether it knows of one that it does not have.
+	// Has reports whether a block has a transaction. Lacks reports whether the block knows the transaction
+	// but does not have it.
 	Has(at Block, tx Tx) bool
 	Lacks(at Block, tx Tx) bool
-	// Before returns the block on which a transaction was first done.
+	// Before returns the block on top of which a transaction was first applied.
 	Before(tx Tx) Block
-	// Saw says whether the author of one transaction had another one.
+	// Saw reports whether the author of transaction by had transaction tx.
 	Saw(by, tx Tx) bool
-	// Bases returns the newest blocks that lead to both of two blocks.
+	// Bases returns the merge bases of two blocks: their newest common ancestors.
 	Bases(a, b Block) []Block
 }
 
-// Clash is a field in which each side has a value of its own, and nothing was open before.
+// Conflict is a field that was not open before, and to which the two sides have given different values.
 type Clash struct {
 	Row, Field string
-	// Base, Ours and Theirs are the encoded rows, nil for none.
+	// Base, Ours and Theirs are the encoded rows, nil if absent.
 	Base, Ours, Theirs []byte
-	// Writer has written the source's value; nil if no act that the merge brings has.
+	// Writer is the op that wrote the source's value, or nil if the merge brings no such op.
 	Writer *Act
 }
 
-// ListJoin is a field in which both sides have changed a list, with the list that has the changes of both.
+// ListJoin describes a list that both sides have changed, and the result of merging it by element.
 type ListJoin struct {
 	Row, Field                 string
 	Base, Ours, Theirs, Joined []byte // encoded lists
 	OurRow, TheirRow           []byte // encoded rows
 }
 
-// Merge is one merge of a source, theirs, into a target, ours. It is used by one goroutine.
+// Merge is one merge of a source, Theirs, into a target, Ours. Call MergeDecisions, then FindBlocked, and
+// then read the results with Row. It is not safe for concurrent use.
 type Merge struct {
 	History
 	Ours, Theirs Block
-	// Done are acts that wait on the target and are done now, by row, in a merge of the target with itself.
+	// Done holds, by row, the ops of waiting transactions that a user now forces. It is used when Ours equals
+	// Theirs, and takes the place of the source's ops.
 	Done map[string][]*Act
-	// Join, which may be nil, is asked before a field is left open. It says false to leave it so.
+	// Join, which may be nil, can resolve a conflict. If it returns false, the field is left open.
 	Join func(Clash) (joined []byte, ok bool)
 	// OnListJoin, which may be nil, observes each join of two lists. It has no effect on the result.
 	OnListJoin func(ListJoin)
-	// Left are the transactions of either side that the merge goes without. Hold adds to them.
+	// Left holds the transactions of either side that are excluded from the merge, because they wait or were
+	// given up. It must not be nil if MergeDecisions or FindBlocked is called, since both add to it.
 	Left map[Tx]bool
-	// Insisted are transactions that somebody does in spite of what is in their way. They never wait, and
-	// their values are shown: see Merged.Insisted.
+	// Forced holds the transactions that a user applies in spite of obstacles. They never wait, and their
+	// values are shown: see RowResult.Forced.
 	Insisted map[Tx]bool
 
 	rows map[string]*Merged
 }
 
-// Merged is a row as a merge leaves it.
+// RowResult is the result of merging one row.
 type Merged struct {
 	Row
-	// Cells has those that were merged, by field, open or not, with who wrote their values as far as the
-	// merge had to know.
+	// Cells holds every merged cell by field, open or not. Writers are filled in only where the merge needed
+	// them.
 	Cells map[string]Cell
-	// Insisted are the open cells that show what an insisted transaction has written, by field, ascending.
-	// Whoever insists has to choose these values.
+	// Forced lists, in ascending order, the open fields that show the value of a forced transaction. The user
+	// who forces it must sign a choice of these values.
 	Insisted []string
-	// Ours and Theirs are the rows of the sides.
+	// Ours and Theirs are the row on each side before the merge.
 	Ours, Theirs Row
 
-	byTx  map[Tx][]*Act // nil until actsOf needs it
+	byTx  map[Tx][]*Act // built on demand by opsOf
 	merge *rowMerge
 }
 
-// actsOf returns the acts of a transaction on the row, if one side has it alone.
-func (r *Merged) actsOf(tx Tx) []*Act {
-	own := [2][]*Act{r.merge.own(0).all, r.merge.own(1).all}
-	if len(own[0])+len(own[1]) <= fewActs {
-		return only(slices.Concat(own[0], own[1]), func(a *Act) bool { return a.Tx == tx })
+// opsOf returns the ops of tx on the row. It finds only transactions that exactly one side has.
+func (r *Merged) opsOf(tx Tx) []*Act {
+	own := [2][]*Act{r.merge.ownOps(0).all, r.merge.ownOps(1).all}
+	if len(own[0])+len(own[1]) <= maxScannedOps {
+		return filterOps(slices.Concat(own[0], own[1]), func(a *Act) bool { return a.Tx == tx })
 	}
 	if r.byTx == nil {
 		r.byTx = map[Tx][]*Act{}
@@ -101,16 +106,17 @@ func (r *Merged) actsOf(tx Tx) []*Act {
 	return r.byTx[tx]
 }
 
-// Of returns what the value that a side shows in a field has come to, 0 being ours and 1 theirs, and whether
-// it is still among the cell's.
+// SideValue returns the value that a side (0 for ours, 1 for theirs) showed in a field, with the other side's
+// additions applied, and reports whether the merged cell still has that value.
 func (r *Merged) Of(side int, field string) ([]byte, bool) {
-	c := cellMerge{rowMerge: r.merge, field: field, own: [2]*actList{r.merge.own(0), r.merge.own(1)}}
-	row := c.at(c.sides[side])
-	v := c.becomes(row.cell(field), r.Cells[field], 1-side)
+	c := cellMerge{rowMerge: r.merge, field: field, own: [2]*opList{r.merge.ownOps(0), r.merge.ownOps(1)}}
+	row := c.rowAt(c.sides[side])
+	v := c.mergedValue(row.cell(field), r.Cells[field], 1-side)
 	return v, r.Cells[field].Has(v) && (row.Fields != nil || field == Existence)
 }
 
-// Row returns what the merge makes of a row, without the transactions that are left so far.
+// Row returns the merged row, leaving out the transactions now in m.Left. The result is cached until
+// Invalidate or SetExcluded names the row.
 func (m *Merge) Row(row string) *Merged {
 	if m.rows[row] == nil {
 		if m.rows == nil {
@@ -118,48 +124,51 @@ func (m *Merge) Row(row string) *Merged {
 		}
 		r := m.newRowMerge(row)
 		m.rows[row] = r.run()
-		r.rows, r.lists = nil, nil // most rows are not asked about again
+		r.rows, r.lists = nil, nil // free the caches: most rows are merged only once
 	}
 	return m.rows[row]
 }
 
-// sawAct says whether the author of one act had seen another one, which may be of the same transaction.
-func (m *Merge) sawAct(by, act *Act) bool {
-	if by.Tx == act.Tx {
-		return by.Place.Number > act.Place.Number
+// sawOp reports whether the author of op by had seen op. Within one transaction, an op sees the ops before
+// it.
+func (m *Merge) sawOp(by, op *Act) bool {
+	if by.Tx == op.Tx {
+		return by.Place.Number > op.Place.Number
 	}
-	return m.Saw(by.Tx, act.Tx)
+	return m.Saw(by.Tx, op.Tx)
 }
 
-// isReplaced says whether somebody had seen the act at a place of a list, and wrote the cell. The list is
-// of one cell, in order.
-func (m *Merge) isReplaced(acts []*Act, at int) bool {
-	return slices.ContainsFunc(acts[at+1:], func(w *Act) bool { return !w.adds() && m.sawAct(w, acts[at]) })
+// isOverwritten reports whether a later author saw ops[at] and overwrote the cell. The ops must be on one
+// cell, and sorted.
+func (m *Merge) isOverwritten(ops []*Act, at int) bool {
+	return slices.ContainsFunc(ops[at+1:], func(w *Act) bool { return !w.isAddition() && m.sawOp(w, ops[at]) })
 }
 
-// replaces says whether one of some acts on a cell writes it, by somebody who had seen a transaction.
-func (m *Merge) replaces(acts []*Act, tx Tx) bool {
-	return slices.ContainsFunc(acts, func(w *Act) bool { return !w.adds() && w.Tx != tx && (tx == Tx{} || m.Saw(w.Tx, tx)) })
+// overwrites reports whether one of ops, which are on one cell, overwrites it after having seen tx.
+func (m *Merge) overwrites(ops []*Act, tx Tx) bool {
+	return slices.ContainsFunc(ops, func(w *Act) bool { return !w.isAddition() && w.Tx != tx && (tx == Tx{} || m.Saw(w.Tx, tx)) })
 }
 
-// standing returns the writes in a list of one cell that nobody has replaced, each with the additions that
-// its author had not seen.
-func (r *rowMerge) standing(acts []*Act) (writes []*Act, worth Cell) {
-	for i, w := range acts {
-		if w.Kind == Write && !r.isReplaced(acts, i) {
-			v, _ := plus(w.Value, r.missedBy(w, acts))
-			writes, worth = append(writes, w), append(worth, Alternative{v, w.Tx})
+// liveWrites returns the writes among ops that have not been overwritten, and their values, each with the
+// additions that its author had not seen. The ops must be on one cell, and sorted.
+func (r *rowMerge) liveWrites(ops []*Act) (writes []*Act, values Cell) {
+	for i, w := range ops {
+		if w.Kind == Write && !r.isOverwritten(ops, i) {
+			v, _ := applyAdditions(w.Value, r.missedAdditions(w, ops))
+			writes, values = append(writes, w), append(values, Alternative{v, w.Tx})
 		}
 	}
-	return writes, worth
+	return writes, values
 }
 
-// missedBy returns the additions among some acts that count on top of a write: those that its author had not
-// seen, nor, if it is a choice, the author of the value that was chosen. These differ where an addition
-// waits.
-func (r *rowMerge) missedBy(w *Act, acts []*Act) []*Act {
-	return only(acts, func(d *Act) bool {
-		if !d.adds() || r.sawAct(w, d) {
+// missedAdditions returns the additions among ops that count on top of the write w, because its author had
+// not seen them.
+//
+// An addition that was waiting on the author's branch needs care. If w chose a value whose own writer had
+// seen the addition, the value contains it already, and it must not count twice.
+func (r *rowMerge) missedAdditions(w *Act, ops []*Act) []*Act {
+	return filterOps(ops, func(d *Act) bool {
+		if !d.isAddition() || r.sawOp(w, d) {
 			return false
 		}
 		before := r.Before(w.Tx)
@@ -168,32 +177,31 @@ func (r *rowMerge) missedBy(w *Act, acts []*Act) []*Act {
 	})
 }
 
-// rowMerge is the merge of one row.
+// rowMerge is the state of the merge of one row.
 type rowMerge struct {
 	*Merge
 	key   string
 	sides [2]Block // ours and theirs
-	owned [2]*actList
-	void  map[Tx]bool // that have come to nothing on this row, and are in no list
-	// What has been asked of the History. These are few, and a look at each costs less than a map.
+	owned [2]*opList
+	void  map[Tx]bool // transactions that cancel out on this row: see findVoid
+	// Caches of the History's answers. They are short, so a linear search is faster than a map.
 	rows  []*indexedRow
-	lists []*actList
+	lists []*opList
 }
 
-// actList is the acts on a row that one block has and another has not, in order.
-type actList struct {
+// opList holds the ops on a row that block in has and block notIn does not, sorted by position.
+type opList struct {
 	in, notIn Block
 	all       []*Act
-	byField   map[string][]*Act // nil for few
+	byField   map[string][]*Act // nil for up to maxScannedOps ops
 }
 
-// fewActs is the most acts for which a scan is cheaper than an index.
-const fewActs = 32
+// maxScannedOps is the number of ops up to which a scan is cheaper than an index.
+const maxScannedOps = 32
 
-// of returns the acts on one field.
-func (l *actList) of(field string) []*Act {
+func (l *opList) forField(field string) []*Act {
 	if l.byField == nil {
-		return only(l.all, func(a *Act) bool { return a.Field == field })
+		return filterOps(l.all, func(a *Act) bool { return a.Field == field })
 	}
 	return l.byField[field]
 }
@@ -202,38 +210,39 @@ func (m *Merge) newRowMerge(key string) *rowMerge {
 	return &rowMerge{Merge: m, key: key, sides: [2]Block{m.Ours, m.Theirs}}
 }
 
-// lastCall returns the last call that may have changed the row, of those that one block has and another has
-// not.
+// lastCall returns the last call that may have changed the row, among the calls that block in has and block
+// notIn does not.
 func (r *rowMerge) lastCall(in, notIn Block) Tx { return r.Call(in, notIn, r.key) }
 
-func (r *rowMerge) at(b Block) *indexedRow {
+func (r *rowMerge) rowAt(b Block) *indexedRow {
 	for _, row := range r.rows {
 		if row.block == b {
 			return row
 		}
 	}
-	r.rows = append(r.rows, index(b, r.History.Row(b, r.key)))
+	r.rows = append(r.rows, newIndexedRow(b, r.History.Row(b, r.key)))
 	return r.rows[len(r.rows)-1]
 }
 
-func (r *rowMerge) between(in, notIn Block) *actList {
+// opsOnlyIn returns the ops on the row that block in has and block notIn does not, except void ones.
+func (r *rowMerge) opsOnlyIn(in, notIn Block) *opList {
 	for _, l := range r.lists {
 		if l.in == in && l.notIn == notIn {
 			return l
 		}
 	}
-	acts := r.Only(in, notIn, r.key)
+	ops := r.Only(in, notIn, r.key)
 	if r.void != nil {
-		acts = only(acts, func(a *Act) bool { return !r.void[a.Tx] })
+		ops = filterOps(ops, func(a *Act) bool { return !r.void[a.Tx] })
 	}
-	l := listOf(acts)
+	l := newOpList(ops)
 	l.in, l.notIn, r.lists = in, notIn, append(r.lists, l)
 	return l
 }
 
-func listOf(acts ...[]*Act) *actList {
-	l := &actList{all: inOrder(acts...)}
-	if len(l.all) > fewActs {
+func newOpList(ops ...[]*Act) *opList {
+	l := &opList{all: sortedOps(ops...)}
+	if len(l.all) > maxScannedOps {
 		l.byField = map[string][]*Act{}
 		for _, a := range l.all {
 			l.byField[a.Field] = append(l.byField[a.Field], a)
@@ -242,35 +251,35 @@ func listOf(acts ...[]*Act) *actList {
 	return l
 }
 
-// own returns the acts that a side has alone.
-func (r *rowMerge) own(side int) *actList {
+// ownOps returns the ops on the row that only one side has: 0 for ours, 1 for theirs.
+func (r *rowMerge) ownOps(side int) *opList {
 	switch {
 	case r.owned[side] != nil:
 	case side == 1 && r.Ours == r.Theirs:
-		r.owned[side] = listOf(r.Done[r.key])
+		r.owned[side] = newOpList(r.Done[r.key])
 	default:
-		r.owned[side] = r.between(r.sides[side], r.sides[1-side])
+		r.owned[side] = r.opsOnlyIn(r.sides[side], r.sides[1-side])
 	}
 	return r.owned[side]
 }
 
-// run merges whether the row is there and, unless all agree that it is not, its fields.
+// run merges the row's existence and then, unless the row is absent beyond dispute, its fields.
 func (r *rowMerge) run() *Merged {
-	out := &Merged{Cells: map[string]Cell{}, Ours: r.at(r.Ours).Row, Theirs: r.at(r.Theirs).Row, merge: r}
+	out := &Merged{Cells: map[string]Cell{}, Ours: r.rowAt(r.Ours).Row, Theirs: r.rowAt(r.Theirs).Row, merge: r}
 	r.findVoid()
-	own := [2]*actList{r.own(0), r.own(1)}
+	own := [2]*opList{r.ownOps(0), r.ownOps(1)}
 
 	if len(own[0].all)+len(own[1].all)+len(out.Ours.Open)+len(out.Theirs.Open) == 0 && slices.Equal(out.Ours.Fields, out.Theirs.Fields) {
 		out.Row = out.Ours
 		return out
 	}
 
-	tangled, all := r.tangled(own)
+	mustReplay, all := r.fieldsToReplay(own)
 	merge := func(field string) Cell {
 		c := cellMerge{rowMerge: r, field: field, own: own}
-		cell := c.run(all || tangled[field])
-		if v, is := c.insisted(cell); is {
-			cell, out.Insisted = cell.showing(v), append(out.Insisted, field)
+		cell := c.run(all || mustReplay[field])
+		if v, is := c.forcedValue(cell); is {
+			cell, out.Insisted = cell.withShown(v), append(out.Insisted, field)
 		}
 		if out.Cells[field] = cell; cell.IsOpen() {
 			if out.Open == nil {
@@ -285,7 +294,7 @@ func (r *rowMerge) run() *Merged {
 	}
 
 	var fields []value.Field
-	for _, name := range r.fields(own) {
+	for _, name := range r.fieldNames(own) {
 		if v := merge(name).Shown(); v != nil {
 			fields = append(fields, value.Field{Name: name, Enc: v})
 		}
@@ -297,70 +306,72 @@ func (r *rowMerge) run() *Merged {
 	return out
 }
 
-// findVoid looks for a side that has made the row and deleted it again, unknown to the other one. That is no
-// change, by rule 1: the row which the other one has made under the same key gets nothing of it.
+// findVoid detects a side that created the row and deleted it again, while the other side independently
+// created a row with the same key. On balance the first side has changed nothing (rule 1), so its
+// transactions are marked void: they neither hide the other side's row nor add fields to it.
 func (r *rowMerge) findVoid() {
 	for side, here := range r.sides {
-		acts, there := r.own(side).all, r.sides[1-side]
-		if len(acts) == 0 || r.at(here).Fields != nil || r.at(there).Fields == nil || !r.makesAnew(acts[0]) {
+		ops, there := r.ownOps(side).all, r.sides[1-side]
+		if len(ops) == 0 || r.rowAt(here).Fields != nil || r.rowAt(there).Fields == nil || !r.createsRow(ops[0]) {
 			continue
 		}
-		if others := r.own(1 - side).all; len(others) > 0 && !r.makesAnew(others[0]) || r.at(there).Open[Existence] != nil {
-			continue // it has kept an older row
+		if others := r.ownOps(1 - side).all; len(others) > 0 && !r.createsRow(others[0]) || r.rowAt(there).Open[Existence] != nil {
+			continue // the other side has kept an older row
 		}
 		bases := r.Bases(r.Ours, r.Theirs)
-		isTangled := func(a *Act) bool { return r.isTangled(a, side) }
-		if len(bases) != 1 || r.at(bases[0]).Fields != nil || slices.ContainsFunc(acts, isTangled) {
+		needsReplay := func(a *Act) bool { return r.needsReplay(a, side) }
+		if len(bases) != 1 || r.rowAt(bases[0]).Fields != nil || slices.ContainsFunc(ops, needsReplay) {
 			continue
 		}
-		if len(r.between(here, bases[0]).all) == len(acts) && len(r.between(bases[0], here).all) == 0 {
-			r.void, r.owned, r.lists = map[Tx]bool{}, [2]*actList{}, nil
-			for _, a := range acts {
+		if len(r.opsOnlyIn(here, bases[0]).all) == len(ops) && len(r.opsOnlyIn(bases[0], here).all) == 0 {
+			r.void, r.owned, r.lists = map[Tx]bool{}, [2]*opList{}, nil
+			for _, a := range ops {
 				r.void[a.Tx] = true
 			}
 		}
 	}
 }
 
-// isTangled says whether an act that a side has alone keeps the sides' values from being compared: the merge
-// goes without it, or the other side has gone on without it.
-func (r *rowMerge) isTangled(a *Act, side int) bool {
+// needsReplay reports whether a, which only the given side has, makes the sides' values incomparable: the
+// merge excludes it, or the other side knows it and has continued without it.
+func (r *rowMerge) needsReplay(a *Act, side int) bool {
 	return r.Left[a.Tx] || r.Lacks(r.sides[1-side], a.Tx)
 }
 
-// tangled returns the fields with such acts, and whether that holds for all.
-func (r *rowMerge) tangled(own [2]*actList) (fields map[string]bool, all bool) {
+// fieldsToReplay returns the fields with an op that needsReplay. all is set if such an op affects the whole
+// row.
+func (r *rowMerge) fieldsToReplay(own [2]*opList) (fields map[string]bool, all bool) {
 	fields = map[string]bool{}
 	for side := range own {
 		for _, a := range own[side].all {
-			if r.isTangled(a, side) {
-				fields[a.Field], all = true, all || a.resets()
+			if r.needsReplay(a, side) {
+				fields[a.Field], all = true, all || a.resetsRow()
 			}
 		}
 	}
 	return fields, all
 }
 
-// fields returns the names of all fields that the row may have, ascending.
-func (r *rowMerge) fields(own [2]*actList) []string {
+// fieldNames returns the sorted names of all fields that the merged row may have.
+func (r *rowMerge) fieldNames(own [2]*opList) []string {
 	var names []string
 	add := func(b Block) {
-		for _, f := range r.at(b).values {
+		for _, f := range r.rowAt(b).values {
 			names = append(names, f.Name)
 		}
-		for name := range r.at(b).Open {
+		for name := range r.rowAt(b).Open {
 			names = append(names, name)
 		}
 	}
-	if r.at(r.Ours).Fields == nil && r.at(r.Theirs).Fields == nil {
-		for _, b := range r.elders(own) {
+	if r.rowAt(r.Ours).Fields == nil && r.rowAt(r.Theirs).Fields == nil {
+		for _, b := range r.olderBlocks(own) {
 			add(b)
 		}
 	}
 	for side := range own {
 		add(r.sides[side])
 		for _, a := range own[side].all {
-			if names = append(names, a.Field); a.deletes() || a.resets() && r.Left[a.Tx] {
+			if names = append(names, a.Field); a.deletesRow() || a.resetsRow() && r.Left[a.Tx] {
 				add(r.Before(a.Tx))
 			}
 		}

@@ -5,132 +5,145 @@ import (
 	"slices"
 )
 
-// replay makes the cell of the acts themselves: rules 2 and 6, to the letter. It begins with a block whose
-// value has nothing in it that the merge goes without, and does there what that block lacks.
+// replay rebuilds the cell from its ops, applying rules 2 and 6 literally. It is needed where a side's value
+// is useless, because the side has deleted the row or the value contains an excluded op.
+//
+// A write cannot be undone, so replay never subtracts. It starts from a block whose value contains no
+// excluded op, and applies the ops that this block is missing. The result thus contains each included op once
+// and no excluded op. A value survives unless a write that saw it follows, and gets the additions that its
+// writer had not seen.
+//
+// Suppose stock is 20. Ours adds 5. Theirs writes 100 in a transaction that has to wait, and then subtracts
+// 3. Their 97 contains the waiting write, so replay starts from our 25 and applies only the -3, which gives
+// 22. If the waiting transaction is forced later, its 100 gets both additions, since its author had seen
+// neither, and becomes 102.
 func (c *cellMerge) replay() Cell {
-	start, isKnown := c.start()
+	start, isKnown := c.findStart()
 	cell := Cell{{}}
 	if isKnown {
-		cell = c.at(start).cell(c.field)
+		cell = c.rowAt(start).cell(c.field)
 	}
-	news := c.lacking(start)
-	if len(news) == 0 {
-		return c.keepNames(start, cell)
+	missing := c.missingOps(start)
+	if len(missing) == 0 {
+		return c.attributeStart(start, cell)
 	}
 
-	had := c.unseen(start, news)
+	concurrent := c.concurrentOps(start, missing)
 	if len(cell) == 1 {
-		isOld := slices.ContainsFunc(news, func(w *Act) bool { return !w.adds() && c.hadSeen(w, had).Has(cell.Shown()) })
-		cell = signed(cell.Shown(), c.written(start, had), isOld)
+		isOld := slices.ContainsFunc(missing, func(w *Act) bool { return !w.isAddition() && c.authorView(w, concurrent).Has(cell.Shown()) })
+		cell = attribute(cell.Shown(), c.writtenValues(start, concurrent), isOld)
 	}
 
 	if c.field == Existence {
-		return c.replayRow(start, cell, had, news)
+		return c.replayExistence(start, cell, concurrent, missing)
 	}
 
 	var out Cell
-	all := inOrder(had, news)
+	all := sortedOps(concurrent, missing)
 	for _, a := range cell {
 		if a.By == (Tx{}) && isKnown {
-			a.By = c.caller(start, a, news, had)
+			a.By = c.findCall(start, a, missing, concurrent)
 		}
-		if !c.replaces(news, a.By) {
-			out = append(out, worth(a, c.missedByValue(start, a, news))...)
+		if !c.overwrites(missing, a.By) {
+			out = append(out, sumOrSplit(a, c.missedByValue(start, a, missing))...)
 		}
 	}
 	for i, w := range all {
-		if w.Kind == Write && !c.Has(start, w.Tx) && !c.isReplaced(all, i) {
-			out = append(out, worth(Alternative{w.Value, w.Tx}, c.missedBy(w, all))...)
+		if w.Kind == Write && !c.Has(start, w.Tx) && !c.isOverwritten(all, i) {
+			out = append(out, sumOrSplit(Alternative{w.Value, w.Tx}, c.missedAdditions(w, all))...)
 		}
 	}
-	if out == nil { // the row was made anew, and the field only added to since
-		return worth(Alternative{}, c.unreplaced(all))
+	if out == nil { // the row was recreated, and the field has had only additions since
+		return sumOrSplit(Alternative{}, c.liveAdditions(all))
 	}
-	if kept := slices.DeleteFunc(slices.Clone(out), func(a Alternative) bool { return out.IsOpen() && c.givesWay(a, all, all) }); len(kept) > 0 {
+	if kept := slices.DeleteFunc(slices.Clone(out), func(a Alternative) bool { return out.IsOpen() && c.choiceYields(a, all, all) }); len(kept) > 0 {
 		return kept
 	}
 	return out
 }
 
-// missedByValue is missedBy for a value that a block has.
-func (c *cellMerge) missedByValue(b Block, a Alternative, acts []*Act) []*Act {
+// missedByValue is like missedAdditions for a value that is stored in block b, whose write is not at hand.
+func (c *cellMerge) missedByValue(b Block, a Alternative, ops []*Act) []*Act {
 	if a.By == (Tx{}) {
-		return acts
+		return ops
 	}
-	acts = only(acts, func(d *Act) bool { return d.adds() && !c.Saw(a.By, d.Tx) })
-	if !slices.ContainsFunc(acts, func(d *Act) bool { return c.Lacks(c.Before(a.By), d.Tx) }) {
-		return acts
+	ops = filterOps(ops, func(d *Act) bool { return d.isAddition() && !c.Saw(a.By, d.Tx) })
+	if !slices.ContainsFunc(ops, func(d *Act) bool { return c.Lacks(c.Before(a.By), d.Tx) }) {
+		return ops
 	}
-	for _, w := range c.on(c.between(b, c.Before(a.By))) {
+	for _, w := range c.cellOps(c.opsOnlyIn(b, c.Before(a.By))) {
 		if w.Tx == a.By && w.Kind == Write {
-			return c.missedBy(w, acts)
+			return c.missedAdditions(w, ops)
 		}
 	}
-	return acts
+	return ops
 }
 
-// replayRow is the end of replay for whether the row is there. An edit does not replace those before it,
-// since the author of a deletion may have seen it while they waited.
-func (c *cellMerge) replayRow(start Block, cell Cell, had, news []*Act) (out Cell) {
-	all := inOrder(had, news)
-	against := [2][]*Act{only(all, (*Act).deletes), only(all, func(a *Act) bool { return !a.deletes() })}
-	stands := func(a Alternative) bool {
+// replayExistence finishes replay for the Existence cell. Only a deletion overwrites an edit, and only an
+// edit overwrites a deletion. An edit does not overwrite earlier edits, because the author of a deletion may
+// have seen it while the earlier ones were waiting.
+func (c *cellMerge) replayExistence(start Block, cell Cell, concurrent, missing []*Act) (out Cell) {
+	all := sortedOps(concurrent, missing)
+	against := [2][]*Act{filterOps(all, (*Act).deletesRow), filterOps(all, func(a *Act) bool { return !a.deletesRow() })}
+	survives := func(a Alternative) bool {
 		if a.Value == nil {
-			return !c.replaces(against[1], a.By)
+			return !c.overwrites(against[1], a.By)
 		}
-		return !c.replaces(against[0], a.By)
+		return !c.overwrites(against[0], a.By)
 	}
 	for _, a := range cell {
 		if a.By == (Tx{}) {
-			a.By = c.caller(start, a, news, had)
+			a.By = c.findCall(start, a, missing, concurrent)
 		}
-		if a.By != (Tx{}) && stands(a) {
+		if a.By != (Tx{}) && survives(a) {
 			out = append(out, a)
 		}
 	}
 	var kept []*Act
 	for i, w := range all {
 		isUndone := i+1 < len(all) && all[i+1].Tx == w.Tx // by its own transaction
-		if (!c.Has(start, w.Tx) || cell.Has(w.Value)) && !isUndone && stands(Alternative{w.Value, w.Tx}) {
+		if (!c.Has(start, w.Tx) || cell.Has(w.Value)) && !isUndone && survives(Alternative{w.Value, w.Tx}) {
 			kept = append(kept, w)
 		}
 	}
-	_, newest := c.standing(kept)
+	_, newest := c.liveWrites(kept)
 	return append(out, newest...)
 }
 
-// worth returns a value with some additions. One that does not fit stands beside it, so that it is not lost.
-func worth(a Alternative, acts []*Act) Cell {
-	v, misfit := plus(a.Value, acts)
+// sumOrSplit returns a cell of a with the additions among ops applied. An addition that does not fit becomes
+// a second alternative, so that it is not lost.
+func sumOrSplit(a Alternative, ops []*Act) Cell {
+	v, misfit := applyAdditions(a.Value, ops)
 	if misfit != nil {
 		return Cell{{v, a.By}, {misfit.Value, misfit.Tx}}
 	}
 	return Cell{{v, a.By}}
 }
 
-// unreplaced returns the additions in a list of one cell that no write has replaced.
-func (m *Merge) unreplaced(acts []*Act) (out []*Act) {
-	for i, a := range acts {
-		if a.adds() && !m.isReplaced(acts, i) {
+// liveAdditions returns the additions among ops that have not been overwritten. The ops must be on one cell,
+// and sorted.
+func (m *Merge) liveAdditions(ops []*Act) (out []*Act) {
+	for i, a := range ops {
+		if a.isAddition() && !m.isOverwritten(ops, i) {
 			out = append(out, a)
 		}
 	}
 	return out
 }
 
-// keepNames returns the cell of a side that lacks nothing, with who wrote its value if the other side has not
-// seen that.
-func (c *cellMerge) keepNames(start Block, cell Cell) Cell {
+// attributeStart returns the cell of a start block that is missing no op. If that block is a side of the
+// merge, it fills in the writers that the other side has not seen.
+func (c *cellMerge) attributeStart(start Block, cell Cell) Cell {
 	side := slices.Index(c.sides[:], start)
 	if side < 0 || len(cell) > 1 {
 		return cell
 	}
-	return signed(cell.Shown(), c.written(start, c.on(c.own[side])), true)
+	return attribute(cell.Shown(), c.writtenValues(start, c.cellOps(c.own[side])), true)
 }
 
-// unseen returns the acts that a block has and some of the new ones have not seen, in order. Where one of
-// them was waiting then, those that may have replaced it are among them, too.
-func (c *cellMerge) unseen(start Block, news []*Act) []*Act {
+// concurrentOps returns the sorted ops that start has and that the author of some missing op had not seen. If
+// such an op was waiting on that author's branch, the ops that may have overwritten it are included too.
+func (c *cellMerge) concurrentOps(start Block, missing []*Act) []*Act {
 	var lists [][]*Act
 	done := map[Block]bool{}
 	since := func(tx Tx) (Block, []*Act) {
@@ -139,139 +152,142 @@ func (c *cellMerge) unseen(start Block, news []*Act) []*Act {
 			return before, nil
 		}
 		done[before] = true
-		lists = append(lists, c.withClears(c.between(start, before)))
+		lists = append(lists, c.cellOpsWithClears(c.opsOnlyIn(start, before)))
 		return before, lists[len(lists)-1]
 	}
-	for _, e := range news {
-		before, acts := since(e.Tx)
-		for _, a := range acts {
+	for _, e := range missing {
+		before, ops := since(e.Tx)
+		for _, a := range ops {
 			if c.Lacks(before, a.Tx) {
 				since(a.Tx)
 			}
 		}
 	}
-	return inOrder(lists...)
+	return sortedOps(lists...)
 }
 
-// caller returns the call that may have made a value without a name, if the writers among some acts have not
-// seen it. had are the acts that those have not seen either.
-func (c *cellMerge) caller(start Block, a Alternative, news, had []*Act) Tx {
+// findCall returns the contract call that may have produced a, a value in start without a writer. It returns
+// the zero Tx if the author of a missing write had seen the value, which is then overwritten like any old
+// value. concurrent is the result of concurrentOps.
+func (c *cellMerge) findCall(start Block, a Alternative, missing, concurrent []*Act) Tx {
 	var call Tx
-	for _, w := range news {
-		if w.adds() {
+	for _, w := range missing {
+		if w.isAddition() {
 			continue
 		}
 		before := c.Before(w.Tx)
 		if call = c.lastCall(start, before); call == (Tx{}) {
 			return call
 		}
-		isSame := c.field != Existence || !w.deletes() || slices.Equal(c.at(before).Fields, c.at(start).Fields)
-		if isSame && c.hadSeen(w, had).Has(a.Value) || c.field != Existence && c.isShared(start, before, a.Value) {
+		isSame := c.field != Existence || !w.deletesRow() || slices.Equal(c.rowAt(before).Fields, c.rowAt(start).Fields)
+		if isSame && c.authorView(w, concurrent).Has(a.Value) || c.field != Existence && c.isExplainedByOps(start, before, a.Value) {
 			return Tx{}
 		}
 	}
 	return call
 }
 
-// isShared says whether the value that a block has in a field follows by its acts from the last row that it
-// has had together with another block, so that no call has made it.
-func (c *cellMerge) isShared(in, other Block, v []byte) bool {
-	lacksRow := func(b Block) bool { return c.at(b).Fields == nil }
+// isExplainedByOps reports whether v, the field's value in block in, follows by ops alone from the last row
+// that the block shared with other. If so, no call produced it.
+func (c *cellMerge) isExplainedByOps(in, other Block, v []byte) bool {
+	lacksRow := func(b Block) bool { return c.rowAt(b).Fields == nil }
 	bases := slices.DeleteFunc(slices.Clone(c.Bases(in, other)), lacksRow)
-	for _, a := range c.between(in, other).of(Existence) {
+	for _, a := range c.opsOnlyIn(in, other).forField(Existence) {
 		if len(bases) == 0 {
 			bases = slices.DeleteFunc(slices.Clone(c.Bases(c.Before(a.Tx), other)), lacksRow)
 		}
 	}
 	return slices.ContainsFunc(bases, func(b Block) bool {
-		if waiting := c.between(b, in).of(c.field); len(waiting) > 0 {
+		if waiting := c.opsOnlyIn(b, in).forField(c.field); len(waiting) > 0 {
 			b = c.Before(waiting[0].Tx)
 		}
-		since := c.on(c.between(in, b))
-		_, written := c.standing(since)
-		return written.Has(v) || len(written) == 0 && c.at(b).cell(c.field).plus(since).Has(v)
+		since := c.cellOps(c.opsOnlyIn(in, b))
+		_, written := c.liveWrites(since)
+		return written.Has(v) || len(written) == 0 && c.rowAt(b).cell(c.field).withAdditions(since).Has(v)
 	})
 }
 
-// hadSeen returns the cell as the author of an act had it, with those of some additions that they had not
+// authorView returns the cell as the author of w saw it, plus the additions among ops that the author had not
 // seen.
-func (c *cellMerge) hadSeen(w *Act, acts []*Act) Cell {
-	return c.at(c.Before(w.Tx)).cell(c.field).plus(only(acts, func(d *Act) bool { return d.adds() && !c.sawAct(w, d) }))
+func (c *cellMerge) authorView(w *Act, ops []*Act) Cell {
+	return c.rowAt(c.Before(w.Tx)).cell(c.field).withAdditions(filterOps(ops, func(d *Act) bool { return d.isAddition() && !c.sawOp(w, d) }))
 }
 
-// lacking returns the acts on the cell that the merge has and a block has not, in order.
-func (c *cellMerge) lacking(b Block) []*Act {
-	done := listOf(c.Done[c.key])
-	all := inOrder(c.withClears(c.between(c.Ours, b)), c.withClears(c.between(c.Theirs, b)), c.withClears(done))
-	return only(all, func(a *Act) bool { return !c.Left[a.Tx] && !c.Has(b, a.Tx) })
+// missingOps returns the sorted ops on the cell that the merge includes and block b does not have.
+func (c *cellMerge) missingOps(b Block) []*Act {
+	done := newOpList(c.Done[c.key])
+	all := sortedOps(c.cellOpsWithClears(c.opsOnlyIn(c.Ours, b)), c.cellOpsWithClears(c.opsOnlyIn(c.Theirs, b)), c.cellOpsWithClears(done))
+	return filterOps(all, func(a *Act) bool { return !c.Left[a.Tx] && !c.Has(b, a.Tx) })
 }
 
-// withClears returns the acts of a list on the cell, and those that take its value away without naming it.
-func (c *cellMerge) withClears(l *actList) []*Act {
+// cellOpsWithClears is like cellOps, but adds a clearCell op for each operation that replaces or recreates
+// the row without writing this field.
+func (c *cellMerge) cellOpsWithClears(l *opList) []*Act {
 	if c.field == Existence {
-		return c.on(l)
+		return c.cellOps(l)
 	}
 	var cleared []*Act
-	rows, named := l.of(Existence), c.on(l)
+	rows, named := l.forField(Existence), c.cellOps(l)
 	for i, a := range rows {
-		if a.deletes() || !a.resets() || a.Chooses || c.unhides(a) {
+		if a.deletesRow() || !a.resetsRow() || a.Chooses || c.unhidesRow(a) {
 			continue
 		}
-		var last *Act // on the row, in the same block
+		var last *Act // the previous op on the row, if in the same block
 		if i > 0 && rows[i-1].Place.Block == a.Place.Block {
 			last = rows[i-1]
 		}
-		isNamed := slices.ContainsFunc(slices.Concat(named, l.of(c.field)), func(w *Act) bool { return w.Tx == a.Tx && w.Kind == Write })
-		if !isNamed && (a.Replaces || last != nil && last.deletes() || last == nil && c.at(c.Before(a.Tx)).Shown() == nil) {
-			cleared = append(cleared, &Act{Tx: a.Tx, Field: c.field, Kind: clears, Place: a.Place})
+		isNamed := slices.ContainsFunc(slices.Concat(named, l.forField(c.field)), func(w *Act) bool { return w.Tx == a.Tx && w.Kind == Write })
+		if !isNamed && (a.Replaces || last != nil && last.deletesRow() || last == nil && c.rowAt(c.Before(a.Tx)).Shown() == nil) {
+			cleared = append(cleared, &Act{Tx: a.Tx, Field: c.field, Kind: clearCell, Place: a.Place})
 		}
 	}
 	if cleared == nil {
 		return named
 	}
-	return inOrder(named, cleared)
+	return sortedOps(named, cleared)
 }
 
-// start returns a block from which the cell can be made, and whether its value counts: a side, or one
-// from before a side has deleted the row, if one of these will do.
-func (c *cellMerge) start() (b Block, isKnown bool) {
-	knows := func(b Block) bool { return c.field == Existence || c.at(b).Fields != nil }
+// findStart returns the block from which replay starts. It prefers a side of the merge, or the block before a
+// side deleted the row, and otherwise goes back in history. If isKnown is false, replay must ignore the
+// block's value and start from an absent one.
+func (c *cellMerge) findStart() (b Block, isKnown bool) {
+	knows := func(b Block) bool { return c.field == Existence || c.rowAt(b).Fields != nil }
 	isCalled := c.lastCall(c.Theirs, c.Ours) != Tx{}
 	candidates := []Block{c.Ours, c.Theirs}
 	if isCalled {
 		candidates = append(candidates[:1], c.Bases(c.Ours, c.Theirs)...)
 	}
 	for side := range c.own {
-		for _, a := range c.own[side].of(Existence) {
-			if a.deletes() && !knows(c.sides[side]) && (side == 0 || !isCalled) {
+		for _, a := range c.own[side].forField(Existence) {
+			if a.deletesRow() && !knows(c.sides[side]) && (side == 0 || !isCalled) {
 				candidates = append(candidates, c.Before(a.Tx))
 			}
 		}
 	}
-	usable := slices.DeleteFunc(candidates, func(b Block) bool { return !knows(b) || c.surplus(b) != nil })
-	if slices.Contains(usable, c.Ours) { // what its calls have done is in no act
+	usable := slices.DeleteFunc(candidates, func(b Block) bool { return !knows(b) || c.firstSurplus(b) != nil })
+	if slices.Contains(usable, c.Ours) { // the effects of our calls cannot be replayed
 		usable = slices.DeleteFunc(usable, func(b Block) bool { return c.lastCall(c.Ours, b) != Tx{} })
 	}
-	if len(usable) > 0 { // the less is done again, the more stays as earlier merges have found it
+	if len(usable) > 0 { // replay as little as possible, to preserve the results of earlier merges
 		return slices.MinFunc(usable, func(a, b Block) int {
-			return cmp.Or(len(c.lacking(a))-len(c.lacking(b)), slices.Compare(a[:], b[:]))
+			return cmp.Or(len(c.missingOps(a))-len(c.missingOps(b)), slices.Compare(a[:], b[:]))
 		}), true
 	}
-	if isCalled && c.surplus(c.Ours) == nil {
-		for _, b := range c.uncalled() {
+	if isCalled && c.firstSurplus(c.Ours) == nil {
+		for _, b := range c.blocksBeforeCalls() {
 			for c.Lacks(c.Ours, c.lastCall(b, c.Ours)) { // that call waits
 				b = c.Before(c.lastCall(b, c.Ours))
 			}
-			if b = c.beforeSurplus(b); knows(b) && c.lastCall(b, c.Ours) == (Tx{}) {
+			if b = c.rewindSurplus(b); knows(b) && c.lastCall(b, c.Ours) == (Tx{}) {
 				return b, true
 			}
 		}
-		return c.Ours, false // the row is new, and what calls have given it they give again
+		return c.Ours, false // the row is new, and the calls will write their fields again
 	}
 
-	// Somebody had the row before all that is in the way.
-	for _, b = range c.elders(c.own) {
-		if b = c.beforeSurplus(b); knows(b) {
+	// Fall back to a block that had the row before any excluded op.
+	for _, b = range c.olderBlocks(c.own) {
+		if b = c.rewindSurplus(b); knows(b) {
 			break
 		}
 	}
@@ -281,53 +297,53 @@ func (c *cellMerge) start() (b Block, isKnown bool) {
 	return b, true
 }
 
-// uncalled returns blocks that may have had the row before the target has lost it, and before the source's
-// calls; the most recent first.
-func (c *cellMerge) uncalled() (blocks []Block) {
-	elders := append(c.elders(c.own), c.Theirs)
-	var revivers []Block // what has brought the row back may wait by now, and be among no side's acts
-	for _, a := range c.between(elders[0], c.Ours).of(Existence) {
+// blocksBeforeCalls returns blocks that may have had the row before the target lost it and before the
+// source's calls, most recent first.
+func (c *cellMerge) blocksBeforeCalls() (blocks []Block) {
+	older := append(c.olderBlocks(c.own), c.Theirs)
+	var revivers []Block // the op that restored the row may be waiting now, and in neither side's ops
+	for _, a := range c.opsOnlyIn(older[0], c.Ours).forField(Existence) {
 		revivers = append(revivers, c.Before(a.Tx))
 	}
-	for _, elder := range slices.Backward(append(revivers, elders...)) {
-		for _, a := range c.Open(elder, c.key)[Existence] {
+	for _, block := range slices.Backward(append(revivers, older...)) {
+		for _, a := range c.Open(block, c.key)[Existence] {
 			if a.Value == nil && a.By != (Tx{}) {
 				blocks = append(blocks, c.Before(a.By))
 			}
 		}
-		blocks = append(append(blocks, elder), c.Bases(elder, c.Ours)...)
+		blocks = append(append(blocks, block), c.Bases(block, c.Ours)...)
 	}
 	return blocks
 }
 
-// elders returns the blocks on which the sides' own acts on the row were done, the oldest first, and then
-// those on which the target has deleted it unknown to their authors.
-func (r *rowMerge) elders(own [2]*actList) (blocks []Block) {
-	acts := inOrder(own[0].of(Existence), own[1].of(Existence))
-	for _, a := range acts {
+// olderBlocks returns the blocks on top of which the sides' own ops on the row were applied, oldest first. It
+// appends the blocks on top of which the target deleted the row, unseen by the first of these authors.
+func (r *rowMerge) olderBlocks(own [2]*opList) (blocks []Block) {
+	ops := sortedOps(own[0].forField(Existence), own[1].forField(Existence))
+	for _, a := range ops {
 		blocks = append(blocks, r.Before(a.Tx))
 	}
-	if len(acts) > 0 {
-		for _, d := range only(r.between(r.Ours, blocks[0]).of(Existence), (*Act).deletes) {
+	if len(ops) > 0 {
+		for _, d := range filterOps(r.opsOnlyIn(r.Ours, blocks[0]).forField(Existence), (*Act).deletesRow) {
 			blocks = append(blocks, r.Before(d.Tx))
 		}
 	}
 	return slices.Compact(blocks)
 }
 
-// beforeSurplus returns a block, or the one before all of its surplus.
-func (c *cellMerge) beforeSurplus(b Block) Block {
-	for a := c.surplus(b); a != nil; a = c.surplus(b) {
+// rewindSurplus goes back from b to a block that has no surplus op, which may be b itself.
+func (c *cellMerge) rewindSurplus(b Block) Block {
+	for a := c.firstSurplus(b); a != nil; a = c.firstSurplus(b) {
 		b = c.Before(a.Tx)
 	}
 	return b
 }
 
-// surplus returns the oldest act that a block has, that the merge goes without, and that may have changed
-// the cell; nil if there is none.
-func (c *cellMerge) surplus(b Block) *Act {
-	for _, a := range inOrder(c.between(b, c.Ours).all, c.between(b, c.Theirs).all) {
-		if a.Field != c.field && !a.resets() {
+// firstSurplus returns the oldest surplus op of block b, or nil. An op is surplus if b has it, the merge
+// excludes it, and it may have changed the cell.
+func (c *cellMerge) firstSurplus(b Block) *Act {
+	for _, a := range sortedOps(c.opsOnlyIn(b, c.Ours).all, c.opsOnlyIn(b, c.Theirs).all) {
+		if a.Field != c.field && !a.resetsRow() {
 			continue
 		}
 		if c.Left[a.Tx] || !c.Has(c.Ours, a.Tx) && !c.Has(c.Theirs, a.Tx) && !c.Insisted[a.Tx] {

@@ -8,32 +8,42 @@ import (
 	"aergo/table/value"
 )
 
-// Incoming is a transaction that a merge brings.
+// IncomingTx is a transaction that a merge brings to the target.
 type Incoming struct {
 	Tx
-	Rows []string // that its acts are on
+	Rows []string // the state keys of the rows that it changes
 }
 
-// Obstacle is the cell because of which a transaction waits.
+// Obstacle is the cell that makes a transaction wait.
 type Obstacle struct {
 	Row, Field string
-	// isFirm says that the target itself is in the way, so that it does not help if others wait.
-	isFirm bool
+	// isPermanent is set if the target's own value is in the way, so that excluding other transactions cannot
+	// help.
+	isPermanent bool
 }
 
-// Trial runs what a merge has come to so far, by the rules of its tables and contracts.
+// Trial checks a tentative merge against the rules of tables and contracts, by executing it.
 type Trial interface {
-	// All runs the transactions that are not left, in their order, and returns those that are refused.
+	// All runs the transactions that are not excluded, in order, and returns the ones that are refused.
 	All() []Tx
-	// Might says whether a refused transaction is worth another try behind all others.
+	// Might reports whether a refused transaction is worth retrying after all the others.
 	Might(t Incoming) bool
-	// Late runs a transaction behind all others, and says whether it holds. before are its rows without it.
+	// Late runs t after all the others, and reports whether it is accepted. before holds t's rows as merged
+	// without it.
 	Late(t Incoming, before []*Merged) bool
 }
 
-// Hold finds the transactions that wait, by rule 8, and adds them to Left. It returns what is in the way of
-// each; nil for those that the trial has refused. Each of them is tried once more in the end, the oldest
-// first, so that none waits for another one that waits itself.
+// FindBlocked finds the transactions that must wait (rule 8) and adds them to m.Left. It returns the obstacle
+// of each, or a nil obstacle if the trial refused it.
+//
+// Excluding a transaction changes the merged value of its rows, which can block further transactions. So
+// FindBlocked iterates until nothing changes; this ends because each round only excludes. Afterwards every
+// included transaction is complete. A transaction may, however, have been blocked by another that was
+// excluded too, so each is retried once, oldest first.
+//
+// Suppose ours sets r.price=15, and theirs sets r.price=24 and s.price=24 in one transaction. Row r would
+// show 15 and only list 24, while s would show 24: half of the transaction. It therefore waits with the
+// obstacle r.price, and s keeps its old price.
 func (m *Merge) Hold(incoming []Incoming, trial Trial) map[Tx]*Obstacle {
 	waiting := map[Tx]*Obstacle{}
 	byRow, byTx := map[string][]Incoming{}, map[Tx]Incoming{}
@@ -44,9 +54,9 @@ func (m *Merge) Hold(incoming []Incoming, trial Trial) map[Tx]*Obstacle {
 		}
 	}
 
-	for doubtful := incoming; ; {
+	for toCheck := incoming; ; {
 		found := map[Tx]*Obstacle{}
-		for _, t := range doubtful {
+		for _, t := range toCheck {
 			if o := m.Obstacle(t); o != nil {
 				found[t.Tx] = o
 			}
@@ -67,46 +77,47 @@ func (m *Merge) Hold(incoming []Incoming, trial Trial) map[Tx]*Obstacle {
 				changed[row] = true
 			}
 		}
-		doubtful = nil
+		toCheck = nil
 		for row := range changed {
-			doubtful = append(doubtful, byRow[row]...)
+			toCheck = append(toCheck, byRow[row]...)
 		}
 	}
 
 	for _, t := range incoming {
-		if o, waits := waiting[t.Tx]; waits && (o == nil && trial.Might(t) || o != nil && !o.isFirm) && m.retry(t, byRow, trial) {
+		if o, waits := waiting[t.Tx]; waits && (o == nil && trial.Might(t) || o != nil && !o.isPermanent) && m.retry(t, byRow, trial) {
 			delete(waiting, t.Tx)
 		}
 	}
 	return waiting
 }
 
-// Leave excludes a transaction on some rows from the merge, or includes it again.
-func (m *Merge) Leave(tx Tx, rows []string, left bool) {
-	if m.Left[tx] = left; !left {
+// SetExcluded excludes a transaction from the merge or includes it again, and invalidates its rows.
+func (m *Merge) Leave(tx Tx, rows []string, excluded bool) {
+	if m.Left[tx] = excluded; !excluded {
 		delete(m.Left, tx)
 	}
 	m.Forget(rows)
 }
 
-// Forget discards the merged result of rows, since something that they depend on has changed.
+// Invalidate discards the cached results for rows, so that Row merges them again.
 func (m *Merge) Forget(rows []string) {
 	for _, row := range rows {
 		delete(m.rows, row)
 	}
 }
 
-// retry takes in a transaction that waits if it holds and is in nobody's way, and says whether it has.
+// retry includes the waiting transaction t again if it has no obstacle, blocks no other transaction and
+// passes the trial. It reports whether it did.
 func (m *Merge) retry(t Incoming, byRow map[string][]Incoming, trial Trial) bool {
 	before := make([]*Merged, len(t.Rows))
 	for i, row := range t.Rows {
 		before[i] = m.Row(row)
 	}
 	m.Leave(t.Tx, t.Rows, false)
-	isStopped := func(row string) bool {
+	hasBlockedTx := func(row string) bool {
 		return slices.ContainsFunc(byRow[row], func(other Incoming) bool { return m.Obstacle(other) != nil })
 	}
-	if m.Obstacle(t) == nil && !slices.ContainsFunc(t.Rows, isStopped) && trial.Late(t, before) {
+	if m.Obstacle(t) == nil && !slices.ContainsFunc(t.Rows, hasBlockedTx) && trial.Late(t, before) {
 		return true
 	}
 	m.Left[t.Tx] = true
@@ -116,75 +127,77 @@ func (m *Merge) retry(t Incoming, byRow map[string][]Incoming, trial Trial) bool
 	return false
 }
 
-// Obstacle returns what keeps a transaction from arriving as a whole, nil if nothing does or it is left.
+// FindObstacle returns the cell that keeps t from arriving whole. It returns nil if there is none, or if t is
+// excluded or forced.
 func (m *Merge) Obstacle(t Incoming) *Obstacle {
 	if m.Left[t.Tx] || m.Insisted[t.Tx] {
 		return nil
 	}
 	for _, key := range t.Rows {
 		row := m.Row(key)
-		for _, a := range row.actsOf(t.Tx) {
-			if row.choosesLeft(a) {
+		for _, a := range row.opsOf(t.Tx) {
+			if row.choosesExcluded(a) {
 				return &Obstacle{Row: key, Field: a.Field}
 			}
 			if a.Whole == (object.Hash{}) {
 				continue
 			}
-			if field, is := row.inTheWay(a); is {
+			if field, blocked := row.blockingField(a); blocked {
 				shown := row.Cells[field][0]
-				return &Obstacle{Row: key, Field: field, isFirm: !a.Exact && (shown.By == Tx{} || m.Has(m.Ours, shown.By))}
+				return &Obstacle{Row: key, Field: field, isPermanent: !a.Exact && (shown.By == Tx{} || m.Has(m.Ours, shown.By))}
 			}
 		}
 	}
 	return nil
 }
 
-// choosesLeft says whether an act chooses a value that a transaction has written or added to which the merge
-// goes without. It would bring a part of that.
-func (r *Merged) choosesLeft(a *Act) bool {
+// choosesExcluded reports whether a chooses a value that an excluded transaction wrote or added to. Including
+// a would bring in a part of that transaction.
+func (r *Merged) choosesExcluded(a *Act) bool {
 	m := r.merge
 	if len(m.Left) == 0 || a.Kind != Write {
 		return false
 	}
-	if a.deletes() {
-		isInIt := func(d *Act) bool { return d.adds() && m.Left[d.Tx] && m.sawAct(a, d) }
+	if a.deletesRow() {
+		isExcludedAddition := func(d *Act) bool { return d.isAddition() && m.Left[d.Tx] && m.sawOp(a, d) }
 		for field, cell := range m.Open(m.Before(a.Tx), m.key) {
-			if m.Left[cell[0].By] || slices.ContainsFunc(m.own(1).of(field), isInIt) {
+			if m.Left[cell[0].By] || slices.ContainsFunc(m.ownOps(1).forField(field), isExcludedAddition) {
 				return true
 			}
 		}
 	}
-	// Every edit says that the row is there, and is no choice for that.
-	if a.Field == Existence && (!a.Chooses || len(r.actsOf(a.Tx)) > 1 && !a.Makes) {
+	// Every edit asserts that the row exists, which does not make it a choice.
+	if a.Field == Existence && (!a.Chooses || len(r.opsOf(a.Tx)) > 1 && !a.Makes) {
 		return false
 	}
-	return slices.ContainsFunc(m.own(1).of(a.Field), func(w *Act) bool {
-		return m.Left[w.Tx] && m.isChoice(a) && !m.bringsBack(a) && (w.adds() && m.sawAct(a, w) || !w.adds() && m.isChosenBy(a, w))
+	return slices.ContainsFunc(m.ownOps(1).forField(a.Field), func(w *Act) bool {
+		return m.Left[w.Tx] && m.isChoice(a) && !m.restoresField(a) && (w.isAddition() && m.sawOp(a, w) || !w.isAddition() && m.isChosenBy(a, w))
 	})
 }
 
-// inTheWay returns the cell because of which an act of a transaction that belongs together would not show,
-// or was done already.
-func (r *Merged) inTheWay(a *Act) (field string, is bool) {
+// blockingField returns the field that blocks a, an op of an atomic transaction. The op is blocked if its row
+// would be hidden, its value would not be shown, it is exact and the cell differs from the source's, or the
+// target has made the same change as part of a different transaction.
+func (r *Merged) blockingField(a *Act) (field string, blocked bool) {
 	m := r.merge
 	cell := r.Cells[a.Field]
 	at := slices.IndexFunc(cell, func(x Alternative) bool { return x.By == a.Tx })
 	counts := func() bool {
-		isLater := func(w *Act) bool { // a number that is chosen has its additions in it
-			return w.Kind == Write && !m.Left[w.Tx] && m.sawAct(w, a) && !(a.adds() && m.isChoice(w))
+		isLater := func(w *Act) bool { // a chosen number includes its additions
+			return w.Kind == Write && !m.Left[w.Tx] && m.sawOp(w, a) && !(a.isAddition() && m.isChoice(w))
 		}
-		return !slices.ContainsFunc(m.own(1).of(a.Field), isLater)
+		return !slices.ContainsFunc(m.ownOps(1).forField(a.Field), isLater)
 	}
 
 	switch {
 	case cell == nil:
 		return "", false
-	case r.IsHidden() && !a.deletes():
+	case r.IsHidden() && !a.deletesRow():
 		isErased := func(x Alternative) bool { return x.Value == nil && x.By != (Tx{}) && m.Saw(x.By, a.Tx) }
 		return Existence, counts() && !slices.ContainsFunc(r.Cells[Existence], isErased)
-	case a.Exact && (a.Field != Existence || a.deletes()) && counts() && !r.isAsOnSource(a):
+	case a.Exact && (a.Field != Existence || a.deletesRow()) && counts() && !r.matchesSource(a):
 		return a.Field, true
-	case a.Field == Existence && a.Replaces: // it has written the fields that it leaves out
+	case a.Field == Existence && a.Replaces: // it has unset the fields that it leaves out
 		isListed := func(x Alternative) bool { return x.By == a.Tx && x.Value == nil }
 		for _, field := range slices.Sorted(maps.Keys(r.Open)) {
 			if slices.ContainsFunc(r.Open[field].Listed(), isListed) {
@@ -192,24 +205,25 @@ func (r *Merged) inTheWay(a *Act) (field string, is bool) {
 			}
 		}
 		return "", false
-	case at < 0 || a.Field == Existence && !a.deletes():
+	case at < 0 || a.Field == Existence && !a.deletesRow():
 		return "", false
 	case !value.Equal(cell[at].Value, cell.Shown()):
 		return a.Field, true
 	}
-	// Equal values are one, but two who have moved one thing have not done the same.
+	// Equal values normally merge, but not as parts of different atomic transactions. If both sides take the
+	// last item out of stock for different orders, both write stock=0, and only one order may go through.
 	return a.Field, slices.ContainsFunc(cell, func(x Alternative) bool {
-		others := r.actsOf(x.By)
+		others := r.opsOf(x.By)
 		return value.Equal(x.Value, cell.Shown()) && len(others) > 0 && !m.Has(m.Theirs, x.By) && others[0].Whole != a.Whole
 	})
 }
 
-// isAsOnSource says whether the cell of an exact act is what the source has, and the target has not done the
-// same by itself.
-func (r *Merged) isAsOnSource(a *Act) bool {
+// matchesSource reports whether the merged cell of the exact op a has the same values as on the source. It is
+// false if the target has itself appended or removed the same element.
+func (r *Merged) matchesSource(a *Act) bool {
 	isSame := func(b *Act) bool { return !r.merge.Left[b.Tx] && b.Kind == a.Kind && value.Equal(b.Value, a.Value) }
-	if a.Kind != Add && a.adds() && slices.ContainsFunc(r.merge.own(0).of(a.Field), isSame) {
+	if a.Kind != Add && a.isAddition() && slices.ContainsFunc(r.merge.ownOps(0).forField(a.Field), isSame) {
 		return false
 	}
-	return r.Cells[a.Field].alike(r.merge.at(r.merge.Theirs).cell(a.Field)) || r.Theirs.Fields == nil && a.Field != Existence
+	return r.Cells[a.Field].sameValues(r.merge.rowAt(r.merge.Theirs).cell(a.Field)) || r.Theirs.Fields == nil && a.Field != Existence
 }

@@ -15,12 +15,12 @@ import (
 	"aergo/table/value"
 )
 
-// world is branches in memory: a cellmerge.History, and a book.Subject that merges by the law.
+// world is branches in memory: a cellmerge.History, and a book.Subject that merges with this package.
 type world struct {
 	blocks []*block
 	txs    []*transaction // by number, from 1
 	// calls says that people call a contract with each transaction. That changes none of these rows, but the
-	// law cannot know it.
+	// merge cannot know that.
 	calls bool
 	// refuses, which may be nil, is a rule of the table.
 	refuses func(row cellmerge.Row) bool

@@ -1,0 +1,144 @@
+package cellmerge
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"aergo/repo/object"
+	"aergo/table/execution"
+	"aergo/table/fieldeffect"
+	"aergo/table/value"
+)
+
+// Kind is the kind of change that a CellOp makes.
+type Kind uint8
+
+// The kinds of CellOp. Add, Append and Remove are the additions of rule 6.
+const (
+	Write     Kind = iota // the cell becomes the value
+	Add                   // the value is added to a number
+	Append                // the value joins a set
+	Remove                // the value leaves a set
+	clearCell             // the values that the author saw are dropped, and none is written
+)
+
+// CellOp is the change that a transaction makes to one cell. Each row operation yields one CellOp on
+// Existence, which asserts that the row is present or absent, and one for each field that it names.
+type Act struct {
+	Tx
+	Field string
+	Kind  Kind
+	Value []byte // encoded; nil is absent
+	// Place orders all ops so that each comes after the ops that its author had seen.
+	Place Place
+	// Whole is zero unless the transaction is atomic (rule 8). Transactions with the same hash make the same
+	// changes, so either can stand for the other.
+	Whole object.Hash
+	// Makes is set if the row operation creates a missing row, Replaces if it removes the fields that it does
+	// not name.
+	Makes, Replaces bool
+	// Exact is set if the op counts only when the cell is as its author saw it.
+	Exact bool
+	// Chooses marks the op as a choice (rule 5) even if the cell was not open in the block before it.
+	Chooses bool
+}
+
+// Position locates an op in the block that first applied it: the block's time and hash, and the op's number
+// within the block.
+type Place struct {
+	TimeMillis uint64
+	Block      Block
+	Number     uint64
+}
+
+// Compare orders positions by time, then block, then number.
+func (p Place) Compare(q Place) int {
+	return cmp.Or(cmp.Compare(p.TimeMillis, q.TimeMillis), bytes.Compare(p.Block[:], q.Block[:]), cmp.Compare(p.Number, q.Number))
+}
+
+func compareOps(a, b *Act) int { return a.Place.Compare(b.Place) }
+
+// sortedOps returns the ops of all lists, sorted by position and without duplicates.
+func sortedOps(lists ...[]*Act) []*Act {
+	all := slices.Concat(lists...)
+	if len(all) < 2 {
+		return all
+	}
+	slices.SortStableFunc(all, compareOps)
+	return slices.CompactFunc(all, func(a, b *Act) bool { return a.Place == b.Place && a.Tx == b.Tx })
+}
+
+func (a *Act) isAddition() bool { return a.Kind == Add || a.Kind == Append || a.Kind == Remove }
+func (a *Act) deletesRow() bool { return a.Field == Existence && a.Value == nil }
+
+// resetsRow reports whether the op may change fields that its row operation does not name.
+func (a *Act) resetsRow() bool {
+	return a.Field == Existence && (a.deletesRow() || a.Makes || a.Replaces)
+}
+
+// fieldEffect converts an addition to the equivalent field effect.
+func (a *Act) fieldEffect() execution.FieldEffect {
+	kinds := [...]execution.FieldEffectKind{Add: execution.FieldIncr, Append: execution.FieldAdd, Remove: execution.FieldRemove}
+	return execution.FieldEffect{Name: a.Field, Kind: kinds[a.Kind], Value: a.Value}
+}
+
+// ApplyAddition returns v with the addition applied. If the addition does not fit v, as when a number is
+// added to a text, it returns v and false.
+func Plus(v []byte, addition execution.FieldEffect) ([]byte, bool) {
+	if !fieldeffect.AddsTo(addition.Kind == execution.FieldIncr, v) {
+		return v, false
+	}
+	sum, there, err := fieldeffect.Value(nil, v, []execution.FieldEffect{addition})
+	if err != nil {
+		return v, false
+	}
+	if !there {
+		return nil, true
+	}
+	return sum, true
+}
+
+// applyAdditions applies the additions among ops to v, and ignores the other ops. misfit is the last addition
+// that was skipped because it did not fit, or nil.
+func applyAdditions(v []byte, ops []*Act) (sum []byte, misfit *Act) {
+	for _, a := range ops {
+		if !a.isAddition() {
+			continue
+		}
+		var fits bool
+		if v, fits = Plus(v, a.fieldEffect()); !fits {
+			misfit = a
+		}
+	}
+	return v, misfit
+}
+
+// withAdditions returns the cell with the additions among ops applied to each of its values.
+func (c Cell) withAdditions(ops []*Act) Cell {
+	if !slices.ContainsFunc(ops, (*Act).isAddition) {
+		return c
+	}
+	c = slices.Clone(c)
+	for i := range c {
+		c[i].Value, _ = applyAdditions(c[i].Value, ops)
+	}
+	return c
+}
+
+// filterOps returns the ops for which keep is true, or nil if there are none.
+func filterOps(ops []*Act, keep func(*Act) bool) []*Act {
+	var out []*Act
+	for _, a := range ops {
+		if keep(a) {
+			out = append(out, a)
+		}
+	}
+	return out
+}
+
+// repacksList reports whether the op only rewrites the long list before in a new stored form, with the same
+// elements.
+func (a *Act) repacksList(before []byte) bool {
+	return a.Kind == Write && value.IsAnew(a.Value, before)
+}

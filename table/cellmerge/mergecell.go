@@ -1,0 +1,186 @@
+package cellmerge
+
+import (
+	"slices"
+
+	"aergo/table/value"
+)
+
+// cellMerge is the state of the merge of one cell.
+type cellMerge struct {
+	*rowMerge
+	field string
+	own   [2]*opList
+}
+
+// run merges the cell, and puts in front the value that the target will show. mustReplay rules out merging by
+// value.
+func (c *cellMerge) run(mustReplay bool) Cell {
+	ours, theirs := c.rowAt(c.Ours), c.rowAt(c.Theirs)
+	isKnown := c.field == Existence || ours.Fields != nil && theirs.Fields != nil
+	var cell Cell
+	if !mustReplay && isKnown {
+		cell = c.mergeByValue()
+	}
+	if cell == nil {
+		cell = c.replay()
+	}
+	if len(cell) == 1 {
+		return cell
+	}
+	return cell.withShown(c.shownCandidates(cell)...)
+}
+
+// shownCandidates returns the values that the target would prefer to show of a merged cell, best first (rule
+// 3).
+func (c *cellMerge) shownCandidates(cell Cell) [][]byte {
+	var ours, theirs [][]byte
+	if row := c.rowAt(c.Ours); row.Fields != nil || c.field == Existence {
+		ours = append(ours, c.mergedValue(row.cell(c.field), cell, 1))
+	}
+	if row := c.rowAt(c.Theirs); row.Fields != nil || c.field == Existence {
+		theirs = append(theirs, c.mergedValue(row.cell(c.field), cell, 0))
+	}
+	if !cell.IsOpen() {
+		return append(ours, theirs...)
+	}
+	// If the target has deleted the row, it prefers the values that it had written there.
+	for _, a := range cell {
+		if ours == nil && c.Has(c.Ours, a.By) && !c.Has(c.Theirs, a.By) {
+			ours = append(ours, a.Value)
+		}
+	}
+	// If the target's own write is excluded, it prefers the value that it showed before that write.
+	if undone := filterOps(c.own[0].forField(c.field), func(a *Act) bool { return c.Left[a.Tx] && !a.isAddition() }); undone != nil {
+		before := c.mergedValue(c.rowAt(c.Before(undone[0].Tx)).cell(c.field), cell, 1)
+		if ours = append(ours, before); undone[0].deletesRow() {
+			slices.Reverse(ours)
+		}
+	}
+	if theirs != nil && slices.ContainsFunc(cell, func(a Alternative) bool { return value.Equal(a.Value, theirs[0]) && c.supersedesOurs(a) }) {
+		return theirs
+	}
+	return append(ours, theirs...)
+}
+
+// forcedValue returns the value that the latest forced transaction wrote to an open cell, if there is one.
+func (c *cellMerge) forcedValue(cell Cell) ([]byte, bool) {
+	if len(c.Insisted) == 0 || !cell.IsOpen() {
+		return nil, false
+	}
+	ops := sortedOps(c.own[0].forField(c.field), c.own[1].forField(c.field))
+	for i, w := range slices.Backward(ops) {
+		if !c.Insisted[w.Tx] {
+			continue
+		}
+		if at := slices.IndexFunc(cell, func(a Alternative) bool { return a.By == w.Tx }); at >= 0 {
+			return cell[at].Value, true
+		}
+		// On Existence a later edit of the row stands for the earlier ones, so w may be missing from the cell
+		// although its value holds.
+		isOverruled := func(x *Act) bool { return !c.Left[x.Tx] && x.deletesRow() != w.deletesRow() && c.sawOp(x, w) }
+		if c.field == Existence && !slices.ContainsFunc(ops[i+1:], isOverruled) {
+			return w.Value, true
+		}
+	}
+	return nil, false
+}
+
+// supersedesOurs reports whether a is a write by the source whose author had seen all the target's writes to
+// the cell. The target then has no value of its own, even if a third branch wrote an equal one.
+func (c *cellMerge) supersedesOurs(a Alternative) bool {
+	if !slices.ContainsFunc(c.cellOps(c.own[1]), func(w *Act) bool { return w.Tx == a.By }) {
+		return false
+	}
+	before := c.Before(a.By)
+	isUnseen := func(w *Act) bool { return !w.isAddition() && !c.Saw(a.By, w.Tx) }
+	return c.lastCall(c.Ours, before) == Tx{} && !slices.ContainsFunc(c.cellOpsWithClears(c.opsOnlyIn(c.Ours, before)), isUnseen)
+}
+
+// mergedValue returns the value in merged that corresponds to the shown value of was, which is one side's
+// cell. The two differ by the additions of the side with index other.
+func (c *cellMerge) mergedValue(was, merged Cell, other int) []byte {
+	if at := slices.IndexFunc(merged, func(a Alternative) bool { return a.By == was[0].By }); at >= 0 && was[0].By != (Tx{}) {
+		return merged[at].Value
+	}
+	added := filterOps(c.own[other].forField(c.field), func(a *Act) bool { return !c.Left[a.Tx] })
+	if v, _ := applyAdditions(was.Shown(), added); merged.Has(v) {
+		return v
+	}
+	// The value's author had seen some of these additions, so the sum above is wrong. Look for the
+	// alternative that the other side has not seen and that this side did not merely list.
+	for _, a := range merged {
+		if was.Shown() != nil && len(added) > 0 && !c.Has(c.sides[other], a.By) && !slices.ContainsFunc(was.Listed(), func(b Alternative) bool { return a.By == b.By }) {
+			return a.Value
+		}
+	}
+	return was.Shown()
+}
+
+// cellOps returns the ops of l on this cell, including the writes that operations on the whole row imply. It
+// leaves out writes that only restore a field of a hidden row.
+func (c *cellMerge) cellOps(l *opList) []*Act {
+	ops := l.forField(c.field)
+	if c.field == Existence {
+		return ops
+	}
+	var implied []*Act
+	for _, a := range l.forField(Existence) {
+		if w := c.impliedWrite(a, ops); w != nil {
+			implied = append(implied, w)
+		}
+	}
+	ops = filterOps(ops, func(a *Act) bool { return !c.restoresField(a) })
+	if implied == nil {
+		return ops
+	}
+	return sortedOps(ops, implied)
+}
+
+// impliedWrite returns the write that a, an op on Existence, makes to this cell without naming it, or nil.
+// Deleting a row chooses the shown value of each open cell. Replacing a row, or creating it while it is
+// hidden, unsets the fields that are left out. named are the ops that do name the cell.
+func (c *cellMerge) impliedWrite(a *Act, named []*Act) *Act {
+	if !a.deletesRow() && (a.Chooses || !a.Replaces && !c.unhidesRow(a)) {
+		return nil
+	}
+	isEdited := slices.ContainsFunc(named, func(b *Act) bool { return b.Place.Block == a.Place.Block && compareOps(b, a) < 0 })
+	w := &Act{Tx: a.Tx, Field: c.field, Place: a.Place}
+	if a.deletesRow() {
+		open := c.Open(c.Before(a.Tx), c.key)[c.field]
+		if open == nil || isEdited {
+			return nil
+		}
+		w.Value, w.Chooses = open.Shown(), true
+		return w
+	}
+	if slices.ContainsFunc(named, func(b *Act) bool { return b.Tx == a.Tx && b.Kind == Write }) {
+		return nil
+	}
+	if saw := c.rowAt(c.Before(a.Tx)).cell(c.field); isEdited || saw.Shown() != nil || saw.IsOpen() && !c.unhidesRow(a) {
+		return w
+	}
+	return nil
+}
+
+// restoresField reports whether a only repeats a field of the hidden row that its operation restores.
+func (r *rowMerge) restoresField(a *Act) bool {
+	if a.Kind != Write || a.Field == Existence {
+		return false
+	}
+	return a.Chooses && a.Replaces || r.unhidesRow(a) && value.Equal(r.rowAt(r.Before(a.Tx)).cell(a.Field).Shown(), a.Value)
+}
+
+// unhidesRow reports whether a's operation creates a row that was hidden.
+func (r *rowMerge) unhidesRow(a *Act) bool {
+	return a.Makes && Row{Open: r.Open(r.Before(a.Tx), r.key)}.IsHidden()
+}
+
+// createsRow reports whether a's operation creates a row of which its author had nothing, not even a hidden
+// version.
+func (r *rowMerge) createsRow(a *Act) bool { return a.Makes && !a.Chooses && !r.unhidesRow(a) }
+
+// isChoice reports whether a resolved an open cell by writing one of its values.
+func (r *rowMerge) isChoice(a *Act) bool {
+	return a.Kind == Write && (a.Chooses || r.Open(r.Before(a.Tx), r.key)[a.Field].Has(a.Value))
+}
