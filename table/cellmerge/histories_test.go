@@ -14,8 +14,8 @@ var (
 	strict    = flag.Bool("strict", false, "a question too many is a fault, which shows its history")
 )
 
-// TestHistories checks the merge rules against the reference model in random histories of three to five people. In every eighth each
-// merge is made the other way round, too.
+// TestHistories checks the merge rules against a reference model, in random histories of three to five
+// people. In every eighth history each merge is also made in the other direction.
 func TestHistories(t *testing.T) {
 	for name, opts := range map[string]book.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
 		t.Run(name, func(t *testing.T) { play(t, opts, false, *histories, 500) })

@@ -1,7 +1,7 @@
 package execution
 
-// Growth adds up by how much transactions may lengthen one row: see Access.GrowBytes. The
-// zero Growth is none.
+// Growth accumulates an upper bound on how much a block's transactions lengthen one row: see
+// Access.GrowBytes. The zero value is ready to use.
 type Growth struct {
 	bytes  int
 	fields []fieldGrowth
@@ -36,5 +36,5 @@ func (g *Growth) Add(a *Access) {
 // Bytes returns the bound.
 func (g *Growth) Bytes() int { return g.bytes }
 
-// Reset makes g none, and keeps its memory.
+// Reset sets the bound to zero, and keeps g's buffer.
 func (g *Growth) Reset() { g.bytes, g.fields = 0, g.fields[:0] }

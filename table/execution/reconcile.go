@@ -18,21 +18,21 @@ type Reconciler interface {
 	Status(row int, field string) CellStatus
 }
 
-// Compared is a row as the sides of a merge have it; nil rows are none.
+// RowVersions holds the versions of a row that a merge of edition 1 compares. A nil row is absent.
 type Compared struct {
-	// Base is the common state: what both sides' rows take into account.
+	// Base is the row in the common state, from which both sides derive.
 	Base, Ours, Theirs []byte
-	// Changes walks over the rows whose keys have a prefix and that the target has changed since the common
-	// state; nil rows are none.
+	// Changes calls fn for each row with the key prefix that the target has changed since the common state.
 	Changes func(prefix []byte, fn func(before, now []byte) error) error
-	// Joined says that Base is made of several common states.
+	// Joined is set if Base was combined from several merge bases.
 	Joined bool
-	// Apart are the cells that are compared with something else, by field. The empty name stands
-	// for the row as a whole, and then for all its fields.
+	// Apart holds, by field, the cells that are compared with a base of their own. The empty name stands for
+	// the whole row, and so for all its fields.
 	Apart map[string]Apart
 }
 
-// Join sets the base to the row that several common states come to, which clash in some fields.
+// Join sets the base to row, which was combined from several merge bases. clashes lists the fields in which
+// those bases disagree.
 func (c *Compared) Join(row []byte, clashes []string) {
 	c.Base = row
 	for _, field := range clashes {
@@ -47,62 +47,61 @@ func (c *Compared) Join(row []byte, clashes []string) {
 	}
 }
 
-// Apart is what a cell is compared with that has a history of its own.
+// CellBase is the base of a cell whose history differs from its row's, because of earlier conflicts.
 type Apart struct {
-	Base []byte // the row that the cell is in
-	// Clashed says that there are several common states, which differ in the cell: it counts as
-	// changed by both sides.
+	Base []byte // the encoded row that holds the base value
+	// Clashed is set if several merge bases disagree on the cell. It then counts as changed by both sides.
 	Clashed bool
-	// Open says that the cell is in dispute on the source, so that its value is no decision.
+	// Open is set if the cell is in conflict on the source, so that its value there is not a decision.
 	Open bool
-	// Left says that the target has left out there what others have done.
+	// Left is set if the target has excluded other branches' changes to the cell.
 	Left bool
-	// Decided says that somebody on the source has decided a dispute about the cell since the common
-	// state: that counts as a change, also where it comes to what was common.
+	// Decided is set if the source has resolved a conflict in the cell since the common state. That counts as
+	// a change even if the resolution equals the base value.
 	Decided bool
-	// Known says that the target knows of all that was decided, and has left it out.
+	// Known is set if the target has seen all these resolutions, and has excluded them.
 	Known bool
-	// Kept says the same of the target, about a dispute that was open in the common state.
+	// Kept is set if the target has resolved a conflict in the cell that was open in the common state.
 	Kept bool
 }
 
-// IsNews says whether the source has decided anything that the target has not left out already.
+// HasNewDecision reports whether the source has a resolution that the target has not already excluded.
 func (a Apart) IsNews() bool { return a.Decided && !a.Known }
 
-// CellStatus is what becomes of a cell in a merge.
+// CellStatus is the fate of a cell in a merge of edition 1.
 type CellStatus uint8
 
 // The statuses of a cell.
 const (
 	CellKept     CellStatus = iota // the target's value stays: the source has an older one
-	CellAgreed                     // both sides have the same
+	CellAgreed                     // both sides have the same value
 	CellTaken                      // the source's value arrives
-	CellDisputed                   // both changed it: the target's value stays until somebody decides
+	CellDisputed                   // both changed it: the target's value stays until a user decides
 )
 
-// Disputed is a cell that a merge leaves in dispute, and the transaction of the source that
-// the target leaves out there, by its number: -1 if the source has come to its value without one
-// that the merge brings.
+// DisputedCell is a cell that a merge of edition 1 leaves in conflict. Number is the index of the source's
+// transaction that the target excludes there, or -1 if no transaction in the merge produced the source's
+// value.
 type Disputed struct {
 	Key    []byte // of the row
 	Field  string // empty for the row as a whole
 	Number int
-	// Beside is the last transaction on the row that the merge brings, -1 for none.
+	// Beside is the index of the last transaction on the row that the merge brings, or -1.
 	Beside int
 }
 
-// Basis says on what the source of a merge did a transaction.
+// Basis classifies the state on which the source of a merge applied a transaction.
 type Basis uint8
 
-// The bases of transactions.
+// The kinds of basis.
 const (
-	// BasisCommon: the author saw the common state, and the source did all that the transaction says.
+	// BasisCommon means that the author saw the common state, and the source applied the whole transaction.
 	BasisCommon Basis = iota
-	// BasisOlder: the source did all of it before it took in the common state, and the two did not
-	// get in each other's way.
+	// BasisOlder means that the source applied the whole transaction before it merged the common state, and
+	// that the two did not conflict.
 	BasisOlder
-	// BasisOther: anything else.
+	// BasisOther covers all remaining cases.
 	BasisOther
-	// BasisLeft: the target has left the transaction out before.
+	// BasisLeft means that the target has excluded the transaction in an earlier merge.
 	BasisLeft
 )

@@ -2,20 +2,19 @@ package execution
 
 import "aergo/repo/object"
 
-// Ruling is what a merge has found out about one transaction before it runs: which of its
-// cells arrive, and which the target keeps. A transaction without a ruling runs as anywhere
-// else, by its preconditions.
+// Ruling is a transaction's share of a merge, computed before it runs: which of its changes reach the target,
+// and which do not. A transaction without a ruling runs normally, subject to its preconditions.
 type Ruling struct {
-	// Effects are what the transaction does. They need no precondition, but still have to fit
-	// the schema.
+	// Effects are applied in place of the transaction's operations. They have no preconditions, but must
+	// still fit the schema.
 	Effects []Effect
-	// Exclusion names the first cell that the transaction leaves in dispute, nil if there is none.
+	// Exclusion names the first cell that the transaction leaves in conflict, or is nil.
 	Exclusion *object.Exclusion
-	// Left are the effects by which the cells in dispute would become the source's.
+	// Left holds the effects that would give the cells in conflict the source's values.
 	Left []Effect
-	// Resolved says that the target's merge logic has decided a cell of it.
+	// Resolved is set if the target's merge logic decided one of the transaction's cells.
 	Resolved bool
-	// Wide says that the effects reach further than the transaction's operations: a row that
-	// stays against its deletion stays whole.
+	// Wide is set if the effects touch more than the transaction's operations do, as when a deleted row is
+	// restored with all its fields.
 	Wide bool
 }

@@ -1,10 +1,10 @@
 package execution
 
-// Seek is what the function that View.Rows calls may return as its error, as those of fs.WalkDir do with
-// fs.SkipDir. The walk then begins anew among the rows of its prefix, without reading those in between.
+// Seek is an error that the callback of View.Rows may return to reposition the scan, much as fs.SkipDir
+// steers fs.WalkDir. The scan continues at Key within the same prefix, without reading the rows in between.
 type Seek struct {
 	Key []byte
-	// Back asks for the rows below the key, descending. Otherwise they come from the key on.
+	// Back selects the rows below Key, in descending order. Otherwise the scan ascends from Key.
 	Back bool
 }
 

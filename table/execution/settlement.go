@@ -6,29 +6,31 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrEffect is wrapped when an effect does not fit the row it is for: the row would be
-// larger than a row may be. The transaction is excluded then.
+// ErrEffect is wrapped when an effect would make its row larger than the limit. The transaction is then
+// excluded.
 var ErrEffect = errors.New("effect does not fit the row")
 
-// Settlement is what the transactions of one merge come to among themselves, found before
-// any of them runs. A cell (a field of a row, or its existence) is settled if their net
-// change of it is none, or if the target holds already what they lead to. A settled cell
-// is left as it is: its preconditions count as held, its effects as made.
+// Settlement lists the cells that a merge can leave untouched, found before any transaction runs. A cell (a
+// field of a row, or its existence) is settled if the merged transactions together do not change it, or if
+// the target already holds their final value. Preconditions and effects on a settled cell are skipped.
 //
-// Without it a change that its own branch took back would conflict with, or even undo,
-// what the target did meanwhile. The nil Settlement settles nothing.
+// Suppose the source changes a price from 10 to 12 and back to 10, while the target changes it to 15. Run one
+// by one, the source's edits would conflict with 15, although on balance they change nothing. Settling the
+// cell keeps 15 without a conflict.
+//
+// A nil *Settlement settles nothing.
 type Settlement struct{ rows map[string]*SettledRow }
 
-// SettledRow is what is settled in one row.
+// SettledRow lists the settled cells of one row.
 type SettledRow struct {
 	All    bool // existence and every field
 	Fields map[string]bool
 }
 
-// NewSettlement returns a settlement of rows by state key, which it keeps.
+// NewSettlement returns the settlement of rows, which are indexed by state key. It retains the map.
 func NewSettlement(rows map[string]*SettledRow) *Settlement { return &Settlement{rows: rows} }
 
-// Row returns what is settled in a row, nil for nothing.
+// Row returns the settled cells of a row, or nil if there are none.
 func (s *Settlement) Row(key []byte) *SettledRow {
 	if s == nil {
 		return nil
@@ -36,22 +38,20 @@ func (s *Settlement) Row(key []byte) *SettledRow {
 	return s.rows[string(key)]
 }
 
-// Field says whether a field is settled. The nil row settles nothing.
+// Field reports whether a field is settled. r may be nil.
 func (r *SettledRow) Field(name string) bool { return r != nil && (r.All || r.Fields[name]) }
 
-// Settler looks at all transactions of a merge and finds their settlement. It is told of
-// every transaction twice: first by Count, in any order, then, when all have been counted,
-// by Observe, in the order of the merge. dict is the chunk's dictionary as the runtime
-// prepared it.
+// Settler computes the Settlement of a merge in two passes. The caller first passes every transaction to
+// Count, in any order, and then again to Observe, in the order of the merge. dict is the dictionary of the
+// transaction's chunk, as prepared by the runtime.
 type Settler interface {
 	Count(tx *object.Transaction, dict any)
-	// Repeats says whether any of what was counted may meet in a row. If not there is nothing
-	// to observe.
+	// Repeats reports whether two counted operations may touch the same row. If not, the second pass is
+	// unnecessary.
 	Repeats() bool
 	Observe(tx *object.Transaction, dict any)
-	// Keys returns the state keys of the rows that Decide wants, ascending.
+	// Keys returns the sorted state keys of the rows that Decide needs.
 	Keys() [][]byte
-	// Decide returns the settlement, given the rows of Keys as the target has them before
-	// the merge; nil is no row.
+	// Decide returns the settlement, given the target's rows for Keys before the merge. A nil row is absent.
 	Decide(rows [][]byte) *Settlement
 }

@@ -13,11 +13,11 @@ import (
 //
 //	[code, flags, table, key, [field, ...], [value, ...], seen]
 //
-// table and field are indices into the chunk's dictionary; key is the encoded row key, empty
-// with define; fields ascend strictly by name, and there are as many values. seen is
+// table and field are indices into the chunk's dictionary. key is the encoded row key, empty for define. The
+// fields are strictly ascending by name, and each has one value. seen holds the preconditions:
 //
 //	put, define        [] with force, [0] if the author saw no row, else [1, hash, ...] with
-//	                   16 bytes for each field, none for one that was absent
+//	                   16 bytes for each field, or no bytes if the field was absent
 //	replace, del       [] with force, else [version] of 16 bytes
 //	others             []
 
@@ -32,12 +32,12 @@ type Decoder struct {
 // NewDecoder returns a decoder of payloads that refer to dict.
 func NewDecoder(dict *Dict) *Decoder { return &Decoder{dict: dict} }
 
-// Reset makes d decode payloads that refer to dict. Operations decoded before are no longer valid.
+// Reset makes d decode payloads that refer to dict. It invalidates the operations decoded so far.
 func (d *Decoder) Reset(dict *Dict) { d.dict = dict }
 
 // Decode returns the operations of a payload, valid until the next Decode or Reset. Values, row keys and
-// hashes are slices of payload; state keys are not. What it accepts, a Builder encodes to the same bytes.
-// Errors wrap object.ErrMalformed.
+// hashes alias payload; state keys alias d's buffer. The encoding is canonical: a Builder encodes the
+// operations to the same bytes again. Errors wrap object.ErrMalformed.
 func (d *Decoder) Decode(payload []byte) ([]Op, error) {
 	d.ops, d.args, d.keys = d.ops[:0], d.args[:0], d.keys[:0]
 	r := object.ReaderOf(payload)
@@ -47,7 +47,7 @@ func (d *Decoder) Decode(payload []byte) ([]Op, error) {
 	}
 	for i := 0; i < n && r.Err() == nil; i++ {
 		d.ops = append(d.ops, Op{})
-		d.op(&r, &d.ops[i])
+		d.readOp(&r, &d.ops[i])
 	}
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("operation %d: %w", max(len(d.ops)-1, 0), err)
@@ -55,36 +55,36 @@ func (d *Decoder) Decode(payload []byte) ([]Op, error) {
 	return d.ops, nil
 }
 
-func (d *Decoder) op(r *object.Reader, op *Op) {
+func (d *Decoder) readOp(r *object.Reader, op *Op) {
 	r.ArrayOf(7)
 	op.Code = Code(r.UintMax(codeCount - 1))
 	op.Flags = Flags(r.UintMax(uint64(Create | Exact | Force)))
 	if r.Err() == nil && !flagsFit(op.Code, op.Flags) {
 		r.Fail("%v with flags %d", op.Code, op.Flags)
 	}
-	table := d.name(r)
+	table := d.readName(r)
 	op.Tuple = r.Bytes(MaxTupleBytes)
 	if r.Err() != nil {
 		return
 	}
-	if table.asTable != nil {
-		r.Fail("%v", table.asTable)
+	if table.tableErr != nil {
+		r.Fail("%v", table.tableErr)
 		return
 	}
 	op.Table, op.table = table.name, table
 	if op.Code == Define {
-		op.Key = table.schema
+		op.Key = table.schemaKey
 		if len(op.Tuple) != 0 {
 			r.Fail("define with a key")
 		}
 	} else {
-		d.rowKey(r, op, table)
+		d.setStateKey(r, op, table)
 	}
-	d.fields(r, op)
-	d.seen(r, op)
+	d.readFields(r, op)
+	d.readPreconditions(r, op)
 }
 
-// flagsFit says whether an operation may have these flags.
+// flagsFit reports whether an operation with code c may have the flags f.
 func flagsFit(c Code, f Flags) bool {
 	if c.IsDelta() {
 		return f&Force == 0
@@ -92,7 +92,7 @@ func flagsFit(c Code, f Flags) bool {
 	return f&Create == 0 && f != Exact|Force
 }
 
-func (d *Decoder) name(r *object.Reader) *entry {
+func (d *Decoder) readName(r *object.Reader) *entry {
 	i := r.Uint()
 	if r.Err() == nil && i >= uint64(len(d.dict.entries)) {
 		r.Fail("name %d is not in the dictionary of %d", i, len(d.dict.entries))
@@ -103,24 +103,24 @@ func (d *Decoder) name(r *object.Reader) *entry {
 	return &d.dict.entries[i]
 }
 
-func (d *Decoder) rowKey(r *object.Reader, op *Op, table *entry) {
+func (d *Decoder) setStateKey(r *object.Reader, op *Op, table *entry) {
 	if err := checkTuple(op.Tuple); err != nil {
 		r.Fail("%v", err)
 		return
 	}
 	from := len(d.keys)
-	d.keys = append(append(d.keys, table.prefix...), op.Tuple...)
+	d.keys = append(append(d.keys, table.rowPrefix...), op.Tuple...)
 	op.Key = d.keys[from:len(d.keys):len(d.keys)]
 }
 
-// checkTuple says whether tuple is the key of a row. Most keys are one text or one small
-// integer, which it recognises without decoding: the tags are those of package key.
+// checkTuple returns an error unless tuple is a valid row key. Most keys are a single text or a small
+// integer, which it recognizes by the tags of package key without decoding them.
 func checkTuple(tuple []byte) error {
 	const tagText, tagZero, maxInt = 0x02, 0x14, 8
 	if len(tuple) == 0 {
 		return fmt.Errorf("row key has no components")
 	}
-	if tuple[0] == tagText && isASCIIUntilEnd(tuple[1:]) {
+	if tuple[0] == tagText && isTerminatedASCII(tuple[1:]) {
 		return nil
 	}
 	if n := int(tuple[0]) - tagZero; n >= 0 && n <= maxInt && len(tuple) == 1+n && (n == 0 || tuple[1] != 0) {
@@ -130,8 +130,8 @@ func checkTuple(tuple []byte) error {
 	return err
 }
 
-// isASCIIUntilEnd says whether b is ASCII without NUL, then NUL.
-func isASCIIUntilEnd(b []byte) bool {
+// isTerminatedASCII reports whether b consists of non-NUL ASCII characters followed by one NUL.
+func isTerminatedASCII(b []byte) bool {
 	if len(b) == 0 || b[len(b)-1] != 0 {
 		return false
 	}
@@ -143,7 +143,7 @@ func isASCIIUntilEnd(b []byte) bool {
 	return true
 }
 
-func (d *Decoder) fields(r *object.Reader, op *Op) {
+func (d *Decoder) readFields(r *object.Reader, op *Op) {
 	n := r.Array(d.dict.rules.Fields)
 	if r.Err() != nil {
 		return
@@ -156,12 +156,12 @@ func (d *Decoder) fields(r *object.Reader, op *Op) {
 	}
 	from := len(d.args)
 	for i := 0; i < n && r.Err() == nil; i++ {
-		e := d.name(r)
+		e := d.readName(r)
 		if e == nil {
 			return
 		}
-		if e.asField != nil {
-			r.Fail("%v", e.asField)
+		if e.fieldErr != nil {
+			r.Fail("%v", e.fieldErr)
 		}
 		if i > 0 && d.args[from+i-1].Name >= e.name {
 			r.Fail("fields do not ascend")
@@ -185,7 +185,7 @@ func (d *Decoder) fields(r *object.Reader, op *Op) {
 	}
 }
 
-// readValue reads a value in its place in an operation.
+// readValue reads an operand of an operation with code c.
 func readValue(r *object.Reader, c Code) []byte {
 	if c == Append || c == Remove {
 		return value.ReadElement(r)
@@ -197,7 +197,7 @@ func readValue(r *object.Reader, c Code) []byte {
 	return v
 }
 
-func (d *Decoder) seen(r *object.Reader, op *Op) {
+func (d *Decoder) readPreconditions(r *object.Reader, op *Op) {
 	n := r.Array(1 + len(op.Fields))
 	if r.Err() != nil {
 		return
@@ -221,16 +221,16 @@ func (d *Decoder) seen(r *object.Reader, op *Op) {
 		return
 	}
 	if want > 0 && op.Code.IsWholeRow() {
-		op.RowSeen = readSeen(r, false)
+		op.RowSeen = readHash(r, false)
 	}
 	if op.SawRow {
 		for i := range op.Fields {
-			op.Fields[i].Seen = readSeen(r, true)
+			op.Fields[i].Seen = readHash(r, true)
 		}
 	}
 }
 
-func readSeen(r *object.Reader, mayBeEmpty bool) []byte {
+func readHash(r *object.Reader, mayBeEmpty bool) []byte {
 	h := r.Bytes(value.HashSize)
 	if r.Err() == nil && len(h) != value.HashSize && !(mayBeEmpty && len(h) == 0) {
 		r.Fail("hash seen of %d bytes", len(h))
@@ -241,7 +241,8 @@ func readSeen(r *object.Reader, mayBeEmpty bool) []byte {
 	return h
 }
 
-// SeenMatches says whether a field holds what the author saw.
+// SeenMatches reports whether a field's current value satisfies the precondition seen, which is the hash of
+// the value that the author saw, or empty if the field was absent.
 func SeenMatches(seen, current []byte) bool {
 	if value.Absent(current) || len(seen) == 0 {
 		return value.Absent(current) && len(seen) == 0
@@ -250,7 +251,8 @@ func SeenMatches(seen, current []byte) bool {
 	return bytes.Equal(seen, h[:])
 }
 
-// Found returns the hash of a value that stands in the way, nil if nothing does.
+// SeenHash returns the hash by which preconditions and exclusions refer to a value, or nil if the value is
+// absent.
 func Found(enc []byte) []byte {
 	if value.Absent(enc) {
 		return nil

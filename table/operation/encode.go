@@ -10,13 +10,13 @@ import (
 	"aergo/table/value"
 )
 
-// Namer gives names their indices in a chunk's dictionary, adding those that are new.
-// *object.ChunkBuilder is one.
+// Namer returns the index of a name in a chunk's dictionary, and adds the name if it is new.
+// *object.ChunkBuilder implements it.
 type Namer interface {
 	Name(name string) int
 }
 
-// ErrTooManyOps is wrapped when a transaction is above MaxOps or object.MaxPayloadBytes.
+// ErrTooManyOps is wrapped when a transaction exceeds MaxOps or object.MaxPayloadBytes.
 var ErrTooManyOps = problem.New("table.too-many-ops", "transaction is too large")
 
 // Builder encodes operations into payloads. It reuses its memory.
@@ -35,8 +35,8 @@ func (b *Builder) Reset() { b.body, b.count = b.body[:0], 0 }
 // Count returns the number of operations so far.
 func (b *Builder) Count() int { return b.count }
 
-// Add appends an operation. It fails, and appends nothing, if the operation is not one that
-// a Decoder would accept; the errors wrap value.ErrType, value.ErrLimit and the like.
+// Add appends an operation. If a Decoder would reject the operation, Add appends nothing and returns an
+// error, which may wrap value.ErrType, value.ErrLimit or the like.
 func (b *Builder) Add(op *Op) error {
 	if err := checkOp(op); err != nil {
 		return fmt.Errorf("%v: %w", op.Code, err)
@@ -84,10 +84,10 @@ func (b *Builder) appendOp(dst []byte, op *Op) []byte {
 		}
 		dst = append(dst, v...)
 	}
-	return appendSeen(dst, op)
+	return appendPreconditions(dst, op)
 }
 
-func appendSeen(dst []byte, op *Op) []byte {
+func appendPreconditions(dst []byte, op *Op) []byte {
 	switch {
 	case op.Flags&Force != 0, op.Code.IsDelta(), op.Code == Insert:
 		return object.AppendArray(dst, 0)
@@ -103,7 +103,7 @@ func appendSeen(dst []byte, op *Op) []byte {
 	return dst
 }
 
-// checkOp says whether an operation can be encoded.
+// checkOp returns an error if op cannot be encoded.
 func checkOp(op *Op) error {
 	switch {
 	case op.Code >= codeCount:
@@ -181,16 +181,16 @@ func checkArg(c Code, arg *Arg) error {
 	return nil
 }
 
-// Template encodes many payloads of one insert each into the same fields of the same
-// table, as an import makes them, without looking up their names again.
+// Template is a fast path for imports. It encodes payloads that each insert one row with the same fields into
+// the same table, and looks up the names only once.
 type Template struct {
 	head, fields []byte
 	count        int
 	nameBytes    int
 }
 
-// NewTemplate returns a template whose payloads refer to names, which must not be reset as
-// long as the template is used. The fields ascend strictly.
+// NewTemplate returns a template whose payloads refer to names, which must not be reset while the template is
+// in use. The fields must be strictly ascending.
 func NewTemplate(names Namer, table string, fields []string) (*Template, error) {
 	null := value.AppendNull(nil)
 	op := Op{Code: Insert, Table: table, Tuple: key.Append(nil, key.Int(0))}
@@ -213,9 +213,9 @@ func NewTemplate(names Namer, table string, fields []string) (*Template, error) 
 	return t, nil
 }
 
-// AppendPayload appends the payload that inserts the row of a valid key tuple with values, operands in the
-// order of the fields, joined. It trusts that there are as many of them as fields, none absent, and checks
-// only sizes.
+// AppendPayload appends a payload that inserts one row. tuple is its encoded key, and values is the
+// concatenation of one encoded value per field, in order and none absent. Only the sizes are checked; the
+// rest is the caller's responsibility.
 func (t *Template) AppendPayload(dst, tuple, values []byte) ([]byte, error) {
 	if n := t.nameBytes + len(values) + object.HeadSize(uint64(2*t.count)); n > rowcodec.MaxBytes {
 		return dst, fmt.Errorf("row of %d bytes: %w: at most %d", n, rowcodec.ErrTooLarge, rowcodec.MaxBytes)

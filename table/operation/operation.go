@@ -1,6 +1,6 @@
-// Package operation has the operations on rows that a transaction is made of, and their encoding.
+// Package operation defines the row operations that make up a transaction, and their binary encoding.
 //
-// The package refuses to know when an operation applies, and what it does to a row.
+// It does not execute them: package table checks their preconditions and computes their effects.
 package operation
 
 import (
@@ -11,19 +11,19 @@ import (
 	"aergo/table/value"
 )
 
-// Code says what an operation does.
+// Code is the kind of an operation.
 type Code uint8
 
 // The operations. Numbers are part of the format.
 const (
-	Put     Code = 0 // set the fields listed, make the row if absent
-	Insert  Code = 1 // make the row, which must be absent
-	Replace Code = 2 // the row becomes these fields
-	Del     Code = 3 // the row goes
-	Incr    Code = 4 // add a number to each field listed
-	Append  Code = 5 // add an element to the list in each field listed, as a set
-	Remove  Code = 6 // take an element from it
-	Define  Code = 7 // put on the table's schema
+	Put     Code = 0 // set the listed fields, creating the row if it is absent
+	Insert  Code = 1 // create the row, which must be absent
+	Replace Code = 2 // replace all fields of the row
+	Del     Code = 3 // delete the row
+	Incr    Code = 4 // add a number to each listed field
+	Append  Code = 5 // add an element to the list in each listed field, as to a set
+	Remove  Code = 6 // remove an element from the list in each listed field
+	Define  Code = 7 // like Put, on the table's schema row
 
 	codeCount = 8
 )
@@ -37,7 +37,7 @@ func (c Code) String() string {
 	return fmt.Sprintf("operation %d", uint8(c))
 }
 
-// ParseCode returns the operation of a name.
+// ParseCode returns the code with the given name, such as "put".
 func ParseCode(name string) (Code, error) {
 	for i, n := range codeNames {
 		if n == name {
@@ -47,24 +47,24 @@ func ParseCode(name string) (Code, error) {
 	return 0, fmt.Errorf("no operation is called %.40q: want put, insert, replace, del, incr, append, remove or define", name)
 }
 
-// IsDelta says whether c changes fields without a precondition on their values.
+// IsDelta reports whether c changes fields relative to their current values, without a precondition.
 func (c Code) IsDelta() bool { return c == Incr || c == Append || c == Remove }
 
-// IsWholeRow says whether c touches the row as one.
+// IsWholeRow reports whether c writes or deletes the row as a whole.
 func (c Code) IsWholeRow() bool { return c == Insert || c == Replace || c == Del }
 
-// IsFieldwise says whether c sets fields one by one, each with its precondition.
+// IsFieldwise reports whether c sets individual fields, each with its own precondition.
 func (c Code) IsFieldwise() bool { return c == Put || c == Define }
 
-// Flags change how an operation is taken.
+// Flags modify the preconditions of an operation.
 type Flags uint8
 
 // The flags. Numbers are part of the format.
 const (
-	// Create lets Incr, Append and Remove make the row if there is none.
+	// Create lets Incr, Append and Remove create a missing row.
 	Create Flags = 1
-	// Exact forbids convergence: what another transaction did already does not stand in
-	// for the operation. An exact Append wants the element absent, an exact Remove present.
+	// Exact makes the operation fail, instead of becoming a no-op, if another transaction has already made
+	// the same change. An exact Append requires the element to be absent, an exact Remove to be present.
 	Exact Flags = 2
 	// Force drops the preconditions of Put, Define, Insert, Replace and Del.
 	Force Flags = 4
@@ -75,7 +75,7 @@ const (
 	MaxOps = 1 << 16
 	// MaxTupleBytes is the length of the longest encoded row key.
 	MaxTupleBytes = key.MaxTupleBytes
-	// MaxFields is how many fields an operation has at most.
+	// MaxFields is the maximum number of fields in an operation.
 	MaxFields = 16 << 10
 )
 
@@ -88,11 +88,11 @@ type Op struct {
 	Tuple []byte
 	// Key is the state key of the row. The decoder fills it in; a Builder does not read it.
 	Key []byte
-	// Fields ascend strictly by name. Del has none; Incr, Append and Remove have some.
+	// Fields is strictly ascending by name. It is empty for Del, and not empty for Incr, Append and Remove.
 	Fields []Arg
-	// SawRow says, with Put and Define without Force, whether the author saw the row.
+	// SawRow, for Put and Define without Force, records whether the row existed when the author saw it.
 	SawRow bool
-	// RowSeen, with Replace and Del without Force, is the Version that the author saw.
+	// RowSeen, for Replace and Del without Force, is the rowcodec.Version of the row that the author saw.
 	RowSeen []byte
 
 	table *entry // in the dictionary; nil if the operation was not decoded
@@ -101,10 +101,11 @@ type Op struct {
 // Arg is one field of an operation.
 type Arg struct {
 	Name string
-	// Value is encoded: a stored value; with Put and Define perhaps absent, which unsets the
-	// field; with Append and Remove an element.
+	// Value is the encoded operand. For Put and Define it may be the absent value, which unsets the field.
+	// For Append and Remove it is a list element.
 	Value []byte
-	// Seen, with Put and Define, is the value.Seen of what the author saw in the field, nil if it was absent.
+	// Seen, for Put and Define, is the value.Seen hash of the value that the author saw, or nil if the field
+	// was absent.
 	Seen []byte
 
 	entry *entry // in the dictionary; nil if the operation was not decoded
@@ -118,7 +119,8 @@ func (a *Arg) AppendName(dst []byte) []byte {
 	return object.AppendText(dst, a.Name)
 }
 
-// TypeUnit names the unit that keeps Incr apart from Append and Remove on one field.
+// TypeUnit returns the name of the access unit that stands for the field's type. It makes Incr conflict with
+// Append and Remove on the same field, although all three are deltas.
 func (a *Arg) TypeUnit() string {
 	if a.entry != nil {
 		return a.entry.typeUnit
@@ -131,7 +133,7 @@ const typeSuffix = "\x01type"
 // SchemaKey returns the state key of the schema of the operation's table.
 func (op *Op) SchemaKey() []byte {
 	if op.table != nil {
-		return op.table.schema
+		return op.table.schemaKey
 	}
 	k, err := key.Schema(op.Table)
 	if err != nil {
@@ -155,26 +157,26 @@ func (d *Dict) Rules() Rules { return d.rules }
 type Dict struct {
 	entries []entry
 	rules   Rules
-	long    map[object.BlobRef]bool // the long values that it names
+	long    map[object.BlobRef]bool // the long values that the dictionary names
 	files   map[object.FileRef]bool
 }
 
-// entry is a name in its two possible uses.
+// entry is a name in the dictionary, prepared for use as either a table or a field.
 type entry struct {
-	name     string
-	text     []byte // encoded as text
-	typeUnit string
-	asField  error // why it may not name a field
-	asTable  error // why it may not name a table
-	prefix   []byte
-	schema   []byte
+	name      string
+	text      []byte // encoded as text
+	typeUnit  string
+	fieldErr  error // non-nil if the name is invalid for a field
+	tableErr  error // non-nil if the name is invalid for a table
+	rowPrefix []byte
+	schemaKey []byte
 }
 
-// NewDict prepares the names of a chunk. A name that may stand for neither a table nor a
-// field is refused only where it is used.
+// NewDict prepares the names of a chunk for decoding by the newest rules. An invalid name causes an error
+// only when an operation uses it.
 func NewDict(names []string) *Dict { return DictOf(names, Newest()) }
 
-// DictOf is NewDict for payloads that are read by other rules than the newest.
+// NewDictWithRules is like NewDict, but decodes by the given rules.
 func DictOf(names []string, by Rules) *Dict {
 	d := &Dict{entries: make([]entry, len(names)), rules: by}
 	for i, name := range names {
@@ -192,12 +194,12 @@ func DictOf(names []string, by Rules) *Dict {
 			d.files[ref] = true
 		}
 		e.name = name
-		e.asTable = key.CheckTable(name)
-		if e.asTable == nil {
-			e.prefix = key.TablePrefix(name)
-			e.schema, e.asTable = key.Schema(name)
+		e.tableErr = key.CheckTable(name)
+		if e.tableErr == nil {
+			e.rowPrefix = key.TablePrefix(name)
+			e.schemaKey, e.tableErr = key.Schema(name)
 		}
-		if e.asField = value.CheckName(name); e.asField == nil {
+		if e.fieldErr = value.CheckName(name); e.fieldErr == nil {
 			e.text = object.AppendText(nil, name)
 			e.typeUnit = name + typeSuffix
 		}

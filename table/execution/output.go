@@ -2,24 +2,24 @@ package execution
 
 import "aergo/repo/object"
 
-// Told is what a call has answered and emitted in a block. The block's receipts hold its hash, so that it can
-// be proved without a copy of the repository.
+// Told is the return value and the events of a contract call. The block's receipts hold its hash, so
+// that it can be proven without a copy of the repository.
 type Told struct {
 	Answer []byte // encoded; nil for none
 	Events []Event
 }
 
-// Bounds of what a call tells.
+// Limits of a call's output.
 const (
-	MaxEvents    = 1000
-	maxToldBytes = 1 << 20
+	MaxEvents      = 1000
+	maxOutputBytes = 1 << 20
 )
 
-// Encode returns the one encoding of t:
+// Encode returns the canonical encoding of t:
 //
 //	[answer, [[contract, name, [value, ...]], ...]]
 //
-// where values are bytes, as package table/value encodes them, and no answer is no bytes.
+// Values are byte strings in the encoding of package value. A missing answer is the empty string.
 func (t *Told) Encode() []byte {
 	b := object.AppendBytes(object.AppendArray(nil, 2), t.Answer)
 	b = object.AppendArray(b, len(t.Events))
@@ -33,24 +33,24 @@ func (t *Told) Encode() []byte {
 	return b
 }
 
-// DecodeTold reads what Encode returns. The caller must check the values before it shows them. The error
-// wraps object.ErrMalformed.
+// DecodeTold is the inverse of Encode. It does not validate the encoded values, so the caller must do
+// that before showing them. Errors wrap object.ErrMalformed.
 func DecodeTold(data []byte) (*Told, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(2)
-	t := &Told{Answer: r.Bytes(maxToldBytes)}
+	t := &Told{Answer: r.Bytes(maxOutputBytes)}
 	for n := r.Array(MaxEvents); n > 0 && r.Err() == nil; n-- {
 		r.ArrayOf(3)
 		e := Event{Contract: r.Text(object.MaxNameBytes), Name: r.Text(object.MaxNameBytes)}
-		for n := r.Array(maxToldBytes); n > 0 && r.Err() == nil; n-- {
-			e.Values = append(e.Values, r.Bytes(maxToldBytes))
+		for n := r.Array(maxOutputBytes); n > 0 && r.Err() == nil; n-- {
+			e.Values = append(e.Values, r.Bytes(maxOutputBytes))
 		}
 		t.Events = append(t.Events, e)
 	}
 	return t, r.End()
 }
 
-// Told returns what a transaction has told, nil for nothing.
+// Told returns the output of an applied call, or nil if there is none.
 func (o *Outcome) Told() *Told {
 	if !o.Verdict.Applied() || len(o.Events) == 0 && len(o.Result) == 0 {
 		return nil

@@ -2,17 +2,18 @@ package operation
 
 import "slices"
 
-// Writes says whether an operation changes a field, or may. The empty name is the row as one.
+// Writes reports whether op may change a field. The empty name stands for the whole row.
 func (op *Op) Writes(field string) bool {
 	return field == "" || op.Code.IsWholeRow() || slices.ContainsFunc(op.Fields, func(a Arg) bool { return a.Name == field })
 }
 
-// MakesRow says whether an operation makes a row where there is none.
+// MakesRow reports whether op's author meant to create the row: op is an insert, or an unforced put that saw
+// no row.
 func (op *Op) MakesRow() bool {
 	return op.Code == Insert || op.Code == Put && !op.SawRow && op.Flags&Force == 0
 }
 
-// ValueOf returns what an operation sets a field to, nil for nothing.
+// ValueOf returns op's operand for a field, or nil if op does not name the field.
 func (op *Op) ValueOf(field string) []byte {
 	if k := slices.IndexFunc(op.Fields, func(a Arg) bool { return a.Name == field }); k >= 0 {
 		return op.Fields[k].Value
@@ -20,12 +21,12 @@ func (op *Op) ValueOf(field string) []byte {
 	return nil
 }
 
-// Restates says whether an operation sets a field to what its author saw there.
+// Restates reports whether op is a put that sets a field to the value that its author saw there.
 func (op *Op) Restates(field string) bool {
 	return op.Code == Put && slices.ContainsFunc(op.Fields, func(a Arg) bool { return a.Name == field && SeenMatches(a.Seen, a.Value) })
 }
 
-// Names returns the fields that an operation is about, the empty name for the row as one.
+// Names returns the fields that op changes. For an operation on the whole row, that is only the empty name.
 func (op *Op) Names() []string {
 	if op.Code.IsWholeRow() {
 		return []string{""}

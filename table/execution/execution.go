@@ -1,0 +1,268 @@
+// Package execution defines the interface between the block executor and a runtime. A runtime declares which
+// state a transaction may access, runs it on a View that is confined to that state, and returns an Outcome.
+// The executor schedules the transactions, checks their accesses and applies their effects.
+//
+// A runtime is a pure function of a transaction and a view. It keeps no state, reads no clock and never
+// writes: its effects are data, which the executor applies if the verdict allows. Packages table and
+// contract/vm implement runtimes. Signing, ordering, scheduling and storage belong to package branch.
+package execution
+
+import (
+	"errors"
+
+	"aergo/repo/object"
+)
+
+// ErrUndeclared is wrapped by a View when a transaction reads state that is not in its access list. It
+// indicates a bug in the runtime or an invalid block, and never becomes a verdict.
+var ErrUndeclared = errors.New("access outside the declared list")
+
+// Part is the kind of unit that an Access refers to. Units are the granularity at which transactions
+// conflict.
+type Part uint8
+
+// The kinds of unit. A write of one field also declares a Delta of PartRow, so that it conflicts with reads
+// and writes of the whole row but not with writes of other fields.
+const (
+	PartExistence Part = iota // whether the row exists
+	PartRow                   // all its fields together
+	PartField                 // one field, or a sub-unit of one (see Access.Field)
+	// PartAll is the whole state, for a transaction whose accesses are known only when it runs. Such a
+	// transaction runs alone, in block order, and is not confined. Access.Key is a prefix of the keys of all
+	// rows that it may change.
+	PartAll
+	// PartBelow is all rows whose keys begin with Access.Key, including rows that are inserted or deleted
+	// meanwhile. It can only be read: a transaction that changes rows which it cannot name needs PartAll.
+	PartBelow
+)
+
+// Mode is the way in which a unit is accessed. Two Reads commute, and so do two Deltas; every other pair
+// conflicts. A Delta and a Read of one unit by the same transaction amount to a Write.
+type Mode uint8
+
+// The modes of access, weakest first.
+const (
+	Read Mode = iota
+	Delta
+	Write
+)
+
+// Access declares that a transaction touches one unit. A transaction may list a unit more than once; the
+// executor combines the entries.
+type Access struct {
+	// Key is the state key of the row.
+	Key  []byte
+	Part Part
+	// Field names the unit if Part is PartField. It is a field's name, optionally followed by a byte below
+	// 0x20, which no name contains, and a sub-unit. The runtime defines its sub-units; the executor only
+	// compares them. A sub-unit is never read through the View.
+	Field string
+	Mode  Mode
+	// Premise tracks dependencies between declarations. On a Read, it marks the parts of the row, as of the
+	// start of the block, from which the transaction's other accesses were derived. On a Delta or Write, it
+	// marks the parts that change. If a reader follows a writer with a bit in common, the reader's
+	// declaration may be stale, so it runs alone.
+	Premise Premise
+	// GrowBytes is an upper bound on the bytes by which the access lengthens the row. The bounds of PartRow
+	// accesses add up; of all PartField accesses to one field only the largest counts.
+	//
+	// If a row's size before the block plus its Growth in the block is within the state's limit, no order of
+	// execution can exceed the limit. Otherwise the executor turns every PartRow access to the row into a
+	// Write, and excludes a transaction whose effect does not fit with object.ReasonLimit.
+	GrowBytes int
+}
+
+// Premise is a set of parts of a row, usually a schema, from which access lists are derived.
+type Premise uint8
+
+// The parts on which an access list can depend.
+const (
+	PremiseRules   Premise = 1 << iota // the table's rules
+	PremiseColumns                     // the columns and the key
+	PremiseAll     = PremiseRules | PremiseColumns
+)
+
+// View is the state as a transaction sees it. Everything that it returns is immutable, and valid while the
+// block runs. Reading a unit outside the transaction's access list fails with ErrUndeclared. A runtime must
+// return a View's errors unchanged.
+//
+// A field declared as a Delta may be read, but the value may or may not include other transactions' deltas. A
+// runtime may rely only on properties that no commuting delta changes, such as the value's kind.
+type View interface {
+	Reader
+	// Rows calls fn in key order for each row whose key has the prefix, until fn returns false. It requires
+	// PartBelow of the prefix or of a shorter one. fn may return a *Seek, at most once.
+	Rows(prefix []byte, fn func(key, row []byte) (more bool, err error)) error
+	// Identity returns the name of a key's holder in blocks of edition 1, or "" for an unknown key. signed
+	// reports whether this key signed the transaction.
+	Identity(key [object.PublicSize]byte) (name string, signed bool, err error)
+	// Bearer returns the name of a key's holder from edition 2 on, or "" for an unknown key. untilMillis is
+	// the last block time at which the key is valid: math.MaxUint64 unless it has been replaced.
+	Bearer(key [object.PublicSize]byte) (name string, untilMillis uint64)
+	// Administers reports whether the transaction's author is an administrator of the repository.
+	Administers() bool
+	// Block returns the block in which the transaction runs. Unknown fields are zero.
+	Block() Block
+	// Member looks up a name in the Directory as of the block's time. It returns false for an unknown name or
+	// a former member. Member.IsTimed is valid in either case.
+	Member(name string) (Member, bool)
+	// CallSteps returns the repository's limit on the steps of a call, or 0 if it has set none.
+	CallSteps() uint64
+}
+
+// Block holds the facts about its block that a transaction may read.
+type Block struct {
+	Height     uint64
+	TimeMillis uint64 // since the Unix epoch
+	Parent     object.Hash
+	Lineage    object.Hash // identifies the repository
+}
+
+// Member is a person in the repository's Directory.
+type Member struct {
+	Key        [object.PublicSize]byte // the current key
+	Roles      []string                // ascending
+	Permission string                  // on all branches: none, read, propose, write or admin
+	// IsTimed is set if the membership is limited in time, so that the answer depends on the block.
+	IsTimed bool
+}
+
+// Reader is the part of a View that reads single rows. PartBelow of a prefix of the key permits all its
+// methods.
+type Reader interface {
+	// Exists reports whether the row exists. It requires PartExistence.
+	Exists(key []byte) (bool, error)
+	// Field returns the encoded value of a field (see package value), or false if the row or the field is
+	// absent. It requires PartField of that name, or PartRow.
+	Field(key []byte, name string) (value []byte, ok bool, err error)
+	// Row returns the encoded row (see package rowcodec), or false if it is absent. It requires a Read or
+	// Write of PartRow.
+	Row(key []byte) (row []byte, ok bool, err error)
+}
+
+// Declarer computes the access lists of a block's transactions from the state before the block. It is safe
+// for concurrent use.
+type Declarer interface {
+	// Declare calls add for every unit that tx may touch, including the units that resolver, which may be
+	// nil, reads to resolve its conflicts. A malformed transaction declares nothing.
+	Declare(tx *object.Transaction, dict any, resolver Resolver, add func(Access)) error
+	// DeclareRuled calls add for the units that a ruling's effects touch in addition to their own rows.
+	DeclareRuled(ruling *Ruling, add func(Access)) error
+}
+
+// EffectKind is the kind of change that an Effect makes.
+type EffectKind uint8
+
+// The kinds of effect.
+const (
+	EffectFields EffectKind = iota // change the fields listed in Effect.Fields
+	EffectPut                      // replace the row with Effect.Row
+	EffectDelete                   // delete the row
+)
+
+// Effect is the change that a transaction makes to one row. A transaction has at most one effect per row.
+type Effect struct {
+	Key  []byte
+	Kind EffectKind
+	// Ensure, with EffectFields, first creates an empty row if none exists.
+	Ensure bool
+	// Row is the encoded new row, with EffectPut.
+	Row []byte
+	// Fields, with EffectFields, is sorted by name. A name has either one FieldSet, FieldUnset or FieldIncr,
+	// or any number of FieldAdd and FieldRemove effects, sorted by the elements' encoding. An element that is
+	// added and then removed has both effects, in that order.
+	Fields []FieldEffect
+	// Op is the index of the last operation that contributed to the effect.
+	Op uint64
+}
+
+// FieldEffectKind is the kind of change that a FieldEffect makes.
+type FieldEffectKind uint8
+
+// The kinds of field effect. The last three are deltas: they commute with other transactions' deltas on the
+// same field, wherever the access lists let the transactions run in any order.
+const (
+	FieldSet    FieldEffectKind = iota // the field becomes Value
+	FieldUnset                         // the field is removed
+	FieldIncr                          // Value is added to the number in the field
+	FieldAdd                           // Value joins the set in the field
+	FieldRemove                        // Value leaves the set in the field
+)
+
+// FieldEffect is the change that a transaction makes to one field.
+type FieldEffect struct {
+	Name  string
+	Kind  FieldEffectKind
+	Value []byte // encoded; nil with FieldUnset
+}
+
+// Outcome is the result of running one transaction. It is reused for the next transaction: its contents are
+// valid until Reset, except Exclusion, which the executor may keep.
+type Outcome struct {
+	// Verdict records whether the transaction was applied (in full or in part), a no-op, or excluded.
+	Verdict object.Verdict
+	// Exclusion gives the reason if Verdict is excluded or partial, and is nil otherwise. The executor fills
+	// in its Index.
+	Exclusion *object.Exclusion
+	// Effects is empty unless the transaction was applied.
+	Effects []Effect
+	// CostUnits is the deterministic cost of the run.
+	CostUnits uint64
+	// Result is a call's encoded return value, nil for NULL, and Events are the events that it emitted. Both
+	// count only if the transaction was applied.
+	Result []byte
+	Events []Event
+	// Place locates the statement that refused a call. It serves messages, and is not stored.
+	Place Place
+	// Ruled is set if the transaction touches a table that has rules, or gives rules to a table.
+	Ruled bool
+	// Timed is set if a call has read facts about its block, so that the outcome may differ in another block.
+	Timed bool
+	// HasDeltas is set if the transaction contains a delta or a deletion, whatever its verdict. Reset leaves
+	// it unchanged; the executor clears it.
+	HasDeltas bool
+	// Memory is a buffer to which a runtime appends the bytes that Effects refer to.
+	Memory []byte
+}
+
+// Place is a line of a contract's source. Lines count from 1; 0 means unknown.
+type Place struct {
+	Contract string
+	Line     int
+}
+
+// Event is an event that a contract emitted during a call.
+type Event struct {
+	Contract, Name string
+	Values         [][]byte // encoded
+}
+
+// Reset prepares o for the next transaction, and keeps its buffers.
+func (o *Outcome) Reset() {
+	o.Verdict = object.VerdictApplied
+	o.Exclusion = nil
+	o.Effects = o.Effects[:0]
+	o.CostUnits, o.Ruled, o.Timed = 0, false, false
+	o.Result, o.Events, o.Place = nil, nil, Place{}
+	o.Memory = o.Memory[:0]
+}
+
+// Add appends an effect on a row. The returned pointer is valid until the next call of Add.
+func (o *Outcome) Add(key []byte, kind EffectKind) *Effect {
+	if n := len(o.Effects); n < cap(o.Effects) {
+		o.Effects = o.Effects[:n+1]
+		fields := o.Effects[n].Fields[:0]
+		o.Effects[n] = Effect{Key: key, Kind: kind, Fields: fields}
+	} else {
+		o.Effects = append(o.Effects, Effect{Key: key, Kind: kind})
+	}
+	return &o.Effects[len(o.Effects)-1]
+}
+
+// Exclude sets the verdict to excluded for the given reason, and drops the effects, result and events.
+func (o *Outcome) Exclude(why object.Exclusion) {
+	o.Verdict = object.VerdictExcluded
+	o.Exclusion = &why
+	o.Effects = o.Effects[:0]
+	o.Result, o.Events = nil, nil
+}
