@@ -18,54 +18,56 @@ import (
 // ErrRowExists is wrapped when an insert is authored for a row that exists.
 var ErrRowExists = problem.New("table.row-exists", "row exists already")
 
-// Spec is an operation as its author asks for it, without preconditions.
+// Spec is an operation as its author requests it, without preconditions.
 type Spec struct {
 	Code   Code
 	Table  string
 	Key    []key.Component // none with Define
 	Fields []value.Field   // in any order, none twice
-	Unset  []string        // fields to take away, with Put and Define
+	Unset  []string        // fields to remove, with Put and Define
 	Flags  Flags
-	// Whole says that Fields are all that a new row has: what it lacks is missing on purpose, and gets no
-	// default.
+	// Whole is set if Fields are all the fields of a new row: missing fields are missing on purpose, and get
+	// no defaults.
 	Whole bool `json:"-"`
-	// Saw has what the author saw in columns, by their names, where that may not be what the row holds by
-	// now. Only counters look at it: see Counting.
+	// Saw holds, by column name, the values that the author saw, if the row may have changed since. Only
+	// counters use it: see Counting.
 	Saw []value.Field `json:",omitempty"`
-	// Literal says that numbers in counters are written as they are, instead of being turned into additions.
+	// Literal writes numbers into counters as they are, instead of turning them into additions.
 	Literal bool `json:",omitempty"`
-	// Call, in place of all others, asks for a call of a contract. It is alone in its transaction.
+	// Call, if set, makes this a contract call, and the other fields are ignored. A call must be the only
+	// Spec of its transaction.
 	Call *Call `json:",omitempty"`
 }
 
-// Call names a function of a contract, and what it is called with.
+// Call is a call of a contract's function.
 type Call struct {
 	Contract, Function string
 	Args               [][]byte // encoded
-	Steps              uint64   `json:",omitempty"` // that it may take; 0 for the usual limit
-	// Digest is that of the function that is meant, in hexadecimal digits; empty for the one that is there.
+	Steps              uint64   `json:",omitempty"` // step limit; 0 for the default
+	// Digest, in hexadecimal, pins the version of the function to call. If it is empty, the current version
+	// is called.
 	Digest string `json:",omitempty"`
 }
 
-// Draft returns the operation of a Spec, with the preconditions that an author who sees the view states. A
-// replace where there is no row becomes an insert; an incr or append there gets the flag Create. It fails
-// with ErrRowExists for an insert and with ErrNoRow for a del or remove that cannot hold.
+// Draft returns the operation for s, with preconditions taken from view. A replace of a missing row becomes
+// an insert, and an incr or append on a missing row gets the flag Create. Draft fails with ErrRowExists for
+// an insert of an existing row, and with ErrNoRow for a del or remove on a missing row.
 func Draft(view execution.Reader, s *Spec) (Op, error) {
-	op, err := s.op()
+	op, err := s.toOp()
 	if err != nil {
 		return Op{}, fmt.Errorf("%v: %w", s.Code, err)
 	}
 	if op.Flags&Force != 0 {
 		return op, nil
 	}
-	if err := see(&op, view); err != nil {
+	if err := addPreconditions(&op, view); err != nil {
 		return Op{}, fmt.Errorf("%v: %w", s.Code, err)
 	}
 	return op, nil
 }
 
-// op returns the operation without preconditions.
-func (s *Spec) op() (Op, error) {
+// toOp returns the operation without preconditions.
+func (s *Spec) toOp() (Op, error) {
 	op := Op{Code: s.Code, Flags: s.Flags, Table: s.Table}
 	var err error
 	if s.Code == Define {
@@ -90,8 +92,8 @@ func (s *Spec) op() (Op, error) {
 	return op, nil
 }
 
-// see fills in what the author sees in the view.
-func see(op *Op, view execution.Reader) error {
+// addPreconditions records in op the state of its row in view.
+func addPreconditions(op *Op, view execution.Reader) error {
 	exists, err := view.Exists(op.Key)
 	if err != nil {
 		return err
@@ -126,7 +128,7 @@ func see(op *Op, view execution.Reader) error {
 	return nil
 }
 
-// Author makes payloads for one author. It reuses its memory and is not safe for concurrent use.
+// Author encodes transactions from Specs. It reuses its memory and is not safe for concurrent use.
 type Author struct {
 	builder *Builder
 	runner  Runner
@@ -135,26 +137,29 @@ type Author struct {
 // NewAuthor returns an author of payloads that refer to names.
 func NewAuthor(names Namer) *Author { return &Author{builder: NewBuilder(names)} }
 
-// Follow makes the author keep to the rules of an edition. Without it they are those of edition 0.
+// Follow makes a use the rules of an edition, and returns a. The default is edition 0.
 func (a *Author) Follow(edition uint64) *Author {
-	a.runner.schemas.follow(edition)
+	a.runner.schemas.setEdition(edition)
 	return a
 }
 
-// AppendPayload appends the payload of one transaction that does specs in order, each seen on top of the ones
-// before it on the view, which is not confined. It fails, besides as Draft and Builder.Add do, with a
-// *RefusedError.
+// AppendPayload appends the payload of a transaction that performs specs in order. Each operation takes its
+// preconditions from view plus the effects of the operations before it; view must allow any read.
+// AppendPayload returns the errors of Draft and Builder.Add, or a *RefusedError if an operation would not
+// apply.
 func (a *Author) AppendPayload(dst []byte, view execution.Reader, specs []Spec) ([]byte, error) {
-	return a.append(dst, view, specs, len(specs))
+	return a.appendPayload(dst, view, specs, len(specs))
 }
 
-// AppendUntried is AppendPayload for a caller that runs the transaction next: its last operation, which
-// nothing builds on, is not tried here. If the transaction does not apply, AppendPayload tells why.
+// AppendUntried is like AppendPayload, but saves the trial run of the last operation, on which nothing
+// depends. It suits callers that run the transaction next; if it is then excluded, AppendPayload gives the
+// reason.
 func (a *Author) AppendUntried(dst []byte, view execution.Reader, specs []Spec) ([]byte, error) {
-	return a.append(dst, view, specs, len(specs)-1)
+	return a.appendPayload(dst, view, specs, len(specs)-1)
 }
 
-func (a *Author) append(dst []byte, view execution.Reader, specs []Spec, tried int) ([]byte, error) {
+// appendPayload encodes specs, and does a trial run of the first tried of them.
+func (a *Author) appendPayload(dst []byte, view execution.Reader, specs []Spec, tried int) ([]byte, error) {
 	a.builder.Reset()
 	r := &a.runner
 	r.base.Reader = view
@@ -166,7 +171,7 @@ func (a *Author) append(dst []byte, view execution.Reader, specs []Spec, tried i
 			err = a.builder.Add(&op)
 		}
 		if err == nil && i < tried {
-			err = a.try(&op, i)
+			err = a.tryOp(&op, i)
 		}
 		if err != nil && len(specs) > 1 {
 			err = fmt.Errorf("operation %d: %w", i+1, err)
@@ -181,20 +186,20 @@ func (a *Author) append(dst []byte, view execution.Reader, specs []Spec, tried i
 	return a.builder.AppendPayload(dst), nil
 }
 
-// try runs an operation on top of the ones before it.
-func (a *Author) try(op *Op, i int) error {
+// tryOp runs the operation with index i on top of the earlier ones.
+func (a *Author) tryOp(op *Op, i int) error {
 	fail, err := a.runner.step(op, &a.runner.overlay, strict, &a.runner.steps)
 	if err != nil {
 		return err
 	}
 	if fail.failed() {
-		return &RefusedError{Reason: fail.reason, Op: i, Code: op.Code, Table: op.Table, Field: fail.field, Holds: heldBy(op, fail.field)}
+		return &RefusedError{Reason: fail.reason, Op: i, Code: op.Code, Table: op.Table, Field: fail.field, Holds: writtenType(op, fail.field)}
 	}
-	return a.runner.absorb(i)
+	return a.runner.pushEffect(i)
 }
 
-// heldBy returns the type of what a field holds after an operation.
-func heldBy(op *Op, field string) value.Type {
+// writtenType returns the type of the value that op would leave in a field, or TypeAny if it is unknown.
+func writtenType(op *Op, field string) value.Type {
 	at := slices.IndexFunc(op.Fields, func(a operation.Arg) bool { return a.Name == field })
 	switch {
 	case at < 0 || op.Code == Define:
@@ -205,10 +210,10 @@ func heldBy(op *Op, field string) value.Type {
 	return value.TypeOf(op.Fields[at].Value)
 }
 
-// DiffRows returns the operation that makes the row new of the row old, as an author who sees old states it,
-// and false if they are equal. It is a del if new is nil, and otherwise a put of the fields that differ,
-// which of a new row are all: so two authors who add the same row with other fields do not conflict. The
-// operation's memory is its own but for tuple and the values of new.
+// DiffRows returns the operation that turns the row old into new, with old as its precondition, or false if
+// the rows are equal. A nil row is absent. The result is a del if new is nil, and otherwise a put of the
+// fields that differ. Even a new row is a put, so that two authors who add the same row with different fields
+// do not conflict. The operation aliases tuple and the values of new.
 func DiffRows(table string, tuple, old, new []byte) (Op, bool) {
 	op := Op{Code: Put, Table: table, Tuple: tuple, SawRow: true}
 	op.Key = key.RowFromEncoded(table, tuple)

@@ -15,42 +15,44 @@ import (
 type Column struct {
 	Name     string
 	Type     value.Type
-	Position uint64 // where it stands in exports; ties by name
-	// ID is the name of the column's fields in rows, empty if it is Name. It never changes, so that
-	// a new name costs nothing and edits under the old one arrive.
+	Position uint64 // order in exports; equal positions are ordered by name
+	// ID is the name under which rows store the column's values, or empty if that is Name. It never changes,
+	// so renaming a column rewrites no row, and edits made under the old name still merge.
 	ID string `json:",omitempty"`
-	// Found says that the type was found in the data and not stated: it grows with them, and from
-	// TypesEdition on the column takes exceptions.
+	// Found is set if the type was inferred from the data and not declared. Such a type widens with the data,
+	// and from TypesEdition on the column accepts exceptions.
 	Found bool `json:",omitempty"`
-	// Declared says that SQL has declared the column one of dates. It is Found, and takes also dates in other
-	// layouts as exceptions, since scripts for aergo 0.2 count on text there.
+	// Declared is set if SQL declared the column as a date. It is then also Found, and accepts dates in other
+	// layouts as exceptions, because scripts for aergo 0.2 expect such a column to hold text.
 	Declared bool `json:",omitempty"`
-	// Digits is how many digits numbers of the column have after the decimal point, 0 if that varies.
+	// Digits is the number of digits after the decimal point, or 0 if that varies.
 	Digits uint64 `json:",omitempty"`
-	// Counter says that an edit of a number adds the difference to what its author saw.
+	// Counter is set if an edit of a number is recorded as an addition of the difference, so that concurrent
+	// edits add up.
 	Counter bool `json:",omitempty"`
-	// Open says that the column states its name alone, and that rows may have other fields.
+	// Open is set if the column only declares a name, and does not keep rows from having other fields.
 	Open bool `json:",omitempty"`
-	// Dropped says that the column is gone.
+	// Dropped is set if the column has been dropped. Rows may still hold its values.
 	Dropped bool `json:",omitempty"`
-	// Wants is the name that the column was given, if another branch gave the same name to another column.
+	// Wants is the name that the column was given, if it cannot have that name because another branch gave it
+	// to another column.
 	Wants string `json:",omitempty"`
-	// Was are the names between its first one and the present one, ascending, each with a line end behind it.
+	// Was lists the column's former names other than its ID, sorted, each followed by a newline.
 	Was string `json:",omitempty"`
 }
 
-// In blocks of edition 1 a column keeps its identity under a new name, may be dropped, and may have
-// a type that grows. What two branches have made before they agreed on a column still fits: numbers
-// and bools fit a column of texts, integers and their texts fit each other's keys.
+// A schema row stores a column as the list [type name, position], optionally followed by a record. The record
+// has only the members that apply: "counter", "declared", "digits", "dropped", "found", "name" (if it differs
+// from the ID), "open" and "was". Edition 0 allows no record.
 //
-// The cell of a column is the list [type's name, position], followed by a record if there is more
-// to say, whose members are, as far as they apply: "counter", "declared", "digits", "dropped", "found",
-// "name" if it is not the ID, "open", and "was". Edition 0 knows the first two elements alone.
+// From edition 1 on, a column can be renamed or dropped, and its type can widen. Rows that two branches wrote
+// before they agreed on a column's type still fit: a text column accepts numbers and bools, and a key accepts
+// an integer and its text alike.
 
-// TypesEdition is the first edition whose columns may be dates or counters, or take exceptions.
+// TypesEdition is the first edition in which columns may be dates or counters, or accept exceptions.
 const TypesEdition = editions.Edition2
 
-// Edition returns the first edition that knows all that the column says.
+// Edition returns the first edition that supports all of c's attributes.
 func (c *Column) Edition() uint64 {
 	switch {
 	case c.Counter || c.Declared || c.Type.IsDate():
@@ -61,17 +63,17 @@ func (c *Column) Edition() uint64 {
 	return 0
 }
 
-// TakesExceptions says whether blocks of an edition may write texts into the column that do not fit its type.
-// Readers use value.Type.IsException instead, since a merge can leave an exception in a column whose type the
-// other side has declared.
+// TakesExceptions reports whether blocks of an edition may write texts that do not fit the column's type.
+// Readers should use value.Type.IsException instead, because a merge can leave an exception in a column whose
+// type the other side has declared.
 func (c *Column) TakesExceptions(edition uint64) bool {
 	return editions.Of(edition).ExtendedTypes && c.Found && c.Type.HasExceptions()
 }
 
-// CanCount says whether the column's type lets it be a counter.
+// CanCount reports whether the column's type allows it to be a counter.
 func (c *Column) CanCount() bool { return c.Type.IsNumber() || c.Type == value.TypeAny }
 
-// Field returns the name of the column's fields in rows.
+// Field returns the name under which rows store the column's values.
 func (c *Column) Field() string {
 	if c.ID != "" {
 		return c.ID
@@ -79,46 +81,46 @@ func (c *Column) Field() string {
 	return c.Name
 }
 
-// Cell returns the field of the schema row that states the column.
+// Cell returns the field of the schema row that defines the column.
 func (c *Column) Cell() value.Field {
 	elements := [][]byte{value.AppendText(nil, c.Type.String()), value.AppendUint(nil, c.Position)}
-	var more []value.Field
-	say := func(name string, applies bool, enc []byte) {
+	var members []value.Field
+	addMember := func(name string, applies bool, enc []byte) {
 		if applies {
-			more = append(more, value.Field{Name: name, Enc: enc})
+			members = append(members, value.Field{Name: name, Enc: enc})
 		}
 	}
 	name, yes := c.Name, value.AppendBool(nil, true)
 	if c.Wants != "" {
 		name = c.Wants
 	}
-	say("counter", c.Counter, yes)
-	say("declared", c.Declared, yes)
-	say("digits", c.Digits > 0, value.AppendUint(nil, c.Digits))
-	say("dropped", c.Dropped, yes)
-	say("found", c.Found, yes)
-	say("name", name != c.Field(), value.AppendText(nil, name))
-	say("open", c.Open, yes)
-	say("was", c.Was != "", c.formerNames())
-	if len(more) > 0 {
-		elements = append(elements, value.AppendRecord(nil, more))
+	addMember("counter", c.Counter, yes)
+	addMember("declared", c.Declared, yes)
+	addMember("digits", c.Digits > 0, value.AppendUint(nil, c.Digits))
+	addMember("dropped", c.Dropped, yes)
+	addMember("found", c.Found, yes)
+	addMember("name", name != c.Field(), value.AppendText(nil, name))
+	addMember("open", c.Open, yes)
+	addMember("was", c.Was != "", c.encodeFormerNames())
+	if len(members) > 0 {
+		elements = append(elements, value.AppendRecord(nil, members))
 	}
-	return value.Field{Name: schemaColumnMark + c.Field(), Enc: value.AppendList(nil, elements...)}
+	return value.Field{Name: columnPrefix + c.Field(), Enc: value.AppendList(nil, elements...)}
 }
 
-// Rename gives the column another name. It remembers the one that it had.
+// Rename changes the column's name, keeps its ID, and records the old name in Was.
 func (c *Column) Rename(to string) {
 	id, had := c.Field(), c.Name
 	c.ID, c.Name, c.Wants = id, to, ""
-	c.remember(had)
+	c.addFormerNames(had)
 	if id == to {
 		c.ID = ""
 	}
 }
 
-// remember adds to the names that the column had, each of which may be several, and drops those that it has
-// anyway.
-func (c *Column) remember(names ...string) {
+// addFormerNames adds names to c.Was, leaving out the column's ID and current name. Each argument may hold
+// several names, separated by newlines.
+func (c *Column) addFormerNames(names ...string) {
 	all := strings.Split(c.Was+strings.Join(names, "\n"), "\n")
 	slices.Sort(all)
 	c.Was = ""
@@ -129,8 +131,8 @@ func (c *Column) remember(names ...string) {
 	}
 }
 
-// formerNames returns the list of the names that the column had.
-func (c *Column) formerNames() []byte {
+// encodeFormerNames returns c.Was as an encoded list.
+func (c *Column) encodeFormerNames() []byte {
 	var names [][]byte
 	for name := range strings.Lines(c.Was) {
 		names = append(names, value.AppendText(nil, name[:len(name)-1]))
@@ -138,13 +140,14 @@ func (c *Column) formerNames() []byte {
 	return value.AppendList(nil, names...)
 }
 
-// parseCell reads a field of a schema row: a column, or the key, which has no column name.
+// parseCell decodes a field of a schema row that defines a column or the key, and reports whether it is
+// valid. For the key it returns the zero Column.
 func parseCell(field string, v []byte) (Column, bool) {
 	if field == schemaKeyField {
-		_, ok := keyColumns(v)
+		_, ok := parseKeyColumns(v)
 		return Column{}, ok
 	}
-	id, ok := strings.CutPrefix(field, schemaColumnMark)
+	id, ok := strings.CutPrefix(field, columnPrefix)
 	if !ok || value.CheckName(id) != nil {
 		return Column{}, false
 	}
@@ -182,18 +185,18 @@ func parseCell(field string, v []byte) (Column, bool) {
 		case "was":
 			for e := range value.Elements(v) {
 				text, _ := value.AsText(e)
-				c.remember(string(text))
+				c.addFormerNames(string(text))
 			}
 		}
 	}
-	// What is not written as Cell writes it is nothing.
+	// Accept only the canonical encoding.
 	return c, value.CheckName(c.Name) == nil && c.Digits <= value.MaxScale && bytes.Equal(c.Cell().Enc, v)
 }
 
-// nameColumns makes the names of columns differ, in an order that does not depend on who merged whom: a
-// column that has kept its name has it, then the one whose ID is first. The others fall back to their IDs, or
-// get a number.
-func (s *Schema) nameColumns() {
+// disambiguateNames makes the names of the columns unique, in a way that does not depend on the direction of
+// a merge. A column that was never renamed keeps its name; among renamed columns the smallest ID wins. The
+// others fall back to their IDs, or get a number. It also converts s.Key from IDs to names.
+func (s *Schema) disambiguateNames() {
 	taken := map[string]bool{}
 	for i := range s.Key {
 		if !slices.ContainsFunc(s.Columns, func(c Column) bool { return c.Field() == s.Key[i] }) {
@@ -213,7 +216,7 @@ func (s *Schema) nameColumns() {
 		if taken[c.Name] {
 			c.Wants, c.Name = c.Name, c.ID
 			for n := 2; taken[c.Name]; n++ {
-				c.Name = numbered(c.Wants, n)
+				c.Name = withSuffix(c.Wants, n)
 			}
 		}
 		taken[c.Name] = true
@@ -225,23 +228,24 @@ func (s *Schema) nameColumns() {
 	}
 }
 
-// numbered returns a name with a number behind it.
-func numbered(name string, n int) string {
-	const room = value.MaxNameBytes - len(schemaColumnMark) - 8
-	if len(name) > room {
-		name = strings.ToValidUTF8(name[:room], "")
+// withSuffix returns name followed by "~" and n, shortened if necessary to remain a valid column name.
+func withSuffix(name string, n int) string {
+	const maxBytes = value.MaxNameBytes - len(columnPrefix) - 8
+	if len(name) > maxBytes {
+		name = strings.ToValidUTF8(name[:maxBytes], "")
 	}
 	return strings.TrimRight(name, `\`) + "~" + strconv.Itoa(n)
 }
 
-// NewID returns the ID for a new column of a name: the name, unless a column has or had it.
+// NewID returns the Column.ID for a new column. It is empty, which means the name itself, unless an existing
+// or dropped column has that ID; then it is the name with a number.
 func (s *Schema) NewID(name string) string {
 	id := name
 	for n := 2; s != nil; n++ {
 		if _, used := s.byID[id]; !used {
 			break
 		}
-		id = numbered(name, n)
+		id = withSuffix(name, n)
 	}
 	if id == name {
 		return ""
@@ -249,24 +253,25 @@ func (s *Schema) NewID(name string) string {
 	return id
 }
 
-// mergeCells returns what both sides of a merge make of a column: each part of it as one of them has
-// changed it. It is false if both have changed a part differently.
-func mergeCells(field string, base, ours, theirs []byte) ([]byte, bool) {
+// mergeColumnCells merges three versions of a column's definition, attribute by attribute. It returns false
+// if the sides conflict: they changed the name or type differently, or one dropped a column that the other
+// renamed or retyped.
+func mergeColumnCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 	o, isOurs := parseCell(field, ours)
 	t, isTheirs := parseCell(field, theirs)
-	b, isBase := parseCell(field, base)
+	b, hasBase := parseCell(field, base)
 	if !isOurs || !isTheirs || field == schemaKeyField {
 		return nil, false
 	}
-	if !isBase {
-		b = Column{Name: strings.TrimPrefix(field, schemaColumnMark), Position: min(o.Position, t.Position)} // both have added it
+	if !hasBase {
+		b = Column{Name: strings.TrimPrefix(field, columnPrefix), Position: min(o.Position, t.Position)} // both sides added it
 	}
 	var ok bool
 	out := o
-	if out.Type, out.Found, ok = mergeTypes(b, o, t, isBase); !ok {
+	if out.Type, out.Found, ok = mergeTypes(b, o, t, hasBase); !ok {
 		return nil, false
 	}
-	if out.Name, ok = either(b.Name, o.Name, t.Name); !ok {
+	if out.Name, ok = mergeValue(b.Name, o.Name, t.Name); !ok {
 		return nil, false
 	}
 	if out.Dropped = o.Dropped || t.Dropped; out.Dropped && o.Dropped != t.Dropped {
@@ -275,36 +280,37 @@ func mergeCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 			kept = t
 		}
 		if kept.Type != b.Type || kept.Name != b.Name {
-			return nil, false // one has dropped what the other has worked on
+			return nil, false // one side dropped the column, and the other changed it
 		}
 	}
-	if out.Position, ok = either(b.Position, o.Position, t.Position); !ok {
+	if out.Position, ok = mergeValue(b.Position, o.Position, t.Position); !ok {
 		out.Position = min(o.Position, t.Position)
 	}
-	if out.Digits, ok = either(b.Digits, o.Digits, t.Digits); !ok {
+	if out.Digits, ok = mergeValue(b.Digits, o.Digits, t.Digits); !ok {
 		out.Digits = 0
 	}
-	out.Counter, _ = either(b.Counter, o.Counter, t.Counter)
+	out.Counter, _ = mergeValue(b.Counter, o.Counter, t.Counter)
 	out.Counter = out.Counter && out.CanCount()
 	out.Declared = out.Found && (o.Declared || t.Declared)
 	out.Open = o.Open && t.Open
-	out.ID = strings.TrimPrefix(field, schemaColumnMark)
+	out.ID = strings.TrimPrefix(field, columnPrefix)
 	if out.ID == out.Name {
 		out.ID = ""
 	}
-	out.remember(t.Was, o.Name, t.Name)
+	out.addFormerNames(t.Was, o.Name, t.Name)
 	return out.Cell().Enc, true
 }
 
-// mergeTypes merges the types of a column: what was found in the data grows on both sides, and what one side
-// has stated stays.
-func mergeTypes(b, o, t Column, isBase bool) (value.Type, bool, bool) {
+// mergeTypes merges the types of the base, our and their version of a column. A change by one side wins, and
+// two inferred types widen to one that holds both. It returns the type, whether it is inferred, and whether
+// the merge succeeded.
+func mergeTypes(b, o, t Column, hasBase bool) (value.Type, bool, bool) {
 	switch {
 	case o.Type == t.Type:
 		return o.Type, o.Found && t.Found, true
-	case isBase && o.Type == b.Type && o.Found == b.Found:
+	case hasBase && o.Type == b.Type && o.Found == b.Found:
 		return t.Type, t.Found, true
-	case isBase && t.Type == b.Type && t.Found == b.Found:
+	case hasBase && t.Type == b.Type && t.Found == b.Found:
 		return o.Type, o.Found, true
 	case o.Found && t.Found:
 		return o.Type.Join(t.Type), true, true
@@ -312,9 +318,8 @@ func mergeTypes(b, o, t Column, isBase bool) (value.Type, bool, bool) {
 	return 0, false, false
 }
 
-// either returns what two sides make of a value that they began with, and false if both changed it
-// differently.
-func either[T comparable](base, ours, theirs T) (T, bool) {
+// mergeValue is the three-way merge of a single value. It returns false if both sides changed it differently.
+func mergeValue[T comparable](base, ours, theirs T) (T, bool) {
 	if ours == base {
 		return theirs, true
 	}
@@ -340,10 +345,10 @@ func (s *Schema) Restated(f value.Field) value.Field {
 	return was.Cell()
 }
 
-// Without returns the field of a schema row that drops the column which a field states, and false if it
-// states none.
+// Without returns the schema field that marks a column as dropped. field is "col." followed by the column's
+// name. It returns false if there is no such column.
 func (s *Schema) Without(field string) (value.Field, bool) {
-	name, _ := strings.CutPrefix(field, schemaColumnMark)
+	name, _ := strings.CutPrefix(field, columnPrefix)
 	c, ok := s.Column(name)
 	if !ok || name == field {
 		return value.Field{}, false

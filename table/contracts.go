@@ -11,7 +11,7 @@ const (
 	HandedOverRule = "handed over"
 )
 
-// ChangesRules reports whether an operation changes the rules of its table.
+// ChangesRules reports whether op changes the rules of its table.
 func ChangesRules(op *Op) bool {
 	if op.Code != Define {
 		return false

@@ -8,41 +8,42 @@ import (
 	"aergo/table/value"
 )
 
-// Difference returns what an edit adds to a cell: the next value less the one that its author saw. It counts
-// only in a counter, and only if those two and the current value are numbers. An empty cell is not 0: two
-// people who fill it in with 40 mean 40.
+// Difference returns the amount that an edit adds to a counter: next minus saw, the value that its author
+// saw. counts is false unless the column is a counter and saw, current and next are all numbers. An empty
+// cell is not 0: two people who both fill it in with 40 mean 40, not 80.
 func Difference(column Column, saw, current, next []byte) (by []byte, counts bool) {
 	if !column.Counter || !value.IsNumber(current) {
 		return nil, false
 	}
-	less, err := value.AppendNegated(nil, saw)
+	negated, err := value.AppendNegated(nil, saw)
 	if err == nil {
-		by, err = value.Add(next, less)
+		by, err = value.Add(next, negated)
 	}
 	return by, err == nil
 }
 
-// Counting turns edits of counters into additions. Every put that somebody has typed passes through it.
+// Counting rewrites edits of counters as additions, so that concurrent edits add up instead of conflicting.
+// If Ann changes 20 to 25 while Bob changes 20 to 17, they record +5 and -3, and a merge gives 22. Every put
+// that a user enters passes through it.
 type Counting struct {
 	View execution.Reader
 	// Schema returns the schema of a table, nil if it has none.
 	Schema func(table string) (*Schema, error)
-	// IsOpen says whether a merge has left a field open in the row with a state key. An edit of such a cell
-	// chooses its value, and adds nothing.
+	// IsOpen reports whether a field of the row with the given state key has an unresolved conflict. An edit
+	// of such a cell chooses a value, and is not an addition.
 	IsOpen func(row []byte, field string) (bool, error)
-	// Tallies has what was done to counters so far.
+	// Tallies accumulates the edits of counters so far.
 	Tallies Tallies
 }
 
-// Count returns the operations of a transaction with an incr behind each put or replace that edits counters,
-// by their Difference. A put that does nothing else is left out, so there may be none. The numbers of an
-// operation that is Literal, Exact or Force stay as they are. Fields are named as rows have them; specs do
-// not change.
+// Count returns specs with each put or replace that edits counters followed by an incr of their Difference. A
+// put that edits only counters is dropped, so the result may be empty. Operations that are Literal, Exact or
+// Force keep their numbers. Fields must be named by column ID. specs is not modified.
 func (c *Counting) Count(specs []Spec) ([]Spec, error) {
 	var out []Spec
-	var rows map[string]map[string][]byte // the counters of rows by field, as the operations so far leave them
+	var rows map[string]map[string][]byte // by row and field: the counters after the operations so far
 	for i, s := range specs {
-		schema, k, err := c.rowOf(&s)
+		schema, k, err := c.counterRow(&s)
 		if err != nil {
 			return nil, err
 		}
@@ -56,18 +57,18 @@ func (c *Counting) Count(specs []Spec) ([]Spec, error) {
 			rows, out = map[string]map[string][]byte{}, slices.Clone(specs[:i])
 		}
 		if rows[string(k)] == nil {
-			if rows[string(k)], err = c.cells(schema, k); err != nil {
+			if rows[string(k)], err = c.readCounters(schema, k); err != nil {
 				return nil, err
 			}
 		}
-		made, err := c.split(s, schema, k, rows[string(k)])
+		split, err := c.splitSpec(s, schema, k, rows[string(k)])
 		if err != nil {
 			return nil, err
 		}
-		for j := range made {
-			advance(rows[string(k)], &made[j])
+		for j := range split {
+			updateCounters(rows[string(k)], &split[j])
 		}
-		out = append(out, made...)
+		out = append(out, split...)
 	}
 	if rows == nil {
 		return specs, nil
@@ -75,8 +76,8 @@ func (c *Counting) Count(specs []Spec) ([]Spec, error) {
 	return out, nil
 }
 
-// rowOf returns the schema and the state key of an operation's row; no key if its table has no counter.
-func (c *Counting) rowOf(s *Spec) (*Schema, []byte, error) {
+// counterRow returns the schema and the state key of s's row. The key is nil if the table has no counter.
+func (c *Counting) counterRow(s *Spec) (*Schema, []byte, error) {
 	if s.Call != nil || s.Code == Define || key.CheckTable(s.Table) != nil {
 		return nil, nil, nil
 	}
@@ -86,13 +87,14 @@ func (c *Counting) rowOf(s *Spec) (*Schema, []byte, error) {
 	}
 	k, err := key.Row(s.Table, s.Key...)
 	if err != nil {
-		return nil, nil, nil // Draft says what is wrong with it
+		return nil, nil, nil // Draft reports the invalid key
 	}
 	return schema, k, nil
 }
 
-// cells returns the counters of a row by field, nil for an empty one. There are none if there is no row.
-func (c *Counting) cells(schema *Schema, k []byte) (map[string][]byte, error) {
+// readCounters returns a row's counters by field, with nil for an empty cell. The map is empty if the row is
+// absent.
+func (c *Counting) readCounters(schema *Schema, k []byte) (map[string][]byte, error) {
 	cells := map[string][]byte{}
 	row, exists, err := c.View.Row(k)
 	for i := range schema.Columns {
@@ -103,8 +105,8 @@ func (c *Counting) cells(schema *Schema, k []byte) (map[string][]byte, error) {
 	return cells, err
 }
 
-// split returns what an operation becomes on a row with some counters.
-func (c *Counting) split(s Spec, schema *Schema, k []byte, cells map[string][]byte) ([]Spec, error) {
+// splitSpec returns the operations that replace s, given the current counters of its row.
+func (c *Counting) splitSpec(s Spec, schema *Schema, k []byte, cells map[string][]byte) ([]Spec, error) {
 	if s.Code != Put && s.Code != Replace {
 		return []Spec{s}, nil
 	}
@@ -118,7 +120,7 @@ func (c *Counting) split(s Spec, schema *Schema, k []byte, cells map[string][]by
 			continue
 		}
 		column := schema.Columns[slices.IndexFunc(schema.Columns, func(c Column) bool { return c.Field() == f.Name })]
-		saw := s.saw(column.Name, current)
+		saw := s.seenValue(column.Name, current)
 		by, counts := Difference(column, saw, current, f.Enc)
 		isOpen, err := c.IsOpen(k, f.Name)
 		if err != nil {
@@ -138,27 +140,27 @@ func (c *Counting) split(s Spec, schema *Schema, k []byte, cells map[string][]by
 			s.Fields = append(s.Fields, value.Field{Name: f.Name, Enc: current})
 		}
 	}
-	var made []Spec
+	var split []Spec
 	if len(s.Fields)+len(s.Unset) > 0 || len(fields) == 0 {
-		made = append(made, s)
+		split = append(split, s)
 	}
 	if len(incr.Fields) > 0 {
-		made = append(made, incr)
+		split = append(split, incr)
 	}
-	return made, nil
+	return split, nil
 }
 
-// saw returns what the author saw in a column, which is its current value unless the Spec says otherwise.
-func (s *Spec) saw(column string, current []byte) []byte {
+// seenValue returns the value that the author saw in a column: its entry in s.Saw, or else current.
+func (s *Spec) seenValue(column string, current []byte) []byte {
 	if at := slices.IndexFunc(s.Saw, func(f value.Field) bool { return f.Name == column }); at >= 0 {
 		return s.Saw[at].Enc
 	}
 	return current
 }
 
-// advance does to the counters of a row what an operation does. A row that is made anew has none to count
-// from.
-func advance(cells map[string][]byte, s *Spec) {
+// updateCounters applies s to a row's counters. A deletion clears them, so that a recreated row's numbers are
+// written literally.
+func updateCounters(cells map[string][]byte, s *Spec) {
 	if s.Code == Del {
 		clear(cells)
 	}
@@ -176,21 +178,21 @@ func advance(cells map[string][]byte, s *Spec) {
 	}
 }
 
-// Tally says what edits have done to the cells of a counter, in rows that were there.
+// Tally summarizes the edits of one counter column in existing rows.
 type Tally struct {
 	Table, Column string
 	Added         uint64 // cells to which a difference was added
 	By            []byte // the sum of those differences, encoded; nil if there are none or it is out of range
-	Set           uint64 // cells whose number was written itself
+	Set           uint64 // cells whose number was written literally
 }
 
 // Tallies has a Tally for each counter that was edited, in the order of the first edits.
 type Tallies []Tally
 
-// Set notes that the number of one more cell was written itself.
+// Set counts one more cell whose number was written literally.
 func (t *Tallies) Set(table, column string) { t.Join(Tallies{{Table: table, Column: column, Set: 1}}) }
 
-// Join adds what other edits have done.
+// Join adds more to t.
 func (t *Tallies) Join(more Tallies) {
 	for _, m := range more {
 		at := slices.IndexFunc(*t, func(o Tally) bool { return o.Table == m.Table && o.Column == m.Column })

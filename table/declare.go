@@ -8,38 +8,37 @@ import (
 	"aergo/table/value"
 )
 
-// The access rules. A unit is a row's existence, a row as a whole, or a field.
+// The access rules. A unit is a row's existence, a whole row, or a field: see execution.Access.
 //
-//	every operation   Read of existence and row of the table's schema, but for define, which
-//	                  is a put on them
-//	put               Write of each field, Delta of the row, and of existence: Read if the
-//	                  author saw the row, else Write, for it may make it
+//	all but define    Read of the existence and row of the table's schema
+//	put, define       Write of each field and Delta of the row; Read of existence if the author saw
+//	                  the row, else Write, since it may create the row
 //	insert, replace,  Write of existence and of the row
 //	del
-//	incr, append,     Delta of each field, Delta of the row, and of existence: Read, or with
-//	remove            create Delta, for making a row that is there changes nothing
+//	incr, append,     Delta of each field and of the row; Read of existence, or with create a Delta,
+//	remove            since creating a row that exists changes nothing
 //	incr              also Read of each field's type unit
-//	append, remove    also Delta of each field's type unit, and Write of the element's unit:
-//	                  other elements commute, equal ones are ordered
+//	append, remove    also Delta of each field's type unit, and Write of the element's unit, so that
+//	                  different elements commute and equal ones are ordered
 //
-// The rules do not depend on the state. So a schema offers no constraint on a field but its type, which a
-// delta is checked against without reading the field: the smallest value, or not null, would make a delta a
-// read.
+// The rules do not depend on the state. That is why a schema constrains only a field's type, against which a
+// delta can be checked without the field's value. A minimum or a not-null constraint would turn every delta
+// into a read, and increments of one cell could no longer run in parallel.
 
 // maxNumberBytes bounds an encoded stored number: heads, scale, sign and magnitude.
 const maxNumberBytes = 8 + value.StoredBits/8
 
-// itemSlackBytes bounds the growth of the heads around a new field or element.
+// itemSlackBytes bounds by how much the length prefixes grow when a field or element is added.
 const itemSlackBytes = 16
 
-// elementMarker keeps the units of elements apart from each other.
+// elementMarker separates a field's name from an element's hash in the name of the element's unit.
 const elementMarker = "\x00"
 
 // emptyRowBytes is the length of a row without fields.
 const emptyRowBytes = 1
 
-// Declare appends the units that a transaction of ops touches. It may list a unit twice.
-// The keys and names are those of ops and share their lifetime.
+// Declare appends to dst the units that a transaction of ops accesses. It may list a unit twice. The keys and
+// names alias ops.
 func Declare(ops []Op, dst []execution.Access) []execution.Access {
 	for i := range ops {
 		op := &ops[i]
@@ -66,7 +65,7 @@ func declareOp(op *Op, dst []execution.Access) []execution.Access {
 	}
 	dst = append(dst, execution.Access{Key: op.Key, Part: execution.PartExistence, Mode: existence})
 	at := len(dst)
-	dst = append(dst, execution.Access{Key: op.Key, Part: execution.PartRow, Mode: row, Premise: premiseOf(op)})
+	dst = append(dst, execution.Access{Key: op.Key, Part: execution.PartRow, Mode: row, Premise: changedSchemaParts(op)})
 	if len(op.Fields) == 0 && existence != execution.Read {
 		dst[at].GrowBytes = emptyRowBytes // with fields, their slack covers it
 	}
@@ -86,18 +85,19 @@ func declareOp(op *Op, dst []execution.Access) []execution.Access {
 		field := len(dst)
 		dst = declareField(op, arg, dst)
 		if !adds {
-			dst[field].GrowBytes = grow // however often: a value takes the place of another
+			dst[field].GrowBytes = grow // not summed: each value replaces the previous one
 		}
 	}
 	return dst
 }
 
-// premiseOf returns what an operation changes from which follows what others touch: of a schema.
-func premiseOf(op *Op) execution.Premise {
+// changedSchemaParts returns the parts of a schema that op changes. Other transactions' access lists may
+// depend on them.
+func changedSchemaParts(op *Op) execution.Premise {
 	switch {
 	case op.Code != Define:
 		return 0
-	case slices.ContainsFunc(op.Fields, func(a Arg) bool { return strings.HasPrefix(a.Name, schemaRuleMark) }):
+	case slices.ContainsFunc(op.Fields, func(a Arg) bool { return strings.HasPrefix(a.Name, rulePrefix) }):
 		return execution.PremiseAll
 	}
 	return execution.PremiseColumns
@@ -122,8 +122,8 @@ func declareField(op *Op, arg *Arg, dst []execution.Access) []execution.Access {
 	return append(dst, field, unit, element)
 }
 
-// Cost units of an operation: its share for keys and schema, for each field, for each 64
-// bytes of values, and for an exact append or remove, which looks through the list.
+// Cost units: per operation (for its key and schema), per field, per 64 bytes of values, and per field of an
+// exact append or remove, which searches the list.
 const (
 	costOp     = 8
 	costField  = 2

@@ -28,7 +28,7 @@ func (e *SchemaError) Error() string {
 
 func (e *SchemaError) Unwrap() error { return object.ErrMalformed }
 
-// Hint returns the command to try.
+// Hint returns the command that repairs the schema.
 func (e *SchemaError) Hint() string {
 	return "a merge by an earlier version of aergo damaged this table's schema; run aergo fsck --repair"
 }
@@ -47,7 +47,7 @@ type SchemaDefect struct {
 // FindSchemaDefects returns the defects of a schema row, in the order of their fields.
 func FindSchemaDefects(row []byte) []SchemaDefect {
 	keyList, _ := Lookup(row, schemaKeyField)
-	key, _ := keyColumns(keyList)
+	key, _ := parseKeyColumns(keyList)
 
 	var defects []SchemaDefect
 	for name, enc := range Fields(row) {
@@ -110,7 +110,7 @@ func recoverColumn(field string, enc []byte) (Column, bool) {
 	if len(names) > 0 {
 		out.Rename(slices.Min(names))
 	}
-	out.remember(names...)
+	out.addFormerNames(names...)
 	return out, true
 }
 
@@ -148,11 +148,11 @@ func ParseColumn(field string, enc []byte) (Column, bool) {
 }
 
 // IsColumnField reports whether a field of a schema row is named like the definition of a column.
-func IsColumnField(field string) bool { return strings.HasPrefix(field, schemaColumnMark) }
+func IsColumnField(field string) bool { return strings.HasPrefix(field, columnPrefix) }
 
 // DescribeSchemaField names a field of a schema row for messages: `column "qty"`, `the key`.
 func DescribeSchemaField(field string) string {
-	for _, kind := range [...][2]string{{schemaColumnMark, "column"}, {schemaIndexMark, "index"}, {schemaRuleMark, "rule"}} {
+	for _, kind := range [...][2]string{{columnPrefix, "column"}, {indexPrefix, "index"}, {rulePrefix, "rule"}} {
 		name, ok := strings.CutPrefix(field, kind[0])
 		if ok {
 			return fmt.Sprintf("%s %q", kind[1], name)

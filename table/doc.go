@@ -1,28 +1,31 @@
-// Package table is the runtime of table operations: put, insert, replace, del, incr, append, remove and
-// define on rows of named fields. It declares what transactions touch, runs them on a confined view, and
-// turns effects into new rows. It also keeps schemas, which are rows themselves, and makes operations for
-// authors, with the preconditions that what they see implies.
+// Package table executes row operations (put, insert, replace, del, incr, append, remove and define) on
+// tables whose rows have named fields. It also defines schemas, which are stored as rows themselves.
 //
-// The limits of rows are in row.go, the access rules in declare.go, and the rules of execution in run.go.
-// Package operation encodes operations, and package merge merges them.
+// An operation carries preconditions: hashes of the values that its author saw. That lets the same
+// transaction run later on another branch, where it either still applies or is excluded as a conflict. A
+// transaction passes through the package in three steps:
 //
-// Some rules that may surprise:
+//  1. An Author turns each Spec into an Op with preconditions, and encodes them (author.go).
+//  2. Declare lists the state that the operations access, so that they can be scheduled (declare.go).
+//  3. A Runner checks the preconditions and computes the effects (run.go, step.go).
 //
-//   - An append or remove takes one element for each field, and treats the list as a set. It
-//     has no precondition, so it applies, even if the element is there already. Removing
-//     from a field that is missing leaves it missing.
-//   - Null is a value; a number that is added to it takes its place. In edition 0 that is
-//     excluded for its type.
-//   - A schema without columns leaves the table open, so taking all columns away does too.
-//     Unsetting a field needs no column. Fields named as a key column have no place in a
-//     row. The type of an existing value is never looked at when a schema changes: how such
-//     values are shown is in show.go.
-//   - From edition 2 on, a column of numbers, bools or dates whose type was found takes any text.
-//     One that does not fit is an exception. The schema keeps no list of them.
-//   - A schema constrains types only; declare.go tells why.
-//   - A row's size is bounded by its encoding, MaxRowBytes. What a put may do to it is
-//     declared as growth (execution.Access), so that sizes are checked without a read.
+// Runtime offers steps 2 and 3 to the block executor. Package operation defines the encoding, and package
+// cellmerge merges concurrent edits.
 //
-// The package refuses to know blocks, signatures, branches, files and other tables' rows.
-// It reads nothing but its view, and neither clock nor environment.
+// Some rules may surprise:
+//
+//   - An append or remove takes one element per field, and treats the list as a set. It has no precondition,
+//     so it applies even if the element is already there. Removing from a missing field leaves it missing.
+//   - Null is a value, and adding a number to it yields the number. Edition 0 excludes that as a type error.
+//   - A schema without columns allows any fields, and so does one whose columns have all been removed.
+//     Unsetting a field needs no column. A row may not have a field named like a key column.
+//   - Changing a schema never checks or converts existing values. Schema.Show converts them for display.
+//   - From edition 2 on, a column of numbers, bools or dates whose type was inferred accepts any text. A text
+//     that does not fit the type is called an exception. The schema does not list the exceptions.
+//   - A schema constrains only types; declare.go explains why.
+//   - An encoded row has at most MaxRowBytes. Operations declare by how much they may grow a row (see
+//     execution.Access), so that the limit is enforced without reading the row.
+//
+// The package knows nothing of signatures, branches or storage. Execution reads only the view that it is
+// given, and never the clock or the environment.
 package table

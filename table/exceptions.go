@@ -6,7 +6,7 @@ import (
 	"aergo/table/value"
 )
 
-// Exceptions are cells of one column that hold a text which does not fit its type.
+// Exceptions summarizes the cells of one column that hold a text which does not fit the column's type.
 type Exceptions struct {
 	Table, Column string
 	Type          value.Type
@@ -14,16 +14,17 @@ type Exceptions struct {
 	First         []Exception // up to MaxNamedExceptions of them
 }
 
-// Exception is one such cell.
+// Exception is a cell that holds a text which does not fit its column's type.
 type Exception struct {
 	Tuple []byte // the encoded key of its row
 	Text  string
 }
 
-// MaxNamedExceptions bounds the cells that Exceptions names.
+// MaxNamedExceptions is the maximum length of Exceptions.First.
 const MaxNamedExceptions = 100
 
-// AddException counts a cell among those of its column, and returns the list. It copies what it keeps.
+// AddException records a cell in its column's entry of list, and returns the updated list. It does not retain
+// tuple or enc.
 func AddException(list []Exceptions, tableName string, c *Column, tuple, enc []byte) []Exceptions {
 	at := slices.IndexFunc(list, func(e Exceptions) bool { return e.Table == tableName && e.Column == c.Name })
 	if at < 0 {

@@ -9,9 +9,9 @@ import (
 	"aergo/table/value"
 )
 
-// A field "index." + NAME of a schema row declares an index; its value lists the IDs of its columns. So
-// indexes come with a clone, and merge one by one. Blocks store no entries: readers build them.
-const schemaIndexMark = "index."
+// The field "index." + NAME of a schema row declares an index, and lists the IDs of its columns. Declarations
+// are thus cloned with the table and merged one by one. Blocks store no index entries; readers build them.
+const indexPrefix = "index."
 
 // IndexEdition is the first edition whose schemas declare indexes.
 const IndexEdition = editions.Edition2
@@ -31,23 +31,23 @@ func (x Index) Field() value.Field {
 	for _, id := range x.Columns {
 		columns = append(columns, value.AppendText(nil, id))
 	}
-	return value.Field{Name: schemaIndexMark + x.Name, Enc: value.AppendList(nil, columns...)}
+	return value.Field{Name: indexPrefix + x.Name, Enc: value.AppendList(nil, columns...)}
 }
 
-// IsSound says whether a schema can declare the index: it has a name that a field can have, and from one to
-// MaxIndexColumns columns, none twice.
+// IsSound reports whether a schema can declare the index: its name is valid, and it has from one to
+// MaxIndexColumns distinct columns.
 func (x Index) IsSound() bool {
 	for i, id := range x.Columns {
 		if value.CheckName(id) != nil || slices.Contains(x.Columns[:i], id) {
 			return false
 		}
 	}
-	return x.Name != "" && value.CheckName(schemaIndexMark+x.Name) == nil && len(x.Columns) > 0 && len(x.Columns) <= MaxIndexColumns
+	return x.Name != "" && value.CheckName(indexPrefix+x.Name) == nil && len(x.Columns) > 0 && len(x.Columns) <= MaxIndexColumns
 }
 
-// parseIndex reads a field of a schema row, and says whether it declares an index.
+// parseIndex decodes a field of a schema row, and reports whether it is a valid index declaration.
 func parseIndex(field string, v []byte) (Index, bool) {
-	name, ok := strings.CutPrefix(field, schemaIndexMark)
+	name, ok := strings.CutPrefix(field, indexPrefix)
 	if !ok {
 		return Index{}, false
 	}
@@ -62,5 +62,5 @@ func parseIndex(field string, v []byte) (Index, bool) {
 	return x, x.IsSound() && bytes.Equal(x.Field().Enc, v)
 }
 
-// IsIndexField says whether a field of a schema row is one that declares an index.
-func IsIndexField(field string) bool { return strings.HasPrefix(field, schemaIndexMark) }
+// IsIndexField reports whether a field of a schema row is named like an index declaration.
+func IsIndexField(field string) bool { return strings.HasPrefix(field, indexPrefix) }

@@ -6,9 +6,9 @@ import (
 )
 
 type (
-	// Code says what an operation does.
+	// Code is the kind of an operation.
 	Code = operation.Code
-	// Flags change how an operation is taken.
+	// Flags modify the preconditions of an operation.
 	Flags = operation.Flags
 	// Op is one table operation.
 	Op = operation.Op
@@ -18,15 +18,15 @@ type (
 	Dict = operation.Dict
 	// Decoder reads payloads into operations.
 	Decoder = operation.Decoder
-	// Namer gives names their indices in a chunk's dictionary.
+	// Namer returns the index of a name in a chunk's dictionary.
 	Namer = operation.Namer
 	// Builder encodes operations into payloads.
 	Builder = operation.Builder
-	// Template encodes many payloads of one insert each into the same fields of the same table.
+	// Template encodes payloads that each insert one row with the same fields into the same table.
 	Template = operation.Template
 )
 
-// The operations, as package operation has them.
+// The operation codes: see package operation.
 const (
 	Put     = operation.Put
 	Insert  = operation.Insert
@@ -38,7 +38,7 @@ const (
 	Define  = operation.Define
 )
 
-// The flags, as package operation has them.
+// The flags: see package operation.
 const (
 	Create = operation.Create
 	Exact  = operation.Exact
@@ -53,16 +53,16 @@ const (
 )
 
 var (
-	// ErrTooManyOps is wrapped when a transaction is above MaxOps or object.MaxPayloadBytes.
+	// ErrTooManyOps is wrapped when a transaction exceeds MaxOps or object.MaxPayloadBytes.
 	ErrTooManyOps = operation.ErrTooManyOps
-	// ErrNoRow is wrapped when an effect changes the fields of a row that is not there.
+	// ErrNoRow is wrapped when an operation or effect needs a row that does not exist.
 	ErrNoRow = roweffect.ErrNoRow
 )
 
-// ParseCode returns the operation of a name.
+// ParseCode returns the code with the given name, such as "put".
 func ParseCode(name string) (Code, error) { return operation.ParseCode(name) }
 
-// NewDict prepares the names of a chunk.
+// NewDict prepares the names of a chunk for decoding.
 func NewDict(names []string) *Dict { return operation.NewDict(names) }
 
 // NewDecoder returns a decoder of payloads that refer to dict.

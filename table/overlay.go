@@ -11,38 +11,38 @@ import (
 	"aergo/table/value"
 )
 
-// overlay is a view with the effects of earlier operations of one transaction on top. It
-// gathers them, so that a transaction has one effect for each row.
+// overlay is a view with the effects of a transaction's earlier operations on top. It also combines these
+// effects, so that the transaction ends up with one effect per row.
 type overlay struct {
-	base  *base
+	base  *viewSource
 	rows  map[string]*pendingRow
-	order []*pendingRow // as they were first touched
+	order []*pendingRow // in the order of first use
 }
 
-// pendingRow is what a transaction has done to one row so far.
+// pendingRow accumulates a transaction's changes to one row.
 type pendingRow struct {
 	key []byte
-	// whole says that fields are all the fields of the row, or, if gone, that there is
-	// none; otherwise they lie on top of the row below.
+	// If whole is set, the underlying row is irrelevant: fields is the entire row, or the row is deleted if
+	// gone is set too. Otherwise fields holds changes on top of the underlying row.
 	whole, gone bool
 	ensure      bool
 	fields      map[string]*pendingField
 	op          uint64
-	row         []byte // what Row returned last; nil if it changed since
+	row         []byte // cached result of overlay.Row, or nil
 }
 
-// pendingField is a field effect, or a Set whose value elements have yet to change.
+// pendingField accumulates the changes to one field: an effect, followed by changes to list elements.
 type pendingField struct {
-	kind     execution.FieldEffectKind // Add if there are only elements
+	kind     execution.FieldEffectKind // FieldAdd if there are only element changes
 	value    []byte
 	elements map[string]elementChange
 }
 
-// elementChange is what became of an element: it is added, removed, or first added and then
-// removed, which leaves a list where none was.
+// elementChange records whether an element was added, removed, or added and then removed. The last differs
+// from a plain removal, because it leaves an empty list in a missing field.
 type elementChange struct{ added, removed bool }
 
-func (o *overlay) reset(b *base) {
+func (o *overlay) reset(b *viewSource) {
 	o.base = b
 	if o.rows == nil {
 		o.rows = map[string]*pendingRow{}
@@ -51,7 +51,7 @@ func (o *overlay) reset(b *base) {
 	o.order = o.order[:0]
 }
 
-// Exists is part of execution.View.
+// Exists implements execution.Reader.
 func (o *overlay) Exists(key []byte) (bool, error) {
 	p := o.rows[string(key)]
 	switch {
@@ -63,7 +63,7 @@ func (o *overlay) Exists(key []byte) (bool, error) {
 	return true, nil
 }
 
-// Field is part of execution.View.
+// Field implements execution.Reader.
 func (o *overlay) Field(key []byte, name string) ([]byte, bool, error) {
 	p := o.rows[string(key)]
 	if p == nil {
@@ -71,7 +71,7 @@ func (o *overlay) Field(key []byte, name string) ([]byte, bool, error) {
 	}
 	f := p.fields[name]
 	var current []byte
-	if !p.whole && (f == nil || f.onTop()) {
+	if !p.whole && (f == nil || f.isRelative()) {
 		var err error
 		if current, _, err = o.base.Field(key, name); err != nil {
 			return nil, false, err
@@ -80,11 +80,11 @@ func (o *overlay) Field(key []byte, name string) ([]byte, bool, error) {
 	if f == nil {
 		return current, len(current) > 0, nil
 	}
-	v, ok, err := f.on(name, current)
+	v, ok, err := f.applyTo(name, current)
 	return v, ok, err
 }
 
-// Row is part of execution.View.
+// Row implements execution.Reader.
 func (o *overlay) Row(key []byte) ([]byte, bool, error) {
 	p := o.rows[string(key)]
 	switch {
@@ -106,7 +106,7 @@ func (o *overlay) Row(key []byte) ([]byte, bool, error) {
 	if !p.whole && !p.ensure && !exists {
 		return nil, false, nil
 	}
-	row, err := roweffect.ApplyFields(nil, below, p.effects(nil))
+	row, err := roweffect.ApplyFields(nil, below, p.appendEffects(nil))
 	if err != nil {
 		return nil, false, err
 	}
@@ -155,8 +155,8 @@ func (o *overlay) contains(key []byte, name string, element []byte) (has, known 
 	return has, known, nil
 }
 
-// absorb puts an effect on top. The overlay keeps the slices in it.
-func (o *overlay) absorb(e *execution.Effect) error {
+// addEffect applies e on top of the overlay, which retains e's slices.
+func (o *overlay) addEffect(e *execution.Effect) error {
 	p := o.rows[string(e.Key)]
 	if p == nil {
 		p = &pendingRow{key: e.Key, fields: map[string]*pendingField{}}
@@ -177,14 +177,14 @@ func (o *overlay) absorb(e *execution.Effect) error {
 		p.ensure, p.gone = true, false
 	}
 	for i := range e.Fields {
-		if err := p.absorbField(&e.Fields[i]); err != nil {
+		if err := p.addFieldEffect(&e.Fields[i]); err != nil {
 			return fmt.Errorf("field %q: %w", e.Fields[i].Name, err)
 		}
 	}
 	return nil
 }
 
-func (p *pendingRow) absorbField(e *execution.FieldEffect) error {
+func (p *pendingRow) addFieldEffect(e *execution.FieldEffect) error {
 	f := p.fields[e.Name]
 	if f == nil {
 		f = &pendingField{kind: execution.FieldAdd}
@@ -201,7 +201,7 @@ func (p *pendingRow) absorbField(e *execution.FieldEffect) error {
 	case execution.FieldIncr:
 		return f.incr(e.Value)
 	default:
-		f.change(e.Value, e.Kind == execution.FieldRemove)
+		f.changeElement(e.Value, e.Kind == execution.FieldRemove)
 	}
 	return nil
 }
@@ -216,7 +216,7 @@ func (f *pendingField) incr(amount []byte) error {
 	return err
 }
 
-func (f *pendingField) change(element []byte, remove bool) {
+func (f *pendingField) changeElement(element []byte, remove bool) {
 	if f.kind == execution.FieldUnset {
 		if remove {
 			return
@@ -230,18 +230,18 @@ func (f *pendingField) change(element []byte, remove bool) {
 	f.elements[string(element)] = elementChange{added: had.added || !remove, removed: remove}
 }
 
-// onTop says whether the field's value depends on the one below.
-func (f *pendingField) onTop() bool {
+// isRelative reports whether the field's value depends on the underlying value.
+func (f *pendingField) isRelative() bool {
 	return f.kind == execution.FieldAdd || f.kind == execution.FieldIncr
 }
 
-// on returns the field's value on top of the one below, nil if that is absent.
-func (f *pendingField) on(name string, below []byte) ([]byte, bool, error) {
-	return fieldeffect.Value(nil, below, f.effects(name, nil))
+// applyTo returns the field's value, given the underlying value below, which is nil if absent.
+func (f *pendingField) applyTo(name string, below []byte) ([]byte, bool, error) {
+	return fieldeffect.Value(nil, below, f.appendEffects(name, nil))
 }
 
-// effects appends the field's effects as execution.Effect has them.
-func (f *pendingField) effects(name string, dst []execution.FieldEffect) []execution.FieldEffect {
+// appendEffects appends the field's effects, in the order that execution.Effect requires.
+func (f *pendingField) appendEffects(name string, dst []execution.FieldEffect) []execution.FieldEffect {
 	if len(f.elements) == 0 && f.kind != execution.FieldAdd {
 		return append(dst, execution.FieldEffect{Name: name, Kind: f.kind, Value: f.value})
 	}
@@ -256,7 +256,7 @@ func (f *pendingField) effects(name string, dst []execution.FieldEffect) []execu
 		}
 	}
 	if f.kind != execution.FieldAdd {
-		// The list below is known, so what the elements make of it is set.
+		// The list was set by this transaction, so fold the element changes into that write.
 		v, _, err := fieldeffect.Value(nil, f.value, dst[from:])
 		if err != nil {
 			v = f.value
@@ -267,15 +267,15 @@ func (f *pendingField) effects(name string, dst []execution.FieldEffect) []execu
 	return dst
 }
 
-// effects appends the effects of all fields, ascending by name.
-func (p *pendingRow) effects(dst []execution.FieldEffect) []execution.FieldEffect {
+// appendEffects appends the effects of all fields, sorted by name.
+func (p *pendingRow) appendEffects(dst []execution.FieldEffect) []execution.FieldEffect {
 	for _, name := range slices.Sorted(maps.Keys(p.fields)) {
-		dst = p.fields[name].effects(name, dst)
+		dst = p.fields[name].appendEffects(name, dst)
 	}
 	return dst
 }
 
-// emit appends one effect for each row touched, in the order in which they were.
+// emit adds one effect per changed row to out, in the order of first use.
 func (o *overlay) emit(out *execution.Outcome) error {
 	for _, p := range o.order {
 		switch {
@@ -283,7 +283,7 @@ func (o *overlay) emit(out *execution.Outcome) error {
 			out.Add(p.key, execution.EffectDelete).Op = p.op
 		case p.whole:
 			from := len(out.Memory)
-			row, err := roweffect.ApplyFields(out.Memory, nil, p.effects(nil))
+			row, err := roweffect.ApplyFields(out.Memory, nil, p.appendEffects(nil))
 			if err != nil {
 				return err
 			}
@@ -293,7 +293,7 @@ func (o *overlay) emit(out *execution.Outcome) error {
 		default:
 			e := out.Add(p.key, execution.EffectFields)
 			e.Ensure, e.Op = p.ensure, p.op
-			e.Fields = p.effects(e.Fields)
+			e.Fields = p.appendEffects(e.Fields)
 		}
 	}
 	return nil

@@ -423,12 +423,12 @@ func TestApart(t *testing.T) {
 		}
 		ops, err := NewDecoder(NewDict(names)).Decode(payload)
 		must.Do(t, err)
-		if len(ops) == 1 || !apart(ops) {
+		if len(ops) == 1 || !areIndependent(ops) {
 			continue
 		}
 		r.base.Reader = start.state(t)
 		var results [2]string
-		for i, run := range []func([]Op, *execution.Outcome) error{r.runApart, r.runLayered} {
+		for i, run := range []func([]Op, *execution.Outcome) error{r.runIndependent, r.runLayered} {
 			var out execution.Outcome
 			out.Reset()
 			must.Do(t, run(ops, &out))

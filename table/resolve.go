@@ -11,22 +11,23 @@ import (
 	"aergo/table/value"
 )
 
-// What a branch's resolver decides: a field that a put sets, and that holds neither what its author saw nor
-// what its author wrote; and the fields of a row that both sides have made. Deltas need no resolver, rows
-// that are gone and operations on whole rows have no field to decide, and exact and forced operations mean
-// what they say.
+// A branch's resolver decides two kinds of conflict: a put to a field that holds neither the value that its
+// author saw nor the value that it writes, and the fields of a row that both sides have created. It is not
+// asked about deltas, which do not conflict; about deleted rows or other operations on whole rows, which have
+// no single field to decide; or about exact and forced operations, which are meant literally.
 
-// MaxReasonBytes is the length of the longest reason that a resolver excludes for.
+// MaxReasonBytes is the maximum length of a resolver's reason for an exclusion.
 const MaxReasonBytes = object.MaxReasonBytes
 
-// resolvedArg is what a field becomes in place of the argument of this index.
+// resolvedArg is the resolver's replacement for the value of op.Fields[index].
 type resolvedArg struct {
 	index int
 	value []byte
 }
 
-// declareLooks appends the fields that the rules for what ops set look at, in rows of at most so many bytes.
-func declareLooks(ops []Op, resolver execution.Resolver, rowBytes int, dst []execution.Access) []execution.Access {
+// declareResolverReads appends the fields that the resolver may read to decide conflicts of ops. rowBytes is
+// the maximum size of a row.
+func declareResolverReads(ops []Op, resolver execution.Resolver, rowBytes int, dst []execution.Access) []execution.Access {
 	for i := range ops {
 		op := &ops[i]
 		if op.Code != Put && op.Code != Insert || op.Flags&(Exact|Force) != 0 {
@@ -34,7 +35,7 @@ func declareLooks(ops []Op, resolver execution.Resolver, rowBytes int, dst []exe
 		}
 		for j := range op.Fields {
 			looks, ok := resolver.Looks(op.Table, op.Fields[j].Name)
-			if ok { // an answer may be longer than what it answers
+			if ok { // the resolver's value may be longer than the operation's
 				dst = append(dst, execution.Access{Key: op.Key, Part: execution.PartField, Field: op.Fields[j].Name, Mode: execution.Read, GrowBytes: rowBytes})
 			}
 			for _, name := range looks {
@@ -45,15 +46,16 @@ func declareLooks(ops []Op, resolver execution.Resolver, rowBytes int, dst []exe
 	return dst
 }
 
-// resolve asks the resolver what a field becomes that fail is about. The failure stays if
-// there is no rule, or if what the author saw is not known. A side tells of its transaction
-// as a whole: so the failure stays, too, if another operation changes the field as well.
-func (r *Runner) resolve(op *Op, schema *Schema, arg *Arg, src source, fail failure) ([]byte, failure, error) {
-	side := r.merging.Side(op.Key)
+// resolveField asks the resolver to decide the failed precondition of arg, and returns the value to write. It
+// returns fail unchanged if the field has no rule, or if the source's rows do not show the values before and
+// after op. Those rows describe the whole transaction, so that happens when another of its operations changes
+// the same field.
+func (r *Runner) resolveField(op *Op, schema *Schema, arg *Arg, src source, fail failure) ([]byte, failure, error) {
+	side := r.merge.Side(op.Key)
 	if side == nil || op.Flags&(Exact|Force) != 0 || op.Code == Define {
 		return nil, fail, nil
 	}
-	looks, ok := r.merging.Resolver.Looks(op.Table, arg.Name)
+	looks, ok := r.merge.Resolver.Looks(op.Table, arg.Name)
 	if !ok {
 		return nil, fail, nil
 	}
@@ -62,7 +64,7 @@ func (r *Runner) resolve(op *Op, schema *Schema, arg *Arg, src source, fail fail
 	if !operation.SeenMatches(arg.Seen, before) || !value.Same(after, arg.Value) {
 		return nil, fail, nil
 	}
-	ours, current, err := lookedAt(op, arg.Name, looks, src)
+	ours, current, err := readResolverRow(op, arg.Name, looks, src)
 	if err != nil {
 		return nil, fail, err
 	}
@@ -70,10 +72,10 @@ func (r *Runner) resolve(op *Op, schema *Schema, arg *Arg, src source, fail fail
 		r.waived = true
 		return arg.Value, failure{}, nil
 	}
-	r.asked = true
-	answer, err := r.merging.Resolver.Resolve(&execution.Conflict{
+	r.resolved = true
+	answer, err := r.merge.Resolver.Resolve(&execution.Conflict{
 		Table: op.Table, Tuple: op.Tuple, Field: arg.Name, Base: side.Base, Ours: ours, Theirs: side.Theirs,
-		OursMillis: max(side.OursMillis[arg.Name], side.OursMillis[""]), Author: r.merging.Author, TimeMillis: r.merging.TimeMillis,
+		OursMillis: max(side.OursMillis[arg.Name], side.OursMillis[""]), Author: r.merge.Author, TimeMillis: r.merge.TimeMillis,
 	})
 	if err != nil {
 		return nil, fail, err
@@ -81,14 +83,15 @@ func (r *Runner) resolve(op *Op, schema *Schema, arg *Arg, src source, fail fail
 	if answer.Exclude {
 		return nil, failure{reason: object.ReasonResolver, field: arg.Name, found: []byte(answer.Words())}, nil
 	}
-	if reason := schema.reasonOf(arg.Name, answer.Value); reason != object.ReasonNone {
+	if reason := schema.checkValue(arg.Name, answer.Value); reason != object.ReasonNone {
 		return nil, fail, fmt.Errorf("%w: %s.%s: the answer %s does not fit: %v", execution.ErrResolver, op.Table, arg.Name, value.AppendJSON(nil, answer.Value), reason)
 	}
 	return answer.Value, failure{}, nil
 }
 
-// lookedAt returns a row of the fields that a rule looks at, and the field that it decides.
-func lookedAt(op *Op, field string, looks []string, src source) (row, current []byte, err error) {
+// readResolverRow returns a row that holds only field and looks, the fields that its rule reads. It also
+// returns field's current value.
+func readResolverRow(op *Op, field string, looks []string, src source) (row, current []byte, err error) {
 	names := append(slices.Clone(looks), field)
 	slices.Sort(names)
 	var fields []value.Field
@@ -109,22 +112,22 @@ func lookedAt(op *Op, field string, looks []string, src source) (row, current []
 	return row, current, err
 }
 
-// insertResolved goes on with an operation that makes a row which is there already, if there is a rule for
-// some field of it: each field that ours does not have is set, and each that differs needs the resolver. If
-// one can't be decided, the failure is that the row exists.
-func (r *Runner) insertResolved(op *Op, schema *Schema, src source, fail *failure, out *execution.Outcome) (failure, error) {
-	side := r.merging.Side(op.Key)
+// resolveInsert handles an operation that creates a row which already exists. If the resolver has a rule for
+// any of its fields, it merges the rows: missing fields are set, and differing fields go to the resolver. It
+// returns *fail if a field cannot be decided.
+func (r *Runner) resolveInsert(op *Op, schema *Schema, src source, fail *failure, out *execution.Outcome) (failure, error) {
+	side := r.merge.Side(op.Key)
 	if side == nil || side.Base != nil || op.Flags&(Exact|Force) != 0 || op.Code == Define {
 		return *fail, nil
 	}
-	hasRule := func(arg Arg) bool { _, ok := r.merging.Resolver.Looks(op.Table, arg.Name); return ok }
+	hasRule := func(arg Arg) bool { _, ok := r.merge.Resolver.Looks(op.Table, arg.Name); return ok }
 	if !slices.ContainsFunc(op.Fields, hasRule) {
 		return *fail, nil
 	}
 	values := make([][]byte, len(op.Fields))
 	for i := range op.Fields {
 		arg := &op.Fields[i]
-		if reason := schema.reasonOf(arg.Name, arg.Value); reason != object.ReasonNone {
+		if reason := schema.checkValue(arg.Name, arg.Value); reason != object.ReasonNone {
 			return failure{reason: reason, field: arg.Name}, nil
 		}
 		current, _, err := src.Field(op.Key, arg.Name)
@@ -136,7 +139,7 @@ func (r *Runner) insertResolved(op *Op, schema *Schema, src source, fail *failur
 			continue
 		}
 		var still failure
-		if values[i], still, err = r.resolve(op, schema, arg, src, *fail); err != nil || still.failed() {
+		if values[i], still, err = r.resolveField(op, schema, arg, src, *fail); err != nil || still.failed() {
 			return still, err
 		}
 	}
@@ -148,15 +151,15 @@ func (r *Runner) insertResolved(op *Op, schema *Schema, src source, fail *failur
 	return failure{}, nil
 }
 
-// tellResolved sets the verdict of a transaction that applies thanks to the resolver: it is
-// resolved, or no-op where that had nothing to decide, since both sides wrote the same.
-func (r *Runner) tellResolved(ops []Op, out *execution.Outcome) error {
+// setResolvedVerdict sets the verdict of a transaction that applies only thanks to the resolver. The verdict
+// is resolved, or no-op if there was nothing to decide because both sides wrote the same values.
+func (r *Runner) setResolvedVerdict(ops []Op, out *execution.Outcome) error {
 	out.Verdict = object.VerdictResolved
-	if r.asked || slices.ContainsFunc(ops, func(op Op) bool { return op.Code == Incr || op.Flags&(Exact|Create) != 0 }) {
-		return nil // isNoop leaves these out for the same reasons
+	if r.resolved || slices.ContainsFunc(ops, func(op Op) bool { return op.Code == Incr || op.Flags&(Exact|Create) != 0 }) {
+		return nil // never a no-op: see Run
 	}
 	for i := range out.Effects {
-		if held, err := r.held(&out.Effects[i]); err != nil || !held {
+		if inPlace, err := r.isInPlace(&out.Effects[i]); err != nil || !inPlace {
 			return err
 		}
 	}

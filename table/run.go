@@ -8,73 +8,77 @@ import (
 	"aergo/table/value"
 )
 
-// Runner runs transactions of table operations. It keeps memory and parsed schemas from
-// one to the next, which never changes a result, and is not safe for concurrent use.
+// Runner executes transactions of row operations. It reuses buffers and parsed schemas between transactions,
+// which never affects a result. It is not safe for concurrent use.
 type Runner struct {
-	schemas schemaCache
-	base    base
-	overlay overlay
-	steps   execution.Outcome  // the effects of single operations, for the overlay
-	merging *execution.Merging // nil outside merges
-	asked   bool               // the resolver has decided some cell
-	waived  bool               // a precondition that does not hold was let pass without asking it
-	ruled   bool               // a table has rules, or gets some
+	schemas  schemaCache
+	base     viewSource
+	overlay  overlay
+	steps    execution.Outcome  // the effects of single operations, for the overlay
+	merge    *execution.Merging // nil outside merges
+	resolved bool               // the resolver has decided some cell
+	waived   bool               // a failed precondition was waived without asking the resolver
+	hasRules bool               // a touched table has rules, or gets some
 }
 
 // NewRunner returns a runner.
 func NewRunner() *Runner { return &Runner{} }
 
-// mode is how a step treats preconditions.
-type mode uint8
+// checkMode is how a step treats preconditions.
+type checkMode uint8
 
 const (
-	strict   mode = iota // they hold, or the step fails
-	converge             // or, for each of them, the effect holds already
-	forced               // they are not looked at
+	strict   checkMode = iota // each must hold
+	converge                  // each must hold, or its effect must be in place already
+	forced                    // they are ignored
 )
 
-// failure is why a step cannot be made. The zero failure is none.
+// failure is the reason why an operation does not apply. The zero value means success.
 type failure struct {
 	reason object.Reason
 	field  string
 	found  []byte
-	// precondition says that something else was there than the author saw, rather than that the operation can
-	// never be made.
+	// precondition is set if the state differs from what the author saw, as opposed to the operation being
+	// invalid.
 	precondition bool
 }
 
 func (f *failure) failed() bool { return f.reason != object.ReasonNone }
 
-// Run executes ops, which a Decoder has accepted, on a view and fills out. The verdict is applied if every
-// precondition holds in the order of operations, each on the view that the ones before it leave; else no-op
-// if everything that the transaction would leave behind is there already; else excluded for the first
-// failure, in the order of operations, then key and existence, then fields by name. There are three
-// refinements:
+// Run executes ops, which must have passed a Decoder, on view and fills in out. The verdict is:
 //
-//   - A single put, or define, is judged part by part: existence and each field must hold
-//     what the author saw or what the author wrote. It is a no-op if all parts hold the
-//     latter and one of them not the former.
-//   - Nothing with an exact operation is a no-op, nor does an exact put go part by part.
-//   - Nothing with an incr, or with a delta that may create its row, is a no-op: the first
-//     leaves nothing that could be recognised, the second does not read existence. Nor is
-//     what appends an element and then removes it, which may leave an empty list.
+//   - applied, if every precondition holds, with each operation seeing the effects of the earlier ones;
+//   - otherwise no-op, if the state already is what the transaction would make it;
+//   - otherwise excluded, for the first failure. Operations are checked in order, and within each first the
+//     key and the row's existence, then the fields by name.
 //
-// out refers to itself, the payload and the dictionary, so it outlives the decoder's and
-// the runner's next use. An error is the view's, or of a row that is damaged; out is void then.
+// For example, a put that saw price=10 and writes 12 is applied on 10, a no-op on 12, and excluded on 15.
+// There are three refinements:
+//
+//   - A transaction of a single put or define is checked part by part: existence and each field may hold
+//     either the value that the author saw or the value that it writes. It is a no-op if all parts hold the
+//     written value, and at least one does not hold the seen value.
+//   - A transaction with an exact operation is never a no-op, and an exact put is not checked part by part.
+//   - A transaction is never a no-op if it has an incr, whose effect cannot be recognized, or a delta with
+//     Create, which does not read existence. Nor is one that appends an element and then removes it, which
+//     may leave an empty list.
+//
+// out refers only to its own memory, the payload and the dictionary, so it stays valid when the decoder or
+// runner is reused. An error comes from the view or from a damaged row, and leaves out undefined.
 func (r *Runner) Run(ops []Op, view execution.Reader, out *execution.Outcome) error {
 	out.Reset()
 	out.CostUnits = Cost(ops)
-	r.base.Reader, r.asked, r.waived, r.ruled = view, false, false, false
+	r.base.Reader, r.resolved, r.waived, r.hasRules = view, false, false, false
 	var err error
 	if len(ops) == 1 {
 		err = r.runOne(ops, out)
 	} else {
 		err = r.runMany(ops, out)
 	}
-	if err == nil && (r.asked || r.waived) && out.Verdict == object.VerdictApplied {
-		err = r.tellResolved(ops, out)
+	if err == nil && (r.resolved || r.waived) && out.Verdict == object.VerdictApplied {
+		err = r.setResolvedVerdict(ops, out)
 	}
-	out.Ruled = r.ruled
+	out.Ruled = r.hasRules
 	for i := range out.Effects {
 		e := &out.Effects[i]
 		from := len(out.Memory)
@@ -97,17 +101,16 @@ func (r *Runner) runOne(ops []Op, out *execution.Outcome) error {
 		exclude(out, 0, op, &fail)
 		return nil
 	}
-	return r.settle(ops, 0, &fail, out)
+	return r.handleFailure(ops, 0, &fail, out)
 }
 
-// apartOps is up to how many operations a look at each pair of them, whether they are on one row, is cheaper
-// than an overlay.
-const apartOps = 8
+// maxPairwiseOps is the number of operations up to which comparing all pairs is cheaper than an overlay.
+const maxPairwiseOps = 8
 
-// apart says whether no operation of a transaction is on a row, or follows the schema, that another one
-// changes.
-func apart(ops []Op) bool {
-	if len(ops) > apartOps {
+// areIndependent reports whether ops are known not to affect each other: they are few, on distinct rows, and
+// change no schema.
+func areIndependent(ops []Op) bool {
+	if len(ops) > maxPairwiseOps {
 		return false
 	}
 	for i := range ops {
@@ -121,13 +124,13 @@ func apart(ops []Op) bool {
 }
 
 func (r *Runner) runMany(ops []Op, out *execution.Outcome) error {
-	if apart(ops) {
-		return r.runApart(ops, out)
+	if areIndependent(ops) {
+		return r.runIndependent(ops, out)
 	}
 	return r.runLayered(ops, out)
 }
 
-// runLayered is runMany for any operations: each sees those before it through the overlay.
+// runLayered runs any operations, each seeing the earlier ones through the overlay.
 func (r *Runner) runLayered(ops []Op, out *execution.Outcome) error {
 	r.overlay.reset(&r.base)
 	r.steps.Reset()
@@ -137,39 +140,39 @@ func (r *Runner) runLayered(ops []Op, out *execution.Outcome) error {
 			return err
 		}
 		if fail.failed() {
-			return r.settle(ops, i, &fail, out)
+			return r.handleFailure(ops, i, &fail, out)
 		}
-		if err := r.absorb(i); err != nil {
+		if err := r.pushEffect(i); err != nil {
 			return err
 		}
 	}
 	return r.overlay.emit(out)
 }
 
-// runApart is runMany for operations none of which sees what another has done.
-func (r *Runner) runApart(ops []Op, out *execution.Outcome) error {
+// runIndependent runs operations that do not affect each other, without an overlay.
+func (r *Runner) runIndependent(ops []Op, out *execution.Outcome) error {
 	for i := range ops {
 		fail, err := r.step(&ops[i], &r.base, strict, out)
 		if err != nil {
 			return err
 		}
 		if fail.failed() {
-			return r.settle(ops, i, &fail, out)
+			return r.handleFailure(ops, i, &fail, out)
 		}
 		out.Effects[len(out.Effects)-1].Op = uint64(i)
 	}
 	return nil
 }
 
-// absorb lets the overlay take the effect of the step just made, of operation i.
-func (r *Runner) absorb(i int) error {
+// pushEffect adds the effect of the step just made, for operation i, to the overlay.
+func (r *Runner) pushEffect(i int) error {
 	e := &r.steps.Effects[len(r.steps.Effects)-1]
 	e.Op = uint64(i)
-	return r.overlay.absorb(e)
+	return r.overlay.addEffect(e)
 }
 
-// settle decides what becomes of a transaction whose operation i failed.
-func (r *Runner) settle(ops []Op, i int, fail *failure, out *execution.Outcome) error {
+// handleFailure sets the verdict, no-op or excluded, of a transaction whose operation i has failed.
+func (r *Runner) handleFailure(ops []Op, i int, fail *failure, out *execution.Outcome) error {
 	if fail.precondition {
 		noop, err := r.isNoop(ops)
 		if err != nil {
@@ -191,7 +194,7 @@ func exclude(out *execution.Outcome, i int, op *Op, fail *failure) {
 	})
 }
 
-// isNoop says whether all that ops would leave behind, were there no preconditions, is there already.
+// isNoop reports whether running ops without preconditions would leave the state unchanged.
 func (r *Runner) isNoop(ops []Op) (bool, error) {
 	r.overlay.reset(&r.base)
 	r.steps.Reset()
@@ -204,24 +207,24 @@ func (r *Runner) isNoop(ops []Op) (bool, error) {
 		if err != nil || fail.failed() {
 			return false, err
 		}
-		if err := r.absorb(i); err != nil {
+		if err := r.pushEffect(i); err != nil {
 			return false, err
 		}
 	}
-	n := len(r.steps.Effects) // they stay, for the overlay refers to their memory
+	n := len(r.steps.Effects) // keep the steps' effects: the overlay refers to their memory
 	if err := r.overlay.emit(&r.steps); err != nil {
 		return false, err
 	}
 	for i := n; i < len(r.steps.Effects); i++ {
-		if held, err := r.held(&r.steps.Effects[i]); err != nil || !held {
+		if inPlace, err := r.isInPlace(&r.steps.Effects[i]); err != nil || !inPlace {
 			return false, err
 		}
 	}
 	return true, nil
 }
 
-// held says whether the state is already what an effect would make it.
-func (r *Runner) held(e *execution.Effect) (bool, error) {
+// isInPlace reports whether applying e would leave the state unchanged.
+func (r *Runner) isInPlace(e *execution.Effect) (bool, error) {
 	switch e.Kind {
 	case execution.EffectPut:
 		row, ok, err := r.base.Row(e.Key)
@@ -240,41 +243,42 @@ func (r *Runner) held(e *execution.Effect) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		held := false
+		inPlace := false
 		switch f.Kind {
 		case execution.FieldSet, execution.FieldUnset:
-			held = value.Same(current, f.Value)
+			inPlace = value.Same(current, f.Value)
 		case execution.FieldAdd:
 			has, known := value.Holds(current, f.Value)
-			held = has && known
+			inPlace = has && known
 		case execution.FieldRemove:
 			has, known := value.Holds(current, f.Value)
-			held = !has && known
+			inPlace = !has && known
 		}
-		if !held {
+		if !inPlace {
 			return false, nil
 		}
 	}
 	return true, nil
 }
 
-// schema returns the schema of a table on a view, nil if it has none.
-func (r *Runner) schema(op *Op, src source) (*Schema, error) {
+// loadSchema returns the schema of op's table, or nil if it has none. It sets r.hasRules if the table has
+// rules.
+func (r *Runner) loadSchema(op *Op, src source) (*Schema, error) {
 	row, ok, err := src.Row(op.SchemaKey())
 	if err != nil || !ok {
 		return nil, err
 	}
 	s, err := r.schemas.parse(op.Table, row)
-	r.ruled = r.ruled || err == nil && s.HasRules()
+	r.hasRules = r.hasRules || err == nil && s.HasRules()
 	return s, err
 }
 
-// base is a view as a source.
-type base struct {
+// viewSource adapts an execution.Reader to the source interface.
+type viewSource struct {
 	execution.Reader
 }
 
-func (b *base) kind(key []byte, name string) (value.Kind, error) {
+func (b *viewSource) kind(key []byte, name string) (value.Kind, error) {
 	v, ok, err := b.Field(key, name)
 	if err != nil || !ok {
 		return value.KindAbsent, err
@@ -282,7 +286,7 @@ func (b *base) kind(key []byte, name string) (value.Kind, error) {
 	return value.NatureOf(v), nil
 }
 
-func (b *base) contains(key []byte, name string, element []byte) (has, known bool, err error) {
+func (b *viewSource) contains(key []byte, name string, element []byte) (has, known bool, err error) {
 	v, _, err := b.Field(key, name)
 	has, known = value.Holds(v, element)
 	return has, known, err

@@ -15,34 +15,34 @@ import (
 	"aergo/table/value"
 )
 
-// Runtime runs transactions of kind object.TransactionOperations for a block executor. A
-// transaction of another kind, or whose payload cannot be read, is excluded as malformed:
-// it is signed and accounted for, and does nothing. Runtime is safe for concurrent use.
+// Runtime runs transactions of kind object.TransactionOperations for a block executor. A transaction of
+// another kind, or with an invalid payload, is excluded as malformed: it gets a verdict and has no effect. A
+// Runtime is safe for concurrent use.
 type Runtime struct {
-	hands   sync.Pool
+	scratch sync.Pool
 	finders sync.Pool // for rows with many fields
 	rules   operation.Rules
 }
 
-// hand is what running one transaction takes.
-type hand struct {
+// scratch holds the reusable buffers for processing one transaction.
+type scratch struct {
 	decoder *Decoder
 	runner  *Runner
 	access  []execution.Access
 	ops     []Op
-	places  []int
+	indices []int
 	args    []Arg
 }
 
-// NewRuntime returns a runtime by the rules of the newest edition.
+// NewRuntime returns a runtime that follows the newest edition.
 func NewRuntime() *Runtime { return newRuntime(operation.Newest()) }
 
-// RuntimeOf returns a runtime by the rules of an edition.
+// RuntimeOf returns a runtime that follows the given edition.
 func RuntimeOf(edition uint64) *Runtime { return newRuntime(operation.RulesOf(edition)) }
 
-func newRuntime(by operation.Rules) *Runtime {
-	return &Runtime{rules: by, hands: sync.Pool{New: func() any {
-		return &hand{decoder: NewDecoder(nil), runner: NewRunner()}
+func newRuntime(rules operation.Rules) *Runtime {
+	return &Runtime{rules: rules, scratch: sync.Pool{New: func() any {
+		return &scratch{decoder: NewDecoder(nil), runner: NewRunner()}
 	}}}
 }
 
@@ -53,7 +53,7 @@ func (rt *Runtime) Edition() uint64 { return rt.rules.Edition }
 func (rt *Runtime) Prepare(names []string) any { return operation.DictOf(names, rt.rules) }
 
 // decode returns the operations of a transaction, nil if it is malformed.
-func (h *hand) decode(tx *object.Transaction, dict any) []Op {
+func (buf *scratch) decode(tx *object.Transaction, dict any) []Op {
 	d, ok := dict.(*Dict)
 	if !ok || tx.Kind != object.TransactionOperations || tx.CostLimit != 0 || len(tx.FeePayer) != 0 {
 		return nil
@@ -61,38 +61,38 @@ func (h *hand) decode(tx *object.Transaction, dict any) []Op {
 	if _, critical := object.UnknownCritical(tx.Extensions); critical {
 		return nil
 	}
-	h.decoder.Reset(d)
-	h.runner.schemas.follow(d.Rules().Edition)
-	ops, err := h.decoder.Decode(tx.Payload)
+	buf.decoder.Reset(d)
+	buf.runner.schemas.setEdition(d.Rules().Edition)
+	ops, err := buf.decoder.Decode(tx.Payload)
 	if err != nil {
 		return nil
 	}
 	return ops
 }
 
-// Declare calls add for every unit that a transaction may touch; with a resolver, which may
-// be nil, for what its rules look at, too.
+// Declare calls add for every unit that tx may touch, including the fields that resolver, which may be nil,
+// may read.
 func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) {
-	h := rt.hands.Get().(*hand)
-	defer rt.hands.Put(h)
-	ops := h.decode(tx, dict)
-	h.access = Declare(ops, h.access[:0])
+	buf := rt.scratch.Get().(*scratch)
+	defer rt.scratch.Put(buf)
+	ops := buf.decode(tx, dict)
+	buf.access = Declare(ops, buf.access[:0])
 	if resolver != nil {
-		h.access = declareLooks(ops, resolver, rt.rules.RowBytes, h.access)
+		buf.access = declareResolverReads(ops, resolver, rt.rules.RowBytes, buf.access)
 	}
-	for i := range h.access {
+	for i := range buf.access {
 		if !editions.Of(rt.rules.Edition).SchemaDependencies {
-			h.access[i].Premise = 0
+			buf.access[i].Premise = 0
 		}
-		add(h.access[i])
+		add(buf.access[i])
 	}
 }
 
 // Written returns the tables whose rows calls may change: none, since this runtime runs no calls.
 func (*Runtime) Written(execution.View) ([]string, error) { return nil, nil }
 
-// Declarer returns the declarer of what a block's transactions touch, which depends on nothing but the
-// transactions.
+// Declarer returns a declarer that ignores the view, since row operations' access lists do not depend on the
+// state.
 func (rt *Runtime) Declarer(execution.View) execution.Declarer { return declarer{rt} }
 
 type declarer struct{ rt *Runtime }
@@ -106,12 +106,13 @@ func (d declarer) Declare(tx *object.Transaction, dict any, resolver execution.R
 // DeclareRuled implements execution.Declarer.
 func (d declarer) DeclareRuled(*execution.Ruling, func(execution.Access)) error { return nil }
 
-// Run decides a transaction on a view. Operations on what a merge settled are left out
-// first; a transaction of which nothing is left is a no-op.
+// Run executes tx on view and fills in out: see Runner.Run. m is nil outside merges. If m has a ruling, its
+// effects replace the operations. Otherwise operations on settled cells are dropped first, and the
+// transaction is a no-op if none remains.
 func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
-	h := rt.hands.Get().(*hand)
-	defer rt.hands.Put(h)
-	ops := h.decode(tx, dict)
+	buf := rt.scratch.Get().(*scratch)
+	defer rt.scratch.Put(buf)
+	ops := buf.decode(tx, dict)
 	if ops == nil {
 		out.Reset()
 		out.Exclude(object.Exclusion{Reason: object.ReasonMalformed})
@@ -121,33 +122,33 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m 
 		out.HasDeltas = out.HasDeltas || ops[i].Code == Del || ops[i].Code.IsDelta()
 	}
 	if m != nil && m.Ruling != nil {
-		return h.runner.obey(ops, m.Ruling, view, out)
+		return buf.runner.applyRuling(ops, m.Ruling, view, out)
 	}
-	h.runner.merging = m
-	defer func() { h.runner.merging = nil }()
+	buf.runner.merge = m
+	defer func() { buf.runner.merge = nil }()
 	if m == nil || m.Settled == nil {
-		return h.runner.Run(ops, view, out)
+		return buf.runner.Run(ops, view, out)
 	}
-	left := h.unsettled(ops, m.Settled)
-	if len(left) == 0 {
+	remaining := buf.dropSettled(ops, m.Settled)
+	if len(remaining) == 0 {
 		out.Reset()
 		out.CostUnits, out.Verdict = Cost(ops), object.VerdictNoop
 		return nil
 	}
-	if err := h.runner.Run(left, view, out); err != nil {
+	if err := buf.runner.Run(remaining, view, out); err != nil {
 		return err
 	}
 	out.CostUnits = Cost(ops)
 	if x := out.Exclusion; x != nil {
-		x.Op = uint64(h.places[x.Op])
+		x.Op = uint64(buf.indices[x.Op])
 	}
 	return nil
 }
 
-// unsettled returns the operations, and of puts the fields, that are not settled. places
-// tells where in ops each of them stands.
-func (h *hand) unsettled(ops []Op, settled *execution.Settlement) []Op {
-	h.ops, h.places, h.args = h.ops[:0], h.places[:0], h.args[:0]
+// dropSettled returns ops without the settled rows and fields. It sets buf.indices to the index in ops of
+// each remaining operation.
+func (buf *scratch) dropSettled(ops []Op, settled *execution.Settlement) []Op {
+	buf.ops, buf.indices, buf.args = buf.ops[:0], buf.indices[:0], buf.args[:0]
 	for i := range ops {
 		op := ops[i]
 		row := settled.Row(op.Key)
@@ -155,20 +156,20 @@ func (h *hand) unsettled(ops []Op, settled *execution.Settlement) []Op {
 			continue
 		}
 		if row != nil && op.Code.IsFieldwise() {
-			from := len(h.args)
+			from := len(buf.args)
 			for _, arg := range op.Fields {
 				if !row.Field(arg.Name) {
-					h.args = append(h.args, arg)
+					buf.args = append(buf.args, arg)
 				}
 			}
-			if len(h.args) == from && len(op.Fields) > 0 && op.SawRow {
+			if len(buf.args) == from && len(op.Fields) > 0 && op.SawRow {
 				continue
 			}
-			op.Fields = h.args[from:len(h.args):len(h.args)]
+			op.Fields = buf.args[from:len(buf.args):len(buf.args)]
 		}
-		h.ops, h.places = append(h.ops, op), append(h.places, i)
+		buf.ops, buf.indices = append(buf.ops, op), append(buf.indices, i)
 	}
-	return h.ops
+	return buf.ops
 }
 
 // Lookup returns the encoded value of a field of a row.
@@ -186,7 +187,8 @@ func (rt *Runtime) Lookup(row []byte, name string) ([]byte, bool, error) {
 	return v, ok, nil
 }
 
-// Apply returns a row after an effect; an effect that does not fit is execution.ErrEffect.
+// Apply returns the row after an effect, and whether it exists. The error wraps execution.ErrEffect if the
+// row would be too large.
 func (rt *Runtime) Apply(row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
 	after, exists, err := roweffect.ApplyWithin(nil, row, exists, e, rt.rules.RowBytes)
 	if errors.Is(err, ErrRowTooLarge) {
@@ -195,13 +197,12 @@ func (rt *Runtime) Apply(row []byte, exists bool, e *execution.Effect) ([]byte, 
 	return after, exists, err
 }
 
-// Apply appends to dst the row that an effect makes of row: see roweffect.Apply.
+// Apply appends to dst the row that results from applying e to row: see roweffect.Apply.
 func Apply(dst, row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
 	return roweffect.Apply(dst, row, exists, e)
 }
 
-// ForceEffects adds to a chunk the transaction that makes effects, which change rows or the
-// fields of rows, without preconditions.
+// ForceEffects adds to a chunk a transaction without preconditions that has the given effects.
 func (rt *Runtime) ForceEffects(effects []execution.Effect, to *object.ChunkBuilder) error {
 	b := NewBuilder(to)
 	for i := range effects {
@@ -224,8 +225,8 @@ func (rt *Runtime) ForceEffects(effects []execution.Effect, to *object.ChunkBuil
 			case execution.FieldUnset:
 				f.Value = value.AppendAbsent(nil)
 			case execution.FieldIncr, execution.FieldAdd, execution.FieldRemove:
-				more := Op{Code: codeOf[f.Kind], Flags: Create, Table: table, Tuple: tuple, Fields: []Arg{{Name: f.Name, Value: f.Value}}}
-				if err := b.Add(&more); err != nil {
+				delta := Op{Code: deltaCodes[f.Kind], Flags: Create, Table: table, Tuple: tuple, Fields: []Arg{{Name: f.Name, Value: f.Value}}}
+				if err := b.Add(&delta); err != nil {
 					return err
 				}
 				continue
@@ -236,7 +237,7 @@ func (rt *Runtime) ForceEffects(effects []execution.Effect, to *object.ChunkBuil
 			op.Fields = append(op.Fields, Arg{Name: string(name), Value: v})
 		}
 		if len(op.Fields) == 0 && len(e.Fields) > 0 {
-			continue // it only adds
+			continue // the effect consists of deltas, which were added above
 		}
 		if err := b.Add(&op); err != nil {
 			return err
@@ -246,20 +247,19 @@ func (rt *Runtime) ForceEffects(effects []execution.Effect, to *object.ChunkBuil
 	return nil
 }
 
-// codeOf are the operations that add to a field, or take from it, by their effects.
-var codeOf = map[execution.FieldEffectKind]Code{execution.FieldIncr: Incr, execution.FieldAdd: Append, execution.FieldRemove: Remove}
+// deltaCodes maps each kind of delta effect to the operation that has it.
+var deltaCodes = map[execution.FieldEffectKind]Code{execution.FieldIncr: Incr, execution.FieldAdd: Append, execution.FieldRemove: Remove}
 
-// Force adds to a chunk the transaction that does what tx does without preconditions, but for what a merge
-// settled.
+// Force adds to a chunk a copy of tx without preconditions, leaving out the settled cells.
 func (rt *Runtime) Force(tx *object.Transaction, dict any, settled *execution.Settlement, to *object.ChunkBuilder) error {
-	h := rt.hands.Get().(*hand)
-	defer rt.hands.Put(h)
-	ops := h.decode(tx, dict)
+	buf := rt.scratch.Get().(*scratch)
+	defer rt.scratch.Put(buf)
+	ops := buf.decode(tx, dict)
 	if ops == nil {
 		return fmt.Errorf("transaction: %w", object.ErrMalformed)
 	}
 	if settled != nil {
-		ops = h.unsettled(ops, settled)
+		ops = buf.dropSettled(ops, settled)
 	}
 	b := NewBuilder(to)
 	for i := range ops {

@@ -14,50 +14,50 @@ import (
 	"aergo/table/value"
 )
 
-// A table's schema is a row of its own, so that schemas merge field by field. Its field "key" is the list of
-// the key columns, and for each column the field "col." + ID is a cell: see column.go. A column of the key
-// may have such a field too.
+// A table's schema is stored as a row, so that schemas merge field by field. Its fields are:
 //
-// A field "rule." + ID is a rule of the table. What it means is not this package's business: see package
-// rule. Fields that declare indexes are in index.go.
+//	"key"           the list of the key columns' IDs
+//	"col." + ID     a column, which may be a key column: see column.go
+//	"rule." + ID    a rule, which package contract/rule interprets
+//	"index." + NAME an index: see index.go
 const (
-	schemaKeyField   = "key"
-	schemaColumnMark = "col."
-	schemaRuleMark   = "rule."
+	schemaKeyField = "key"
+	columnPrefix   = "col."
+	rulePrefix     = "rule."
 )
 
 // KeyField is the field of a schema row that lists the columns of the key.
 const KeyField = schemaKeyField
 
-// Schema is what a table's rows must look like. The zero Schema, like one without columns,
-// lets rows have any fields; so does one whose columns are all Open.
+// Schema describes the rows of a table. A schema without columns, such as the zero Schema, allows any fields;
+// so does one whose columns are all Open.
 type Schema struct {
-	// Key names the columns of the row key, in order; none says nothing about it.
+	// Key names the columns of the row key, in order. If it is empty, any key is allowed.
 	Key []string
-	// Columns are in the order of Position, those of the key included.
+	// Columns is sorted by Position, and includes the key columns.
 	Columns []Column
-	// Dropped are columns that were there: what rows hold of them is not shown.
+	// Dropped holds the dropped columns, whose values in rows are hidden.
 	Dropped []Column `json:",omitempty"`
-	// Rules are the fields of the schema row that say them, by their IDs.
+	// Rules holds the encoded rules, named by their IDs.
 	Rules []value.Field `json:",omitempty"`
-	// Indexes are those that are declared, by their names.
+	// Indexes holds the declared indexes, sorted by name.
 	Indexes []Index `json:",omitempty"`
 
-	byID     map[string]columnUse
+	byID     map[string]columnInfo
 	keyTypes []value.Type
-	shown    []shownColumn // by ID
-	differ   []shownColumn // those whose fields may be shown differently than they are
+	shown    []shownColumn // sorted by ID
+	altered  []shownColumn // the subset of shown whose values Show may change
 	open     bool
-	strict   bool   // by the rules of edition 0
+	strict   bool   // no numbers or bools in text columns, as in edition 0
 	edition  uint64 // of the block that reads it; 0 outside blocks
 }
 
-// columnUse is what blocks know of a column.
-type columnUse struct {
+// columnInfo holds the attributes of a column that execution checks.
+type columnInfo struct {
 	typ     value.Type
 	inKey   bool
 	dropped bool
-	lenient bool // it takes exceptions, in the editions that have them
+	lenient bool // accepts exceptions, in the editions that have them
 }
 
 // Fields returns the fields of the schema row that encodes s, ascending by name.
@@ -79,7 +79,7 @@ func (s *Schema) Fields() []value.Field {
 		}
 	}
 	for _, r := range s.Rules {
-		fields = append(fields, value.Field{Name: schemaRuleMark + r.Name, Enc: r.Enc})
+		fields = append(fields, value.Field{Name: rulePrefix + r.Name, Enc: r.Enc})
 	}
 	for _, x := range s.Indexes {
 		fields = append(fields, x.Field())
@@ -88,10 +88,10 @@ func (s *Schema) Fields() []value.Field {
 	return fields
 }
 
-// HasRules says whether the table keeps to rules. Those of a table that states no key say nothing.
+// HasRules reports whether the table has rules in force. Rules are ignored in a table without a declared key.
 func (s *Schema) HasRules() bool { return len(s.Rules) > 0 && len(s.Key) > 0 }
 
-// Column returns the column of a name.
+// Column returns the column with the given current name. s may be nil.
 func (s *Schema) Column(name string) (Column, bool) {
 	if s == nil {
 		return Column{}, false
@@ -103,7 +103,7 @@ func (s *Schema) Column(name string) (Column, bool) {
 	return s.Columns[i], true
 }
 
-// IsOpen says whether rows may have fields of any name.
+// IsOpen reports whether rows may have fields of any name.
 func (s *Schema) IsOpen() bool {
 	return s == nil || !slices.ContainsFunc(s.Columns, func(c Column) bool { return !c.Open })
 }
@@ -114,9 +114,9 @@ func ParseSchema(row []byte) (*Schema, error) {
 	for name, v := range Fields(row) {
 		field := string(name)
 		if field == schemaKeyField {
-			s.Key, _ = keyColumns(v)
+			s.Key, _ = parseKeyColumns(v)
 		}
-		if id, ok := strings.CutPrefix(field, schemaRuleMark); ok {
+		if id, ok := strings.CutPrefix(field, rulePrefix); ok {
 			s.Rules = append(s.Rules, value.Field{Name: id, Enc: v})
 			continue
 		}
@@ -134,26 +134,26 @@ func ParseSchema(row []byte) (*Schema, error) {
 			s.Columns = append(s.Columns, column)
 		}
 	}
-	s.nameColumns()
-	s.sort()
-	s.index()
+	s.disambiguateNames()
+	s.sortColumns()
+	s.buildLookups()
 	return s, nil
 }
 
-func (s *Schema) sort() {
+func (s *Schema) sortColumns() {
 	slices.SortStableFunc(s.Columns, func(a, b Column) int {
 		return cmp.Or(cmp.Compare(a.Position, b.Position), strings.Compare(a.Name, b.Name))
 	})
 }
 
-// index makes the columns findable.
-func (s *Schema) index() {
-	s.byID = make(map[string]columnUse, len(s.Columns))
+// buildLookups computes the unexported fields from the exported ones.
+func (s *Schema) buildLookups() {
+	s.byID = make(map[string]columnInfo, len(s.Columns))
 	s.open, s.shown, s.keyTypes = s.IsOpen(), nil, nil
 	for _, list := range [][]Column{s.Columns, s.Dropped} {
 		for i := range list {
 			c := &list[i]
-			s.byID[c.Field()] = columnUse{typ: c.Type, dropped: c.Dropped, lenient: c.TakesExceptions(TypesEdition)}
+			s.byID[c.Field()] = columnInfo{typ: c.Type, dropped: c.Dropped, lenient: c.TakesExceptions(TypesEdition)}
 			s.shown = append(s.shown, shownColumn{id: c.Field(), name: c.Name, typ: c.Type, dropped: c.Dropped})
 		}
 	}
@@ -166,17 +166,16 @@ func (s *Schema) index() {
 		} else {
 			s.shown = append(s.shown, shownColumn{id: k, name: k, inKey: true})
 		}
-		use := s.byID[k]
-		use.inKey = true
-		s.byID[k] = use
-		s.keyTypes = append(s.keyTypes, use.typ)
+		info := s.byID[k]
+		info.inKey = true
+		s.byID[k] = info
+		s.keyTypes = append(s.keyTypes, info.typ)
 	}
 	slices.SortFunc(s.shown, func(a, b shownColumn) int { return strings.Compare(a.id, b.id) })
-	s.differ = slices.DeleteFunc(slices.Clone(s.shown), func(c shownColumn) bool { return !c.shows(nil) && c.typ != value.TypeText })
+	s.altered = slices.DeleteFunc(slices.Clone(s.shown), func(c shownColumn) bool { return !c.altersField(nil) && c.typ != value.TypeText })
 }
 
-// UnmarshalJSON implements json.Unmarshaler: what encoding/json makes of a Schema is read back as one that
-// works.
+// UnmarshalJSON implements json.Unmarshaler. It also rebuilds the lookup tables that JSON leaves out.
 func (s *Schema) UnmarshalJSON(data []byte) error {
 	type plain Schema
 	var p plain
@@ -184,12 +183,13 @@ func (s *Schema) UnmarshalJSON(data []byte) error {
 		return err
 	}
 	*s = Schema(p)
-	s.index()
+	s.buildLookups()
 	return nil
 }
 
-// keyColumns reads the list of the key's columns, at least one and none twice.
-func keyColumns(v []byte) ([]string, bool) {
+// parseKeyColumns decodes the list of key columns, and reports whether it is valid: not empty, not too long,
+// and without duplicates.
+func parseKeyColumns(v []byte) ([]string, bool) {
 	var names []string
 	for e := range value.Elements(v) {
 		name, ok := value.AsText(e)
@@ -204,77 +204,77 @@ func keyColumns(v []byte) ([]string, bool) {
 	return names, len(names) > 0
 }
 
-// maxKeyColumns bounds the columns of a key; each takes a byte of it at least.
+// maxKeyColumns is the maximum number of columns in a key.
 const maxKeyColumns = 64
 
 // Fits returns why a field cannot hold a value, or object.ReasonNone if it can. It allows no exceptions.
-func (s *Schema) Fits(field string, v []byte) object.Reason { return s.reasonOf(field, v) }
+func (s *Schema) Fits(field string, v []byte) object.Reason { return s.checkValue(field, v) }
 
-// FitsIn is Fits for a block of an edition, which may write exceptions.
+// FitsIn is like Fits, but allows exceptions if the edition does.
 func (s *Schema) FitsIn(edition uint64, field string, v []byte) object.Reason {
 	if s == nil {
 		return object.ReasonNone
 	}
-	by := *s
-	by.edition = edition
-	return by.reasonOf(field, v)
+	inEdition := *s
+	inEdition.edition = edition
+	return inEdition.checkValue(field, v)
 }
 
-// reasonOf says why a field of a put may not hold v, or ReasonNone. An absent v unsets it.
-// A column of texts takes numbers and bools as well, which stand in it as texts.
-func (s *Schema) reasonOf(name string, v []byte) object.Reason {
+// checkValue returns the reason why a field cannot hold v, or ReasonNone. An absent v unsets the field and
+// always fits. Unless s is strict, a text column also accepts numbers and bools, which are shown as texts.
+func (s *Schema) checkValue(name string, v []byte) object.Reason {
 	if s == nil || len(s.byID) == 0 || value.Absent(v) {
 		return object.ReasonNone
 	}
-	use, ok := s.byID[name]
+	info, ok := s.byID[name]
 	switch {
-	case s.open && !use.dropped:
+	case s.open && !info.dropped:
 		return object.ReasonNone
-	case !ok || use.inKey || use.dropped:
+	case !ok || info.inKey || info.dropped:
 		return object.ReasonNoColumn
-	case use.lenient && editions.Of(s.edition).ExtendedTypes && value.NatureOf(v) == value.KindText:
+	case info.lenient && editions.Of(s.edition).ExtendedTypes && value.NatureOf(v) == value.KindText:
 		return object.ReasonNone
-	case !use.typ.Fits(v) && (s.strict || use.typ != value.TypeText || !isScalar(v)):
+	case !info.typ.Fits(v) && (s.strict || info.typ != value.TypeText || !isScalar(v)):
 		return object.ReasonType
 	}
 	return object.ReasonNone
 }
 
-// reasonOfNumber is reasonOf for a number that is added to a field.
-func (s *Schema) reasonOfNumber(name string, v []byte) object.Reason {
-	reason := s.reasonOf(name, v)
+// checkIncrement is like checkValue for a number that is added to a field.
+func (s *Schema) checkIncrement(name string, v []byte) object.Reason {
+	reason := s.checkValue(name, v)
 	if reason == object.ReasonNone && s != nil && !s.open && s.byID[name].typ == value.TypeText {
 		return object.ReasonType
 	}
 	return reason
 }
 
-// isScalar says whether a value is a number or a bool.
+// isScalar reports whether v is a number or a bool.
 func isScalar(v []byte) bool {
 	k := value.KindOf(v)
 	return k == value.KindInteger || k == value.KindDecimal || k == value.KindBool
 }
 
-// reasonOfElement is reasonOf for an element that joins or leaves the list in a field.
-func (s *Schema) reasonOfElement(name string) object.Reason {
+// checkListOp is like checkValue for an append to or a removal from a field.
+func (s *Schema) checkListOp(name string) object.Reason {
 	if s == nil || len(s.byID) == 0 {
 		return object.ReasonNone
 	}
-	use, ok := s.byID[name]
+	info, ok := s.byID[name]
 	switch {
-	case s.open && !use.dropped:
+	case s.open && !info.dropped:
 		return object.ReasonNone
-	case !ok || use.inKey || use.dropped:
+	case !ok || info.inKey || info.dropped:
 		return object.ReasonNoColumn
-	case use.typ != value.TypeList && use.typ != value.TypeAny:
+	case info.typ != value.TypeList && info.typ != value.TypeAny:
 		return object.ReasonType
 	}
 	return object.ReasonNone
 }
 
-// keyFits says whether a row key has a component for each column of the key, of the type that ComponentType
-// states. An integer may be written as a text, and stand in a column of texts: two branches may have made
-// rows before they agreed on the column.
+// keyFits reports whether a row key has one component per key column, of the type that ComponentType gives.
+// Unless s is strict, an integer and its text are interchangeable, because two branches may have created rows
+// before they agreed on the column's type.
 func (s *Schema) keyFits(tuple []byte) bool {
 	if s == nil || len(s.Key) == 0 {
 		return true
@@ -292,9 +292,8 @@ func (s *Schema) keyFits(tuple []byte) bool {
 	return true
 }
 
-// ComponentType returns the type of key component that a key column of type t has, and whether it is fixed:
-// an integer for integer, bytes for bytes, and text, the value's plain form, for the others; of type any it
-// may be each.
+// ComponentType returns the type of key component for a key column of type t: an integer for integers, bytes
+// for bytes, and otherwise the value's plain text. stated is false for TypeAny, which allows any component.
 func ComponentType(t value.Type) (want key.Type, stated bool) {
 	switch t {
 	case value.TypeAny:
@@ -307,9 +306,9 @@ func ComponentType(t value.Type) (want key.Type, stated bool) {
 	return key.TypeText, true
 }
 
-// schemaCache keeps the parsed schemas of the tables that a Runner meets.
+// schemaCache holds the most recently parsed schema of each table that a Runner has used.
 type schemaCache struct {
-	edition uint64 // by whose rules they are read
+	edition uint64 // the edition whose rules the schemas follow
 	byTable map[string]cachedSchema
 	last    string
 	lastHit cachedSchema
@@ -323,15 +322,14 @@ type cachedSchema struct {
 // maxCachedSchemas bounds the cache, which is emptied when it is full.
 const maxCachedSchemas = 256
 
-// follow makes the cache read schemas by the rules of an edition.
-func (c *schemaCache) follow(edition uint64) {
+// setEdition selects the edition for parsed schemas, and empties the cache if that changes.
+func (c *schemaCache) setEdition(edition uint64) {
 	if c.edition != edition {
 		*c = schemaCache{edition: edition}
 	}
 }
 
-// parse returns the schema that a schema row says, parsing it only if it is another row than the table's
-// last.
+// parse returns the schema that row encodes. It reuses the table's cached schema if the row is unchanged.
 func (c *schemaCache) parse(table string, row []byte) (*Schema, error) {
 	if c.last == table && bytes.Equal(c.lastHit.row, row) && c.lastHit.schema != nil {
 		return c.lastHit.schema, nil
@@ -353,8 +351,8 @@ func (c *schemaCache) parse(table string, row []byte) (*Schema, error) {
 	return hit.schema, nil
 }
 
-// RuleID returns the ID of the rule that a field of a schema row says, and whether it says one.
-func RuleID(field string) (string, bool) { return strings.CutPrefix(field, schemaRuleMark) }
+// RuleID returns the ID of the rule that a field of a schema row holds, and reports whether it holds one.
+func RuleID(field string) (string, bool) { return strings.CutPrefix(field, rulePrefix) }
 
-// RuleField returns the field of a schema row that says the rule of an ID.
-func RuleField(id string) string { return schemaRuleMark + id }
+// RuleField returns the name of the schema field that holds the rule with the given ID.
+func RuleField(id string) string { return rulePrefix + id }

@@ -13,89 +13,87 @@ import (
 	"aergo/table/value"
 )
 
-// Settler finds what the transactions of one merge come to among themselves, in rows that
-// several of their operations touch. For each row it follows what the source made of it:
+// Settler implements execution.Settler. For each row that several operations of a merge touch, it computes
+// their net change and compares it with the target:
 //
-//   - A row that was not there before and is not there after is settled as a whole. So is
-//     one that leads back to the version that was seen first, one whose last version the
-//     target holds already, and one that ends deleted where the target has none.
-//   - Else each field whose last value is what was seen first, or what the target holds, is
-//     settled.
-//   - If nothing but fields that lead back remains, the row is settled as a whole.
+//   - The whole row is settled if it is absent before and after, returns to the version first seen, ends as
+//     the target already has it, or ends deleted and the target does not have it.
+//   - Otherwise each field is settled whose last value equals the value first seen, or the target's value.
+//   - If the row existed before and all its changed fields are settled, so is the whole row.
 //
-// Rows with a delta, an exact or a forced operation, or a define in their chain are left
-// to the plain rules: deltas are meant to add up, and the others mean what they say.
+// A row with a delta, a define, or an exact or forced operation is never settled: deltas are meant to add up,
+// and the others are meant literally.
 type Settler struct {
-	rt     *Runtime
-	named  duplicates.Filter
-	chains map[string]*chain
-	keys   [][]byte
+	rt      *Runtime
+	touched duplicates.Filter
+	changes map[string]*rowChange
+	keys    [][]byte
 }
 
-// chain is what the operations on one row come to.
-type chain struct {
-	ops   int
-	plain bool // left to the plain rules
+// rowChange is the net change of a sequence of operations on one row.
+type rowChange struct {
+	ops       int
+	isLiteral bool // the row cannot be settled
 
 	begun       bool
-	sawRow      bool   // whether the row was there at first
-	firstRow    []byte // its version then, if the first operation tells
-	exists      bool   // whether it is there at last
-	whole       bool   // fields are all that it has
-	fields      map[string]*cell
-	wasReplaced bool // an operation on the row as a whole took part
+	sawRow      bool   // the row existed before the first operation
+	firstRow    []byte // its version then, if the first operation records it
+	exists      bool   // the row exists after the last operation
+	whole       bool   // fields holds the entire row
+	fields      map[string]*fieldChange
+	wasReplaced bool // there was an insert, replace or del
 }
 
-// cell is what the operations on one field come to.
-type cell struct {
-	seen []byte // at first; nil for absent
-	last []byte // encoded; absent or nil for none
+// fieldChange is the net change of one field.
+type fieldChange struct {
+	seen []byte // hash of the value first seen; nil if absent
+	last []byte // last value, encoded; absent or nil if unset
 }
 
 // Settle returns a Settler for one merge.
 func (rt *Runtime) Settle() execution.Settler {
-	return &Settler{rt: rt, named: duplicates.New(), chains: map[string]*chain{}}
+	return &Settler{rt: rt, touched: duplicates.New(), changes: map[string]*rowChange{}}
 }
 
-// Count tells of a transaction, in any order, before any is observed.
+// Count records the rows that tx touches. Call it for all transactions, in any order, before Observe.
 func (s *Settler) Count(tx *object.Transaction, dict any) {
-	h := s.rt.hands.Get().(*hand)
-	defer s.rt.hands.Put(h)
-	for _, op := range h.decode(tx, dict) {
-		s.named.Add(op.Key)
+	buf := s.rt.scratch.Get().(*scratch)
+	defer s.rt.scratch.Put(buf)
+	for _, op := range buf.decode(tx, dict) {
+		s.touched.Add(op.Key)
 	}
 }
 
-// Repeats says whether any row may have been named twice.
-func (s *Settler) Repeats() bool { return s.named.Any() }
+// Repeats reports whether any row may have been touched twice.
+func (s *Settler) Repeats() bool { return s.touched.Any() }
 
-// Observe tells of a transaction again, in the order of the merge.
+// Observe adds tx to the net changes of its rows. Call it in the order of the merge.
 func (s *Settler) Observe(tx *object.Transaction, dict any) {
-	h := s.rt.hands.Get().(*hand)
-	defer s.rt.hands.Put(h)
-	ops := h.decode(tx, dict)
+	buf := s.rt.scratch.Get().(*scratch)
+	defer s.rt.scratch.Put(buf)
+	ops := buf.decode(tx, dict)
 	for i := range ops {
 		op := &ops[i]
-		if !s.named.Twice(op.Key) {
+		if !s.touched.Twice(op.Key) {
 			continue
 		}
-		c := s.chains[string(op.Key)]
+		c := s.changes[string(op.Key)]
 		if c == nil {
-			c = &chain{fields: map[string]*cell{}}
+			c = &rowChange{fields: map[string]*fieldChange{}}
 			key := bytes.Clone(op.Key)
-			s.chains[string(key)] = c
+			s.changes[string(key)] = c
 			s.keys = append(s.keys, key)
 		}
 		c.observe(op)
 	}
 }
 
-func (c *chain) observe(op *Op) {
+func (c *rowChange) observe(op *Op) {
 	c.ops++
 	if op.Code.IsDelta() || op.Code == Define || op.Flags&(Exact|Force) != 0 {
-		c.plain = true
+		c.isLiteral = true
 	}
-	if c.plain {
+	if c.isLiteral {
 		return
 	}
 	if !c.begun {
@@ -119,33 +117,33 @@ func (c *chain) observe(op *Op) {
 		arg := &op.Fields[i]
 		f := c.fields[arg.Name]
 		if f == nil {
-			f = &cell{seen: bytes.Clone(arg.Seen)}
+			f = &fieldChange{seen: bytes.Clone(arg.Seen)}
 			c.fields[arg.Name] = f
 		}
 		f.last = bytes.Clone(arg.Value)
 	}
 }
 
-// Keys returns the state keys of the rows that the settler asks for, ascending.
+// Keys returns the sorted state keys of the rows that Decide needs.
 func (s *Settler) Keys() [][]byte {
-	s.keys = slices.DeleteFunc(s.keys, func(k []byte) bool { c := s.chains[string(k)]; return c.plain || c.ops < 2 })
+	s.keys = slices.DeleteFunc(s.keys, func(k []byte) bool { c := s.changes[string(k)]; return c.isLiteral || c.ops < 2 })
 	slices.SortFunc(s.keys, bytes.Compare)
 	return s.keys
 }
 
-// Decide returns the settlement, given the rows of Keys as the target has them; a nil row is none.
+// Decide returns the settlement, given the target's rows for Keys. A nil row is absent.
 func (s *Settler) Decide(rows [][]byte) *execution.Settlement {
 	settled := map[string]*execution.SettledRow{}
 	for i, k := range s.keys {
-		if row := s.chains[string(k)].settle(rows[i]); row != nil {
+		if row := s.changes[string(k)].settledCells(rows[i]); row != nil {
 			settled[string(k)] = row
 		}
 	}
 	return execution.NewSettlement(settled)
 }
 
-// settle says what of a chain is settled on a target that holds row, nil for nothing.
-func (c *chain) settle(row []byte) *execution.SettledRow {
+// settledCells returns the cells that are settled on a target that holds row, or nil if there are none.
+func (c *rowChange) settledCells(row []byte) *execution.SettledRow {
 	all := &execution.SettledRow{All: true}
 	switch {
 	case !c.exists && (!c.sawRow || row == nil):
@@ -153,7 +151,7 @@ func (c *chain) settle(row []byte) *execution.SettledRow {
 	case !c.exists:
 		return nil
 	case c.whole:
-		last := c.row()
+		last := c.finalRow()
 		if row != nil && bytes.Equal(last, row) {
 			return all
 		}
@@ -161,20 +159,20 @@ func (c *chain) settle(row []byte) *execution.SettledRow {
 			return all
 		}
 	}
-	// Only puts leave out settled fields: what makes or takes the row as a whole would bring
-	// them back. And what was there before it is known by its version only.
+	// Single fields can be left out only of puts. An operation on the whole row would write them anyway, and
+	// records only the row's version, not the fields that it saw.
 	if c.wasReplaced {
 		return nil
 	}
 	fields := map[string]bool{}
 	for name, f := range c.fields {
-		back := operation.SeenMatches(f.seen, f.last)
-		held := false // a row that is gone holds nothing, not even the absence of a field
+		reverted := operation.SeenMatches(f.seen, f.last)
+		onTarget := false // a deleted row matches nothing, not even an unset field
 		if row != nil {
 			v, _ := Lookup(row, name)
-			held = value.Same(v, f.last)
+			onTarget = value.Same(v, f.last)
 		}
-		if back || held {
+		if reverted || onTarget {
 			fields[name] = true
 		}
 	}
@@ -187,8 +185,8 @@ func (c *chain) settle(row []byte) *execution.SettledRow {
 	return &execution.SettledRow{Fields: fields}
 }
 
-// row returns the row that the chain leads to, when all its fields are known.
-func (c *chain) row() []byte {
+// finalRow returns the row after the last operation. It requires c.whole.
+func (c *rowChange) finalRow() []byte {
 	var fields []value.Field
 	for name, f := range c.fields {
 		if !value.Absent(f.last) {

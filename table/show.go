@@ -8,24 +8,24 @@ import (
 	"aergo/table/value"
 )
 
-// shownColumn is how a column's fields are shown.
+// shownColumn holds the attributes of a column that Show needs.
 type shownColumn struct {
 	id, name string
 	typ      value.Type
 	dropped  bool
-	inKey    bool // rows have such fields only if they were made when the table had another key
+	inKey    bool // only rows written under an earlier key store such a field
 }
 
-// shows says whether a field of the column is not shown as it is.
-func (c *shownColumn) shows(enc []byte) bool {
+// altersField reports whether Show changes a field of this column that holds enc.
+func (c *shownColumn) altersField(enc []byte) bool {
 	return c.dropped || c.inKey || c.id != c.name || c.typ == value.TypeText && isScalar(enc)
 }
 
-// Show returns an encoded row as the table's columns have it: fields under the names of their columns,
-// without those of dropped ones, and in a column of texts all values as texts. It is row itself if nothing
-// differs. Fields that no column states are shown as they are.
+// Show converts a stored row to the form that users see: fields have their columns' current names, dropped
+// columns are left out, and numbers and bools in text columns become texts. Fields without a column are kept.
+// Show returns row itself if nothing changes.
 func (s *Schema) Show(row []byte) []byte {
-	if s == nil || !s.differs(row) {
+	if s == nil || !s.altersRow(row) {
 		return row
 	}
 	fields := make([]value.Field, 0, FieldCount(row))
@@ -33,7 +33,7 @@ func (s *Schema) Show(row []byte) []byte {
 		f := value.Field{Name: string(name), Enc: enc}
 		i, ok := slices.BinarySearchFunc(s.shown, f.Name, func(c shownColumn, id string) int { return strings.Compare(c.id, id) })
 		if !ok {
-			f.Name = s.unstated(f.Name)
+			f.Name = s.undeclaredName(f.Name)
 			fields = append(fields, f)
 			continue
 		}
@@ -42,7 +42,7 @@ func (s *Schema) Show(row []byte) []byte {
 			continue
 		}
 		if f.Name = c.name; c.inKey {
-			f.Name = numbered(c.name, 2)
+			f.Name = withSuffix(c.name, 2)
 		}
 		if c.typ == value.TypeText && isScalar(enc) {
 			f.Enc = value.AppendText(nil, string(value.AppendPlain(nil, enc)))
@@ -57,13 +57,13 @@ func (s *Schema) Show(row []byte) []byte {
 	return shown
 }
 
-// differs says whether a row is shown differently than it is.
-func (s *Schema) differs(row []byte) bool {
-	for c, columns := rowcodec.CursorOf(row), s.differ; len(columns) > 0 && c.Next(); {
+// altersRow reports whether Show changes row.
+func (s *Schema) altersRow(row []byte) bool {
+	for c, columns := rowcodec.CursorOf(row), s.altered; len(columns) > 0 && c.Next(); {
 		for len(columns) > 0 && columns[0].id < string(c.Name) {
 			columns = columns[1:]
 		}
-		if len(columns) > 0 && columns[0].id == string(c.Name) && columns[0].shows(c.Value) {
+		if len(columns) > 0 && columns[0].id == string(c.Name) && columns[0].altersField(c.Value) {
 			return true
 		}
 	}
@@ -84,7 +84,7 @@ func (s *Schema) For(name string) (Column, bool) {
 	return Column{}, false
 }
 
-// Called returns the column that has a name or, if none has it, one that had it before.
+// Called is like For, but also finds a column by a former name.
 func (s *Schema) Called(name string) (Column, bool) {
 	if c, ok := s.For(name); ok || s == nil {
 		return c, ok
@@ -97,15 +97,15 @@ func (s *Schema) Called(name string) (Column, bool) {
 	return Column{}, false
 }
 
-// Names returns the names of a field: its column's present one, and then the former ones that no other column
-// has taken.
+// Names returns the names that refer to a stored field: its column's current name, and then the former names
+// that no other column has taken.
 func (s *Schema) Names(field string) []string {
 	if s == nil {
 		return []string{field}
 	}
 	i, ok := slices.BinarySearchFunc(s.shown, field, func(c shownColumn, id string) int { return strings.Compare(c.id, id) })
 	if !ok {
-		return []string{s.unstated(field)}
+		return []string{s.undeclaredName(field)}
 	}
 	names := []string{s.shown[i].name}
 	c, _ := s.Called(names[0])
@@ -117,15 +117,16 @@ func (s *Schema) Names(field string) []string {
 	return names
 }
 
-// unstated returns how a field that no column states is called: another column may have its name by now.
-func (s *Schema) unstated(field string) string {
+// undeclaredName returns the name under which a field without a column is shown. It gets a suffix if a column
+// has been renamed to the field's name.
+func (s *Schema) undeclaredName(field string) string {
 	if _, named := s.Column(field); named {
-		return numbered(field, 2)
+		return withSuffix(field, 2)
 	}
 	return field
 }
 
-// With returns the schema with a column in it, in place of the one of the same ID.
+// With returns a copy of the schema that has the column c, in place of any column with the same ID.
 func (s *Schema) With(c Column) *Schema {
 	out := &Schema{}
 	if s != nil {
@@ -139,13 +140,13 @@ func (s *Schema) With(c Column) *Schema {
 		out.Dropped = append(out.Dropped, c)
 	} else {
 		out.Columns = append(out.Columns, c)
-		out.sort()
+		out.sortColumns()
 	}
-	out.index()
+	out.buildLookups()
 	return out
 }
 
-// Next returns the position behind all columns.
+// Next returns the position for a new last column.
 func (s *Schema) Next() uint64 {
 	next := uint64(0)
 	if s != nil {
@@ -163,6 +164,6 @@ func (s *Schema) Copy() *Schema {
 		out.Key, out.Columns, out.Dropped, out.Rules = slices.Clone(s.Key), slices.Clone(s.Columns), slices.Clone(s.Dropped), slices.Clone(s.Rules)
 		out.Indexes = slices.Clone(s.Indexes)
 	}
-	out.index()
+	out.buildLookups()
 	return out
 }

@@ -13,22 +13,23 @@ import (
 	"aergo/table/value"
 )
 
-// source is what a step reads: the view, or the overlay of the steps before it.
+// source is the state that a step reads: the view itself, or the overlay of the earlier steps.
 type source interface {
 	execution.Reader
 	// kind returns the kind of a field's value, KindAbsent if there is none.
 	kind(key []byte, name string) (value.Kind, error)
-	// contains says whether the list in a field has an element, and whether that is known: see value.Holds.
+	// contains reports whether the list in a field has an element, and whether that is known: see
+	// value.Holds.
 	contains(key []byte, name string, element []byte) (has, known bool, err error)
 }
 
-// step checks one operation and, unless it fails, appends its effect to out. In mode
-// converge it sets the verdict to no-op, without an effect, if all holds already.
-func (r *Runner) step(op *Op, src source, m mode, out *execution.Outcome) (failure, error) {
+// step checks one operation and, unless it fails, appends its effect to out. In mode converge, if the effect
+// is already in place, it sets the verdict to no-op instead.
+func (r *Runner) step(op *Op, src source, m checkMode, out *execution.Outcome) (failure, error) {
 	if op.Code == Define {
 		return r.stepFieldwise(op, nil, src, m, out)
 	}
-	schema, err := r.schema(op, src)
+	schema, err := r.loadSchema(op, src)
 	if err != nil {
 		return failure{}, err
 	}
@@ -44,7 +45,7 @@ func (r *Runner) step(op *Op, src source, m mode, out *execution.Outcome) (failu
 	return r.stepFieldwise(op, schema, src, m, out)
 }
 
-func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m mode, out *execution.Outcome) (failure, error) {
+func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m checkMode, out *execution.Outcome) (failure, error) {
 	guarded := m != forced && op.Flags&Force == 0
 	exists := false
 	if guarded {
@@ -53,19 +54,19 @@ func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m mode, out *
 			return failure{}, err
 		}
 	}
-	converged := guarded && exists && !op.SawRow // as far as existence goes
+	converged := guarded && exists && !op.SawRow // the row that op would create exists already
 	switch {
 	case guarded && op.SawRow && !exists:
 		return failure{reason: object.ReasonRowGone, precondition: true}, nil
 	case converged && m == strict:
 		fail := failure{reason: object.ReasonRowExists, precondition: true}
-		return r.insertResolved(op, schema, src, &fail, out)
+		return r.resolveInsert(op, schema, src, &fail, out)
 	}
-	held := exists
+	inPlace := exists
 	var resolved []resolvedArg
 	for i := range op.Fields {
 		arg := &op.Fields[i]
-		if reason := r.reasonOfArg(op, schema, arg); reason != object.ReasonNone {
+		if reason := r.checkArg(op, schema, arg); reason != object.ReasonNone {
 			return failure{reason: reason, field: arg.Name}, nil
 		}
 		if !guarded {
@@ -79,23 +80,23 @@ func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m mode, out *
 			}
 		}
 		equal := value.Same(current, arg.Value)
-		held = held && equal
+		inPlace = inPlace && equal
 		if operation.SeenMatches(arg.Seen, current) {
 			continue
 		}
 		if m == strict || !equal {
 			fail := failure{reason: object.ReasonFieldChanged, field: arg.Name, found: operation.Found(current), precondition: true}
-			enc, fail, err := r.resolve(op, schema, arg, src, fail)
+			enc, fail, err := r.resolveField(op, schema, arg, src, fail)
 			if err != nil || fail.failed() {
 				return fail, err
 			}
 			resolved = append(resolved, resolvedArg{i, enc})
-			held = false
+			inPlace = false
 			continue
 		}
 		converged = true
 	}
-	if converged && held {
+	if converged && inPlace {
 		out.Verdict = object.VerdictNoop
 		return failure{}, nil
 	}
@@ -111,13 +112,13 @@ func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m mode, out *
 	return failure{}, nil
 }
 
-// reasonOfArg says why a field may not hold the value that op sets it to, or ReasonNone.
-func (r *Runner) reasonOfArg(op *Op, schema *Schema, arg *Arg) object.Reason {
+// checkArg returns the reason why op may not write arg, or ReasonNone.
+func (r *Runner) checkArg(op *Op, schema *Schema, arg *Arg) object.Reason {
 	if op.Code != Define {
-		return schema.reasonOf(arg.Name, arg.Value)
+		return schema.checkValue(arg.Name, arg.Value)
 	}
-	if strings.HasPrefix(arg.Name, schemaRuleMark) && editions.Of(r.schemas.edition).TableRules {
-		r.ruled = true
+	if strings.HasPrefix(arg.Name, rulePrefix) && editions.Of(r.schemas.edition).TableRules {
+		r.hasRules = true
 		return object.ReasonNone
 	}
 	if _, ok := parseIndex(arg.Name, arg.Value); ok && editions.Of(r.schemas.edition).Indexes {
@@ -132,7 +133,7 @@ func (r *Runner) reasonOfArg(op *Op, schema *Schema, arg *Arg) object.Reason {
 	return object.ReasonNone
 }
 
-func (r *Runner) stepWholeRow(op *Op, schema *Schema, src source, m mode, out *execution.Outcome) (failure, error) {
+func (r *Runner) stepWholeRow(op *Op, schema *Schema, src source, m checkMode, out *execution.Outcome) (failure, error) {
 	if m != forced && op.Flags&Force == 0 {
 		row, exists, err := src.Row(op.Key)
 		if err != nil {
@@ -152,7 +153,7 @@ func (r *Runner) stepWholeRow(op *Op, schema *Schema, src source, m mode, out *e
 				fail.found = rowcodec.VersionOf(row)
 			}
 			if op.Code == Insert {
-				return r.insertResolved(op, schema, src, &fail, out)
+				return r.resolveInsert(op, schema, src, &fail, out)
 			}
 			return fail, nil
 		}
@@ -163,7 +164,7 @@ func (r *Runner) stepWholeRow(op *Op, schema *Schema, src source, m mode, out *e
 	}
 	for i := range op.Fields {
 		arg := &op.Fields[i]
-		if reason := schema.reasonOf(arg.Name, arg.Value); reason != object.ReasonNone {
+		if reason := schema.checkValue(arg.Name, arg.Value); reason != object.ReasonNone {
 			return failure{reason: reason, field: arg.Name}, nil
 		}
 	}
@@ -208,8 +209,8 @@ func (r *Runner) stepDelta(op *Op, schema *Schema, src source, out *execution.Ou
 	return failure{}, nil
 }
 
-// checkDelta uses nothing of the field but what no delta that runs beside it can change:
-// whether it holds a number, a list or neither, and whether an element is in it.
+// checkDelta checks one field of a delta. It depends only on properties that no concurrent delta can change:
+// whether the field holds a number, a list or neither, and whether the list has op's element.
 func (r *Runner) checkDelta(op *Op, schema *Schema, src source, arg *Arg) (failure, error) {
 	kind, err := src.kind(op.Key, arg.Name)
 	if err != nil {
@@ -217,14 +218,14 @@ func (r *Runner) checkDelta(op *Op, schema *Schema, src source, arg *Arg) (failu
 	}
 	fail := failure{field: arg.Name}
 	if op.Code == Incr {
-		fail.reason = schema.reasonOfNumber(arg.Name, arg.Value)
+		fail.reason = schema.checkIncrement(arg.Name, arg.Value)
 		number := kind == value.KindAbsent || kind == value.KindInteger || kind == value.KindDecimal || kind == value.KindNull && editions.Of(r.schemas.edition).IncrementsNull
 		if fail.reason == object.ReasonNone && (!number || !value.IsNumber(arg.Value)) {
 			fail.reason = object.ReasonType
 		}
 		return fail, nil
 	}
-	fail.reason = schema.reasonOfElement(arg.Name)
+	fail.reason = schema.checkListOp(arg.Name)
 	if fail.reason == object.ReasonNone && kind != value.KindAbsent && kind != value.KindList {
 		fail.reason = object.ReasonType
 	}
@@ -233,7 +234,7 @@ func (r *Runner) checkDelta(op *Op, schema *Schema, src source, arg *Arg) (failu
 	}
 	present, known, err := src.contains(op.Key, arg.Name, arg.Value)
 	if err == nil && !known {
-		fail.reason = object.ReasonType // whoever executes blocks has no need of long values
+		fail.reason = object.ReasonType // execution must not need to load a long value
 	} else if err == nil && present == (op.Code == Append) {
 		fail.reason = object.ReasonFieldChanged
 		if present {

@@ -15,8 +15,7 @@ import (
 //
 // Suppose stock is 20. Ours adds 5. Theirs writes 100 in a transaction that has to wait, and then subtracts
 // 3. Their 97 contains the waiting write, so replay starts from our 25 and applies only the -3, which gives
-// 22. If the waiting transaction is forced later, its 100 gets both additions, since its author had seen
-// neither, and becomes 102.
+// 22.
 func (c *cellMerge) replay() Cell {
 	start, isKnown := c.findStart()
 	cell := Cell{{}}

@@ -7,11 +7,11 @@ import (
 	"aergo/table/value"
 )
 
-// Rules are what differs from one edition to the next in what operations mean: see branch.Edition.
+// Rules holds the limits on operations that differ between editions: see package editions.
 type Rules struct {
 	Edition  uint64
-	RowBytes int  // of an encoded row
-	Fields   int  // of an operation
+	RowBytes int  // maximum size of an encoded row
+	Fields   int  // maximum number of fields in an operation
 	Long     bool // fields may hold long values and files
 }
 
@@ -30,11 +30,11 @@ func RulesOf(edition uint64) Rules {
 	return rules
 }
 
-// HasFile says whether the dictionary names a file, so that it is kept and fetched with the chunk.
+// HasFile reports whether the dictionary names a file, which is then stored and fetched with the chunk.
 func (d *Dict) HasFile(ref object.FileRef) bool { return d.files[ref] }
 
-// checkLong refuses a value that is the name of a long one or of a file, unless the chunk's dictionary names
-// it, too: what no dictionary names nobody fetches.
+// checkLong fails r if enc refers to a long value or a file that the chunk's dictionary does not name.
+// Fetching and garbage collection find such objects only through dictionaries.
 func (d *Dict) checkLong(r *object.Reader, enc []byte) {
 	if r.Err() != nil {
 		return

@@ -14,42 +14,43 @@ import (
 // Deprecated: Merges of later editions follow other rules. Use Merge of package repo.
 func (rt *Runtime) Reconcile() execution.Reconciler { return reconcile.New(rt, rt) }
 
-// Operations calls take with a transaction's operations, which are valid until it returns.
+// Operations calls take with the operations of tx, which are nil if it is malformed. They are valid only
+// until take returns.
 func (rt *Runtime) Operations(tx *object.Transaction, dict any, take func([]Op)) {
-	h := rt.hands.Get().(*hand)
-	defer rt.hands.Put(h)
-	take(h.decode(tx, dict))
+	buf := rt.scratch.Get().(*scratch)
+	defer rt.scratch.Put(buf)
+	take(buf.decode(tx, dict))
 }
 
-// DroppedColumn returns the field of rows that a cell of a schema row states as dropped, and false if it
-// states no such thing.
+// DroppedColumn returns the ID of the column that a field of a schema row defines, and reports whether the
+// column is dropped.
 func DroppedColumn(field string, cell []byte) (string, bool) {
 	c, ok := parseCell(field, cell)
-	return strings.TrimPrefix(field, schemaColumnMark), ok && c.Dropped
+	return strings.TrimPrefix(field, columnPrefix), ok && c.Dropped
 }
 
-// MergeColumn returns what both sides of a merge make of a cell that states a column, and false if they have
-// changed a part of it differently.
+// MergeColumn merges three versions of a column's definition, attribute by attribute. It returns false if the
+// sides' changes conflict.
 func MergeColumn(field string, base, ours, theirs []byte) ([]byte, bool) {
-	return mergeCells(field, base, ours, theirs)
+	return mergeColumnCells(field, base, ours, theirs)
 }
 
-// DroppedColumn is the function DroppedColumn.
+// DroppedColumn calls the function DroppedColumn, for package reconcile, which cannot import this package.
 func (rt *Runtime) DroppedColumn(field string, cell []byte) (string, bool) {
 	return DroppedColumn(field, cell)
 }
 
-// MergeColumn is the function MergeColumn.
+// MergeColumn calls the function MergeColumn, for package reconcile.
 func (rt *Runtime) MergeColumn(field string, base, ours, theirs []byte) ([]byte, bool) {
 	return MergeColumn(field, base, ours, theirs)
 }
 
-// JoinRows merges two rows that have come from one, as edition 1 does: see roweffect.Join.
+// JoinRows merges two rows that derive from a common row, by the rules of edition 1: see roweffect.Join.
 func (rt *Runtime) JoinRows(from, a, b []byte) (row []byte, changed, clashes []string) {
 	return roweffect.Join(from, a, b)
 }
 
-// WithField returns a row with a field as another row has it, nil for none.
+// WithField returns row with one field taken from other: see roweffect.WithField.
 func (rt *Runtime) WithField(row, other []byte, field string) ([]byte, error) {
 	return roweffect.WithField(row, other, field)
 }

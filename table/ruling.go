@@ -10,16 +10,17 @@ import (
 	"aergo/table/execution"
 )
 
-// obey does of a transaction what a merge has ruled, as far as it fits the schema.
-func (r *Runner) obey(ops []Op, ruling *execution.Ruling, view execution.Reader, out *execution.Outcome) error {
+// applyRuling fills out with the effects that a merge has computed for a transaction, instead of running ops.
+// The transaction is excluded if an effect does not fit the schema.
+func (r *Runner) applyRuling(ops []Op, ruling *execution.Ruling, view execution.Reader, out *execution.Outcome) error {
 	out.Reset()
 	out.CostUnits = Cost(ops)
-	r.base.Reader, r.ruled = view, false
-	defer func() { out.Ruled = r.ruled }()
+	r.base.Reader, r.hasRules = view, false
+	defer func() { out.Ruled = r.hasRules }()
 	for i := range ruling.Effects {
 		e := &ruling.Effects[i]
 		op := &ops[slices.IndexFunc(ops, func(op Op) bool { return bytes.Equal(op.Key, e.Key) })]
-		fail, err := r.fits(op, e)
+		fail, err := r.checkEffect(op, e)
 		if err != nil {
 			return err
 		}
@@ -30,9 +31,9 @@ func (r *Runner) obey(ops []Op, ruling *execution.Ruling, view execution.Reader,
 			exclude(out, int(e.Op), op, &fail)
 			return nil
 		}
-		made := out.Add(e.Key, e.Kind)
-		made.Row, made.Ensure, made.Op = e.Row, e.Ensure, e.Op
-		made.Fields = append(made.Fields, e.Fields...)
+		effect := out.Add(e.Key, e.Kind)
+		effect.Row, effect.Ensure, effect.Op = e.Row, e.Ensure, e.Op
+		effect.Fields = append(effect.Fields, e.Fields...)
 	}
 	switch {
 	case ruling.Exclusion == nil && ruling.Resolved:
@@ -48,13 +49,13 @@ func (r *Runner) obey(ops []Op, ruling *execution.Ruling, view execution.Reader,
 	return nil
 }
 
-// fits says why an effect that an operation has on its row does not fit the table's schema.
-func (r *Runner) fits(op *Op, e *execution.Effect) (failure, error) {
+// checkEffect checks e, an effect on op's row, against the table's schema.
+func (r *Runner) checkEffect(op *Op, e *execution.Effect) (failure, error) {
 	if op.Code == Define {
-		r.ruled = r.ruled || slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return strings.HasPrefix(f.Name, schemaRuleMark) })
+		r.hasRules = r.hasRules || slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return strings.HasPrefix(f.Name, rulePrefix) })
 		return failure{}, nil
 	}
-	schema, err := r.schema(op, &r.base)
+	schema, err := r.loadSchema(op, &r.base)
 	if e.Kind == execution.EffectDelete {
 		return failure{}, err
 	}
@@ -65,7 +66,7 @@ func (r *Runner) fits(op *Op, e *execution.Effect) (failure, error) {
 		return failure{reason: object.ReasonBadKey}, nil
 	}
 	for name, v := range Fields(e.Row) {
-		if reason := schema.reasonOf(string(name), v); reason != object.ReasonNone {
+		if reason := schema.checkValue(string(name), v); reason != object.ReasonNone {
 			return failure{reason: reason, field: string(name)}, nil
 		}
 	}
@@ -73,11 +74,11 @@ func (r *Runner) fits(op *Op, e *execution.Effect) (failure, error) {
 		var reason object.Reason
 		switch f.Kind {
 		case execution.FieldAdd, execution.FieldRemove:
-			reason = schema.reasonOfElement(f.Name)
+			reason = schema.checkListOp(f.Name)
 		case execution.FieldIncr:
-			reason = schema.reasonOfNumber(f.Name, f.Value)
+			reason = schema.checkIncrement(f.Name, f.Value)
 		default:
-			reason = schema.reasonOf(f.Name, f.Value)
+			reason = schema.checkValue(f.Name, f.Value)
 		}
 		if reason != object.ReasonNone {
 			return failure{reason: reason, field: f.Name}, nil
