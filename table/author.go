@@ -193,7 +193,10 @@ func (a *Author) tryOp(op *Op, i int) error {
 		return err
 	}
 	if fail.failed() {
-		return &RefusedError{Reason: fail.reason, Op: i, Code: op.Code, Table: op.Table, Field: fail.field, Holds: writtenType(op, fail.field)}
+		return &RefusedError{
+			Reason: fail.reason, Op: i, Code: op.Code, Table: op.Table,
+			Field: fail.field, Holds: writtenType(op, fail.field),
+		}
 	}
 	return a.runner.pushEffect(i)
 }

@@ -268,13 +268,16 @@ func mergeColumnCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 	}
 	var ok bool
 	out := o
-	if out.Type, out.Found, ok = mergeTypes(b, o, t, hasBase); !ok {
+	out.Type, out.Found, ok = mergeTypes(b, o, t, hasBase)
+	if !ok {
 		return nil, false
 	}
-	if out.Name, ok = mergeValue(b.Name, o.Name, t.Name); !ok {
+	out.Name, ok = mergeValue(b.Name, o.Name, t.Name)
+	if !ok {
 		return nil, false
 	}
-	if out.Dropped = o.Dropped || t.Dropped; out.Dropped && o.Dropped != t.Dropped {
+	out.Dropped = o.Dropped || t.Dropped
+	if out.Dropped && o.Dropped != t.Dropped {
 		kept := o
 		if o.Dropped {
 			kept = t
@@ -283,10 +286,12 @@ func mergeColumnCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 			return nil, false // one side dropped the column, and the other changed it
 		}
 	}
-	if out.Position, ok = mergeValue(b.Position, o.Position, t.Position); !ok {
+	out.Position, ok = mergeValue(b.Position, o.Position, t.Position)
+	if !ok {
 		out.Position = min(o.Position, t.Position)
 	}
-	if out.Digits, ok = mergeValue(b.Digits, o.Digits, t.Digits); !ok {
+	out.Digits, ok = mergeValue(b.Digits, o.Digits, t.Digits)
+	if !ok {
 		out.Digits = 0
 	}
 	out.Counter, _ = mergeValue(b.Counter, o.Counter, t.Counter)
@@ -335,7 +340,8 @@ func (s *Schema) Restated(f value.Field) value.Field {
 	}
 	was, ok := s.Column(c.Name)
 	if !ok {
-		if c.ID = s.NewID(c.Name); c.ID == "" {
+		c.ID = s.NewID(c.Name)
+		if c.ID == "" {
 			return f
 		}
 		return c.Cell()

@@ -54,10 +54,12 @@ func (c *Counting) Count(specs []Spec) ([]Spec, error) {
 			continue
 		}
 		if rows == nil {
-			rows, out = map[string]map[string][]byte{}, slices.Clone(specs[:i])
+			rows = map[string]map[string][]byte{}
+			out = slices.Clone(specs[:i])
 		}
 		if rows[string(k)] == nil {
-			if rows[string(k)], err = c.readCounters(schema, k); err != nil {
+			rows[string(k)], err = c.readCounters(schema, k)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -127,7 +129,8 @@ func (c *Counting) splitSpec(s Spec, schema *Schema, k []byte, cells map[string]
 			return nil, err
 		}
 		if !counts || isOpen || s.Literal || s.Flags&(Exact|Force) != 0 {
-			if s.Fields = append(s.Fields, f); !value.Equal(current, f.Enc) {
+			s.Fields = append(s.Fields, f)
+			if !value.Equal(current, f.Enc) {
 				c.Tallies.Set(s.Table, column.Name)
 			}
 			continue
@@ -206,6 +209,7 @@ func (t *Tallies) Join(more Tallies) {
 		} else if m.Added > 0 {
 			own.By, _ = value.Add(own.By, m.By)
 		}
-		own.Added, own.Set = own.Added+m.Added, own.Set+m.Set
+		own.Added += m.Added
+		own.Set += m.Set
 	}
 }

@@ -28,10 +28,12 @@ const MaxNamedExceptions = 100
 func AddException(list []Exceptions, tableName string, c *Column, tuple, enc []byte) []Exceptions {
 	at := slices.IndexFunc(list, func(e Exceptions) bool { return e.Table == tableName && e.Column == c.Name })
 	if at < 0 {
-		at, list = len(list), append(list, Exceptions{Table: tableName, Column: c.Name, Type: c.Type})
+		at = len(list)
+		list = append(list, Exceptions{Table: tableName, Column: c.Name, Type: c.Type})
 	}
 	e := &list[at]
-	if e.Count++; len(e.First) < MaxNamedExceptions {
+	e.Count++
+	if len(e.First) < MaxNamedExceptions {
 		e.First = append(e.First, Exception{Tuple: slices.Clone(tuple), Text: string(value.AppendPlain(nil, enc))})
 	}
 	return list

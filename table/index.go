@@ -55,7 +55,8 @@ func parseIndex(field string, v []byte) (Index, bool) {
 	x := Index{Name: name}
 	for e := range value.Elements(v) {
 		id, _ := value.AsText(e)
-		if x.Columns = append(x.Columns, string(id)); len(x.Columns) > MaxIndexColumns {
+		x.Columns = append(x.Columns, string(id))
+		if len(x.Columns) > MaxIndexColumns {
 			return Index{}, false
 		}
 	}

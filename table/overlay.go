@@ -73,7 +73,8 @@ func (o *overlay) Field(key []byte, name string) ([]byte, bool, error) {
 	var current []byte
 	if !p.whole && (f == nil || f.isRelative()) {
 		var err error
-		if current, _, err = o.base.Field(key, name); err != nil {
+		current, _, err = o.base.Field(key, name)
+		if err != nil {
 			return nil, false, err
 		}
 	}
@@ -99,7 +100,8 @@ func (o *overlay) Row(key []byte) ([]byte, bool, error) {
 	exists := false
 	if !p.whole {
 		var err error
-		if below, exists, err = o.base.Row(key); err != nil {
+		below, exists, err = o.base.Row(key)
+		if err != nil {
 			return nil, false, err
 		}
 	}
@@ -163,7 +165,9 @@ func (o *overlay) addEffect(e *execution.Effect) error {
 		o.rows[string(e.Key)] = p
 		o.order = append(o.order, p)
 	}
-	p.op, p.row = e.Op, nil
+	p.op = e.Op
+	p.row = nil
+
 	switch e.Kind {
 	case execution.EffectPut, execution.EffectDelete:
 		p.whole, p.gone = true, e.Kind == execution.EffectDelete

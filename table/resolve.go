@@ -36,7 +36,9 @@ func declareResolverReads(ops []Op, resolver execution.Resolver, rowBytes int, d
 		for j := range op.Fields {
 			looks, ok := resolver.Looks(op.Table, op.Fields[j].Name)
 			if ok { // the resolver's value may be longer than the operation's
-				dst = append(dst, execution.Access{Key: op.Key, Part: execution.PartField, Field: op.Fields[j].Name, Mode: execution.Read, GrowBytes: rowBytes})
+				dst = append(dst, execution.Access{
+					Key: op.Key, Part: execution.PartField, Field: op.Fields[j].Name, Mode: execution.Read, GrowBytes: rowBytes,
+				})
 			}
 			for _, name := range looks {
 				dst = append(dst, execution.Access{Key: op.Key, Part: execution.PartField, Field: name, Mode: execution.Read})
@@ -59,6 +61,7 @@ func (r *Runner) resolveField(op *Op, schema *Schema, arg *Arg, src source, fail
 	if !ok {
 		return nil, fail, nil
 	}
+
 	before, _ := Lookup(side.Base, arg.Name)
 	after, _ := Lookup(side.Theirs, arg.Name)
 	if !operation.SeenMatches(arg.Seen, before) || !value.Same(after, arg.Value) {
@@ -72,6 +75,7 @@ func (r *Runner) resolveField(op *Op, schema *Schema, arg *Arg, src source, fail
 		r.waived = true
 		return arg.Value, failure{}, nil
 	}
+
 	r.resolved = true
 	answer, err := r.merge.Resolver.Resolve(&execution.Conflict{
 		Table: op.Table, Tuple: op.Tuple, Field: arg.Name, Base: side.Base, Ours: ours, Theirs: side.Theirs,
@@ -84,7 +88,8 @@ func (r *Runner) resolveField(op *Op, schema *Schema, arg *Arg, src source, fail
 		return nil, failure{reason: object.ReasonResolver, field: arg.Name, found: []byte(answer.Words())}, nil
 	}
 	if reason := schema.checkValue(arg.Name, answer.Value); reason != object.ReasonNone {
-		return nil, fail, fmt.Errorf("%w: %s.%s: the answer %s does not fit: %v", execution.ErrResolver, op.Table, arg.Name, value.AppendJSON(nil, answer.Value), reason)
+		return nil, fail, fmt.Errorf("%w: %s.%s: the answer %s does not fit: %v",
+			execution.ErrResolver, op.Table, arg.Name, value.AppendJSON(nil, answer.Value), reason)
 	}
 	return answer.Value, failure{}, nil
 }
@@ -124,6 +129,7 @@ func (r *Runner) resolveInsert(op *Op, schema *Schema, src source, fail *failure
 	if !slices.ContainsFunc(op.Fields, hasRule) {
 		return *fail, nil
 	}
+
 	values := make([][]byte, len(op.Fields))
 	for i := range op.Fields {
 		arg := &op.Fields[i]
@@ -139,7 +145,8 @@ func (r *Runner) resolveInsert(op *Op, schema *Schema, src source, fail *failure
 			continue
 		}
 		var still failure
-		if values[i], still, err = r.resolveField(op, schema, arg, src, *fail); err != nil || still.failed() {
+		values[i], still, err = r.resolveField(op, schema, arg, src, *fail)
+		if err != nil || still.failed() {
 			return still, err
 		}
 	}

@@ -15,8 +15,10 @@ import (
 func (r *Runner) applyRuling(ops []Op, ruling *execution.Ruling, view execution.Reader, out *execution.Outcome) error {
 	out.Reset()
 	out.CostUnits = Cost(ops)
-	r.base.Reader, r.hasRules = view, false
+	r.base.Reader = view
+	r.hasRules = false
 	defer func() { out.Ruled = r.hasRules }()
+
 	for i := range ruling.Effects {
 		e := &ruling.Effects[i]
 		op := &ops[slices.IndexFunc(ops, func(op Op) bool { return bytes.Equal(op.Key, e.Key) })]
@@ -35,6 +37,7 @@ func (r *Runner) applyRuling(ops []Op, ruling *execution.Ruling, view execution.
 		effect.Row, effect.Ensure, effect.Op = e.Row, e.Ensure, e.Op
 		effect.Fields = append(effect.Fields, e.Fields...)
 	}
+
 	switch {
 	case ruling.Exclusion == nil && ruling.Resolved:
 		out.Verdict = object.VerdictResolved
@@ -52,7 +55,8 @@ func (r *Runner) applyRuling(ops []Op, ruling *execution.Ruling, view execution.
 // checkEffect checks e, an effect on op's row, against the table's schema.
 func (r *Runner) checkEffect(op *Op, e *execution.Effect) (failure, error) {
 	if op.Code == Define {
-		r.hasRules = r.hasRules || slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return strings.HasPrefix(f.Name, rulePrefix) })
+		isRule := func(f execution.FieldEffect) bool { return strings.HasPrefix(f.Name, rulePrefix) }
+		r.hasRules = r.hasRules || slices.ContainsFunc(e.Fields, isRule)
 		return failure{}, nil
 	}
 	schema, err := r.loadSchema(op, &r.base)
@@ -65,6 +69,7 @@ func (r *Runner) checkEffect(op *Op, e *execution.Effect) (failure, error) {
 	if !schema.keyFits(op.Tuple) {
 		return failure{reason: object.ReasonBadKey}, nil
 	}
+
 	for name, v := range Fields(e.Row) {
 		if reason := schema.checkValue(string(name), v); reason != object.ReasonNone {
 			return failure{reason: reason, field: string(name)}, nil

@@ -68,7 +68,9 @@ func (f *failure) failed() bool { return f.reason != object.ReasonNone }
 func (r *Runner) Run(ops []Op, view execution.Reader, out *execution.Outcome) error {
 	out.Reset()
 	out.CostUnits = Cost(ops)
-	r.base.Reader, r.resolved, r.waived, r.hasRules = view, false, false, false
+	r.base.Reader = view
+	r.resolved, r.waived, r.hasRules = false, false, false
+
 	var err error
 	if len(ops) == 1 {
 		err = r.runOne(ops, out)
@@ -79,6 +81,7 @@ func (r *Runner) Run(ops []Op, view execution.Reader, out *execution.Outcome) er
 		err = r.setResolvedVerdict(ops, out)
 	}
 	out.Ruled = r.hasRules
+
 	for i := range out.Effects {
 		e := &out.Effects[i]
 		from := len(out.Memory)

@@ -121,6 +121,7 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m 
 	for i := range ops {
 		out.HasDeltas = out.HasDeltas || ops[i].Code == Del || ops[i].Code.IsDelta()
 	}
+
 	if m != nil && m.Ruling != nil {
 		return buf.runner.applyRuling(ops, m.Ruling, view, out)
 	}
@@ -129,10 +130,12 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m 
 	if m == nil || m.Settled == nil {
 		return buf.runner.Run(ops, view, out)
 	}
+
 	remaining := buf.dropSettled(ops, m.Settled)
 	if len(remaining) == 0 {
 		out.Reset()
-		out.CostUnits, out.Verdict = Cost(ops), object.VerdictNoop
+		out.CostUnits = Cost(ops)
+		out.Verdict = object.VerdictNoop
 		return nil
 	}
 	if err := buf.runner.Run(remaining, view, out); err != nil {
@@ -167,7 +170,8 @@ func (buf *scratch) dropSettled(ops []Op, settled *execution.Settlement) []Op {
 			}
 			op.Fields = buf.args[from:len(buf.args):len(buf.args)]
 		}
-		buf.ops, buf.indices = append(buf.ops, op), append(buf.indices, i)
+		buf.ops = append(buf.ops, op)
+		buf.indices = append(buf.indices, i)
 	}
 	return buf.ops
 }
@@ -225,7 +229,10 @@ func (rt *Runtime) ForceEffects(effects []execution.Effect, to *object.ChunkBuil
 			case execution.FieldUnset:
 				f.Value = value.AppendAbsent(nil)
 			case execution.FieldIncr, execution.FieldAdd, execution.FieldRemove:
-				delta := Op{Code: deltaCodes[f.Kind], Flags: Create, Table: table, Tuple: tuple, Fields: []Arg{{Name: f.Name, Value: f.Value}}}
+				delta := Op{
+					Code: deltaCodes[f.Kind], Flags: Create, Table: table, Tuple: tuple,
+					Fields: []Arg{{Name: f.Name, Value: f.Value}},
+				}
 				if err := b.Add(&delta); err != nil {
 					return err
 				}

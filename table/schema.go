@@ -149,7 +149,8 @@ func (s *Schema) sortColumns() {
 // buildLookups computes the unexported fields from the exported ones.
 func (s *Schema) buildLookups() {
 	s.byID = make(map[string]columnInfo, len(s.Columns))
-	s.open, s.shown, s.keyTypes = s.IsOpen(), nil, nil
+	s.open = s.IsOpen()
+	s.shown, s.keyTypes = nil, nil
 	for _, list := range [][]Column{s.Columns, s.Dropped} {
 		for i := range list {
 			c := &list[i]
@@ -285,7 +286,8 @@ func (s *Schema) keyFits(tuple []byte) bool {
 	}
 	for i, c := range comps {
 		want, stated := ComponentType(s.keyTypes[i])
-		if stated && c.Type() != want && (s.strict || want == key.TypeBytes || c.Type() == key.TypeBytes || !value.IsInteger([]byte(c.String()))) {
+		if stated && c.Type() != want &&
+			(s.strict || want == key.TypeBytes || c.Type() == key.TypeBytes || !value.IsInteger([]byte(c.String()))) {
 			return false
 		}
 	}

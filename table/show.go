@@ -41,7 +41,8 @@ func (s *Schema) Show(row []byte) []byte {
 		if c.dropped {
 			continue
 		}
-		if f.Name = c.name; c.inKey {
+		f.Name = c.name
+		if c.inKey {
 			f.Name = withSuffix(c.name, 2)
 		}
 		if c.typ == value.TypeText && isScalar(enc) {
@@ -161,7 +162,10 @@ func (s *Schema) Next() uint64 {
 func (s *Schema) Copy() *Schema {
 	out := &Schema{}
 	if s != nil {
-		out.Key, out.Columns, out.Dropped, out.Rules = slices.Clone(s.Key), slices.Clone(s.Columns), slices.Clone(s.Dropped), slices.Clone(s.Rules)
+		out.Key = slices.Clone(s.Key)
+		out.Columns = slices.Clone(s.Columns)
+		out.Dropped = slices.Clone(s.Dropped)
+		out.Rules = slices.Clone(s.Rules)
 		out.Indexes = slices.Clone(s.Indexes)
 	}
 	out.buildLookups()

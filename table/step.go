@@ -50,7 +50,8 @@ func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m checkMode, 
 	exists := false
 	if guarded {
 		var err error
-		if exists, err = src.Exists(op.Key); err != nil {
+		exists, err = src.Exists(op.Key)
+		if err != nil {
 			return failure{}, err
 		}
 	}
@@ -62,6 +63,7 @@ func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m checkMode, 
 		fail := failure{reason: object.ReasonRowExists, precondition: true}
 		return r.resolveInsert(op, schema, src, &fail, out)
 	}
+
 	inPlace := exists
 	var resolved []resolvedArg
 	for i := range op.Fields {
@@ -75,7 +77,8 @@ func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m checkMode, 
 		var current []byte
 		if exists {
 			var err error
-			if current, _, err = src.Field(op.Key, arg.Name); err != nil {
+			current, _, err = src.Field(op.Key, arg.Name)
+			if err != nil {
 				return failure{}, err
 			}
 		}
@@ -100,6 +103,7 @@ func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m checkMode, 
 		out.Verdict = object.VerdictNoop
 		return failure{}, nil
 	}
+
 	e := out.Add(op.Key, execution.EffectFields)
 	e.Ensure = m == forced || !op.SawRow
 	for i := range op.Fields {
@@ -168,6 +172,7 @@ func (r *Runner) stepWholeRow(op *Op, schema *Schema, src source, m checkMode, o
 			return failure{reason: reason, field: arg.Name}, nil
 		}
 	}
+
 	from := len(out.Memory)
 	out.Memory = object.AppendArray(out.Memory, 2*len(op.Fields))
 	for i := range op.Fields {
@@ -193,6 +198,7 @@ func (r *Runner) stepDelta(op *Op, schema *Schema, src source, out *execution.Ou
 			return fail, err
 		}
 	}
+
 	kind := execution.FieldIncr
 	switch op.Code {
 	case Append:
@@ -219,12 +225,14 @@ func (r *Runner) checkDelta(op *Op, schema *Schema, src source, arg *Arg) (failu
 	fail := failure{field: arg.Name}
 	if op.Code == Incr {
 		fail.reason = schema.checkIncrement(arg.Name, arg.Value)
-		number := kind == value.KindAbsent || kind == value.KindInteger || kind == value.KindDecimal || kind == value.KindNull && editions.Of(r.schemas.edition).IncrementsNull
+		number := kind == value.KindAbsent || kind == value.KindInteger || kind == value.KindDecimal ||
+			kind == value.KindNull && editions.Of(r.schemas.edition).IncrementsNull
 		if fail.reason == object.ReasonNone && (!number || !value.IsNumber(arg.Value)) {
 			fail.reason = object.ReasonType
 		}
 		return fail, nil
 	}
+
 	fail.reason = schema.checkListOp(arg.Name)
 	if fail.reason == object.ReasonNone && kind != value.KindAbsent && kind != value.KindList {
 		fail.reason = object.ReasonType

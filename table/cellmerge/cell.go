@@ -125,7 +125,8 @@ func (r *indexedRow) cell(field string) Cell {
 	if field == Existence || r.Open[field] != nil {
 		return r.Cell(field)
 	}
-	if at, has := slices.BinarySearchFunc(r.values, field, func(f value.Field, name string) int { return cmp.Compare(f.Name, name) }); has {
+	byName := func(f value.Field, name string) int { return cmp.Compare(f.Name, name) }
+	if at, ok := slices.BinarySearchFunc(r.values, field, byName); ok {
 		return Cell{{Value: r.values[at].Enc}}
 	}
 	return Cell{{}}

@@ -107,7 +107,8 @@ func applyAdditions(v []byte, ops []*Act) (sum []byte, misfit *Act) {
 			continue
 		}
 		var fits bool
-		if v, fits = Plus(v, a.fieldEffect()); !fits {
+		v, fits = Plus(v, a.fieldEffect())
+		if !fits {
 			misfit = a
 		}
 	}

@@ -42,8 +42,11 @@ type cellBase struct {
 // 100.
 func (c *cellMerge) mergeByValue() Cell {
 	ops := [2][]*Act{c.cellOps(c.own[0]), c.cellOps(c.own[1])}
-	if o, t := c.rowAt(c.Ours).cell(c.field), c.rowAt(c.Theirs).cell(c.field); len(ops[0])+len(ops[1]) == 0 && len(o)+len(t) == 2 && o.sameValues(t) {
-		return o
+	ourCell := c.rowAt(c.Ours).cell(c.field)
+	theirCell := c.rowAt(c.Theirs).cell(c.field)
+	isUntouched := len(ops[0])+len(ops[1]) == 0
+	if isUntouched && len(ourCell)+len(theirCell) == 2 && ourCell.sameValues(theirCell) {
+		return ourCell
 	}
 
 	base := c.findBase()
@@ -51,6 +54,7 @@ func (c *cellMerge) mergeByValue() Cell {
 	if (!theirs.isExplained || c.field == Existence) && c.lastCall(c.Theirs, c.Ours) != (Tx{}) {
 		return nil
 	}
+
 	o, t := c.withOtherAdditions(ours, theirs, base), c.withOtherAdditions(theirs, ours, base)
 	if base.isSingle && !base.cell.IsOpen() && !o.sameValues(t) {
 		if c.isUnchanged(ours, base) {
@@ -166,7 +170,10 @@ func (s *cellSide) onlyAdds(base cellBase) bool {
 	for _, a := range s.ops {
 		if a.repacksList(v) {
 			v = a.Value
-		} else if v, _ = applyAdditions(v, []*Act{a}); !a.isAddition() {
+			continue
+		}
+		v, _ = applyAdditions(v, []*Act{a})
+		if !a.isAddition() {
 			return false
 		}
 	}
@@ -188,7 +195,8 @@ func (c *cellMerge) withOtherAdditions(to, from *cellSide, base cellBase) Cell {
 	out := slices.Clone(to.cell)
 	for i := range out {
 		var misfit *Act
-		if out[i].Value, misfit = applyAdditions(out[i].Value, additions); misfit != nil {
+		out[i].Value, misfit = applyAdditions(out[i].Value, additions)
+		if misfit != nil {
 			from.misfit = misfit
 		}
 	}
@@ -226,7 +234,8 @@ func (c *cellMerge) attributeChange(s *cellSide, cell Cell, base cellBase) {
 		return
 	}
 	here, there := c.sides[s.number], c.sides[1-s.number]
-	switch isOld := base.cell.withAdditions(s.ops).Has(s.cell.Shown()) || s.onlyAdds(base); {
+	isOld := base.cell.withAdditions(s.ops).Has(s.cell.Shown()) || s.onlyAdds(base)
+	switch {
 	case s.misfit != nil:
 		cell[0].By = s.misfit.Tx
 	case isOld && !c.isEdited(s, base):
@@ -309,7 +318,8 @@ func (r *rowMerge) isChosenBy(choice, write *Act) bool {
 		return false
 	}
 	since := r.opsOnlyIn(choice.Place.Block, r.Before(write.Tx)).forField(write.Field)
-	v, _ := applyAdditions(write.Value, filterOps(since, func(a *Act) bool { return a.isAddition() && r.sawOp(choice, a) && !r.sawOp(write, a) }))
+	isBetween := func(a *Act) bool { return a.isAddition() && r.sawOp(choice, a) && !r.sawOp(write, a) }
+	v, _ := applyAdditions(write.Value, filterOps(since, isBetween))
 	return value.Equal(v, choice.Value)
 }
 
@@ -333,6 +343,7 @@ func (c *cellMerge) joinValues(base cellBase, ours, theirs *cellSide, o, t []byt
 			return v, true
 		}
 	}
+
 	if c.Join == nil {
 		return nil, false
 	}

@@ -36,7 +36,8 @@ func Edited(open map[string]Cell, e *execution.Effect) map[string]Cell {
 		if field == Existence || isHidden && (!value.Equal(v, cell.Shown()) || added[field] != nil) || !isHidden && isWritten {
 			continue
 		}
-		if cell = cell.withEffects(added[field]); cell.IsOpen() {
+		cell = cell.withEffects(added[field])
+		if cell.IsOpen() {
 			if stillOpen == nil {
 				stillOpen = map[string]Cell{}
 			}
@@ -79,7 +80,8 @@ func Restated(open map[string]Cell, field string, shown []byte) map[string]Cell 
 // withCell returns a copy of open with field set to c, or without field if c is not open.
 func withCell(open map[string]Cell, field string, c Cell) map[string]Cell {
 	open = maps.Clone(open)
-	if open[field] = c; !c.IsOpen() {
+	open[field] = c
+	if !c.IsOpen() {
 		delete(open, field)
 	}
 	return open

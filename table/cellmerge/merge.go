@@ -155,7 +155,8 @@ func (r *rowMerge) liveWrites(ops []*Act) (writes []*Act, values Cell) {
 	for i, w := range ops {
 		if w.Kind == Write && !r.isOverwritten(ops, i) {
 			v, _ := applyAdditions(w.Value, r.missedAdditions(w, ops))
-			writes, values = append(writes, w), append(values, Alternative{v, w.Tx})
+			writes = append(writes, w)
+			values = append(values, Alternative{v, w.Tx})
 		}
 	}
 	return writes, values
@@ -236,7 +237,8 @@ func (r *rowMerge) opsOnlyIn(in, notIn Block) *opList {
 		ops = filterOps(ops, func(a *Act) bool { return !r.void[a.Tx] })
 	}
 	l := newOpList(ops)
-	l.in, l.notIn, r.lists = in, notIn, append(r.lists, l)
+	l.in, l.notIn = in, notIn
+	r.lists = append(r.lists, l)
 	return l
 }
 
@@ -278,10 +280,12 @@ func (r *rowMerge) run() *Merged {
 	merge := func(field string) Cell {
 		c := cellMerge{rowMerge: r, field: field, own: own}
 		cell := c.run(all || mustReplay[field])
-		if v, is := c.forcedValue(cell); is {
-			cell, out.Insisted = cell.withShown(v), append(out.Insisted, field)
+		if v, ok := c.forcedValue(cell); ok {
+			cell = cell.withShown(v)
+			out.Insisted = append(out.Insisted, field)
 		}
-		if out.Cells[field] = cell; cell.IsOpen() {
+		out.Cells[field] = cell
+		if cell.IsOpen() {
 			if out.Open == nil {
 				out.Open = map[string]Cell{}
 			}
@@ -315,7 +319,8 @@ func (r *rowMerge) findVoid() {
 		if len(ops) == 0 || r.rowAt(here).Fields != nil || r.rowAt(there).Fields == nil || !r.createsRow(ops[0]) {
 			continue
 		}
-		if others := r.ownOps(1 - side).all; len(others) > 0 && !r.createsRow(others[0]) || r.rowAt(there).Open[Existence] != nil {
+		others := r.ownOps(1 - side).all
+		if len(others) > 0 && !r.createsRow(others[0]) || r.rowAt(there).Open[Existence] != nil {
 			continue // the other side has kept an older row
 		}
 		bases := r.Bases(r.Ours, r.Theirs)
@@ -324,7 +329,8 @@ func (r *rowMerge) findVoid() {
 			continue
 		}
 		if len(r.opsOnlyIn(here, bases[0]).all) == len(ops) && len(r.opsOnlyIn(bases[0], here).all) == 0 {
-			r.void, r.owned, r.lists = map[Tx]bool{}, [2]*opList{}, nil
+			r.owned, r.lists = [2]*opList{}, nil
+			r.void = map[Tx]bool{}
 			for _, a := range ops {
 				r.void[a.Tx] = true
 			}
@@ -345,7 +351,8 @@ func (r *rowMerge) fieldsToReplay(own [2]*opList) (fields map[string]bool, all b
 	for side := range own {
 		for _, a := range own[side].all {
 			if r.needsReplay(a, side) {
-				fields[a.Field], all = true, all || a.resetsRow()
+				fields[a.Field] = true
+				all = all || a.resetsRow()
 			}
 		}
 	}
@@ -371,7 +378,8 @@ func (r *rowMerge) fieldNames(own [2]*opList) []string {
 	for side := range own {
 		add(r.sides[side])
 		for _, a := range own[side].all {
-			if names = append(names, a.Field); a.deletesRow() || a.resetsRow() && r.Left[a.Tx] {
+			names = append(names, a.Field)
+			if a.deletesRow() || a.resetsRow() && r.Left[a.Tx] {
 				add(r.Before(a.Tx))
 			}
 		}

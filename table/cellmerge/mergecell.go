@@ -44,20 +44,26 @@ func (c *cellMerge) shownCandidates(cell Cell) [][]byte {
 	if !cell.IsOpen() {
 		return append(ours, theirs...)
 	}
+
 	// If the target has deleted the row, it prefers the values that it had written there.
 	for _, a := range cell {
 		if ours == nil && c.Has(c.Ours, a.By) && !c.Has(c.Theirs, a.By) {
 			ours = append(ours, a.Value)
 		}
 	}
+
 	// If the target's own write is excluded, it prefers the value that it showed before that write.
-	if undone := filterOps(c.own[0].forField(c.field), func(a *Act) bool { return c.Left[a.Tx] && !a.isAddition() }); undone != nil {
+	undone := filterOps(c.own[0].forField(c.field), func(a *Act) bool { return c.Left[a.Tx] && !a.isAddition() })
+	if undone != nil {
 		before := c.mergedValue(c.rowAt(c.Before(undone[0].Tx)).cell(c.field), cell, 1)
-		if ours = append(ours, before); undone[0].deletesRow() {
+		ours = append(ours, before)
+		if undone[0].deletesRow() {
 			slices.Reverse(ours)
 		}
 	}
-	if theirs != nil && slices.ContainsFunc(cell, func(a Alternative) bool { return value.Equal(a.Value, theirs[0]) && c.supersedesOurs(a) }) {
+
+	theirsWins := func(a Alternative) bool { return value.Equal(a.Value, theirs[0]) && c.supersedesOurs(a) }
+	if theirs != nil && slices.ContainsFunc(cell, theirsWins) {
 		return theirs
 	}
 	return append(ours, theirs...)
@@ -107,10 +113,12 @@ func (c *cellMerge) mergedValue(was, merged Cell, other int) []byte {
 	if v, _ := applyAdditions(was.Shown(), added); merged.Has(v) {
 		return v
 	}
+
 	// The value's author had seen some of these additions, so the sum above is wrong. Look for the
 	// alternative that the other side has not seen and that this side did not merely list.
 	for _, a := range merged {
-		if was.Shown() != nil && len(added) > 0 && !c.Has(c.sides[other], a.By) && !slices.ContainsFunc(was.Listed(), func(b Alternative) bool { return a.By == b.By }) {
+		sameWriter := func(b Alternative) bool { return a.By == b.By }
+		if was.Shown() != nil && len(added) > 0 && !c.Has(c.sides[other], a.By) && !slices.ContainsFunc(was.Listed(), sameWriter) {
 			return a.Value
 		}
 	}
@@ -157,7 +165,8 @@ func (c *cellMerge) impliedWrite(a *Act, named []*Act) *Act {
 	if slices.ContainsFunc(named, func(b *Act) bool { return b.Tx == a.Tx && b.Kind == Write }) {
 		return nil
 	}
-	if saw := c.rowAt(c.Before(a.Tx)).cell(c.field); isEdited || saw.Shown() != nil || saw.IsOpen() && !c.unhidesRow(a) {
+	saw := c.rowAt(c.Before(a.Tx)).cell(c.field)
+	if isEdited || saw.Shown() != nil || saw.IsOpen() && !c.unhidesRow(a) {
 		return w
 	}
 	return nil

@@ -55,7 +55,10 @@ func (c *cellMerge) replay() Cell {
 	if out == nil { // the row was recreated, and the field has had only additions since
 		return sumOrSplit(Alternative{}, c.liveAdditions(all))
 	}
-	if kept := slices.DeleteFunc(slices.Clone(out), func(a Alternative) bool { return out.IsOpen() && c.choiceYields(a, all, all) }); len(kept) > 0 {
+
+	yields := func(a Alternative) bool { return out.IsOpen() && c.choiceYields(a, all, all) }
+	kept := slices.DeleteFunc(slices.Clone(out), yields)
+	if len(kept) > 0 {
 		return kept
 	}
 	return out
@@ -98,6 +101,7 @@ func (c *cellMerge) replayExistence(start Block, cell Cell, concurrent, missing 
 			out = append(out, a)
 		}
 	}
+
 	var kept []*Act
 	for i, w := range all {
 		isUndone := i+1 < len(all) && all[i+1].Tx == w.Tx // by its own transaction
@@ -175,7 +179,8 @@ func (c *cellMerge) findCall(start Block, a Alternative, missing, concurrent []*
 			continue
 		}
 		before := c.Before(w.Tx)
-		if call = c.lastCall(start, before); call == (Tx{}) {
+		call = c.lastCall(start, before)
+		if call == (Tx{}) {
 			return call
 		}
 		isSame := c.field != Existence || !w.deletesRow() || slices.Equal(c.rowAt(before).Fields, c.rowAt(start).Fields)
@@ -209,7 +214,8 @@ func (c *cellMerge) isExplainedByOps(in, other Block, v []byte) bool {
 // authorView returns the cell as the author of w saw it, plus the additions among ops that the author had not
 // seen.
 func (c *cellMerge) authorView(w *Act, ops []*Act) Cell {
-	return c.rowAt(c.Before(w.Tx)).cell(c.field).withAdditions(filterOps(ops, func(d *Act) bool { return d.isAddition() && !c.sawOp(w, d) }))
+	isMissed := func(d *Act) bool { return d.isAddition() && !c.sawOp(w, d) }
+	return c.rowAt(c.Before(w.Tx)).cell(c.field).withAdditions(filterOps(ops, isMissed))
 }
 
 // missingOps returns the sorted ops on the cell that the merge includes and block b does not have.
@@ -235,7 +241,8 @@ func (c *cellMerge) cellOpsWithClears(l *opList) []*Act {
 		if i > 0 && rows[i-1].Place.Block == a.Place.Block {
 			last = rows[i-1]
 		}
-		isNamed := slices.ContainsFunc(slices.Concat(named, l.forField(c.field)), func(w *Act) bool { return w.Tx == a.Tx && w.Kind == Write })
+		isOwnWrite := func(w *Act) bool { return w.Tx == a.Tx && w.Kind == Write }
+		isNamed := slices.ContainsFunc(slices.Concat(named, l.forField(c.field)), isOwnWrite)
 		if !isNamed && (a.Replaces || last != nil && last.deletesRow() || last == nil && c.rowAt(c.Before(a.Tx)).Shown() == nil) {
 			cleared = append(cleared, &Act{Tx: a.Tx, Field: c.field, Kind: clearCell, Place: a.Place})
 		}
@@ -263,6 +270,7 @@ func (c *cellMerge) findStart() (b Block, isKnown bool) {
 			}
 		}
 	}
+
 	usable := slices.DeleteFunc(candidates, func(b Block) bool { return !knows(b) || c.firstSurplus(b) != nil })
 	if slices.Contains(usable, c.Ours) { // the effects of our calls cannot be replayed
 		usable = slices.DeleteFunc(usable, func(b Block) bool { return c.lastCall(c.Ours, b) != Tx{} })
@@ -272,12 +280,14 @@ func (c *cellMerge) findStart() (b Block, isKnown bool) {
 			return cmp.Or(len(c.missingOps(a))-len(c.missingOps(b)), slices.Compare(a[:], b[:]))
 		}), true
 	}
+
 	if isCalled && c.firstSurplus(c.Ours) == nil {
 		for _, b := range c.blocksBeforeCalls() {
 			for c.Lacks(c.Ours, c.lastCall(b, c.Ours)) { // that call waits
 				b = c.Before(c.lastCall(b, c.Ours))
 			}
-			if b = c.rewindSurplus(b); knows(b) && c.lastCall(b, c.Ours) == (Tx{}) {
+			b = c.rewindSurplus(b)
+			if knows(b) && c.lastCall(b, c.Ours) == (Tx{}) {
 				return b, true
 			}
 		}
@@ -286,7 +296,8 @@ func (c *cellMerge) findStart() (b Block, isKnown bool) {
 
 	// Fall back to a block that had the row before any excluded op.
 	for _, b = range c.olderBlocks(c.own) {
-		if b = c.rewindSurplus(b); knows(b) {
+		b = c.rewindSurplus(b)
+		if knows(b) {
 			break
 		}
 	}

@@ -69,6 +69,7 @@ func (m *Merge) Hold(incoming []Incoming, trial Trial) map[Tx]*Obstacle {
 		if len(found) == 0 {
 			break
 		}
+
 		changed := map[string]bool{}
 		for tx, o := range found {
 			waiting[tx] = o
@@ -84,7 +85,9 @@ func (m *Merge) Hold(incoming []Incoming, trial Trial) map[Tx]*Obstacle {
 	}
 
 	for _, t := range incoming {
-		if o, waits := waiting[t.Tx]; waits && (o == nil && trial.Might(t) || o != nil && !o.isPermanent) && m.retry(t, byRow, trial) {
+		o, waits := waiting[t.Tx]
+		canRetry := waits && (o == nil && trial.Might(t) || o != nil && !o.isPermanent)
+		if canRetry && m.retry(t, byRow, trial) {
 			delete(waiting, t.Tx)
 		}
 	}
@@ -93,7 +96,8 @@ func (m *Merge) Hold(incoming []Incoming, trial Trial) map[Tx]*Obstacle {
 
 // SetExcluded excludes a transaction from the merge or includes it again, and invalidates its rows.
 func (m *Merge) Leave(tx Tx, rows []string, excluded bool) {
-	if m.Left[tx] = excluded; !excluded {
+	m.Left[tx] = excluded
+	if !excluded {
 		delete(m.Left, tx)
 	}
 	m.Forget(rows)
@@ -120,6 +124,7 @@ func (m *Merge) retry(t Incoming, byRow map[string][]Incoming, trial Trial) bool
 	if m.Obstacle(t) == nil && !slices.ContainsFunc(t.Rows, hasBlockedTx) && trial.Late(t, before) {
 		return true
 	}
+
 	m.Left[t.Tx] = true
 	for i, row := range t.Rows {
 		m.rows[row] = before[i]
@@ -166,12 +171,19 @@ func (r *Merged) choosesExcluded(a *Act) bool {
 			}
 		}
 	}
+
 	// Every edit asserts that the row exists, which does not make it a choice.
 	if a.Field == Existence && (!a.Chooses || len(r.opsOf(a.Tx)) > 1 && !a.Makes) {
 		return false
 	}
 	return slices.ContainsFunc(m.ownOps(1).forField(a.Field), func(w *Act) bool {
-		return m.Left[w.Tx] && m.isChoice(a) && !m.restoresField(a) && (w.isAddition() && m.sawOp(a, w) || !w.isAddition() && m.isChosenBy(a, w))
+		if !m.Left[w.Tx] || !m.isChoice(a) || m.restoresField(a) {
+			return false
+		}
+		if w.isAddition() {
+			return m.sawOp(a, w)
+		}
+		return m.isChosenBy(a, w)
 	})
 }
 
@@ -210,6 +222,7 @@ func (r *Merged) blockingField(a *Act) (field string, blocked bool) {
 	case !value.Equal(cell[at].Value, cell.Shown()):
 		return a.Field, true
 	}
+
 	// Equal values normally merge, but not as parts of different atomic transactions. If both sides take the
 	// last item out of stock for different orders, both write stock=0, and only one order may go through.
 	return a.Field, slices.ContainsFunc(cell, func(x Alternative) bool {

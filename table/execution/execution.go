@@ -242,8 +242,10 @@ func (o *Outcome) Reset() {
 	o.Verdict = object.VerdictApplied
 	o.Exclusion = nil
 	o.Effects = o.Effects[:0]
-	o.CostUnits, o.Ruled, o.Timed = 0, false, false
-	o.Result, o.Events, o.Place = nil, nil, Place{}
+	o.CostUnits = 0
+	o.Ruled, o.Timed = false, false
+	o.Result, o.Events = nil, nil
+	o.Place = Place{}
 	o.Memory = o.Memory[:0]
 }
 

@@ -199,7 +199,8 @@ func DictOf(names []string, by Rules) *Dict {
 			e.rowPrefix = key.TablePrefix(name)
 			e.schemaKey, e.tableErr = key.Schema(name)
 		}
-		if e.fieldErr = value.CheckName(name); e.fieldErr == nil {
+		e.fieldErr = value.CheckName(name)
+		if e.fieldErr == nil {
 			e.text = object.AppendText(nil, name)
 			e.typeUnit = name + typeSuffix
 		}
