@@ -134,6 +134,42 @@ func TestPolkaReleasesALock(t *testing.T) {
 	}
 }
 
+// TestLockFollowsTheLatestPrecommit has a delegate precommit two blocks in turn, and then proposes the first
+// block again. The delegate must be locked on the second one, also after a crash.
+//
+// A delegate ignores an old block unless it has the latest polka, which would hide a stale lock. So the first
+// block is made for round 2, where it passes for new, and the other delegates prevote it ahead of time.
+func TestLockFollowsTheLatestPrecommit(t *testing.T) {
+	for name, crash := range map[string]bool{"running": false, "restarted": true} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			first := b.propose(2)
+			b.vote(prevote, 0, first.ID, 0, 1, 2)
+			second := b.propose(1)
+			b.vote(prevote, 1, second.ID, 0, 1, 2)
+			if !b.hasVoted(precommit, 0, first.ID) || !b.hasVoted(precommit, 1, second.ID) {
+				t.Fatalf("the delegate has not precommitted both blocks: %v", b.said)
+			}
+
+			if crash {
+				b.restart()
+			}
+			if p := b.promise; p.locked != second.ID || p.lockedIn != 1 {
+				t.Errorf("locked on %s in round %d, want %s in round 1", p.locked.Short(), p.lockedIn, second.ID.Short())
+			}
+
+			b.tell(b.note(2, statement{proposal, 1, 2, first.ID}, first))
+			b.vote(prevote, 2, object.Hash{}, 0)
+			if got := b.proposal(); got == nil || got.ID != first.ID {
+				t.Fatalf("the first block is not the proposal of round %d", b.number)
+			}
+			if b.hasVoted(prevote, 2, first.ID) {
+				t.Error("the delegate prevotes the first block against its lock on the second")
+			}
+		})
+	}
+}
+
 func TestEvidence(t *testing.T) {
 	b := newBench(t)
 	b.vote(prevote, 0, object.Hash{1}, 1)

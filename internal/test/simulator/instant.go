@@ -174,9 +174,50 @@ func (r *instantRules) hold(w *world, host int, v vote) {
 	if v.kind == precommit && !r.hasQuorum(w, vote{prevote, v.height, v.round, v.about}) {
 		w.wrong("host %d: precommits without a quorum of prevotes in round %d at height %d", host, v.round, v.height)
 	}
+	if v.kind == precommit {
+		r.checkStoredLock(w, host, v)
+	}
 	if v.kind == prevote && lock != nil && lock.about != v.about && !r.hasQuorumIn(w, v, lock.round+1, v.round) {
 		w.wrong("host %d: prevotes against its lock of round %d at height %d", host, lock.round, v.height)
 	}
+}
+
+// checkStoredLock checks that a host which sends a precommit for a block has a lock on that block, or a lock
+// of a later round, on its disk. Votes alone would not show a stale lock: a delegate also ignores proposals
+// that contradict its latest polka, and that hides the lock while at most a third of the delegates lie.
+func (r *instantRules) checkStoredLock(w *world, host int, v vote) {
+	for _, record := range slices.Backward(w.hosts[host].disk) {
+		if record.Kind != consensus.RecordPromise {
+			continue
+		}
+
+		lock, err := decodeLock(record.Data)
+		switch {
+		case err != nil:
+			w.wrong("host %d: has stored a malformed promise: %v", host, err)
+		case lock.height == v.height && lock.round <= v.round && lock != v:
+			w.wrong("host %d: precommits in round %d at height %d, but keeps its lock of round %d",
+				host, v.round, v.height, lock.round)
+		}
+		return
+	}
+}
+
+// decodeLock returns the lock in a promise record, as the precommit that took it.
+func decodeLock(data []byte) (vote, error) {
+	r := object.NewReader(data)
+	r.ArrayOf(8)
+	consensus.ReadVersion(r)
+	lock := vote{kind: precommit, height: r.Uint()}
+
+	r.Uint() // the current round
+	for range r.Array(precommit) {
+		r.Skip(2) // a statement of that round
+	}
+
+	lock.about = r.Hash()
+	lock.round = r.Uint()
+	return lock, r.Err()
 }
 
 // hasQuorumIn says whether a vote has a quorum in any round from one to another.
