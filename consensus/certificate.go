@@ -10,7 +10,7 @@ import (
 // DomainCertificate is the signature domain of attestations.
 const DomainCertificate key.Domain = "aergo/certificate/v1"
 
-// Certificate is the signatures of a quorum of delegates under a final block.
+// Certificate holds the signatures of a quorum of delegates on a final block.
 type Certificate struct {
 	Branch    object.Hash
 	Height    uint64
@@ -25,8 +25,8 @@ type Signed struct {
 	Signature key.Signature
 }
 
-// Statement returns the hash that delegates sign to certify a final block. The lineage is part of every
-// signature.
+// AttestationHash returns the hash that delegates sign to certify a final block. It omits the lineage, which
+// every signature covers anyway.
 func Statement(branch object.Hash, height uint64, id, delegates object.Hash) object.Hash {
 	b := object.AppendArray(make([]byte, 0, 128), 5)
 	b = object.AppendUint(b, Version)
@@ -42,13 +42,13 @@ func Attest(by Signer, b *Block) Attestation {
 	return Attestation{Height: b.Height, ID: b.ID, Delegates: b.Delegates, Signer: by.Public(), Signature: signature}
 }
 
-// Verify verifies the signature of an attestation. The engine decides whether the signer counts.
+// Verify verifies the signature of an attestation. It does not check that the signer is a delegate.
 func (a *Attestation) Verify(lineage, branch object.Hash, verifier Verifier) error {
 	return verifier.Verify(a.Signer, DomainCertificate, lineage, Statement(branch, a.Height, a.ID, a.Delegates), a.Signature)
 }
 
-// Verify verifies a certificate with the keys of its delegates, in ascending order. The error wraps
-// ErrInvalid or key.ErrBadSignature.
+// Verify checks that a quorum of delegates has signed c. The delegates must be in ascending order. The error
+// wraps ErrInvalid or key.ErrBadSignature.
 func (c *Certificate) Verify(lineage object.Hash, delegates []key.Public, verifier Verifier) error {
 	quorum, known := QuorumOf(c.Delegates, delegates)
 	if !known {
@@ -57,7 +57,7 @@ func (c *Certificate) Verify(lineage object.Hash, delegates []key.Public, verifi
 	if len(c.Signed) < quorum {
 		return fmt.Errorf("certificate of %s: %w: %d signatures, want %d", c.ID.Short(), ErrInvalid, len(c.Signed), quorum)
 	}
-	what := Statement(c.Branch, c.Height, c.ID, c.Delegates)
+	hash := Statement(c.Branch, c.Height, c.ID, c.Delegates)
 	next := 0
 	for _, s := range c.Signed {
 		for next < len(delegates) && delegates[next] != s.Key {
@@ -67,7 +67,7 @@ func (c *Certificate) Verify(lineage object.Hash, delegates []key.Public, verifi
 			return fmt.Errorf("certificate of %s: %w: %s is no delegate or out of order", c.ID.Short(), ErrInvalid, s.Key.Short())
 		}
 		next++
-		if err := verifier.Verify(s.Key, DomainCertificate, lineage, what, s.Signature); err != nil {
+		if err := verifier.Verify(s.Key, DomainCertificate, lineage, hash, s.Signature); err != nil {
 			return err
 		}
 	}
@@ -108,8 +108,8 @@ func AppendSigned(b []byte, all []Signed) []byte {
 	return b
 }
 
-// ReadSigned reads a list of signatures without verifying them. Their keys must ascend, so that none counts
-// twice.
+// ReadSigned reads a list of signatures without verifying them. It requires strictly ascending keys, so that
+// no delegate counts twice.
 func ReadSigned(r *object.Reader) []Signed {
 	var all []Signed
 	for i := range r.Array(MaxDelegates) {
@@ -122,18 +122,18 @@ func ReadSigned(r *object.Reader) []Signed {
 	return all
 }
 
-// LightClient follows the changes of delegates of a chain by certificates and headers alone. It
-// begins with lineage, branch and first delegates, which are in the Directory.
+// LightClient follows a chain's changes of delegates using only headers and certificates. Its initial value
+// holds the lineage, branch and first delegates from the Directory.
 type LightClient struct {
 	Lineage   object.Hash
 	Branch    object.Hash
-	Delegates object.Hash // set whose certificate comes next
-	Height    uint64      // of the last header accepted
+	Delegates object.Hash // hash of the set that must sign the next certificate
+	Height    uint64      // height of the last accepted header
 }
 
-// Accept verifies that a header is final, by a certificate of the current delegates. keys are their
-// keys in ascending order. It returns the light client after the header; l does not change. Every
-// change of delegates has a certificate.
+// Accept verifies that c certifies the header raw and is signed by the current delegates, whose keys must be
+// in ascending order. It returns the client's state after the header, and leaves l unchanged. A client may
+// skip headers, but no change of delegates; engines certify every such change.
 func (l LightClient) Accept(raw []byte, c *Certificate, keys []key.Public, read Reader, verifier Verifier) (LightClient, error) {
 	h, err := read(raw)
 	if err != nil {

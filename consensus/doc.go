@@ -1,20 +1,19 @@
-// Package consensus defines what a consensus engine is: a pure state machine that orders blocks.
+// Package consensus defines the interface of a consensus engine, a pure state machine that orders blocks, and
+// the formats that all engines share: headers, messages, certificates, evidence and records. FORMAT.md
+// specifies the formats.
 //
-// An engine takes one Input after another and returns Outputs: records to write, messages to send,
-// decisions. It has no clock, socket, disk, goroutine or randomness of its own, so the same inputs
+// An engine consumes one Input at a time and returns Outputs: records to write, messages to send, and
+// decisions. It has no clock, socket, disk, goroutine or randomness of its own. The same inputs therefore
 // give the same outputs on every machine, and a whole cluster can run in one process from a seed
-// (internal/test/simulator). The driver, package net/replica, gives the engine the time, the
-// messages of other nodes and the results of its requests, and carries out the outputs in their
-// order.
+// (internal/test/simulator). A driver, package net/replica, feeds the engine the time, the messages of peers
+// and the results of its requests, and carries out the outputs in order.
 //
-// An engine sends a promise only once the record of it is synced: the Send comes after the Synced
-// of the Write that it depends on.
+// A delegate must not contradict its own votes, even after a crash. So an engine first writes a record of a
+// vote (RecordPromise), and emits the Send only after the driver has answered the Write with Synced.
 //
-// A Protocol makes the engines of one repository. Drivers know no more of an engine than the
-// interfaces of this package, and the formats that all engines share: headers, messages,
-// certificates, evidence, and the common part of records. FORMAT.md specifies them.
+// A Protocol creates the engines of one repository. The sub-packages dpos, instant, raft and solo are
+// engines, and finalchain holds the code that instant and raft share. Every engine passes the suite in
+// internal/test/conformance.
 //
-// The package does not know the contents of blocks, executes no transactions, and does not decide
-// who may be a delegate. The packages dpos, instant, raft and solo below it are engines; prompt has
-// what instant and raft share. Every engine passes internal/test/conformance.
+// This package does not read the contents of blocks, execute transactions, or decide who may be a delegate.
 package consensus

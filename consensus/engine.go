@@ -7,28 +7,28 @@ import (
 
 // Engine is the consensus engine of one node. It is not safe for concurrent use.
 type Engine interface {
-	// Step handles one input and returns the outputs that follow from it, in the order in which the
-	// driver carries them out. It ignores invalid messages of other nodes.
+	// Step handles one input and returns the resulting outputs, in the order in which the driver must carry
+	// them out. It ignores invalid messages from peers.
 	Step(Input) []Output
 	// Status returns the head and the last final block.
 	Status() Status
-	// Records returns records from which Protocol.NewEngine makes an engine like this one. They can
-	// replace all earlier records in one atomic write. The first one is a RecordState, and the promises
-	// of this node's delegate are among them.
+	// Records returns a compact list of records from which Protocol.NewEngine restores this engine. The
+	// driver may atomically replace all earlier records with it. The list begins with a RecordState, and
+	// includes the promises of this node's delegate.
 	Records() []Record
-	// State returns the encoded state of the engine after a block: the head, or another block that the
-	// engine may still build on. It is false for any other block. The validity of the next block depends
-	// on this state alone, and all nodes compute the same one.
+	// State returns the encoded engine state after a block, which must be the head or another block that the
+	// engine may still build on. For other blocks it returns false. All nodes compute the same state, and the
+	// validity of the next block depends on nothing else.
 	State(block object.Hash) ([]byte, bool)
-	// Body returns the operations on delegates that the next block must contain: those in a given body
-	// that only the engine can verify, and those that follow from a change of the electorate. Producers
-	// make their blocks with it; other nodes call it with the body of the block and compare. The parent
-	// must be a block that State knows.
+	// Body returns the body that a block on parent must have. It keeps the valid operations of body that only
+	// the engine can verify, such as convictions, and adds the operations that follow from c. A producer puts
+	// the result into its block; a validator passes the block's body and compares. State must know the
+	// parent.
 	Body(parent object.Hash, body []byte, c Change) []byte
-	// Producers returns the producers of n slots from one on, as far as the head determines them. If the
-	// head is in a later slot, it begins after that.
+	// Producers returns the producers of n slots starting at fromSlot, as far as the head determines them. If
+	// the head is in that slot or a later one, the list starts after the head.
 	Producers(fromSlot uint64, n int) []key.Public
-	// View returns the proposer schedule and the election, for people.
+	// View returns the proposer schedule and the election, for display.
 	View() View
 }
 
@@ -37,7 +37,7 @@ type Status struct {
 	Head        object.Hash // block that the next one is built on
 	HeadHeight  uint64
 	HeadSlot    uint64
-	Final       object.Hash // never taken back
+	Final       object.Hash // last final block; never reverted
 	FinalHeight uint64
 }
 
@@ -52,7 +52,7 @@ type Verifier interface {
 	Verify(pub key.Public, d key.Domain, lineage, id object.Hash, sig key.Signature) error
 }
 
-// Peer is the driver's number for another node. Peer 0 is Everyone.
+// Peer is the number by which the driver identifies another node to the engine. Peer 0 is Everyone.
 type Peer uint32
 
 // Everyone addresses a message to all other nodes.
@@ -61,28 +61,29 @@ const Everyone Peer = 0
 // Input is an event for an engine.
 type Input interface{ input() }
 
-// Tick is the time, in milliseconds since 1970. A driver sends at least four in each slot.
+// Tick gives the engine the time, in milliseconds since 1970. A driver sends at least four ticks per slot.
 type Tick struct{ NowMillis uint64 }
 
-// Received is a message from another node. The engine verifies all of it.
+// Received delivers a message from a peer. The message is untrusted, and the engine verifies it.
 type Received struct {
 	From    Peer
 	Message Message
 }
 
-// Synced says that all writes up to a number survive a crash.
+// Synced reports that all writes up to and including the numbered write are durable.
 type Synced struct{ Write uint64 }
 
 // Built answers a Produce. Raw is the encoding of Produce.Header with Content and Operations filled in;
 // Operations is the hash of Body. The engine keeps both slices.
 type Built struct{ Raw, Body []byte }
 
-// Work tells a prompt engine what waits for a block at this node. The engine forgets it when it asks for a
-// block and when one is final; the driver then tells it again what is left.
+// Work tells an engine with Genesis.Prompt whether this node has work for a block. The engine forgets the
+// work when it asks for a block and when a block becomes final, so the driver must then report any remaining
+// work again.
 type Work struct {
 	NowMillis uint64
-	Waits     bool // something may need a block; the other delegates have been sent it, unless it is Own
-	Own       bool // something can only be in a block that this node produces
+	Waits     bool // work may need a block; unless Own is set, the other delegates were sent it too
+	Own       bool // some of the work can only go into a block that this node produces
 }
 
 // Executed answers an Execute.
@@ -101,34 +102,34 @@ func (Work) input()     {}
 // Output is a request or a decision of an engine.
 type Output interface{ output() }
 
-// Write asks to append a record. Writes are numbered from 1 and survive in order: a crash may lose
-// the last ones, if they were not synced. The driver syncs soon and answers with Synced.
+// Write asks the driver to append a record. Writes are numbered from 1 and become durable in order, so a
+// crash loses at most a suffix of the unsynced writes. The driver syncs promptly and answers with Synced.
 type Write struct {
 	Number uint64
 	Record Record
 }
 
-// Send asks to send a message. It may be lost, delayed or doubled.
+// Send asks the driver to send a message. The message may be lost, delayed or duplicated.
 type Send struct {
 	To      Peer
 	Message Message
 }
 
-// Produce asks this node's delegate for a block in the current slot. The driver answers with Built
+// Produce asks the driver to build this node's block for the current slot. The driver answers with Built
 // before the slot ends, or not at all.
 //
-// The driver fills in Content and Operations of Header, and changes nothing else. Operations is
-// HashBody of Engine.Body. If there is no work, the driver answers with an idle block, which only
-// votes: its Content is zero. If Rests is true it need not answer then.
+// The driver fills in Content and Operations of Header, and changes nothing else. Operations is the HashBody
+// of Engine.Body. Without work the driver builds an idle block, which has a zero Content and serves only to
+// vote, or it may skip the block if Rests is set.
 //
-// A prompt engine (Genesis.Prompt) always gets an answer, however long it takes: an empty Built for no block.
+// An engine with Genesis.Prompt always gets an answer, however late. An empty Built means no block.
 type Produce struct {
 	Header Header
 	Body   []byte // operations that the engine wants in the block; may be empty
 	Rests  bool   // no block is needed if there is no work
 }
 
-// Execute asks to validate the content of a block. The parent's content was found valid before. The block
+// Execute asks the driver to validate the content of a block whose parent is known to be valid. The block
 // cannot become the head until the driver has answered with Executed.
 type Execute struct{ Block *Block }
 
@@ -139,7 +140,7 @@ type HeadChanged struct {
 	Height uint64
 }
 
-// Finalised says that a block and all its ancestors are final.
+// Finalised announces that a block and all its ancestors are final.
 type Finalised struct {
 	ID     object.Hash
 	Height uint64
@@ -154,8 +155,8 @@ type Certified struct {
 	Delegates   []key.Public // set that the certificate names, ascending
 }
 
-// Renew asks to register another hash chain for this node's delegate in the Directory, because few values
-// are left in the current one. The engine repeats it until that has happened.
+// Renew asks the driver to register a new hash chain for this node's delegate in the Directory, because the
+// current chain is nearly used up. The engine repeats the request until the chain is registered.
 type Renew struct{ Anchor object.Hash }
 
 func (Write) output()       {}
@@ -168,28 +169,28 @@ func (Convicted) output()   {}
 func (Certified) output()   {}
 func (Renew) output()       {}
 
-// Message is a message between engines. An engine that needs others than these has them in a Note.
+// Message is a message between engines. An engine wraps messages in formats of its own in a Note.
 type Message interface{ message() }
 
-// Announce contains blocks, parents before children.
+// Announce carries blocks, parents before children.
 type Announce struct{ Blocks []*Block }
 
-// Want asks for a block and its ancestors that the sender lacks. The answer is an Announce with as
-// many as fit, lowest first.
+// Want requests a block and the ancestors that the sender lacks. The answer is an Announce with as many of
+// the blocks as fit, lowest first.
 type Want struct {
 	ID   object.Hash
-	Have []object.Hash // blocks that the sender has, newest first, with growing distances
+	Have []object.Hash // blocks that the sender has, newest first, at growing distances
 }
 
-// Standing is the sender's head and final height. Nodes repeat it, so that lost messages do no harm.
+// PeerStatus announces the sender's head and final height. Nodes send it periodically, so that a peer that
+// has lost messages notices that it is behind.
 type Standing struct {
 	Head  object.Hash
 	Final uint64       // height
-	Vote  *Attestation // one of the sender's newest; nil if none
+	Vote  *Attestation // a recent attestation by the sender; may be nil
 }
 
-// Attestation is one delegate's signature under a final block. A quorum of attestations makes a
-// Certificate.
+// Attestation is one delegate's signature on a final block. A quorum of attestations forms a Certificate.
 type Attestation struct {
 	Height    uint64
 	ID        object.Hash
@@ -198,7 +199,7 @@ type Attestation struct {
 	Signature key.Signature
 }
 
-// Accuse contains evidence against a delegate.
+// Accuse carries evidence that a delegate has signed conflicting headers.
 type Accuse struct{ Evidence Evidence }
 
 func (Announce) message()    {}

@@ -8,7 +8,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Limits of the records in this package.
+// The format version and size limits of headers and blocks.
 const (
 	Version       = 1
 	MaxExtraBytes = object.MaxConsensusBytes
@@ -17,9 +17,8 @@ const (
 	headerItems   = 13
 )
 
-// Header is the part of a block's header that consensus reads. The delegates' chain has no other
-// fields and uses Encode and DecodeHeader. A chain with more in its headers needs a Reader of its
-// own.
+// Header is the part of a block header that consensus reads. Headers of the delegates' chain have no other
+// fields, and use Encode and DecodeHeader. A chain with larger headers needs its own HeaderDecoder.
 type Header struct {
 	Lineage       object.Hash
 	Branch        object.Hash // zero on the Directory's own chain
@@ -32,14 +31,14 @@ type Header struct {
 	Delegates     object.Hash // HashKeys of the set that makes this height final
 	NextDelegates object.Hash // HashKeys of the set of the next height
 	Producer      key.Public
-	Extra         []byte // format of the engine; at most MaxExtraBytes
+	Extra         []byte // engine-specific; at most MaxExtraBytes
 }
 
-// Reader decodes a header from the record whose hash is the block's id.
+// HeaderDecoder decodes a header from the bytes whose hash is the block's ID.
 type Reader func(raw []byte) (*Header, error)
 
-// Block is a header with its producer's seal over the id (key.DomainBlock), and the operations on
-// delegates in the block. It is immutable.
+// Block is a header, its producer's signature on the ID (the seal, in key.DomainBlock), and a body with
+// operations on the set of delegates. It is immutable.
 type Block struct {
 	Header
 	ID   object.Hash // Sum(Raw)
@@ -48,8 +47,8 @@ type Block struct {
 	Body []byte
 }
 
-// Open returns the block with these parts, which it keeps. It checks sizes and the hash of the body, and
-// does not verify the seal.
+// NewBlock assembles a block from its parts, and retains the slices. It checks the sizes and the hash of the
+// body, but does not verify the seal.
 func Open(read Reader, raw []byte, seal key.Signature, body []byte) (*Block, error) {
 	if len(raw) > MaxRawBytes || len(body) > MaxBodyBytes {
 		return nil, fmt.Errorf("%w: block of %d and %d bytes", object.ErrMalformed, len(raw), len(body))
@@ -64,7 +63,7 @@ func Open(read Reader, raw []byte, seal key.Signature, body []byte) (*Block, err
 	return &Block{Header: *h, ID: object.Sum(raw), Raw: raw, Seal: seal, Body: body}, nil
 }
 
-// HashBody returns Header.Operations of a body: its hash, or zero if it is empty.
+// HashBody returns the value of Header.Operations for a body: its hash, or zero for an empty body.
 func HashBody(body []byte) object.Hash {
 	if len(body) == 0 {
 		return object.Hash{}
@@ -88,14 +87,14 @@ func (h *Header) Encode() []byte {
 	return object.AppendBytes(b, h.Extra)
 }
 
-// Equal says whether two headers have the same fields.
+// Equal reports whether two headers have the same fields.
 func (h *Header) Equal(other *Header) bool {
 	return h.Lineage == other.Lineage && h.Branch == other.Branch && h.Height == other.Height && h.Slot == other.Slot && h.TimeMillis == other.TimeMillis &&
 		h.Parent == other.Parent && h.Content == other.Content && h.Operations == other.Operations && h.Delegates == other.Delegates &&
 		h.NextDelegates == other.NextDelegates && h.Producer == other.Producer && bytes.Equal(h.Extra, other.Extra)
 }
 
-// DecodeHeader is the Reader for headers that Encode has written. The error wraps object.ErrMalformed.
+// DecodeHeader decodes a header written by Header.Encode. The error wraps object.ErrMalformed.
 func DecodeHeader(raw []byte) (*Header, error) {
 	r := object.NewReader(raw)
 	r.ArrayOf(headerItems)
@@ -120,7 +119,7 @@ func (b *Block) Encode() []byte {
 	return object.AppendBytes(out, b.Body)
 }
 
-// DecodeBlock decodes a block.
+// DecodeBlock decodes a block written by Block.Encode. It does not verify the seal.
 func DecodeBlock(read Reader, data []byte) (*Block, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(4)
@@ -132,7 +131,7 @@ func DecodeBlock(read Reader, data []byte) (*Block, error) {
 	return Open(read, raw, seal, body)
 }
 
-// ReadVersion reads the version at the beginning of a record.
+// ReadVersion reads and checks the version number at the beginning of a record.
 func ReadVersion(r *object.Reader) {
 	r.Version(Version)
 }

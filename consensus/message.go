@@ -8,7 +8,7 @@ import (
 
 // Bounds of messages.
 const (
-	MaxRun          = 64 // blocks in an Announce, ids in a Want
+	MaxRun          = 64 // blocks in an Announce, IDs in a Want
 	MaxMessageBytes = MaxRun*(MaxBlockBytes+8) + MaxNoteBytes + 256
 	MaxBlockBytes   = MaxRawBytes + MaxBodyBytes + 128 // of Block.Encode
 )
@@ -74,7 +74,7 @@ func appendBlocks(b []byte, blocks []*Block) []byte {
 	return b
 }
 
-// DecodeMessage decodes a message of at most MaxMessageBytes. It keeps data. The error wraps
+// DecodeMessage decodes a message of at most MaxMessageBytes. The result retains data. The error wraps
 // object.ErrMalformed.
 func DecodeMessage(read Reader, data []byte) (Message, error) {
 	if len(data) > MaxMessageBytes {

@@ -8,13 +8,14 @@ import (
 // DomainNote is the signature domain of notes.
 const DomainNote key.Domain = "aergo/note/v1"
 
-// MaxNoteBytes bounds Note.Data. It has room for the signatures of all delegates under each of MaxRun blocks.
+// MaxNoteBytes bounds Note.Data. It is large enough for the signatures of all delegates on MaxRun blocks.
 const MaxNoteBytes = 1 << 20
 
-// Note is a message in an engine's own format. Drivers read only its blocks, whose contents they send along.
+// Note is a message in an engine's own format. Drivers read only its Blocks, in order to send their contents
+// along.
 //
-// The signature covers Data alone, so Data has to name the chain and the blocks that it speaks of. A note
-// that proves itself, such as one with the signatures of a quorum, needs no signer.
+// The signature covers only Data, so Data must identify the chain and the blocks that it refers to. A note
+// that authenticates itself, for example with the signatures of a quorum, needs no signer.
 type Note struct {
 	Data      []byte
 	Blocks    []*Block   // at most MaxRun, parents before children
@@ -22,17 +23,17 @@ type Note struct {
 	Signature key.Signature
 }
 
-// SignNote returns a signed note. It keeps data and blocks.
+// SignNote returns a signed note. It retains data and blocks.
 func SignNote(by Signer, lineage object.Hash, data []byte, blocks ...*Block) Note {
 	return Note{Data: data, Blocks: blocks, Signer: by.Public(), Signature: by.Sign(DomainNote, lineage, object.Sum(data))}
 }
 
-// Verify verifies the signature of a note. The engine decides whether the signer counts.
+// Verify verifies the signature of a note. It does not check that the signer is a delegate.
 func (n *Note) Verify(lineage object.Hash, verifier Verifier) error {
 	return verifier.Verify(n.Signer, DomainNote, lineage, object.Sum(n.Data), n.Signature)
 }
 
-// BlocksIn returns the blocks that a message contains.
+// BlocksIn returns the blocks that m carries.
 func BlocksIn(m Message) []*Block {
 	switch m := m.(type) {
 	case Announce:

@@ -8,35 +8,35 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrInvalid is wrapped by errors about data that breaks a rule of a protocol.
+// ErrInvalid is wrapped by errors about data that violates a consensus rule.
 var ErrInvalid = errors.New("invalid")
 
-// Protocol is the consensus protocol of one repository, with the parameters and the first delegates that
-// are in its Directory. It is immutable and safe for concurrent use.
+// Protocol is the consensus protocol of one repository, with the parameters and first delegates recorded in
+// its Directory. It is immutable and safe for concurrent use.
 type Protocol interface {
-	// Genesis returns the beginning of the delegates' chain.
+	// Genesis returns the starting point of the delegates' chain.
 	Genesis() Genesis
-	// NewEngine returns the engine of a node. records are those of an earlier engine in the order
-	// in which they were written, and may begin with those that Engine.Records returned. A new node
-	// has none. A node that joins begins with a RecordState of another node, whose hash the caller has
-	// verified. signer is nil for a node that only follows.
+	// NewEngine returns the engine of a node. records are the records of an earlier run in the order written,
+	// and may begin with the result of Engine.Records. A founding node has none. A joining node passes a
+	// peer's RecordState, whose hash the caller must have verified. signer is nil for a node that follows the
+	// chain without voting.
 	NewEngine(signer Signer, records []Record) (Engine, error)
-	// VerifyEvidence returns the delegate that evidence convicts, or an error if it is no proof.
+	// VerifyEvidence returns the delegate that e convicts, or an error if e proves nothing.
 	VerifyEvidence(e Evidence) (key.Public, error)
 }
 
-// Genesis is the beginning of a chain, for any protocol.
+// Genesis is the starting point of a chain, in terms common to all protocols.
 type Genesis struct {
 	Lineage    object.Hash
 	Branch     object.Hash
-	ID         object.Hash // of the block before the first one
-	Height     uint64      // of that block
-	TimeMillis uint64      // at which slot 1 begins
+	ID         object.Hash // ID of the parent of the first block
+	Height     uint64      // height of that parent
+	TimeMillis uint64      // start of slot 1
 	SlotMillis uint64      // length of a slot
-	RoundSlots uint64      // slots in which every delegate has a turn
+	RoundSlots uint64      // number of slots in which every delegate gets a turn
 	Delegates  object.Hash // HashKeys of the first delegates
-	// Prompt says that the engine asks for a block as soon as it is told of Work, and that a slot may have
-	// many blocks. A slot is then the time after which a leader that makes none is replaced.
+	// Prompt is set if the engine asks for a block as soon as it receives Work, instead of once per slot. A
+	// slot may then hold many blocks, and its length is the timeout for replacing a silent leader.
 	Prompt bool
 }
 
@@ -51,7 +51,7 @@ func (g Genesis) SlotAt(millis uint64) uint64 {
 // StartOf returns the time at which a slot begins, in milliseconds since 1970. Slots count from 1.
 func (g Genesis) StartOf(slot uint64) uint64 { return g.TimeMillis + (slot-1)*g.SlotMillis }
 
-// Electorate is the candidates and votes of a network by public key, as read from the Directory.
+// Electorate lists the candidates and stake votes of a network, as read from the Directory.
 type Electorate struct {
 	Candidates []Eligible // ascending by key
 	Accounts   []Account  // ascending by key
@@ -60,34 +60,33 @@ type Electorate struct {
 // Eligible is a candidate in an Electorate.
 type Eligible struct {
 	Key      key.Public
-	Anchor   object.Hash // of its hash chain: see package hashchain
+	Anchor   object.Hash // anchor of the candidate's hash chain: see package hashchain
 	Resigned bool
 }
 
-// Account is a stake in an Electorate and its vote.
+// Account is a stake in an Electorate, with the candidate it votes for.
 type Account struct {
 	Key   key.Public
 	Stake uint64
-	For   key.Public // candidate that it votes for; zero if none
+	For   key.Public // zero if the account votes for no candidate
 }
 
-// Change is the change of the electorate by a block. It is zero if the block does not change the
-// Directory.
+// Change is the electorate before and after a block. It is zero if the block does not change the Directory.
 type Change struct{ Before, After Electorate }
 
-// View is the proposer schedule and the election as of an engine's head and clock, for people. Engines
-// leave fields zero that they have no use for.
+// View describes the proposer schedule and the election as of an engine's head and clock, for display. Fields
+// that do not apply to an engine are zero.
 type View struct {
 	Now         uint64 // slot of the engine's clock; 0 before the first tick
-	Slot        uint64 // of the newest block
-	Round       uint64 // of Now, or of the newest block if that is later
+	Slot        uint64 // slot of the newest block
+	Round       uint64 // round of Now, or of the newest block if that is later
 	Term        uint64 // last term whose election is in a block
 	Era         uint64 // completed handovers between sets of delegates
-	Rests       bool   // no block is needed until there is work
-	Waits       bool   // too few delegates are online to make a block final; those vote only from time to time
+	Rests       bool   // the chain is idle: no block is needed until there is work
+	Waits       bool   // too few delegates are online to finalize a block, so votes are infrequent
 	Handover    bool   // a handover is under way
 	FinalHeight uint64
-	Quorum      int          // number of Seats that have to be there for a block to become final
+	Quorum      int          // number of delegates needed to finalize a block
 	Prevoted    uint64       // slot of the highest block with a quorum of prevotes
 	Seats       []Seat       // by ascending key
 	Extra       key.Public   // delegate with a second slot in this round
@@ -95,31 +94,31 @@ type View struct {
 	Candidates  []Candidate  // by descending weight, then by ascending key
 }
 
-// Seat is the record of a delegate.
+// Seat describes an elected delegate.
 type Seat struct {
 	Key       key.Public
-	Place     int         // in the order of this round, from 0; -1 if it takes no turn
-	Revealed  bool        // whether it has revealed its in-value in this round
-	In        object.Hash // last in-value revealed; the anchor before the first
+	Place     int         // position in this round's order, from 0; -1 if the delegate has no turn
+	Revealed  bool        // the delegate has revealed its in-value in this round
+	In        object.Hash // last in-value (hash chain preimage) revealed; the anchor before the first
 	Lost      uint64      // slots missed since it was elected
-	Missed    uint64      // slots missed in a row; the second excludes it
+	Missed    uint64      // slots missed in a row; two lead to exclusion
 	Failures  uint64      // times excluded in this term
-	ExcludeTo uint64      // first round after its exclusion; 0 if it never was excluded
+	ExcludeTo uint64      // first round after the exclusion; 0 if never excluded
 	Jailed    bool
 }
 
-// Candidate is a candidate with the votes for it.
+// Candidate is a candidate for a seat, with the stake that backs it.
 type Candidate struct {
 	Key      key.Public
-	Anchor   object.Hash // of its hash chain
+	Anchor   object.Hash // anchor of its hash chain
 	Weight   uint64      // total stake of the votes for it
 	Stake    uint64      // its own stake
 	Resigned bool
-	Jailed   bool // convicted
-	Sits     bool
+	Jailed   bool // convicted of signing conflicting headers
+	Sits     bool // currently holds a seat
 }
 
-// HasSeat says whether a key is that of a delegate, or will be after the next handover.
+// HasSeat reports whether k is a delegate now, or will be after the next handover.
 func (v *View) HasSeat(k key.Public) bool {
 	return slices.Contains(v.Next, k) || slices.ContainsFunc(v.Seats, func(s Seat) bool { return s.Key == k })
 }

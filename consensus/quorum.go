@@ -16,15 +16,16 @@ const MaxDelegates = 64
 // common if fewer than a third are faulty.
 func Quorum(n int) int { return 2*n/3 + 1 }
 
-// Majority returns the smallest number above half of n: the quorum of delegates who may fail, but never lie.
+// Majority returns the smallest number above half of n. It is a sufficient quorum if delegates may crash but
+// are otherwise honest.
 func Majority(n int) int { return n/2 + 1 }
 
-// HashKeys returns the hash by which headers and certificates name a set of delegates with a Quorum of more
-// than two thirds. The keys must be in ascending order.
+// HashKeys returns the hash by which headers and certificates identify a set of delegates that decides by
+// Quorum. The keys must be in ascending order.
 func HashKeys(ascending []key.Public) object.Hash { return HashSet(ascending, Quorum(len(ascending))) }
 
-// HashSet is HashKeys for a quorum of any size from Majority to Quorum. The hash covers the quorum, so a
-// verifier that trusts a set knows how many of it have to sign, without knowing its engine.
+// HashSet is like HashKeys, for any quorum size from Majority to Quorum. The hash covers the size, so a
+// verifier that trusts the hash knows how many signatures to require without knowing the engine.
 func HashSet(ascending []key.Public, quorum int) object.Hash {
 	b := make([]byte, 0, 16+len(ascending)*(key.PublicSize+2))
 	if quorum != Quorum(len(ascending)) {
@@ -52,7 +53,7 @@ func ReadKeys(r *object.Reader, limit int) []key.Public {
 	return keys
 }
 
-// QuorumOf returns the quorum of the set with a hash, and false if the set has other keys.
+// QuorumOf returns the quorum size that a set's hash commits to, or false if the hash is not of these keys.
 func QuorumOf(set object.Hash, ascending []key.Public) (int, bool) {
 	for quorum := Quorum(len(ascending)); quorum >= Majority(len(ascending)); quorum-- {
 		if HashSet(ascending, quorum) == set {
@@ -62,11 +63,11 @@ func QuorumOf(set object.Hash, ascending []key.Public) (int, bool) {
 	return 0, false
 }
 
-// CompareKeys is the order of keys in a set.
+// CompareKeys orders the keys of a set of delegates, bytewise.
 func CompareKeys(a, b key.Public) int { return bytes.Compare(a[:], b[:]) }
 
-// Ranking returns the candidates by descending weight, then by ascending key. It does not know who sits or is
-// jailed.
+// Ranking returns the candidates by descending weight, then by ascending key. It leaves Sits and Jailed
+// unset, which only an engine knows.
 func (e Electorate) Ranking() []Candidate {
 	weight, stake := map[key.Public]uint64{}, map[key.Public]uint64{}
 	for _, a := range e.Accounts {
@@ -82,8 +83,8 @@ func (e Electorate) Ranking() []Candidate {
 	return ranked
 }
 
-// Elect returns the first of the Ranking for so many seats, by ascending key. A candidate that has resigned
-// or has no vote is not elected, so that the set may be empty.
+// Elect returns the top candidates of Ranking, at most seats of them, by ascending key. It skips candidates
+// that have resigned or have no votes, so the result may be empty.
 func (e Electorate) Elect(seats int) []key.Public {
 	var elected []key.Public
 	for _, c := range e.Ranking() {

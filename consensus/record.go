@@ -7,7 +7,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Record is data that an engine keeps on disk. A new engine starts from the records that survived.
+// Record is data that an engine stores on disk. After a restart the engine is restored from its records.
 type Record struct {
 	Kind RecordKind
 	Data []byte
@@ -16,21 +16,20 @@ type Record struct {
 // RecordKind is the kind of a Record.
 type RecordKind uint8
 
-// The kinds of record. Only the last promise counts. A state replaces all earlier blocks, and can only be
-// the first record.
+// The kinds of record. A promise holds the votes that the node's delegate must not contradict, and replaces
+// all earlier promises. A state stands for all earlier blocks, and can only be the first record.
 const (
 	RecordBlock   RecordKind = 1 // Block.Encode
-	RecordPromise RecordKind = 2 // format of the engine, but for the last element: see Block
-	RecordState   RecordKind = 3 // format of the engine, but for the first elements: see StateOf
-	RecordOwn     RecordKind = 4 // like a promise, but all count
+	RecordPromise RecordKind = 2 // engine-specific, except for the last element: see Record.Block
+	RecordState   RecordKind = 3 // engine-specific, except for the first elements: see StateOf
+	RecordOwn     RecordKind = 4 // shaped like a promise, but does not replace earlier records
 )
 
 // maxRecordItems bounds the number of elements of a promise or state.
 const maxRecordItems = 64
 
-// Block returns the encoded block in a record, and nil if there is none. The last element of a
-// promise or RecordOwn is a block or an empty byte string, for every engine. The error wraps
-// object.ErrMalformed.
+// Block returns the encoded block in r, or nil if there is none. For every engine, the last element of a
+// RecordPromise or RecordOwn is a block or an empty byte string. The error wraps object.ErrMalformed.
 func (r Record) Block() ([]byte, error) {
 	switch r.Kind {
 	case RecordBlock:
@@ -52,8 +51,8 @@ func (r Record) Block() ([]byte, error) {
 	return block, nil
 }
 
-// StateOf returns id and height of the block after which a RecordState was taken. For every engine,
-// a state begins with version, lineage, branch, id and height. The error wraps object.ErrMalformed.
+// StateOf returns the ID and height of the block after which a RecordState was taken. For every engine, a
+// state begins with version, lineage, branch, ID and height. The error wraps object.ErrMalformed.
 func StateOf(data []byte) (id object.Hash, height uint64, err error) {
 	r := object.NewReader(data)
 	if n := r.Array(maxRecordItems); r.Err() == nil && n < 5 {
@@ -68,7 +67,8 @@ func StateOf(data []byte) (id object.Hash, height uint64, err error) {
 	return id, height, nil
 }
 
-// BeginState encodes the first elements of a state that has so many: those that StateOf describes.
+// BeginState starts the encoding of a state with the given number of elements. It writes the common elements
+// that StateOf describes.
 func (g Genesis) BeginState(items int, id object.Hash, height uint64) []byte {
 	b := object.AppendUint(object.AppendArray(nil, items), Version)
 	b = object.AppendHash(b, g.Lineage)
@@ -77,8 +77,9 @@ func (g Genesis) BeginState(items int, id object.Hash, height uint64) []byte {
 	return object.AppendUint(b, height)
 }
 
-// DecodeState decodes a state of so many elements. It calls read for those from the id on. The error wraps
-// object.ErrMalformed, or ErrInvalid if the state belongs to another chain.
+// DecodeState decodes a state with the given number of elements. It consumes version, lineage and branch, and
+// calls read for the rest. The error wraps object.ErrMalformed, or ErrInvalid if the state belongs to another
+// chain.
 func (g Genesis) DecodeState(data []byte, items int, read func(*object.Reader)) error {
 	r := object.NewReader(data)
 	r.ArrayOf(items)
@@ -95,7 +96,7 @@ func (g Genesis) DecodeState(data []byte, items int, read func(*object.Reader)) 
 	return nil
 }
 
-// Evidence is two contradicting headers that one delegate has sealed.
+// Evidence is a pair of conflicting headers sealed by the same delegate.
 type Evidence struct{ A, B Sealed }
 
 // Sealed is an encoded header with its producer's seal.

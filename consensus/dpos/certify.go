@@ -34,7 +34,7 @@ func newCertifier() certifier {
 	return certifier{attestations: map[uint64]map[key.Public]consensus.Attestation{}}
 }
 
-// needsCertificate says whether delegates certify a block. They do at regular heights and at every change
+// needsCertificate reports whether delegates certify a block. They do at regular heights and at every change
 // of delegates.
 func needsCertificate(b *consensus.Block, p Params) bool {
 	return b.Height%p.CertifyEvery == 0 || b.Delegates != b.NextDelegates

@@ -94,13 +94,13 @@ func (c *evidencePool) convictions(l *Ledger) []Operation {
 	return ops
 }
 
-// convictionsHold says whether all evidence in a block is valid.
+// convictionsHold reports whether all evidence in a block is valid.
 func (e *Engine) convictionsHold(b *consensus.Block) bool {
 	ops, err := DecodeOperations(b.Body)
 	return err == nil && !slices.ContainsFunc(ops, e.unfounded)
 }
 
-// unfounded says whether an operation is a conviction without valid evidence.
+// unfounded reports whether an operation is a conviction without valid evidence.
 func (e *Engine) unfounded(op Operation) bool {
 	if op.Kind != OpConvict {
 		return false

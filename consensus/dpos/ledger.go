@@ -54,7 +54,7 @@ func (l *Ledger) Stake(of key.Public) (amount uint64, votesFor key.Public) {
 	return a.stake, a.candidate
 }
 
-// Jailed says whether a delegate was convicted of signing contradicting headers.
+// Jailed reports whether a delegate was convicted of signing contradicting headers.
 func (l *Ledger) Jailed(k key.Public) bool { return l.candidates[k].jailed }
 
 // Apply returns the ledger after all operations, or an error if one of them fails.

@@ -128,7 +128,7 @@ type vote struct {
 	rank              rank
 }
 
-// contradict says whether two headers prove that their producer broke the protocol. An honest producer
+// contradict reports whether two headers prove that their producer broke the protocol. An honest producer
 // makes one block in a slot, names its previous slot in each header, and never goes back to a chain of
 // lower rank.
 func contradict(a, b vote) bool {

@@ -11,16 +11,16 @@ import (
 // A quorum of delegates needs two.
 const viewTimeoutRounds = 8
 
-// idle says whether a block only votes, and holds neither content nor operations.
+// idle reports whether a block only votes, and holds neither content nor operations.
 func idle(h *consensus.Header) bool { return h.Content.IsZero() && h.Operations.IsZero() }
 
-// rests says whether a chain needs no more blocks: the last block with content is final, and no change
+// rests reports whether a chain needs no more blocks: the last block with content is final, and no change
 // of delegates is due or under way.
 func (s *state) rests() bool {
 	return s.work <= s.votes.final && s.successors == nil && !s.votes.inHandover()
 }
 
-// stalled says whether no block became final for viewTimeoutRounds. Too few delegates are online then,
+// stalled reports whether no block became final for viewTimeoutRounds. Too few delegates are online then,
 // and more votes of the same delegates do not help.
 func (s *state) stalled() bool {
 	final, _ := s.genesis.Params.RoundOf(max(s.votes.finalSlot, 1))
@@ -48,12 +48,12 @@ func (e *Engine) restartTimeout(h *consensus.Header) {
 	e.pacemaker.heard[h.Producer] = e.slot
 }
 
-// timedOut says whether this node has stopped voting on a stalled chain.
+// timedOut reports whether this node has stopped voting on a stalled chain.
 func (e *Engine) timedOut(ahead *state) bool {
 	return !ahead.rests() && ahead.stalled() && ahead.successors == nil && e.slot > e.pacemaker.timeout
 }
 
-// mayRest says whether this delegate may let its slot pass without a block. After the view timeout it
+// mayRest reports whether this delegate may let its slot pass without a block. After the view timeout it
 // still votes in some rounds, with exponential backoff: when the number of rounds since the last final
 // block, or since the newest block with content if that is later, is a power of two. Otherwise a quorum
 // that is online again would not notice.

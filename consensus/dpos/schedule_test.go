@@ -191,7 +191,7 @@ func (r *schedule) clone() schedule {
 	return c
 }
 
-// puts says whether a delegate would get a place if the round ended now.
+// puts reports whether a delegate would get a place if the round ended now.
 func (r *schedule) puts(i, place int) bool {
 	c := r.clone()
 	c.turnRound()

@@ -143,7 +143,7 @@ func (e *Engine) standing() consensus.Standing {
 	return consensus.Standing{Head: e.head.state.id, Final: e.root.state.height, Vote: e.certifier.reminder(turn)}
 }
 
-// announcesNow says whether announceStanding is due: once a slot, or once a round while the chain rests.
+// announcesNow reports whether announceStanding is due: once a slot, or once a round while the chain rests.
 // before is the slot of the last tick.
 func (e *Engine) announcesNow(before uint64) bool {
 	if e.slot == 0 || e.slot == before {
@@ -157,7 +157,7 @@ func (e *Engine) announcesNow(before uint64) bool {
 	return now != last
 }
 
-// isAhead says whether this node's chain rests and is ahead of a peer's head that this node knows. The
+// isAhead reports whether this node's chain rests and is ahead of a peer's head that this node knows. The
 // node then answers the peer, which would otherwise wait for the next round. Of two nodes at most one is
 // ahead of the other, so that they do not answer each other forever.
 func (e *Engine) isAhead(head object.Hash) bool {
@@ -197,7 +197,7 @@ type orphans struct {
 
 func newOrphans() orphans { return orphans{blocks: map[object.Hash]*consensus.Block{}} }
 
-// add keeps a block, and says whether it is new.
+// add keeps a block, and reports whether it is new.
 func (o *orphans) add(b *consensus.Block) bool {
 	if o.blocks[b.ID] != nil {
 		return false

@@ -39,7 +39,7 @@ func (v votes) startHandover(next *Set, barrier uint64) votes {
 	return v
 }
 
-// inHandover says whether a handover is under way.
+// inHandover reports whether a handover is under way.
 func (v *votes) inHandover() bool { return v.next != v.set }
 
 // voters returns the set that decides about a height.
@@ -151,5 +151,5 @@ func (s *Set) bit(k key.Public) uint64 {
 	return 0
 }
 
-// decides says whether votes are a quorum.
+// decides reports whether votes are a quorum.
 func (s *Set) decides(votes uint64) bool { return bits.OnesCount64(votes) >= s.Quorum() }

@@ -8,39 +8,39 @@ import (
 	"aergo/repo/key"
 )
 
-// engine is the consensus.Engine of one node.
+// engine implements consensus.Engine for one node.
 type engine struct {
 	*finalchain.Node[state]
 
-	contest                    // for the height above the head
-	heard   map[uint64]ballots // by height, from that one on
-	work    consensus.Work
-	wished  uint64 // highest height at which this node has asked for the turn
+	heightState                     // progress at the height being decided
+	received     map[uint64]voteSet // verified statements by height, from the height being decided on
+	work         consensus.Work
+	wishedHeight uint64 // highest height for which this node has sent a wish
 
-	promise promise
-	held    []spoken // notes that wait for their promise to be synced, oldest first
-	spoken  []spoken // notes that have gone out and still matter
+	voteState voteState
+	unsynced  []ownStatement // signed statements that wait for a write to be synced, oldest first
+	sent      []ownStatement // sent statements that rebroadcast repeats
 
-	misses    map[key.Public]*misses // of the delegates that have missed a turn
+	misses    map[key.Public]*missCount // only for delegates that have missed a turn
 	convicted map[key.Public]bool
 }
 
 func newEngine(p *Protocol, signer consensus.Signer) *engine {
 	return &engine{
-		Node:  finalchain.NewNode(state{Tip: p.Origin()}, signer),
-		heard: map[uint64]ballots{}, misses: map[key.Public]*misses{}, convicted: map[key.Public]bool{},
+		Node:     finalchain.NewNode(state{Tip: p.Origin()}, signer),
+		received: map[uint64]voteSet{}, misses: map[key.Public]*missCount{}, convicted: map[key.Public]bool{},
 	}
 }
 
 // Step handles one input. See consensus.Engine.
 func (e *engine) Step(in consensus.Input) []consensus.Output {
-	e.synced(0) // votes of an earlier run go out in the first step
+	e.sendSynced(0) // votes restored from disk go out in the first step
 
 	switch in := in.(type) {
 	case consensus.Tick:
 		e.Tick(in.NowMillis)
-		e.repeat()
-		e.TellStanding(e.rests())
+		e.rebroadcast()
+		e.TellStanding(e.isIdle())
 	case consensus.Work:
 		e.work, e.NowMillis = in, in.NowMillis
 	case consensus.Received:
@@ -48,9 +48,9 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 			return e.Take()
 		}
 	case consensus.Synced:
-		e.synced(in.Write)
+		e.sendSynced(in.Write)
 	case consensus.Built:
-		e.built(in)
+		e.proposeBuilt(in)
 	case consensus.Executed:
 		e.Executed(in)
 	}
@@ -59,18 +59,18 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 	return e.Take()
 }
 
-// advance applies every rule whose condition holds. One pass is enough, since this node's own votes count
-// only after the next Synced.
+// advance applies every rule whose condition holds. One pass is enough, because this node's own votes count
+// only after the next Synced input.
 func (e *engine) advance() {
-	e.noteCommit()
-	for e.finalise() {
-		e.noteCommit()
+	e.detectCommit()
+	for e.finalizeNext() {
+		e.detectCommit()
 	}
 	if e.Decided[e.Height()] != nil {
-		return // only its execution is missing
+		return // the block is decided, and waits for its execution
 	}
 
-	e.notePolka()
+	e.updatePolka()
 	e.changeRound()
 	e.takeTurn()
 	e.prevote()
@@ -78,14 +78,15 @@ func (e *engine) advance() {
 	e.askForTurn()
 }
 
-// receive handles a message, and says whether that may have changed what the rules of a round look at.
+// receive handles a message from a peer. It reports whether the message may have changed the votes, so that
+// advance has to run.
 func (e *engine) receive(from consensus.Peer, m consensus.Message) bool {
 	switch m := m.(type) {
 	case consensus.Note:
 		if m.Signer != (key.Public{}) {
 			return e.receiveStatement(from, m)
 		}
-		e.receiveProofs(from, proofsIn(m))
+		e.receiveProofs(from, decodeProofs(m))
 		return true
 	case consensus.Attestation:
 		e.receiveAttestation(m)
@@ -94,17 +95,18 @@ func (e *engine) receive(from consensus.Peer, m consensus.Message) bool {
 	case consensus.Want:
 		e.Serve(from, m)
 	case consensus.Accuse:
-		if k, err := verifyEvidence(m.Evidence, e.Genesis.Lineage, e.Verifier); err == nil && e.maySpeak(k) {
+		if k, err := verifyEvidence(m.Evidence, e.Genesis.Lineage, e.Verifier); err == nil && e.isDelegate(k) {
 			e.convict(k, m.Evidence)
 		}
 	}
 	return false
 }
 
-// maxEarly is the number of heights above the head whose statements are kept.
-const maxEarly = 8
+// maxHeightsAhead is the number of heights above the head for which statements are kept.
+const maxHeightsAhead = 8
 
-// receiveStatement verifies and keeps a statement of a delegate, and says whether it is new.
+// receiveStatement verifies a delegate's statement and passes it to handleVote. It reports whether the
+// statement is valid and new. A statement that conflicts with an earlier one convicts its signer.
 func (e *engine) receiveStatement(from consensus.Peer, n consensus.Note) bool {
 	s, _, err := decodeStatement(n.Data)
 	if err != nil || s.height < e.Height() || !slices.Equal(n.Data, s.encode(e.Genesis, n.Signer)) {
@@ -113,12 +115,12 @@ func (e *engine) receiveStatement(from consensus.Peer, n consensus.Note) bool {
 	if s.height > e.Height()+1 {
 		e.CatchUp(from, s.height-1)
 	}
-	if s.height > e.Head.Height+maxEarly || !e.maySpeak(n.Signer) {
+	if s.height > e.Head.Height+maxHeightsAhead || !e.isDelegate(n.Signer) {
 		return false
 	}
 
-	earlier := e.heard[s.height][n.Signer].said(s.kind, s.round)
-	if earlier != nil && (earlier.about == s.about || !s.kind.binds()) || n.Verify(e.Genesis.Lineage, e.Verifier) != nil {
+	earlier := e.received[s.height][n.Signer].find(s.kind, s.round)
+	if earlier != nil && (earlier.subject == s.subject || !s.kind.isBinding()) || n.Verify(e.Genesis.Lineage, e.Verifier) != nil {
 		return false
 	}
 	if earlier != nil {
@@ -129,42 +131,43 @@ func (e *engine) receiveStatement(from consensus.Peer, n consensus.Note) bool {
 		return false
 	}
 
-	e.hear(s, n)
+	e.handleVote(s, n)
 	return true
 }
 
-// hear keeps a verified statement. A proposal needs its sealed block.
-func (e *engine) hear(s statement, n consensus.Note) {
-	w := word{statement: s, signature: n.Signature}
+// handleVote stores a verified vote or other statement. It drops a proposal that lacks its sealed block.
+func (e *engine) handleVote(s statement, n consensus.Note) {
+	w := signedStatement{statement: s, signature: n.Signature}
 	if s.kind == proposal {
 		if len(n.Blocks) != 1 {
 			return
 		}
-		if w.block = finalchain.CopyOf(n.Blocks[0]); w.block == nil || w.block.ID != s.about || !e.IsSealed(w.block) {
+		if w.block = finalchain.CopyOf(n.Blocks[0]); w.block == nil || w.block.ID != s.subject || !e.IsSealed(w.block) {
 			return
 		}
 	}
 
-	if v := e.ballotsAt(s.height).of(n.Signer); v.said(s.kind, s.round) == nil {
+	if v := e.votesAt(s.height).logOf(n.Signer); v.find(s.kind, s.round) == nil {
 		v.add(w)
 	}
 	if m := e.misses[n.Signer]; m != nil {
-		m.inRow = 0
+		m.consecutive = 0
 	}
 }
 
-// receiveAttestation counts an attestation of a final block, and keeps one that has come before its block is
-// final here.
+// receiveAttestation counts an attestation of a final block. An attestation that arrives before its block is
+// final here is stored for finalizeNext.
 func (e *engine) receiveAttestation(a consensus.Attestation) {
 	switch {
 	case a.Height < e.Height():
 		e.Collect(a)
-	case a.Height <= e.Head.Height+maxEarly && e.maySpeak(a.Signer) && e.IsSigned(a):
-		e.ballotsAt(a.Height).of(a.Signer).attested = &a
+	case a.Height <= e.Head.Height+maxHeightsAhead && e.isDelegate(a.Signer) && e.IsSigned(a):
+		e.votesAt(a.Height).logOf(a.Signer).attestation = &a
 	}
 }
 
-// convict reports a delegate that has contradicted itself, once.
+// convict reports a delegate that has signed conflicting statements to the driver and to all peers, once per
+// delegate.
 func (e *engine) convict(k key.Public, evidence consensus.Evidence) {
 	if e.convicted[k] {
 		return
@@ -174,22 +177,22 @@ func (e *engine) convict(k key.Public, evidence consensus.Evidence) {
 	e.Send(consensus.Everyone, consensus.Accuse{Evidence: evidence})
 }
 
-// ballotsAt returns what has been said at a height above the head.
-func (e *engine) ballotsAt(height uint64) ballots {
-	if e.heard[height] == nil {
-		e.heard[height] = ballots{}
+// votesAt returns the statements received for a height above the head.
+func (e *engine) votesAt(height uint64) voteSet {
+	if e.received[height] == nil {
+		e.received[height] = voteSet{}
 	}
-	return e.heard[height]
+	return e.received[height]
 }
 
-// ballots returns what has been said at the height that is being decided.
-func (e *engine) ballots() ballots { return e.ballotsAt(e.Height()) }
+// currentVotes returns the statements received for the height being decided.
+func (e *engine) currentVotes() voteSet { return e.votesAt(e.Height()) }
 
-// maySpeak says whether a key is that of a delegate of this height or the next one.
-func (e *engine) maySpeak(k key.Public) bool { return e.Head.Delegates.Has(k) || e.Head.Next.Has(k) }
+// isDelegate reports whether k is a delegate at the height being decided or at the next height.
+func (e *engine) isDelegate(k key.Public) bool { return e.Head.Delegates.Has(k) || e.Head.Next.Has(k) }
 
-// votes says whether this node's delegate takes part at this height. It does not if it has voted at a higher
-// one, since it no longer knows what it said at this one.
-func (e *engine) votes() bool {
-	return e.Signer != nil && e.Head.Delegates.Has(e.Self) && e.promise.height <= e.Height()
+// canVote reports whether this node may vote at the height being decided. It may not if it has already voted
+// at a greater height, because its vote state for this height has been overwritten.
+func (e *engine) canVote() bool {
+	return e.Signer != nil && e.Head.Delegates.Has(e.Self) && e.voteState.height <= e.Height()
 }

@@ -10,15 +10,16 @@ import (
 	"aergo/repo/object"
 )
 
-// bench is the engine of the last of four delegates. A test speaks for the others; the first one leads.
+// bench is the engine of the last of four delegates. Tests sign for the other three, of which the first leads
+// round 0.
 type bench struct {
 	*engine
-	t       testing.TB
-	p       *Protocol
-	signers []key.Private // by ascending key
-	disk    []consensus.Record
-	said    []statement
-	found   []consensus.Evidence
+	t          testing.TB
+	p          *Protocol
+	signers    []key.Private // by ascending key
+	disk       []consensus.Record
+	statements []statement
+	evidence   []consensus.Evidence
 }
 
 func newBench(t testing.TB) *bench {
@@ -56,11 +57,11 @@ func (b *bench) step(in consensus.Input) {
 		case consensus.Execute:
 			defer b.step(consensus.Executed{ID: out.Block.ID, Valid: true})
 		case consensus.Convicted:
-			b.found = append(b.found, out.Evidence)
+			b.evidence = append(b.evidence, out.Evidence)
 		case consensus.Send:
 			if n, ok := out.Message.(consensus.Note); ok && n.Signer == b.Self {
 				s, _, _ := decodeStatement(n.Data)
-				b.said = append(b.said, s)
+				b.statements = append(b.statements, s)
 			}
 		}
 	}
@@ -70,12 +71,12 @@ func (b *bench) note(by int, s statement, blocks ...*consensus.Block) consensus.
 	return consensus.SignNote(b.signers[by], b.Genesis.Lineage, s.encode(b.Genesis, b.signers[by].Public()), blocks...)
 }
 
-func (b *bench) tell(m consensus.Message) { b.step(consensus.Received{From: 1, Message: m}) }
+func (b *bench) deliver(m consensus.Message) { b.step(consensus.Received{From: 1, Message: m}) }
 
 // vote lets delegates vote at height 1.
 func (b *bench) vote(k kind, round uint64, about object.Hash, by ...int) {
 	for _, i := range by {
-		b.tell(b.note(i, statement{k, 1, round, about}))
+		b.deliver(b.note(i, statement{k, 1, round, about}))
 	}
 }
 
@@ -85,12 +86,12 @@ func (b *bench) propose(round uint64) *consensus.Block {
 	h := b.Head.Template(by.Public(), 1, object.AppendUint(nil, round))
 	block, err := consensus.Open(consensus.DecodeHeader, h.Encode(), by.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
 	must.Do(b.t, err)
-	b.tell(b.note(int(round), statement{proposal, 1, round, block.ID}, block))
+	b.deliver(b.note(int(round), statement{proposal, 1, round, block.ID}, block))
 	return block
 }
 
 func (b *bench) hasVoted(k kind, round uint64, about object.Hash) bool {
-	return slices.Contains(b.said, statement{k, 1, round, about})
+	return slices.Contains(b.statements, statement{k, 1, round, about})
 }
 
 // TestLockSurvivesACrash locks a delegate on a block. After a crash it prevotes no other one, until a quorum
@@ -100,20 +101,20 @@ func TestLockSurvivesACrash(t *testing.T) {
 	first := b.propose(0)
 	b.vote(prevote, 0, first.ID, 0, 1)
 	if !b.hasVoted(precommit, 0, first.ID) {
-		t.Fatalf("it has said %v", b.said)
+		t.Fatalf("it has said %v", b.statements)
 	}
 
 	b.restart()
 	second := b.propose(1)
 	b.vote(prevote, 1, second.ID, 1, 2)
-	if b.number != 1 || b.hasVoted(prevote, 1, second.ID) {
-		t.Fatalf("in round %d it has said %v", b.number, b.said)
+	if b.round != 1 || b.hasVoted(prevote, 1, second.ID) {
+		t.Fatalf("in round %d it has said %v", b.round, b.statements)
 	}
 
 	b.vote(prevote, 1, second.ID, 0)
 	b.vote(precommit, 1, second.ID, 0, 1)
 	if s := b.Status(); s.Final != second.ID {
-		t.Errorf("it stands at %+v, and has said %v", s, b.said)
+		t.Errorf("it stands at %+v, and has said %v", s, b.statements)
 	}
 }
 
@@ -123,14 +124,14 @@ func TestPolkaReleasesALock(t *testing.T) {
 	b.vote(prevote, 0, b.propose(0).ID, 0, 1)
 	second := b.propose(1)
 	b.vote(prevote, 2, object.Hash{}, 0, 1)
-	b.tell(b.note(2, statement{proposal, 1, 2, second.ID}, second))
-	if b.number != 2 || b.hasVoted(prevote, 2, second.ID) {
-		t.Fatalf("in round %d it has said %v", b.number, b.said)
+	b.deliver(b.note(2, statement{proposal, 1, 2, second.ID}, second))
+	if b.round != 2 || b.hasVoted(prevote, 2, second.ID) {
+		t.Fatalf("in round %d it has said %v", b.round, b.statements)
 	}
 
 	b.vote(prevote, 1, second.ID, 0, 1, 2)
 	if !b.hasVoted(prevote, 2, second.ID) {
-		t.Errorf("it has said %v", b.said)
+		t.Errorf("it has said %v", b.statements)
 	}
 }
 
@@ -148,20 +149,20 @@ func TestLockFollowsTheLatestPrecommit(t *testing.T) {
 			second := b.propose(1)
 			b.vote(prevote, 1, second.ID, 0, 1, 2)
 			if !b.hasVoted(precommit, 0, first.ID) || !b.hasVoted(precommit, 1, second.ID) {
-				t.Fatalf("the delegate has not precommitted both blocks: %v", b.said)
+				t.Fatalf("the delegate has not precommitted both blocks: %v", b.statements)
 			}
 
 			if crash {
 				b.restart()
 			}
-			if p := b.promise; p.locked != second.ID || p.lockedIn != 1 {
-				t.Errorf("locked on %s in round %d, want %s in round 1", p.locked.Short(), p.lockedIn, second.ID.Short())
+			if p := b.voteState; p.locked != second.ID || p.lockedRound != 1 {
+				t.Errorf("locked on %s in round %d, want %s in round 1", p.locked.Short(), p.lockedRound, second.ID.Short())
 			}
 
-			b.tell(b.note(2, statement{proposal, 1, 2, first.ID}, first))
+			b.deliver(b.note(2, statement{proposal, 1, 2, first.ID}, first))
 			b.vote(prevote, 2, object.Hash{}, 0)
 			if got := b.proposal(); got == nil || got.ID != first.ID {
-				t.Fatalf("the first block is not the proposal of round %d", b.number)
+				t.Fatalf("the first block is not the proposal of round %d", b.round)
 			}
 			if b.hasVoted(prevote, 2, first.ID) {
 				t.Error("the delegate prevotes the first block against its lock on the second")
@@ -175,14 +176,14 @@ func TestEvidence(t *testing.T) {
 	b.vote(prevote, 0, object.Hash{1}, 1)
 	b.vote(prevote, 1, object.Hash{2}, 1)
 	b.vote(precommit, 0, object.Hash{2}, 1)
-	if len(b.found) > 0 {
+	if len(b.evidence) > 0 {
 		t.Fatal("votes of other rounds or kinds are evidence")
 	}
 	b.vote(prevote, 0, object.Hash{2}, 1, 1)
-	if len(b.found) != 1 {
-		t.Fatalf("%d reports of a double vote", len(b.found))
+	if len(b.evidence) != 1 {
+		t.Fatalf("%d reports of a double vote", len(b.evidence))
 	}
-	if k, err := b.p.VerifyEvidence(b.found[0]); err != nil || k != b.signers[1].Public() {
+	if k, err := b.p.VerifyEvidence(b.evidence[0]); err != nil || k != b.signers[1].Public() {
 		t.Errorf("the evidence convicts %s: %v", k.Short(), err)
 	}
 
@@ -190,14 +191,14 @@ func TestEvidence(t *testing.T) {
 		n := b.note(by, s)
 		return consensus.Sealed{Raw: n.Data, Seal: n.Signature}
 	}
-	a := b.found[0].A
+	a := b.evidence[0].A
 	for name, e := range map[string]consensus.Evidence{
 		"the same vote":    {A: a, B: a},
 		"another round":    {A: a, B: sealed(1, statement{prevote, 1, 1, object.Hash{2}})},
 		"another height":   {A: a, B: sealed(1, statement{prevote, 2, 0, object.Hash{2}})},
 		"another kind":     {A: a, B: sealed(1, statement{precommit, 1, 0, object.Hash{2}})},
 		"another delegate": {A: a, B: sealed(2, statement{prevote, 1, 0, object.Hash{2}})},
-		"no signature":     {A: a, B: consensus.Sealed{Raw: b.found[0].B.Raw, Seal: a.Seal}},
+		"no signature":     {A: a, B: consensus.Sealed{Raw: b.evidence[0].B.Raw, Seal: a.Seal}},
 		"two yields":       {A: sealed(1, statement{yield, 1, 0, object.Hash{1}}), B: sealed(1, statement{yield, 1, 0, object.Hash{2}})},
 	} {
 		if _, err := b.p.VerifyEvidence(e); err == nil {
@@ -206,19 +207,19 @@ func TestEvidence(t *testing.T) {
 	}
 }
 
-// TestFloodIsBounded lets a delegate and a stranger speak in many rounds and heights.
+// TestFloodIsBounded lets a delegate and a stranger vote in many rounds and heights.
 func TestFloodIsBounded(t *testing.T) {
 	b := newBench(t)
 	b.signers = append(b.signers, key.FromSeed([key.SeedSize]byte{9}))
-	for i := range uint64(3 * maxWords) {
+	for i := range uint64(3 * maxStatements) {
 		for _, by := range []int{1, 4} {
-			b.tell(b.note(by, statement{prevote, 1, i, object.Hash{1}}))
-			b.tell(b.note(by, statement{prevote, 1 + i, 0, object.Hash{1}}))
+			b.deliver(b.note(by, statement{prevote, 1, i, object.Hash{1}}))
+			b.deliver(b.note(by, statement{prevote, 1 + i, 0, object.Hash{1}}))
 		}
 	}
 
-	if len(b.heard) != maxEarly || len(b.ballots()) != 1 || len(b.ballots()[b.signers[1].Public()].words) != maxWords || b.number != 0 {
-		t.Errorf("in round %d it keeps %d heights, and %v", b.number, len(b.heard), b.ballots())
+	if len(b.received) != maxHeightsAhead || len(b.currentVotes()) != 1 || len(b.currentVotes()[b.signers[1].Public()].statements) != maxStatements || b.round != 0 {
+		t.Errorf("in round %d it keeps %d heights, and %v", b.round, len(b.received), b.currentVotes())
 	}
 	block := b.propose(0)
 	b.vote(prevote, 0, block.ID, 0, 2)
@@ -243,8 +244,8 @@ func FuzzFormats(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		b := &bench{t: t, p: seed.p, signers: seed.signers}
 		b.restart()
-		b.tell(consensus.SignNote(b.signers[0], b.Genesis.Lineage, data, block))
-		b.tell(consensus.Note{Data: data, Blocks: []*consensus.Block{block}})
+		b.deliver(consensus.SignNote(b.signers[0], b.Genesis.Lineage, data, block))
+		b.deliver(consensus.Note{Data: data, Blocks: []*consensus.Block{block}})
 
 		for _, k := range []consensus.RecordKind{consensus.RecordPromise, consensus.RecordState, consensus.RecordOwn} {
 			if e, err := b.p.NewEngine(b.signers[3], []consensus.Record{{Kind: k, Data: data}}); err == nil {

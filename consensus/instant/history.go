@@ -6,26 +6,27 @@ import (
 	"aergo/repo/object"
 )
 
-// decide notes that a quorum has precommitted a block.
+// decide records that a quorum has precommitted a block. The block becomes the head in finalizeNext.
 func (e *engine) decide(p *proof) {
 	e.Decided[p.block.Height] = &finalchain.Decision{Block: p.block, Proof: p.appendTo(nil)}
 }
 
-// finalise makes the block that is decided at this height the head, once it has been executed here.
-func (e *engine) finalise() bool {
+// finalizeNext makes the block decided at this height the head, once it has been executed here. It reports
+// whether the head moved.
+func (e *engine) finalizeNext() bool {
 	d, after := e.NextFinal()
 	if d == nil {
 		return false
 	}
 
-	early := e.ballots()
+	early := e.currentVotes()
 	e.extend(d, after)
 	e.Announce(d)
 
 	e.Attest(d)
 	for _, k := range d.Delegates {
-		if v := early[k]; v != nil && v.attested != nil {
-			d.Add(*v.attested)
+		if v := early[k]; v != nil && v.attestation != nil {
+			d.Add(*v.attestation)
 		}
 	}
 	e.Certify(d)
@@ -34,33 +35,33 @@ func (e *engine) finalise() bool {
 	return true
 }
 
-// extend makes a final block the head, and begins the next height.
+// extend makes a final block the head, and starts round 0 of the next height.
 func (e *engine) extend(d *finalchain.Decision, after state) {
 	e.countMisses(roundOf(d.Block), &after)
 	e.Extend(d, after)
 
-	delete(e.heard, after.Height)
+	delete(e.received, after.Height)
 	e.work, e.polka = consensus.Work{}, nil
-	e.begin(0)
+	e.startRound(0)
 }
 
-// Records returns the state before the newest final blocks, those blocks, and the promise. See
+// Records returns the state before the newest final blocks, those blocks, and the vote state. See
 // consensus.Engine.
 func (e *engine) Records() []consensus.Record {
 	records := e.HistoryRecords()
-	if e.promise.height > e.Head.Height {
-		records = append(records, e.promise.record())
+	if e.voteState.height > e.Head.Height {
+		records = append(records, e.voteState.record())
 	}
 	return records
 }
 
-// load continues from the records of an earlier engine.
+// load restores the engine from the records of an earlier run.
 func (e *engine) load(records []consensus.Record) error {
 	err := e.Load(records, finalchain.Loader[state]{
 		State: decodeState, Extend: e.extend,
 		Proof: func(r *object.Reader) []byte { return readProof(r).appendTo(nil) },
 		Promise: func(r consensus.Record) (err error) {
-			e.promise, err = decodePromise(r.Data)
+			e.voteState, err = decodeVoteState(r.Data)
 			return err
 		},
 	})

@@ -6,8 +6,8 @@ import (
 	"aergo/repo/object"
 )
 
-// proof is the votes of a quorum for a block in one round. Precommits make the block final. Prevotes release
-// delegates from the locks of earlier rounds.
+// proof is a quorum of votes for one block in one round. A proof of precommits makes the block final. A proof
+// of prevotes is a polka, and releases the locks of earlier rounds.
 type proof struct {
 	kind   kind
 	round  uint64
@@ -15,13 +15,14 @@ type proof struct {
 	block  *consensus.Block
 }
 
-// holds says whether a quorum of delegates has signed p.
-func (p *proof) holds(g *consensus.Genesis, delegates finalchain.Set, v consensus.Verifier) bool {
+// isValid reports whether p has valid signatures from a quorum of delegates, which must be the set that the
+// block names.
+func (p *proof) isValid(g *consensus.Genesis, delegates finalchain.Set, v consensus.Verifier) bool {
 	if len(p.signed) < consensus.Quorum(len(delegates)) || consensus.HashKeys(delegates) != p.block.Delegates {
 		return false
 	}
 
-	vote := statement{kind: p.kind, height: p.block.Height, round: p.round, about: p.block.ID}
+	vote := statement{kind: p.kind, height: p.block.Height, round: p.round, subject: p.block.ID}
 	for _, s := range p.signed {
 		n := consensus.Note{Data: vote.encode(g, s.Key), Signer: s.Key, Signature: s.Signature}
 		if !delegates.Has(s.Key) || n.Verify(g.Lineage, v) != nil {
@@ -44,13 +45,13 @@ func readProof(r *object.Reader) *proof {
 	return &proof{kind: kind(r.UintMax(uint64(precommit))), round: r.Uint(), signed: consensus.ReadSigned(r)}
 }
 
-// note returns the note that passes a proof on. It needs no signer.
+// note returns a note that relays p. The note is unsigned, because the signatures in p authenticate it.
 func (p *proof) note() consensus.Note {
 	return consensus.Note{Data: p.appendTo(object.AppendArray(nil, 1)), Blocks: []*consensus.Block{p.block}}
 }
 
-// proofsIn returns the proofs in a note, unverified, and nil if it is malformed.
-func proofsIn(n consensus.Note) []*proof {
+// decodeProofs returns the proofs in a note without verifying them, or nil if the note is malformed.
+func decodeProofs(n consensus.Note) []*proof {
 	r := object.NewReader(n.Data)
 	r.ArrayOf(min(len(n.Blocks), consensus.MaxRun))
 

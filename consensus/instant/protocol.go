@@ -9,7 +9,7 @@ import (
 // Protocol implements consensus.Protocol for one chain.
 type Protocol struct{ *finalchain.Chain }
 
-// NewProtocol returns the protocol of a chain whose first delegates an electorate elects. See
+// NewProtocol returns the protocol of a chain whose first delegates are elected by e. See
 // finalchain.NewChain.
 func NewProtocol(g consensus.Genesis, seats int, e consensus.Electorate) (*Protocol, error) {
 	c, err := finalchain.NewChain(g, seats, e, consensus.Quorum)

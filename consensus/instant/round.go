@@ -8,191 +8,193 @@ import (
 	"aergo/repo/object"
 )
 
-// contest is the state of this node at the height that is being decided, besides its promise.
-type contest struct {
-	polka *proof // quorum of prevotes for a block, of the highest round that is known to have one
-	round
+// heightState is this node's volatile state at the height being decided. The durable part is voteState.
+type heightState struct {
+	polka *proof // polka of the highest round known to have one; nil if there is none
+	roundState
 }
 
-// round is the state of this node in one round.
-type round struct {
-	number     uint64
-	began      uint64 // by the engine's clock; while the chain rests, it keeps beginning
-	repeated   uint64 // when this node last repeated its notes
-	asked      bool   // for a block; the driver may still answer
-	optional   bool   // the driver was told that it need not make one
-	prevotes   timer  // runs once a quorum has prevoted anything
-	precommits timer  // likewise
+// roundState is this node's volatile state in the current round.
+type roundState struct {
+	round          uint64
+	began          uint64 // start of the round by the engine's clock; reset while the chain is idle
+	rebroadcastAt  uint64 // time of the last rebroadcast
+	blockRequested bool   // a Produce was emitted, and the driver may still answer it
+	blockOptional  bool   // the Produce allowed the driver to make no block
+	prevoteTimer   timer  // starts once a quorum has prevoted, for any block or nil
+	precommitTimer timer  // starts once a quorum has precommitted, for any block or nil
 }
 
-// timer is a timeout that starts when it is first looked at.
+// timer is a timeout that starts at the first call of hasExpired.
 type timer struct {
 	running bool
 	began   uint64
 }
 
-func (t *timer) hasRun(millis, clock uint64) bool {
+func (t *timer) hasExpired(millis, clock uint64) bool {
 	if !t.running {
 		t.running, t.began = true, clock
 	}
 	return clock-t.began >= millis
 }
 
-// patience returns how long a round waits for its proposal, in milliseconds. It grows with the round, so that
-// delegates agree in the end however slow their network is. They wait half as long for the last votes.
-func (e *engine) patience() uint64 { return e.Genesis.SlotMillis * (2 + e.number) / 2 }
+// roundTimeout returns how long the current round waits for its proposal, in milliseconds. It grows with the
+// round number, so that it eventually exceeds any network delay. The timers for late votes run half as long.
+func (e *engine) roundTimeout() uint64 { return e.Genesis.SlotMillis * (2 + e.round) / 2 }
 
-// elapsed returns how long this round has lasted, in milliseconds.
+// elapsed returns the duration of the current round so far, in milliseconds.
 func (e *engine) elapsed() uint64 { return e.Clock - e.began }
 
-// needsBlock says whether this height has to be decided, if only by an idle block: once a delegate has
-// spoken, others wait for that.
+// needsBlock reports whether this height must be decided, if only by an idle block. That is the case once any
+// delegate has signed a statement, because that delegate waits for the decision.
 func (e *engine) needsBlock() bool {
-	return e.number > 0 || e.polka != nil || e.Head.HandsOver() || !e.ballots().areEmpty(e.Head.Delegates)
+	return e.round > 0 || e.polka != nil || e.Head.HandsOver() || !e.currentVotes().isEmpty(e.Head.Delegates)
 }
 
-// rests says whether this node knows no reason for a block. No timeout runs then.
-func (e *engine) rests() bool { return !(e.work.Waits && e.votes()) && !e.needsBlock() }
+// isIdle reports whether this node knows of no reason to make a block. No timeout runs while it is idle.
+func (e *engine) isIdle() bool { return !(e.work.Waits && e.canVote()) && !e.needsBlock() }
 
-// begin begins a round.
-func (e *engine) begin(number uint64) {
-	e.round = round{number: number, began: e.Clock, repeated: e.Clock}
-	e.spoken = slices.DeleteFunc(e.spoken, func(s spoken) bool { return !e.matters(s.statement) })
+// startRound enters a round, and stops rebroadcasting the statements of earlier rounds.
+func (e *engine) startRound(round uint64) {
+	e.roundState = roundState{round: round, began: e.Clock, rebroadcastAt: e.Clock}
+	e.sent = slices.DeleteFunc(e.sent, func(s ownStatement) bool { return !e.isCurrent(s.statement) })
 }
 
-// changeRound goes to a later round that honest delegates have reached, or to the next one if this one has
-// failed.
+// changeRound skips to a later round that an honest delegate has reached, or starts the next round if the
+// current round has failed.
 func (e *engine) changeRound() {
-	if e.rests() {
+	if e.isIdle() {
 		e.began = e.Clock
 		return
 	}
 
-	to := e.ballots().reached(e.Head.Delegates)
+	to := e.currentVotes().honestRound(e.Head.Delegates)
 	if e.polka != nil {
 		to = max(to, e.polka.round)
 	}
 	switch {
-	case to > e.number:
-		e.begin(to)
-	case e.hasFailed():
-		e.begin(e.number + 1)
+	case to > e.round:
+		e.startRound(to)
+	case e.roundHasFailed():
+		e.startRound(e.round + 1)
 	}
 }
 
-// hasFailed says whether this node has waited long enough for a quorum of precommits for a block. After a
-// round with a proposal it waits in any case, so that the next leader can hear of a polka that only some have
-// seen.
-func (e *engine) hasFailed() bool {
+// roundHasFailed reports whether this node has waited long enough for a quorum to precommit a block. If the
+// round had a proposal, it waits for the timer even after a nil quorum, so that the next leader can learn of
+// a polka that only some delegates have seen.
+func (e *engine) roundHasFailed() bool {
 	if !e.hasTurnout(precommit) {
 		return false
 	}
-	return e.precommits.hasRun(e.patience()/2, e.Clock) || e.proposal() == nil && e.isRefused(precommit)
+	return e.precommitTimer.hasExpired(e.roundTimeout()/2, e.Clock) || e.proposal() == nil && e.hasNilQuorum(precommit)
 }
 
+// hasTurnout reports whether a quorum has cast a vote of kind k in the current round, or has left the round.
 func (e *engine) hasTurnout(k kind) bool {
-	return e.ballots().turnout(e.Head.Delegates, k, e.number) >= e.Head.Quorum()
+	return e.currentVotes().turnout(e.Head.Delegates, k, e.round) >= e.Head.Quorum()
 }
 
-// isRefused says whether a quorum has voted for no block in this round.
-func (e *engine) isRefused(k kind) bool {
-	return len(e.ballots().signed(e.Head.Delegates, e.statement(k, object.Hash{}))) >= e.Head.Quorum()
+// hasNilQuorum reports whether a quorum has cast a nil vote of kind k in the current round.
+func (e *engine) hasNilQuorum(k kind) bool {
+	return len(e.currentVotes().signatures(e.Head.Delegates, e.newStatement(k, object.Hash{}))) >= e.Head.Quorum()
 }
 
-// statement returns a statement in this round.
-func (e *engine) statement(k kind, about object.Hash) statement {
-	return statement{kind: k, height: e.Height(), round: e.number, about: about}
+// newStatement returns a statement for the current height and round.
+func (e *engine) newStatement(k kind, subject object.Hash) statement {
+	return statement{kind: k, height: e.Height(), round: e.round, subject: subject}
 }
 
-// prevote prevotes the proposal of this round, or no block if that is invalid or late. Nodes that do not vote
-// execute it, too, so that they are ready when it is final.
+// prevote prevotes the proposal of the current round, or nil if the proposal is invalid or the round times
+// out. Nodes that do not vote execute the proposal too, so that they are ready when it becomes final.
 func (e *engine) prevote() {
 	b, v := e.proposal(), finalchain.Executing
 	if b != nil {
 		v = e.Examine(b)
 	}
-	if !e.votes() || e.hasSaid(prevote) || e.hasSaid(precommit) || e.rests() {
+	if !e.canVote() || e.hasSigned(prevote) || e.hasSigned(precommit) || e.isIdle() {
 		return
 	}
 
 	switch {
-	case v == finalchain.Valid && e.isTimely(b) && e.isFreeFor(b):
-		e.vow(prevote, b.ID)
-	case v == finalchain.Invalid || e.elapsed() >= e.patience():
-		e.vow(prevote, object.Hash{})
+	case v == finalchain.Valid && e.isTimely(b) && e.lockAllows(b):
+		e.signVote(prevote, b.ID)
+	case v == finalchain.Invalid || e.elapsed() >= e.roundTimeout():
+		e.signVote(prevote, object.Hash{})
 	}
 }
 
-// isTimely says whether the slot of a block has come, or will within half a slot.
+// isTimely reports whether b's slot has begun, or will begin within half a slot.
 func (e *engine) isTimely(b *consensus.Block) bool {
 	return b.Slot <= e.Genesis.SlotAt(e.NowMillis+e.Genesis.SlotMillis/2)
 }
 
-// isFreeFor says whether this node's lock lets it prevote a block. The block that it has precommitted may be
-// final elsewhere, unless a quorum has prevoted another one since.
-func (e *engine) isFreeFor(b *consensus.Block) bool {
-	p := &e.promise
+// lockAllows reports whether this node's lock allows a prevote for b. The locked block may already be final
+// on another node, and only a later polka for b proves that it is not. See the package comment.
+func (e *engine) lockAllows(b *consensus.Block) bool {
+	p := &e.voteState
 	if p.height != e.Height() || p.locked.IsZero() || p.locked == b.ID {
 		return true
 	}
-	return e.polka != nil && e.polka.block.ID == b.ID && e.polka.round > p.lockedIn
+	return e.polka != nil && e.polka.block.ID == b.ID && e.polka.round > p.lockedRound
 }
 
-// precommit precommits the block that a quorum has prevoted in this round, or no block if there will be no
-// such quorum.
+// precommit precommits the block that has a polka in the current round, or nil once a polka is no longer
+// expected.
 func (e *engine) precommit() {
-	if !e.votes() || e.hasSaid(precommit) {
+	if !e.canVote() || e.hasSigned(precommit) {
 		return
 	}
 
 	switch {
-	case e.polka != nil && e.polka.round == e.number && e.Examine(e.polka.block) == finalchain.Valid:
-		e.vow(precommit, e.polka.block.ID)
-	case !e.hasSaid(prevote) || !e.hasTurnout(prevote):
-	case e.isRefused(prevote) || e.prevotes.hasRun(e.patience()/2, e.Clock):
-		e.vow(precommit, object.Hash{})
+	case e.polka != nil && e.polka.round == e.round && e.Examine(e.polka.block) == finalchain.Valid:
+		e.signVote(precommit, e.polka.block.ID)
+	case !e.hasSigned(prevote) || !e.hasTurnout(prevote):
+	case e.hasNilQuorum(prevote) || e.prevoteTimer.hasExpired(e.roundTimeout()/2, e.Clock):
+		e.signVote(precommit, object.Hash{})
 	}
 }
 
-// notePolka looks for a quorum of prevotes in a higher round than the last one.
-func (e *engine) notePolka() {
-	if e.polka != nil && e.polka.round == e.number {
-		return // one of a later round would take this node there
+// updatePolka adopts the latest polka among the received prevotes.
+func (e *engine) updatePolka() {
+	if e.polka != nil && e.polka.round == e.round {
+		return // a polka of a later round would move this node to that round
 	}
-	if p := e.quorumOf(prevote); p != nil {
-		e.keepPolka(p)
+	if p := e.findQuorum(prevote); p != nil {
+		e.adoptPolka(p)
 	}
 }
 
-func (e *engine) keepPolka(p *proof) {
+// adoptPolka stores p if it is later than the known polka, and starts the execution of its block.
+func (e *engine) adoptPolka(p *proof) {
 	if e.polka == nil || p.round > e.polka.round {
 		e.polka = p
 		e.Examine(p.block)
 	}
 }
 
-// noteCommit looks for a quorum of precommits in any round.
-func (e *engine) noteCommit() {
+// detectCommit decides the height if a quorum has precommitted a block in any round.
+func (e *engine) detectCommit() {
 	if e.Decided[e.Height()] != nil {
 		return
 	}
-	if p := e.quorumOf(precommit); p != nil {
+	if p := e.findQuorum(precommit); p != nil {
 		e.decide(p)
 	}
 }
 
-// quorumOf returns the proof of the latest quorum of votes of a kind, and nil if there is none or its block
-// is not here.
-func (e *engine) quorumOf(k kind) *proof {
-	vote, found := e.ballots().winner(e.Head.Delegates, k)
+// findQuorum returns a proof of the latest quorum of votes of kind k for a block. It returns nil if there is
+// no such quorum or the block has not arrived.
+func (e *engine) findQuorum(k kind) *proof {
+	vote, found := e.currentVotes().latestQuorum(e.Head.Delegates, k)
 	if !found {
 		return nil
 	}
 
-	p := &proof{kind: k, round: vote.round, signed: e.ballots().signed(e.Head.Delegates, vote)}
-	if c := e.Candidates[vote.about]; c != nil {
+	p := &proof{kind: k, round: vote.round, signed: e.currentVotes().signatures(e.Head.Delegates, vote)}
+	if c := e.Candidates[vote.subject]; c != nil {
 		p.block = c.Block
-	} else if p.block = e.ballots().proposed(e.Head.Delegates, vote.about); p.block == nil {
+	} else if p.block = e.currentVotes().findProposed(e.Head.Delegates, vote.subject); p.block == nil {
 		return nil
 	}
 	return p

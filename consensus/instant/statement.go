@@ -9,38 +9,39 @@ import (
 	"aergo/repo/object"
 )
 
-// kind is the kind of a statement.
+// kind is the type of a statement. The values are part of the wire format.
 type kind uint8
 
 const (
-	wish      kind = iota + 1 // the signer has work, and asks for the turn
-	yield                     // the leader gives its turn to the delegate whose key the statement is about
-	proposal                  // of a block, which the note contains
-	prevote                   // for a block, or for none
-	precommit                 // likewise
+	wish      kind = iota + 1 // the signer has work and asks to propose
+	yield                     // the leader lets another delegate propose; the subject is that delegate's key
+	proposal                  // the note carries the proposed block
+	prevote                   // for a block, or for nil
+	precommit                 // for a block, or for nil
 )
 
-// binds says whether a delegate may make only one statement of a kind in a round.
-func (k kind) binds() bool { return k >= proposal }
+// isBinding reports whether a delegate may sign only one statement of this kind per round.
+func (k kind) isBinding() bool { return k >= proposal }
 
-// statement is what a delegate says in a signed note.
+// statement is the content of a signed note: a vote, a proposal, a wish or a yield.
 type statement struct {
 	kind          kind
 	height, round uint64
-	about         object.Hash // zero for no block
+	subject       object.Hash // ID of the block; zero for a nil vote or a wish
 }
 
-// encode returns the data of the note in which a delegate makes a statement. It has the form of a header, so
-// that two of them are consensus.Evidence. It is signed in another domain, and so never passes for a block.
+// encode returns the note data that a delegate signs to make s. The data has the form of a header, so that
+// two conflicting statements fit into a consensus.Evidence. Notes have their own signature domain, so a
+// statement never passes for a block.
 func (s statement) encode(g *consensus.Genesis, by key.Public) []byte {
 	h := consensus.Header{
-		Lineage: g.Lineage, Branch: g.Branch, Parent: g.ID, Height: s.height, Slot: s.round, Content: s.about, Producer: by,
+		Lineage: g.Lineage, Branch: g.Branch, Parent: g.ID, Height: s.height, Slot: s.round, Content: s.subject, Producer: by,
 		Extra: []byte{byte(s.kind)},
 	}
 	return h.Encode()
 }
 
-// decodeStatement returns the statement in the data of a note, and the header that it is written as.
+// decodeStatement decodes note data, and returns the statement and the header that encodes it.
 func decodeStatement(data []byte) (statement, *consensus.Header, error) {
 	h, err := consensus.DecodeHeader(data)
 	if err != nil {
@@ -49,11 +50,12 @@ func decodeStatement(data []byte) (statement, *consensus.Header, error) {
 	if len(h.Extra) != 1 || kind(h.Extra[0]) < wish || kind(h.Extra[0]) > precommit {
 		return statement{}, nil, fmt.Errorf("%w: statement of no known kind", object.ErrMalformed)
 	}
-	return statement{kind: kind(h.Extra[0]), height: h.Height, round: h.Slot, about: h.Content}, h, nil
+	return statement{kind: kind(h.Extra[0]), height: h.Height, round: h.Slot, subject: h.Content}, h, nil
 }
 
-// verifyEvidence returns the delegate that has made two statements of a kind that binds, in one round, about
-// different blocks. The error wraps consensus.ErrInvalid, object.ErrMalformed or key.ErrBadSignature.
+// verifyEvidence checks that e holds two binding statements of the same kind, height, round and signer for
+// different blocks, and returns the signer. The error wraps consensus.ErrInvalid, object.ErrMalformed or
+// key.ErrBadSignature.
 func verifyEvidence(e consensus.Evidence, lineage object.Hash, v consensus.Verifier) (key.Public, error) {
 	a, first, err := decodeStatement(e.A.Raw)
 	if err != nil {
@@ -65,7 +67,7 @@ func verifyEvidence(e consensus.Evidence, lineage object.Hash, v consensus.Verif
 	}
 
 	second.Content = first.Content // all else must be equal
-	if !a.kind.binds() || a.about == b.about || !bytes.Equal(second.Encode(), e.A.Raw) {
+	if !a.kind.isBinding() || a.subject == b.subject || !bytes.Equal(second.Encode(), e.A.Raw) {
 		return key.Public{}, fmt.Errorf("evidence: %w: the statements do not contradict each other", consensus.ErrInvalid)
 	}
 

@@ -5,19 +5,19 @@ import (
 	"aergo/consensus/finalchain"
 )
 
-// receiveProofs verifies and keeps quorums that another node has seen. It stops at the first one that does
-// not hold, or whose delegates are not known here yet.
+// receiveProofs verifies and stores the proofs that a peer has relayed. It stops at the first proof that is
+// invalid or whose delegates are not known yet.
 func (e *engine) receiveProofs(from consensus.Peer, proofs []*proof) {
 	for _, p := range proofs {
 		height := p.block.Height
 		switch {
 		case p.kind == prevote && height == e.Height() && (e.polka == nil || p.round > e.polka.round):
-			if !e.isProven(p, e.Head.Delegates) {
+			if !e.verifyProof(p, e.Head.Delegates) {
 				return
 			}
-			e.keepPolka(p)
+			e.adoptPolka(p)
 		case p.kind == precommit && height >= e.Height() && height <= e.Head.Height+finalchain.MaxAhead && e.Decided[height] == nil:
-			if !e.isProven(p, e.delegatesAt(height)) {
+			if !e.verifyProof(p, e.delegatesAt(height)) {
 				e.NoteAhead(from, height+1)
 				return
 			}
@@ -26,12 +26,13 @@ func (e *engine) receiveProofs(from consensus.Peer, proofs []*proof) {
 	}
 }
 
-func (e *engine) isProven(p *proof, delegates finalchain.Set) bool {
-	return len(delegates) > 0 && p.holds(e.Genesis, delegates, e.Verifier) && e.IsSealed(p.block)
+// verifyProof reports whether p is valid for the delegates and its block is sealed.
+func (e *engine) verifyProof(p *proof, delegates finalchain.Set) bool {
+	return len(delegates) > 0 && p.isValid(e.Genesis, delegates, e.Verifier) && e.IsSealed(p.block)
 }
 
-// delegatesAt returns the delegates of a height above the head, as far as final blocks tell them, and else
-// nil.
+// delegatesAt returns the delegates of a height above the head, or nil if the decided blocks do not determine
+// them yet.
 func (e *engine) delegatesAt(height uint64) finalchain.Set {
 	switch before := e.Decided[height-1]; {
 	case height == e.Height():

@@ -8,52 +8,52 @@ import (
 	"aergo/repo/key"
 )
 
-// misses counts the rounds that a delegate has led in vain, as far as this node's history goes. No rule reads
-// it.
-type misses struct {
-	all   uint64
-	inRow uint64 // since it was last heard
+// missCount counts the rounds that a delegate has led without a final block, within this node's history. It
+// is for display only.
+type missCount struct {
+	total       uint64
+	consecutive uint64 // since the delegate's last statement
 }
 
-// countMisses blames the leaders of the rounds before the one whose block is final.
+// countMisses counts a miss for the leader of each round before the round of the final block.
 func (e *engine) countMisses(round uint64, after *state) {
 	for r := range min(round, uint64(len(e.Head.Delegates))) {
 		k := e.Head.leader(r)
 		if e.misses[k] == nil {
-			e.misses[k] = &misses{}
+			e.misses[k] = &missCount{}
 		}
-		e.misses[k].all++
-		e.misses[k].inRow++
+		e.misses[k].total++
+		e.misses[k].consecutive++
 	}
-	maps.DeleteFunc(e.misses, func(k key.Public, _ *misses) bool { return !after.Delegates.Has(k) })
+	maps.DeleteFunc(e.misses, func(k key.Public, _ *missCount) bool { return !after.Delegates.Has(k) })
 }
 
-// stuckAfter is the number of timeouts after which a round that has not ended shows that a quorum is missing.
+// stuckAfter is the number of round timeouts after which View reports that a quorum is missing.
 const stuckAfter = 4
 
 // View returns the delegates in the order in which they would lead. See consensus.Engine.
 func (e *engine) View() consensus.View {
 	s, v := &e.Head, e.BaseView()
-	v.Round, v.Rests = e.number, e.rests()
-	v.Waits = !v.Rests && e.elapsed() > stuckAfter*e.patience()
+	v.Round, v.Rests = e.round, e.isIdle()
+	v.Waits = !v.Rests && e.elapsed() > stuckAfter*e.roundTimeout()
 
-	first := slices.Index(s.Delegates, s.leader(e.number))
+	first := slices.Index(s.Delegates, s.leader(e.round))
 	for i, k := range s.Delegates {
 		seat := consensus.Seat{Key: k, Place: (i - first + len(s.Delegates)) % len(s.Delegates)}
 		if m := e.misses[k]; m != nil {
-			seat.Lost, seat.Missed = m.all, m.inRow
+			seat.Lost, seat.Missed = m.total, m.consecutive
 		}
 		v.Seats = append(v.Seats, seat)
 	}
 	return v
 }
 
-// Producers returns the delegate whose turn it is, and those that would replace it, one after the other.
-// Slots do not determine them. See consensus.Engine.
+// Producers returns the current proposer, followed by the leaders of the next rounds. It ignores the slot,
+// which does not determine producers in this engine. See consensus.Engine.
 func (e *engine) Producers(_ uint64, n int) []key.Public {
 	keys := make([]key.Public, n)
 	for i := range keys {
-		if keys[i] = e.Head.leader(e.number + uint64(i)); i == 0 {
+		if keys[i] = e.Head.leader(e.round + uint64(i)); i == 0 {
 			keys[i] = e.proposer()
 		}
 	}

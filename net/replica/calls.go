@@ -96,14 +96,14 @@ func (v *callQueue) take() []*call {
 	return all
 }
 
-// any says whether a call waits for a turn.
+// any reports whether a call waits for a turn.
 func (v *callQueue) any() bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return len(v.waiting) > 0
 }
 
-// withdraw removes a call that waits for a turn, and says whether no block can have its change.
+// withdraw removes a call that waits for a turn, and reports whether no block can have its change.
 func (v *callQueue) withdraw(x *call) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -121,7 +121,7 @@ func (n *Node) finalised(out consensus.Finalised) {
 	n.closeIfEnded()
 }
 
-// isPast says whether a block is one of the newest final ones.
+// isPast reports whether a block is one of the newest final ones.
 func (n *Node) isPast(id object.Hash) bool {
 	return slices.ContainsFunc(n.past, func(m *position) bool { return m.id == id })
 }

@@ -56,12 +56,12 @@ func (n *Node) rulesAt(ctx context.Context, g *base) (*rules, error) {
 	return &rules{Protocol: p, slot: slotOf(p), height: g.opening.Height, amended: d.Height, convicted: g.opening.Convicted}, nil
 }
 
-// isClosed says whether a block, or one below it, has closed the epoch.
+// isClosed reports whether a block, or one below it, has closed the epoch.
 func (n *Node) isClosed(m *position) bool {
 	return m.charter != nil && m.charter.Directory.Network().Amended != n.rules.Load().amended
 }
 
-// isDue says whether the block after one has to enact an amendment.
+// isDue reports whether the block after one has to enact an amendment.
 func (m *position) isDue() bool { return m != nil && m.charter != nil && m.charter.Due != nil }
 
 // unknownChange returns an error if the block after one has to enact what this program does not know.

@@ -114,7 +114,7 @@ func (n *Node) execute(b *consensus.Block) {
 	})
 }
 
-// isInvalid says whether an error proves that a block is invalid. Other errors may be the fault of
+// isInvalid reports whether an error proves that a block is invalid. Other errors may be the fault of
 // the node that was asked for objects. A block that was refused once stays refused.
 func isInvalid(err error) bool {
 	return errors.Is(err, directorytree.ErrInvalid) || errors.Is(err, consensus.ErrInvalid)

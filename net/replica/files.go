@@ -143,7 +143,7 @@ func (n *Node) withFiles(ctx context.Context, b *consensus.Block, from peer.ID, 
 	return check((*statemachine.Sandbox).ProcessProposal)
 }
 
-// isFinalElsewhere says whether so many delegates say that a height is final that one of them is honest.
+// isFinalElsewhere reports whether so many delegates say that a height is final that one of them is honest.
 func (n *Node) isFinalElsewhere(height uint64) bool {
 	v, said := n.engine.View(), 0
 	for _, seat := range v.Seats {

@@ -226,7 +226,7 @@ func nextFrame(data []byte) ([]byte, bool) {
 	return payload, checksum(payload) == binary.BigEndian.Uint32(data[4:])
 }
 
-// goesOn says whether intact frames follow a broken one up to the end. Then the broken one is not
+// goesOn reports whether intact frames follow a broken one up to the end. Then the broken one is not
 // an interrupted write.
 func goesOn(data []byte) bool {
 	for at := 1; at+headBytes+1 < len(data); at++ {
@@ -263,7 +263,7 @@ func (j *journal) append(entries []entry) error {
 	return nil
 }
 
-// isLong says whether the journal should be condensed: it is larger than a limit, and twice as
+// isLong reports whether the journal should be condensed: it is larger than a limit, and twice as
 // large as after the last replace.
 func (j *journal) isLong(bytes int64) bool { return j.sizeBytes > max(bytes, 2*j.baseBytes) }
 

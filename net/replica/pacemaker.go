@@ -38,7 +38,7 @@ const (
 	pauseSlots = 4
 )
 
-// isPaused says whether the engine's clock is paused.
+// isPaused reports whether the engine's clock is paused.
 func (p *pacemaker) isPaused(now time.Time) bool {
 	if p.executing > 0 && now.Sub(p.since) < p.limit || !p.turnBegan.IsZero() && now.Sub(p.turnBegan) < p.limit {
 		return true

@@ -95,7 +95,7 @@ func (n *Node) settle(final *position) []*position {
 	return line
 }
 
-// descendsFrom says whether a position is equal to another one or a descendant of it.
+// descendsFrom reports whether a position is equal to another one or a descendant of it.
 func (m *position) descendsFrom(on *position) bool {
 	for at := m; at != nil && at.height >= on.height; at = at.parent {
 		if at == on {

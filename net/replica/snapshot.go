@@ -60,7 +60,7 @@ func readSnapshot(data []byte) (*snapshot, error) {
 	return s, err
 }
 
-// isOpening says whether the snapshot is that after the opening of an epoch.
+// isOpening reports whether the snapshot is that after the opening of an epoch.
 func (s *snapshot) isOpening() bool {
 	return s.opening != nil && s.finality != nil && s.finality.ID() == s.opening.ID
 }

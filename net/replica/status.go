@@ -113,7 +113,7 @@ func (h *worker) len() int {
 	return len(h.queue)
 }
 
-// Seated says whether this node's delegate is elected, or will be after the next handover.
+// Seated reports whether this node's delegate is elected, or will be after the next handover.
 func (n *Node) Seated() bool { return n.seated.Load() }
 
 func (n *Node) hasSeat() bool {

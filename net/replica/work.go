@@ -24,7 +24,7 @@ type workWatch struct {
 // takes work that waits for half a slot as a sign that the leader has not got it.
 const sweepsInSlot = 4
 
-// hasWork says whether something may need a block.
+// hasWork reports whether something may need a block.
 func (n *Node) hasWork() bool {
 	return n.calls.any() || n.changes.any() || n.opts.Repo.HasRelayed() || n.waiting.Load() || n.head.isDue()
 }

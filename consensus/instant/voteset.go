@@ -1,0 +1,145 @@
+package instant
+
+import (
+	"cmp"
+	"slices"
+
+	"aergo/consensus"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// maxStatements bounds the statements stored per delegate and height. Statements of the lowest rounds are
+// evicted first, so a delegate that floods a node displaces only its own.
+const maxStatements = 12
+
+// signedStatement is a received statement with its verified signature.
+type signedStatement struct {
+	statement
+	signature key.Signature
+	block     *consensus.Block // set for a proposal
+}
+
+// delegateLog holds the statements and the attestation of one delegate at one height.
+type delegateLog struct {
+	statements  []signedStatement // by ascending round
+	attestation *consensus.Attestation
+}
+
+// find returns the statement of kind k in a round, or nil. v may be nil.
+func (v *delegateLog) find(k kind, round uint64) *signedStatement {
+	if v == nil {
+		return nil
+	}
+	for i := range v.statements {
+		if w := &v.statements[i]; w.kind == k && w.round == round {
+			return w
+		}
+	}
+	return nil
+}
+
+// highestRound returns the highest round in which the delegate has signed a statement. v may be nil.
+func (v *delegateLog) highestRound() uint64 {
+	if v == nil || len(v.statements) == 0 {
+		return 0
+	}
+	return v.statements[len(v.statements)-1].round
+}
+
+func (v *delegateLog) add(w signedStatement) {
+	at, _ := slices.BinarySearchFunc(v.statements, w.round, func(w signedStatement, round uint64) int { return cmp.Compare(w.round, round) })
+	if v.statements = slices.Insert(v.statements, at, w); len(v.statements) > maxStatements {
+		v.statements = slices.Delete(v.statements, 0, 1)
+	}
+}
+
+// voteSet holds the statements of all signers at one height. Its methods take the delegates to count as an
+// argument, because statements may arrive before the delegates of their height are known.
+type voteSet map[key.Public]*delegateLog
+
+// logOf returns the log of a delegate, creating it if necessary.
+func (b voteSet) logOf(k key.Public) *delegateLog {
+	if b[k] == nil {
+		b[k] = &delegateLog{}
+	}
+	return b[k]
+}
+
+// isEmpty reports whether none of the delegates has signed a statement.
+func (b voteSet) isEmpty(delegates []key.Public) bool {
+	return !slices.ContainsFunc(delegates, func(k key.Public) bool { return b[k] != nil && len(b[k].statements) > 0 })
+}
+
+// signatures returns the signatures on a vote, in the order of delegates.
+func (b voteSet) signatures(delegates []key.Public, vote statement) []consensus.Signed {
+	var all []consensus.Signed
+	for _, k := range delegates {
+		if w := b[k].find(vote.kind, vote.round); w != nil && w.subject == vote.subject {
+			all = append(all, consensus.Signed{Key: k, Signature: w.signature})
+		}
+	}
+	return all
+}
+
+// turnout returns the number of delegates that have cast any vote of kind k in a round, or have moved on to a
+// later round and so never will.
+func (b voteSet) turnout(delegates []key.Public, k kind, round uint64) int {
+	n := 0
+	for _, delegate := range delegates {
+		if v := b[delegate]; v.highestRound() > round || v.find(k, round) != nil {
+			n++
+		}
+	}
+	return n
+}
+
+// latestQuorum returns the non-nil vote of kind k that has a quorum. If several rounds have one, it returns
+// the vote of the highest round.
+func (b voteSet) latestQuorum(delegates []key.Public, k kind) (vote statement, found bool) {
+	if len(b) < consensus.Quorum(len(delegates)) {
+		return vote, false
+	}
+
+	counts := map[statement]int{}
+	for _, delegate := range delegates {
+		if b[delegate] == nil {
+			continue
+		}
+		for _, w := range b[delegate].statements {
+			if w.kind != k || w.subject.IsZero() {
+				continue
+			}
+			if counts[w.statement]++; counts[w.statement] >= consensus.Quorum(len(delegates)) && (!found || w.round > vote.round) {
+				vote, found = w.statement, true
+			}
+		}
+	}
+	return vote, found
+}
+
+// honestRound returns the highest round reached by more delegates than can be faulty, and thus by at least
+// one honest delegate.
+func (b voteSet) honestRound(delegates []key.Public) uint64 {
+	rounds := make([]uint64, len(delegates))
+	for i, k := range delegates {
+		rounds[i] = b[k].highestRound()
+	}
+	slices.Sort(rounds)
+	return rounds[consensus.Quorum(len(delegates))-1]
+}
+
+// findProposed returns the block with the given ID if a delegate has proposed it in any round, or nil.
+func (b voteSet) findProposed(delegates []key.Public, id object.Hash) *consensus.Block {
+	for _, k := range delegates {
+		if b[k] == nil {
+			continue
+		}
+		for _, w := range b[k].statements {
+			if w.block != nil && w.subject == id {
+				return w.block
+			}
+		}
+	}
+	return nil
+}
