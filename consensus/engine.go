@@ -74,7 +74,7 @@ type Received struct {
 type Synced struct{ Write uint64 }
 
 // Built answers a Produce. Raw is the encoding of Produce.Header with Content and Operations filled in;
-// Operations is the hash of Body. The engine keeps both slices.
+// Operations is the hash of Body. The engine retains both slices.
 type Built struct{ Raw, Body []byte }
 
 // Work tells an engine with Genesis.Prompt whether this node has work for a block. The engine forgets the

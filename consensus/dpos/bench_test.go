@@ -17,7 +17,7 @@ func BenchmarkApply(b *testing.B) {
 			c, s := newChain(b, n, n)
 			s = c.grow(b, s, 1, uint64(3*n))
 			slot := uint64(3*n + 1)
-			block := c.draft(s, slot, s.votes.lastBy(s.upTo(slot).template().Producer), nil, nil)
+			block := c.draft(s, slot, s.votes.lastSlotOf(s.advanceTo(slot).template().Producer), nil, nil)
 			b.ReportAllocs()
 			for b.Loop() {
 				if _, err := s.apply(block); err != nil {
@@ -33,7 +33,7 @@ func BenchmarkRestore(b *testing.B) {
 	c, s := newChain(b, 4, 4)
 	var records []consensus.Record
 	for slot := uint64(1); slot <= 300; slot++ {
-		block := c.draft(s, slot, s.votes.lastBy(s.upTo(slot).template().Producer), nil, nil)
+		block := c.draft(s, slot, s.votes.lastSlotOf(s.advanceTo(slot).template().Producer), nil, nil)
 		next, err := s.apply(block)
 		must.Do(b, err)
 		s = next

@@ -8,19 +8,19 @@ import (
 	"aergo/repo/object"
 )
 
-// maxPending bounds the incomplete certificates. Signatures are kept up to maxAhead heights above the
+// maxPending bounds the incomplete certificates. Attestations are accepted up to maxAhead heights above the
 // last final block.
 const (
 	maxPending = 8
 	maxAhead   = 4 * consensus.MaxDelegates
 )
 
-// certifier collects the delegates' signatures under final blocks.
+// certifier collects the delegates' attestations of final blocks into certificates.
 type certifier struct {
-	own          []*consensus.Attestation // newest signatures of this node, oldest first
+	own          []*consensus.Attestation // this node's newest attestations, oldest first
 	pending      []*pendingCertificate    // final blocks without a certificate, lowest first
 	attestations map[uint64]map[key.Public]consensus.Attestation
-	floor        uint64 // signatures at or below this height are ignored
+	floor        uint64 // attestations at or below this height are ignored
 }
 
 // pendingCertificate is a final block whose certificate is incomplete.
@@ -34,56 +34,58 @@ func newCertifier() certifier {
 	return certifier{attestations: map[uint64]map[key.Public]consensus.Attestation{}}
 }
 
-// needsCertificate reports whether delegates certify a block. They do at regular heights and at every change
-// of delegates.
+// needsCertificate reports whether delegates certify a block. They do so at regular heights and at every
+// change of delegates.
 func needsCertificate(b *consensus.Block, p Params) bool {
 	return b.Height%p.CertifyEvery == 0 || b.Delegates != b.NextDelegates
 }
 
-// reminder returns one of this node's newest signatures. They take turns from slot to slot.
-func (n *certifier) reminder(slot uint64) *consensus.Attestation {
-	if len(n.own) == 0 {
+// attestationToRepeat returns one of this node's newest attestations, rotating through them by slot, or nil
+// if there is none.
+func (c *certifier) attestationToRepeat(slot uint64) *consensus.Attestation {
+	if len(c.own) == 0 {
 		return nil
 	}
-	return n.own[slot%uint64(len(n.own))]
+	return c.own[slot%uint64(len(c.own))]
 }
 
-// drop removes a pending certificate, and the signatures below all others.
-func (n *certifier) drop(i int) {
-	n.floor = max(n.floor, n.pending[i].height)
-	n.pending = append(n.pending[:i:i], n.pending[i+1:]...)
-	if len(n.pending) > 0 {
-		n.floor = min(n.floor, n.pending[0].height-1)
+// drop removes pending certificate i, and the attestations that no remaining certificate needs.
+func (c *certifier) drop(i int) {
+	c.floor = max(c.floor, c.pending[i].height)
+	c.pending = append(c.pending[:i:i], c.pending[i+1:]...)
+	if len(c.pending) > 0 {
+		c.floor = min(c.floor, c.pending[0].height-1)
 	}
-	maps.DeleteFunc(n.attestations, func(height uint64, _ map[key.Public]consensus.Attestation) bool { return height <= n.floor })
+	maps.DeleteFunc(c.attestations, func(height uint64, _ map[key.Public]consensus.Attestation) bool { return height <= c.floor })
 }
 
-// startCertificate begins to collect signatures under a final block. If this node's delegate voted for
-// the block, it signs, too. The signature is sent once all earlier writes are synced.
+// startCertificate starts collecting attestations of a block that has become final. If this node's delegate
+// is in the set that decided the block, it attests too, and sends the attestation once all earlier writes are
+// synced.
 func (e *Engine) startCertificate(at *node) {
 	b := at.block
 	if !needsCertificate(b, e.Genesis.Params) {
 		return
 	}
-	n := &e.certifier
-	n.pending = append(n.pending, &pendingCertificate{id: b.ID, height: b.Height, voters: at.voters})
-	if len(n.pending) > maxPending {
-		n.drop(0)
+	c := &e.certifier
+	c.pending = append(c.pending, &pendingCertificate{id: b.ID, height: b.Height, voters: at.voters})
+	if len(c.pending) > maxPending {
+		c.drop(0)
 	}
 	if e.Signer != nil && at.voters.index(e.self) >= 0 {
 		a := consensus.Attest(e.Signer, b)
-		n.own = append(n.own, &a)
-		if len(n.own) > maxPending {
-			n.own = n.own[1:]
+		c.own = append(c.own, &a)
+		if len(c.own) > maxPending {
+			c.own = c.own[1:]
 		}
-		e.deferUntilSynced(deferred{sends: []consensus.Send{{To: consensus.Everyone, Message: a}}})
-		n.put(a)
+		e.deferUntilSynced(deferredAction{sends: []consensus.Send{{To: consensus.Everyone, Message: a}}})
+		c.put(a)
 	}
-	e.complete(b.Height)
+	e.tryCompleteCertificate(b.Height)
 }
 
-// collect verifies and keeps another delegate's signature.
-func (e *Engine) collect(a consensus.Attestation) {
+// collectAttestation verifies and stores another delegate's attestation.
+func (e *Engine) collectAttestation(a consensus.Attestation) {
 	if a.Height <= e.certifier.floor || a.Height > e.root.state.height+maxAhead {
 		return
 	}
@@ -97,21 +99,21 @@ func (e *Engine) collect(a consensus.Attestation) {
 		return
 	}
 	e.certifier.put(a)
-	e.complete(a.Height)
+	e.tryCompleteCertificate(a.Height)
 }
 
-func (n *certifier) put(a consensus.Attestation) {
-	if n.attestations[a.Height] == nil {
-		n.attestations[a.Height] = map[key.Public]consensus.Attestation{}
+func (c *certifier) put(a consensus.Attestation) {
+	if c.attestations[a.Height] == nil {
+		c.attestations[a.Height] = map[key.Public]consensus.Attestation{}
 	}
-	n.attestations[a.Height][a.Signer] = a
+	c.attestations[a.Height][a.Signer] = a
 }
 
-// complete emits the certificate of a height once it has enough signatures.
-func (e *Engine) complete(height uint64) {
+// tryCompleteCertificate emits the certificate of a height if it has a quorum of attestations.
+func (e *Engine) tryCompleteCertificate(height uint64) {
 	for i, d := range e.certifier.pending {
 		if d.height == height {
-			if c := e.certify(d); c != nil {
+			if c := e.buildCertificate(d); c != nil {
 				e.out.Emit(consensus.Certified{Certificate: c, Delegates: d.voters.keys()})
 				e.certifier.drop(i)
 			}
@@ -120,8 +122,8 @@ func (e *Engine) complete(height uint64) {
 	}
 }
 
-// certify returns a certificate, or nil while signatures are missing.
-func (e *Engine) certify(d *pendingCertificate) *consensus.Certificate {
+// buildCertificate returns the certificate of a pending block, or nil if it lacks a quorum.
+func (e *Engine) buildCertificate(d *pendingCertificate) *consensus.Certificate {
 	c := &consensus.Certificate{Branch: e.Genesis.Branch, Height: d.height, ID: d.id, Delegates: d.voters.hash}
 	for _, m := range d.voters.members {
 		a, ok := e.certifier.attestations[d.height][m.Key]

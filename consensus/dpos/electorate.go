@@ -5,17 +5,17 @@ import (
 	"aergo/repo/key"
 )
 
-// operations returns the operations that turn one electorate into another: first candidacies, then
-// withdrawals of stake, additions, and votes, each by ascending key.
-func operations(c consensus.Change) []Operation {
-	return append(candidacies(c.Before.Candidates, c.After.Candidates), stakes(c.Before.Accounts, c.After.Accounts)...)
+// diffElectorate returns the operations that turn c.Before into c.After: first registrations and
+// resignations, then withdrawals of stake, additions of stake, and votes, each group by ascending key.
+func diffElectorate(c consensus.Change) []Operation {
+	return append(diffCandidates(c.Before.Candidates, c.After.Candidates), diffAccounts(c.Before.Accounts, c.After.Accounts)...)
 }
 
-// candidacies returns registrations and resignations. A key that is missing afterwards was rotated,
-// so its candidacy ends.
-func candidacies(before, after []consensus.Eligible) []Operation {
+// diffCandidates returns the registrations and resignations between two lists of candidates. A key that is
+// missing afterwards has been rotated, so its candidacy ends.
+func diffCandidates(before, after []consensus.Eligible) []Operation {
 	var ops []Operation
-	pairs(before, after, func(c consensus.Eligible) key.Public { return c.Key }, func(old, now *consensus.Eligible) {
+	mergeByKey(before, after, func(c consensus.Eligible) key.Public { return c.Key }, func(old, now *consensus.Eligible) {
 		switch {
 		case now == nil:
 			if !old.Resigned {
@@ -34,29 +34,32 @@ func candidacies(before, after []consensus.Eligible) []Operation {
 	return ops
 }
 
-func stakes(before, after []consensus.Account) []Operation {
+// diffAccounts returns the changes of stakes and votes between two lists of accounts. Withdrawals come first,
+// so that the total stake cannot overflow in between.
+func diffAccounts(before, after []consensus.Account) []Operation {
 	var less, more, votes []Operation
-	pairs(before, after, func(a consensus.Account) key.Public { return a.Key }, func(old, now *consensus.Account) {
-		from, to := counted(old), counted(now)
-		who := to.Key
+	mergeByKey(before, after, func(a consensus.Account) key.Public { return a.Key }, func(old, now *consensus.Account) {
+		from, to := effectiveAccount(old), effectiveAccount(now)
+		owner := to.Key
 		if now == nil {
-			who = from.Key
+			owner = from.Key
 		}
 		switch {
 		case to.Stake < from.Stake:
-			less = append(less, Operation{Kind: OpUnstake, Key: who, Amount: from.Stake - to.Stake})
+			less = append(less, Operation{Kind: OpUnstake, Key: owner, Amount: from.Stake - to.Stake})
 		case to.Stake > from.Stake:
-			more = append(more, Operation{Kind: OpStake, Key: who, Amount: to.Stake - from.Stake})
+			more = append(more, Operation{Kind: OpStake, Key: owner, Amount: to.Stake - from.Stake})
 		}
 		if to.For != from.For && to.For != (key.Public{}) {
-			votes = append(votes, Operation{Kind: OpVote, Key: who, Candidate: to.For})
+			votes = append(votes, Operation{Kind: OpVote, Key: owner, Candidate: to.For})
 		}
 	})
 	return append(append(less, more...), votes...)
 }
 
-// counted returns an account without its stake if it votes for nobody.
-func counted(a *consensus.Account) consensus.Account {
+// effectiveAccount returns a as the election counts it: the stake is zero if a is nil or votes for no
+// candidate.
+func effectiveAccount(a *consensus.Account) consensus.Account {
 	if a == nil {
 		return consensus.Account{}
 	}
@@ -67,9 +70,9 @@ func counted(a *consensus.Account) consensus.Account {
 	return c
 }
 
-// pairs merges two lists that are sorted by key. It calls fn for each key with the elements of both
-// lists, nil where a list has none.
-func pairs[T any](before, after []T, of func(T) key.Public, fn func(old, now *T)) {
+// mergeByKey walks two lists that are sorted by key. It calls fn once per key with the element of each list,
+// or nil where a list lacks the key.
+func mergeByKey[T any](before, after []T, of func(T) key.Public, fn func(old, now *T)) {
 	for len(before) > 0 || len(after) > 0 {
 		var order int
 		switch {

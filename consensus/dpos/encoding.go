@@ -19,8 +19,8 @@ const (
 
 const stateItems = 14
 
-// encode returns the canonical encoding of a state. It leaves out whatever can be computed from the rest.
-// PROTOCOL.md, section 9, specifies the elements.
+// encode returns the canonical encoding of a state. It omits fields that can be recomputed. PROTOCOL.md,
+// section 9, specifies the elements.
 func (s *state) encode() []byte {
 	b := object.AppendArray(make([]byte, 0, 1024+192*len(s.schedule.seats)+100*s.votes.tallies.count+len(s.ledger.encode())), stateItems)
 	b = object.AppendUint(b, consensus.Version)
@@ -29,14 +29,14 @@ func (s *state) encode() []byte {
 	b = object.AppendHash(b, s.id)
 	b = object.AppendUint(b, s.height)
 	b = object.AppendUint(b, s.slot)
-	b = object.AppendUint(b, s.work)
+	b = object.AppendUint(b, s.lastWorkHeight)
 	b = object.AppendUint(b, s.term)
 	b = s.schedule.append(b)
 	b = s.votes.append(b, s.sitting)
 	b = object.AppendBytes(b, s.ledger.encode())
-	b = object.AppendArray(b, len(s.before))
+	b = object.AppendArray(b, len(s.pastLedgers))
 	last := s.ledger
-	for _, l := range s.before {
+	for _, l := range s.pastLedgers {
 		if bytes.Equal(l.encode(), last.encode()) {
 			b = object.AppendBytes(b, nil)
 		} else {
@@ -47,7 +47,7 @@ func (s *state) encode() []byte {
 	return b
 }
 
-// decodeState decodes a state of the chain with a genesis. The error wraps object.ErrMalformed, or
+// decodeState decodes a state of the chain that starts at g. The error wraps object.ErrMalformed, or
 // consensus.ErrInvalid if the state is of another chain.
 func decodeState(g *Genesis, data []byte) (*state, error) {
 	if err := g.Check(); err != nil {
@@ -60,10 +60,10 @@ func decodeState(g *Genesis, data []byte) (*state, error) {
 	if r.Err() == nil && (lineage != g.Lineage || branch != g.Branch) {
 		return nil, fmt.Errorf("state: %w: of another chain", consensus.ErrInvalid)
 	}
-	s := &state{genesis: g, id: r.Hash(), height: r.Uint(), slot: r.Uint(), work: r.Uint(), term: r.Uint()}
+	s := &state{genesis: g, id: r.Hash(), height: r.Uint(), slot: r.Uint(), lastWorkHeight: r.Uint(), term: r.Uint()}
 	s.elected = s.term
-	if s.work > s.height {
-		r.Fail("work of height %d at height %d", s.work, s.height)
+	if s.lastWorkHeight > s.height {
+		r.Fail("work of height %d at height %d", s.lastWorkHeight, s.height)
 	}
 	s.schedule = readSchedule(r, s.slot)
 	if s.slot > 0 {
@@ -75,11 +75,11 @@ func decodeState(g *Genesis, data []byte) (*state, error) {
 		r.Fail("votes do not reach up to height %d, slot %d", s.height, s.slot)
 	}
 	s.ledger = readLedger(r, nil)
-	r.ArrayOf(len(s.before))
+	r.ArrayOf(len(s.pastLedgers))
 	last := s.ledger
-	for i := range s.before {
-		s.before[i] = readLedger(r, last)
-		last = s.before[i]
+	for i := range s.pastLedgers {
+		s.pastLedgers[i] = readLedger(r, last)
+		last = s.pastLedgers[i]
 	}
 	if err := r.End(); err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func (r *schedule) append(b []byte) []byte {
 		if s.revealed {
 			revealed = 1
 		}
-		for _, n := range [...]uint64{revealed, s.lost, s.missed, s.failures, s.until} {
+		for _, n := range [...]uint64{revealed, s.lost, s.missed, s.failures, s.excludedUntil} {
 			b = object.AppendUint(b, n)
 		}
 	}
@@ -117,17 +117,17 @@ func readSchedule(r *object.Reader, slot uint64) schedule {
 		r.ArrayOf(9)
 		s := seat{
 			key: consensus.ReadKey(r), anchor: r.Hash(), in: r.Hash(), signature: r.Hash(), revealed: r.UintMax(1) == 1,
-			lost: r.Uint(), missed: r.UintMax(1), failures: r.Uint(), until: r.Uint(),
+			lost: r.Uint(), missed: r.UintMax(1), failures: r.Uint(), excludedUntil: r.Uint(),
 		}
 		if last := len(t.seats) - 1; last >= 0 && consensus.CompareKeys(t.seats[last].key, s.key) >= 0 {
 			r.Fail("seat of %s out of order", s.key.Short())
 		}
 		t.seats = append(t.seats, s)
-		t.all = xor(t.all, s.signature)
+		t.signatureSum = xor(t.signatureSum, s.signature)
 	}
 	for i := range t.seats {
 		if s := &t.seats[i]; s.revealed {
-			s.fresh = t.signatureOf(s.in)
+			s.nextSignature = t.signatureOf(s.in)
 		}
 	}
 	taken := make([]bool, len(t.seats))
@@ -156,7 +156,7 @@ func (r *schedule) set() *Set {
 }
 
 // append writes the votes. A set that equals the one written before it is left out: see Set.append.
-func (v *votes) append(b []byte, sitting *Set) []byte {
+func (v *voteCounter) append(b []byte, sitting *Set) []byte {
 	b = object.AppendArray(b, 8)
 	b = object.AppendUint(b, v.final)
 	b = object.AppendUint(b, v.finalSlot)
@@ -178,14 +178,14 @@ func (v *votes) append(b []byte, sitting *Set) []byte {
 		b = object.AppendBytes(b, t.producer[:])
 		b = object.AppendUint(b, t.prevotes)
 		b = object.AppendUint(b, t.precommits)
-		b = object.AppendUint(b, t.ahead)
+		b = object.AppendUint(b, t.nextPrevotes)
 	}
 	return b
 }
 
-func readVotes(r *object.Reader, sitting *Set) votes {
+func readVotes(r *object.Reader, sitting *Set) voteCounter {
 	r.ArrayOf(8)
-	v := votes{final: r.Uint(), finalSlot: r.Uint(), rank: rank{era: r.Uint(), prevoted: r.Uint()}}
+	v := voteCounter{final: r.Uint(), finalSlot: r.Uint(), rank: rank{era: r.Uint(), prevoted: r.Uint()}}
 	v.set = readSet(r, sitting)
 	v.next = readSet(r, v.set)
 	v.barrier = r.Uint()
@@ -194,7 +194,7 @@ func readVotes(r *object.Reader, sitting *Set) votes {
 		r.ArrayOf(6)
 		t := tally{
 			slot: r.Uint(), maxProduced: r.Uint(), producer: consensus.ReadKey(r),
-			prevotes: r.UintMax(v.set.everyone()), precommits: r.UintMax(v.set.everyone()), ahead: r.UintMax(v.next.everyone()),
+			prevotes: r.UintMax(v.set.allBits()), precommits: r.UintMax(v.set.allBits()), nextPrevotes: r.UintMax(v.next.allBits()),
 		}
 		if t.slot <= slot {
 			r.Fail("slot %d after slot %d", t.slot, slot)
@@ -212,10 +212,10 @@ func readVotes(r *object.Reader, sitting *Set) votes {
 	return v
 }
 
-// everyone returns the votes of all delegates.
-func (s *Set) everyone() uint64 { return 1<<s.Len() - 1 }
+// allBits returns the bit set of all delegates in s.
+func (s *Set) allBits() uint64 { return 1<<s.Len() - 1 }
 
-// append writes a set, or an empty array if it equals one that the reader knows.
+// append writes a set, or an empty array if it equals known, which the reader has already decoded.
 func (s *Set) append(b []byte, known *Set) []byte {
 	if s.equal(known) {
 		return object.AppendArray(b, 0)
@@ -257,7 +257,7 @@ func (l *Ledger) encode() []byte {
 	}
 	b := object.AppendArray(make([]byte, 0, 16+72*len(l.candidates)+80*len(l.accounts)), 2)
 	b = object.AppendArray(b, len(l.candidates))
-	for _, k := range ascending(maps.Keys(l.candidates)) {
+	for _, k := range sortedKeys(maps.Keys(l.candidates)) {
 		c := l.candidates[k]
 		state := uint64(0)
 		if c.resigned {
@@ -272,7 +272,7 @@ func (l *Ledger) encode() []byte {
 		b = object.AppendUint(b, state)
 	}
 	b = object.AppendArray(b, len(l.accounts))
-	for _, k := range ascending(maps.Keys(l.accounts)) {
+	for _, k := range sortedKeys(maps.Keys(l.accounts)) {
 		a := l.accounts[k]
 		b = object.AppendArray(b, 3)
 		b = object.AppendBytes(b, k[:])
@@ -283,7 +283,7 @@ func (l *Ledger) encode() []byte {
 	return b
 }
 
-// readLedger reads a ledger. An empty byte string stands for the last one read.
+// readLedger reads a ledger. An empty byte string stands for last, the previously decoded ledger.
 func readLedger(outer *object.Reader, last *Ledger) *Ledger {
 	data := outer.Bytes(maxLedgerBytes)
 	if outer.Err() != nil || last != nil && len(data) == 0 {
@@ -310,7 +310,7 @@ func readLedger(outer *object.Reader, last *Ledger) *Ledger {
 	}
 	for i := range r.Array(maxAccounts) {
 		r.ArrayOf(3)
-		k, stake, to := consensus.ReadKey(r), r.Uint(), optional(r)
+		k, stake, to := consensus.ReadKey(r), r.Uint(), readOptional(r)
 		ordered(i, k)
 		if r.Err() != nil {
 			break

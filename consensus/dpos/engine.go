@@ -11,7 +11,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Config is what one node's engine is made of.
+// Config holds the dependencies of an Engine.
 type Config struct {
 	Genesis  *Genesis
 	Read     consensus.Reader
@@ -20,57 +20,56 @@ type Config struct {
 	Chains   *hashchain.Chains // the source of the delegate's in-values; nil for a node that only follows
 }
 
-// Engine is the consensus.Engine of one node.
+// Engine implements consensus.Engine for one node.
 type Engine struct {
 	Config
 	self key.Public
 
 	nowMillis uint64
-	slot      uint64 // of nowMillis
+	slot      uint64 // slot of nowMillis
 
 	nodes       map[object.Hash]*node // the last final block and its descendants
 	root        *node                 // the last final block
 	head        *node
-	decided     *node // block whose votes made the root final; nil if no block became final yet
+	finalizer   *node // block whose votes made the root final; nil until a block becomes final
 	archive     archive
-	checkpoints [2]*state // states after older final blocks, the oldest first: see Records
-	orphans     orphans
+	checkpoints [2]*state // states after two older final blocks, oldest first: see Records
+	orphans     orphanPool
 	wanted      map[consensus.Peer]object.Hash // block that each peer was last asked for
-	early       []*consensus.Block             // blocks of later slots
+	early       []*consensus.Block             // blocks that arrived before their slot
 
-	promise   Promise
-	forgot    bool              // promises of an earlier run may be lost: see New
-	attempted uint64            // slot of the last Produce
-	proposal  *consensus.Header // header of the last Produce; nil once it is answered
-	others    struct {
+	promise       Promise
+	promiseLost   bool              // the promise of an earlier run may be lost: see New
+	attemptedSlot uint64            // slot of the last Produce
+	proposal      *consensus.Header // header of the last Produce; nil once it is answered
+	foreignTurn   struct {
 		head object.Hash
 		slot uint64
-	} // head and slot for which another delegate is the producer
+	} // cache: another delegate is the producer for this head and slot
 	pacemaker pacemaker
 
-	synced   uint64 // number of the last write that survives a crash
-	deferred []deferred
+	synced   uint64 // number of the last durable write
+	deferred []deferredAction
 
 	evidence  evidencePool
 	certifier certifier
 	out       consensus.Outbox
 }
 
-// deferred is a block or messages that wait until a write is synced.
-type deferred struct {
-	after uint64
-	own   *consensus.Block // to be added to the tree; may be nil
+// deferredAction holds a block and messages that must wait until a write is synced.
+type deferredAction struct {
+	write uint64
+	block *consensus.Block // this node's own block, to be added to the tree; may be nil
 	sends []consensus.Send
 }
 
-// New returns an engine that continues from the records of an earlier engine with the same
-// configuration, in the order in which they were written. A new node has none. The records may
-// begin with those that Records returned.
+// New returns an engine restored from the records of an earlier engine with the same configuration, in the
+// order written. The records may begin with the result of Records. A founding node has none.
 //
-// A node that joins begins with the state after another node's final block, which the caller has
-// verified. If it has records of its own, they follow without their state: its promise still binds
-// it, perhaps to a chain that no other node has. If no promise is among the records, a promise may
-// have been lost. The engine then behaves as if it had made a block in every slot up to its first tick.
+// A joining node passes a peer's state after a final block, which the caller must have verified, followed by
+// its own records except for their state. Its own promise still binds it, possibly to a fork that no peer
+// has. If the records hold no promise, one may have been lost, so the engine acts as if it had produced a
+// block in every slot up to its first tick.
 func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	if cfg.Genesis == nil || cfg.Read == nil || cfg.Verifier == nil || (cfg.Signer == nil) != (cfg.Chains == nil) {
 		return nil, errors.New("dpos: incomplete configuration")
@@ -89,7 +88,7 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	e := &Engine{
 		Config: cfg, nodes: map[object.Hash]*node{first.id: root}, root: root, head: root, checkpoints: [2]*state{first, first},
 		archive: newArchive(), orphans: newOrphans(), wanted: map[consensus.Peer]object.Hash{}, evidence: newEvidencePool(), certifier: newCertifier(),
-		pacemaker: pacemaker{heard: map[key.Public]uint64{}},
+		pacemaker: pacemaker{lastSeen: map[key.Public]uint64{}},
 	}
 	if cfg.Signer != nil {
 		e.self = cfg.Signer.Public()
@@ -97,7 +96,7 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 			e.raisePromise(first.slot, first.votes.rank)
 		}
 	}
-	e.forgot = joined && cfg.Signer != nil && !slices.ContainsFunc(records, func(r consensus.Record) bool { return r.Kind == consensus.RecordPromise })
+	e.promiseLost = joined && cfg.Signer != nil && !slices.ContainsFunc(records, func(r consensus.Record) bool { return r.Kind == consensus.RecordPromise })
 	for i, r := range records {
 		if i == 0 && joined {
 			continue
@@ -107,13 +106,13 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 		}
 	}
 	if c, known := e.head.state.ledger.candidates[e.self]; known && cfg.Signer != nil {
-		e.Chains.With(c.anchor) // making a hash chain takes long, so make it before the delegate's first slot
+		e.Chains.With(c.anchor) // computing a hash chain is slow, so do it before the delegate's first slot
 	}
-	e.out.Take() // the driver knows these blocks
+	e.out.Take() // discard the outputs: the driver already has the restored blocks
 	return e, nil
 }
 
-// restore applies one record. It skips blocks of forks that lost.
+// restore applies one record. It skips blocks of abandoned forks.
 func (e *Engine) restore(r consensus.Record) error {
 	switch r.Kind {
 	case consensus.RecordPromise:
@@ -123,7 +122,7 @@ func (e *Engine) restore(r consensus.Record) error {
 		}
 		e.promise = p
 		if len(p.Block) == 0 {
-			return nil // the promise was learnt from another node's block
+			return nil // the promise was inferred from a block that a peer sent
 		}
 		return e.restoreBlock(p.Block)
 	case consensus.RecordBlock:
@@ -151,7 +150,7 @@ func (e *Engine) Status() consensus.Status {
 	}
 }
 
-// Step takes one input. See consensus.Engine.
+// Step handles one input. See consensus.Engine.
 func (e *Engine) Step(in consensus.Input) []consensus.Output {
 	switch in := in.(type) {
 	case consensus.Tick:
@@ -159,56 +158,56 @@ func (e *Engine) Step(in consensus.Input) []consensus.Output {
 	case consensus.Received:
 		e.receive(in.From, in.Message)
 	case consensus.Synced:
-		e.release(in.Write)
+		e.releaseSynced(in.Write)
 	case consensus.Built:
-		e.built(in)
+		e.sealBuilt(in)
 	case consensus.Executed:
-		e.executed(in)
+		e.handleExecuted(in)
 	}
 	return e.out.Take()
 }
 
-// deferUntilSynced defers h until all writes so far are synced.
-func (e *Engine) deferUntilSynced(h deferred) {
-	h.after = e.out.Written()
-	e.deferred = append(e.deferred, h)
-	e.release(e.synced)
+// deferUntilSynced performs an action once all writes emitted so far are synced.
+func (e *Engine) deferUntilSynced(action deferredAction) {
+	action.write = e.out.Written()
+	e.deferred = append(e.deferred, action)
+	e.releaseSynced(e.synced)
 }
 
-// release does what was deferred until a write.
-func (e *Engine) release(synced uint64) {
+// releaseSynced performs the deferred actions whose writes are synced.
+func (e *Engine) releaseSynced(synced uint64) {
 	e.synced = max(e.synced, synced)
 	waiting := e.deferred
 	e.deferred = nil
-	for _, h := range waiting {
-		if h.after > e.synced {
-			e.deferred = append(e.deferred, h)
+	for _, action := range waiting {
+		if action.write > e.synced {
+			e.deferred = append(e.deferred, action)
 			continue
 		}
-		if h.own != nil {
-			if n := e.connect(h.own); n != nil {
-				e.out.Write(consensus.Record{Kind: consensus.RecordBlock, Data: h.own.Encode()})
+		if action.block != nil {
+			if n := e.connect(action.block); n != nil {
+				e.out.Write(consensus.Record{Kind: consensus.RecordBlock, Data: action.block.Encode()})
 				e.adopt(n)
 			}
 		}
-		for _, s := range h.sends {
+		for _, s := range action.sends {
 			e.out.Emit(s)
 		}
 	}
 }
 
-// tick sets the clock. It accepts blocks that arrived before their slot, and asks for a block if
-// this delegate is the producer of the slot.
+// tick advances the clock. It accepts blocks that arrived before their slot, and asks the driver for a block
+// if this delegate is the slot's producer.
 func (e *Engine) tick(nowMillis uint64) {
 	e.nowMillis = nowMillis
 	g := e.Genesis
 	before := e.slot
 	e.slot = g.SlotAt(nowMillis)
-	if e.forgot {
-		e.promise.Slot, e.forgot = max(e.promise.Slot, e.slot), false
+	if e.promiseLost {
+		e.promise.Slot, e.promiseLost = max(e.promise.Slot, e.slot), false
 	}
 	if before == 0 { // this node has just started: it votes for a while even if the chain is stalled
-		e.pacemaker.timeout = e.slot + g.Params.firstOf(viewTimeoutRounds)
+		e.pacemaker.timeout = e.slot + g.Params.firstSlotOf(viewTimeoutRounds)
 	}
 	early := e.early
 	e.early = nil
@@ -216,57 +215,57 @@ func (e *Engine) tick(nowMillis uint64) {
 		e.receiveBlock(consensus.Everyone, b)
 	}
 	if e.slot != before {
-		e.reconsider()
+		e.reselectHead()
 	}
-	if e.announcesNow(before) {
-		e.announceStanding()
+	if e.isStatusDue(before) {
+		e.broadcastStatus()
 	}
 	e.propose()
 }
 
-// propose asks for a block if this delegate is the producer of the slot and its promise allows a
-// block on the head.
+// propose asks the driver for a block if this delegate is the slot's producer and its promise allows building
+// on the head.
 func (e *Engine) propose() {
 	at := e.head.state
-	if e.Signer == nil || e.slot <= at.slot || e.slot <= e.attempted || e.slot <= e.promise.Slot || at.votes.rank.compare(e.promise.rank()) < 0 {
+	if e.Signer == nil || e.slot <= at.slot || e.slot <= e.attemptedSlot || e.slot <= e.promise.Slot || at.votes.rank.compare(e.promise.rank()) < 0 {
 		return
 	}
-	if e.others.head == at.id && e.others.slot == e.slot {
+	if e.foreignTurn.head == at.id && e.foreignTurn.slot == e.slot {
 		return // computed at an earlier tick of this slot
 	}
-	ahead := at.upTo(e.slot)
+	ahead := at.advanceTo(e.slot)
 	h := ahead.template()
 	if h.Producer != e.self {
-		e.others.head, e.others.slot = at.id, e.slot
+		e.foreignTurn.head, e.foreignTurn.slot = at.id, e.slot
 		return
 	}
 	seat := ahead.schedule.seats[findSeat(ahead.schedule.seats, e.self)]
 	x := Extra{Round: ahead.schedule.round, MaxProduced: e.promise.Slot, Era: at.votes.rank.era, MaxPrevoted: at.votes.rank.prevoted}
 	if !seat.revealed {
-		in, ok := e.reveal(seat.in)
+		in, ok := e.nextInValue(seat.in)
 		if !ok {
 			return
 		}
 		x.In, x.Signature = in, ahead.schedule.signatureOf(in)
 	}
 	h.Extra = x.Encode()
-	e.attempted, e.proposal = e.slot, &h
+	e.attemptedSlot, e.proposal = e.slot, &h
 	ops := e.evidence.convictions(ahead.ledger)
-	e.out.Emit(consensus.Produce{Header: h, Body: EncodeOperations(ops), Rests: len(ops) == 0 && e.mayRest(ahead)})
+	e.out.Emit(consensus.Produce{Header: h, Body: EncodeOperations(ops), Rests: len(ops) == 0 && e.maySkipSlot(ahead)})
 }
 
-// renewAt is the number of values left in a hash chain at which the next one is registered.
-const renewAt = hashchain.Length / 8
+// renewThreshold is the number of values left in a hash chain at which the next chain is registered.
+const renewThreshold = hashchain.Length / 8
 
-// reveal returns the in-value that follows the last one revealed, and false if none is left. When few
-// are left, it asks the driver to register the next hash chain.
-func (e *Engine) reveal(last object.Hash) (object.Hash, bool) {
+// nextInValue returns the in-value to reveal after last, or false if the hash chain is used up. When the
+// chain runs low, it asks the driver to register the next chain.
+func (e *Engine) nextInValue(last object.Hash) (object.Hash, bool) {
 	number := e.Chains.With(last)
 	if number < 0 {
 		return object.Hash{}, false
 	}
 	chain := e.Chains.Number(number)
-	if chain.Left(last) <= renewAt && e.head.state.ledger.candidates[e.self].anchor == chain.Anchor() {
+	if chain.Left(last) <= renewThreshold && e.head.state.ledger.candidates[e.self].anchor == chain.Anchor() {
 		if next := e.Chains.Number(number + 1); next != nil {
 			e.out.Emit(consensus.Renew{Anchor: next.Anchor()})
 		}
@@ -274,8 +273,9 @@ func (e *Engine) reveal(last object.Hash) (object.Hash, bool) {
 	return chain.Next(last)
 }
 
-// built seals the block that answers a Produce. The promise is synced before the block is sent.
-func (e *Engine) built(in consensus.Built) {
+// sealBuilt seals the block that the driver has built, and records it in the promise. The block is sent only
+// after the promise is on disk: otherwise a restarted node could sign a conflicting block, and be convicted.
+func (e *Engine) sealBuilt(in consensus.Built) {
 	want := e.proposal
 	e.proposal = nil
 	if want == nil || want.Slot <= e.promise.Slot {
@@ -298,7 +298,7 @@ func (e *Engine) built(in consensus.Built) {
 	r := parent.state.votes.rank
 	e.promise = Promise{Slot: b.Slot, Era: r.era, Prevoted: r.prevoted, Block: b.Encode()}
 	e.out.Write(consensus.Record{Kind: consensus.RecordPromise, Data: e.promise.Encode()})
-	e.deferUntilSynced(deferred{own: b, sends: []consensus.Send{
+	e.deferUntilSynced(deferredAction{block: b, sends: []consensus.Send{
 		{To: consensus.Everyone, Message: consensus.Announce{Blocks: []*consensus.Block{b}}},
 	}})
 }

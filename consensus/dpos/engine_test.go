@@ -41,7 +41,7 @@ func newChain(t testing.TB, n, candidates int) (*chain, *state) {
 
 // draft returns a valid block for a slot. change can alter it before it is sealed.
 func (c *chain) draft(s *state, slot, maxProduced uint64, ops []Operation, change func(*consensus.Header, *Extra)) *consensus.Block {
-	at := s.upTo(slot)
+	at := s.advanceTo(slot)
 	h := at.template()
 	h.Content = object.Sum([]byte("work"))
 	x := Extra{Round: at.schedule.round, MaxProduced: maxProduced, Era: s.votes.rank.era, MaxPrevoted: s.votes.rank.prevoted}
@@ -64,7 +64,7 @@ func (c *chain) draft(s *state, slot, maxProduced uint64, ops []Operation, chang
 func (c *chain) grow(t testing.TB, s *state, from, to uint64) *state {
 	t.Helper()
 	for slot := from; slot <= to; slot++ {
-		next, err := s.apply(c.draft(s, slot, s.votes.lastBy(s.upTo(slot).template().Producer), nil, nil))
+		next, err := s.apply(c.draft(s, slot, s.votes.lastSlotOf(s.advanceTo(slot).template().Producer), nil, nil))
 		if err != nil {
 			t.Fatalf("slot %d: %v", slot, err)
 		}
@@ -83,9 +83,9 @@ func TestNobodyMovesItsPlace(t *testing.T) {
 	order := func(b *consensus.Block) []int {
 		next, err := s.apply(b)
 		must.Do(t, err)
-		return next.upTo(25).schedule.order
+		return next.advanceTo(25).schedule.order
 	}
-	last := s.votes.lastBy(s.upTo(slot).template().Producer)
+	last := s.votes.lastSlotOf(s.advanceTo(slot).template().Producer)
 	want := order(c.draft(s, slot, last, nil, nil))
 	account := key.Public{99}
 	for i := range 100 {
@@ -133,7 +133,7 @@ func TestMissedTurnsExclude(t *testing.T) {
 	lazy := c.Candidates[0].Key
 	var out []uint64
 	for slot := uint64(1); slot <= 5*40; slot++ {
-		at := s.upTo(slot)
+		at := s.advanceTo(slot)
 		i := findSeat(at.schedule.seats, lazy)
 		in := false
 		for _, j := range at.schedule.order {
@@ -143,7 +143,7 @@ func TestMissedTurnsExclude(t *testing.T) {
 			out = append(out, at.schedule.round)
 		}
 		if producer := at.template().Producer; producer != lazy {
-			next, err := s.apply(c.draft(s, slot, s.votes.lastBy(producer), nil, nil))
+			next, err := s.apply(c.draft(s, slot, s.votes.lastSlotOf(producer), nil, nil))
 			must.Do(t, err)
 			s = next
 		}
@@ -165,9 +165,9 @@ func TestMissedTurnsExclude(t *testing.T) {
 func TestConvictionPassesTheSeatOn(t *testing.T) {
 	c, s := newChain(t, 4, 5)
 	s = c.grow(t, s, 1, 5)
-	producer := s.upTo(6).template().Producer
-	a := c.draft(s, 6, s.votes.lastBy(producer), nil, nil)
-	b := c.draft(s, 6, s.votes.lastBy(producer), nil, func(h *consensus.Header, _ *Extra) { h.Content = object.Sum([]byte("b")) })
+	producer := s.advanceTo(6).template().Producer
+	a := c.draft(s, 6, s.votes.lastSlotOf(producer), nil, nil)
+	b := c.draft(s, 6, s.votes.lastSlotOf(producer), nil, func(h *consensus.Header, _ *Extra) { h.Content = object.Sum([]byte("b")) })
 	evidence := consensus.Evidence{A: consensus.Sealed{Raw: a.Raw, Seal: a.Seal}, B: consensus.Sealed{Raw: b.Raw, Seal: b.Seal}}
 	guilty, err := VerifyEvidence(evidence, c.Genesis, consensus.DecodeHeader, key.NewCache(8))
 	if err != nil || guilty != producer {
@@ -175,8 +175,8 @@ func TestConvictionPassesTheSeatOn(t *testing.T) {
 	}
 	s, err = s.apply(a)
 	must.Do(t, err)
-	next := s.upTo(7).template().Producer
-	if s, err = s.apply(c.draft(s, 7, s.votes.lastBy(next), []Operation{Convict(guilty, evidence)}, nil)); err != nil {
+	next := s.advanceTo(7).template().Producer
+	if s, err = s.apply(c.draft(s, 7, s.votes.lastSlotOf(next), []Operation{Convict(guilty, evidence)}, nil)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.ledger.Apply([]Operation{{Kind: OpUnstake, Key: guilty, Amount: 1}}); !errors.Is(err, consensus.ErrInvalid) {
@@ -184,7 +184,7 @@ func TestConvictionPassesTheSeatOn(t *testing.T) {
 	}
 	var handedAt uint64
 	for slot := uint64(8); slot <= 40; slot++ {
-		at := s.upTo(slot)
+		at := s.advanceTo(slot)
 		if at.schedule.round >= 2 && at.template().Producer == guilty {
 			t.Fatalf("slot %d: the convicted delegate takes a turn", slot)
 		}
@@ -192,7 +192,7 @@ func TestConvictionPassesTheSeatOn(t *testing.T) {
 			handedAt = at.schedule.round
 		}
 		if who := at.template().Producer; who != guilty {
-			if s, err = s.apply(c.draft(s, slot, s.votes.lastBy(who), nil, nil)); err != nil {
+			if s, err = s.apply(c.draft(s, slot, s.votes.lastSlotOf(who), nil, nil)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -204,12 +204,12 @@ func TestConvictionPassesTheSeatOn(t *testing.T) {
 }
 
 func TestContradictions(t *testing.T) {
-	at := func(slot, maxProduced, era, prevoted uint64) vote {
-		return vote{slot: slot, maxProduced: maxProduced, rank: rank{era: era, prevoted: prevoted}}
+	at := func(slot, maxProduced, era, prevoted uint64) headerVote {
+		return headerVote{slot: slot, maxProduced: maxProduced, rank: rank{era: era, prevoted: prevoted}}
 	}
 	for _, c := range []struct {
 		name string
-		a, b vote
+		a, b headerVote
 		want bool
 	}{
 		{"one after the other", at(5, 2, 0, 3), at(9, 5, 0, 3), false},
@@ -220,7 +220,7 @@ func TestContradictions(t *testing.T) {
 		{"down in prevotes, up in era", at(5, 2, 0, 3), at(9, 5, 1, 2), false},
 		{"up in prevotes, down in era", at(5, 2, 1, 3), at(9, 5, 0, 8), true},
 	} {
-		if contradict(c.a, c.b) != c.want || contradict(c.b, c.a) != c.want {
+		if conflicts(c.a, c.b) != c.want || conflicts(c.b, c.a) != c.want {
 			t.Errorf("%s: want %v, both ways", c.name, c.want)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"aergo/repo/object"
 )
 
-// maxSeenHeaders bounds the recent headers that are kept of each producer.
+// maxSeenHeaders bounds the recent headers stored per producer.
 const maxSeenHeaders = 256
 
 // evidencePool detects delegates that sign contradicting headers.
@@ -18,9 +18,9 @@ type evidencePool struct {
 	convicted map[key.Public]consensus.Evidence
 }
 
-// seenHeader is a sealed header with the votes in it.
+// seenHeader is a block with a verified seal, and the vote in its header.
 type seenHeader struct {
-	vote
+	headerVote
 	block *consensus.Block
 }
 
@@ -28,8 +28,8 @@ func newEvidencePool() evidencePool {
 	return evidencePool{headers: map[key.Public][]seenHeader{}, convicted: map[key.Public]consensus.Evidence{}}
 }
 
-// detectEquivocation compares a block with earlier blocks of its producer. The block's seal must have
-// been verified.
+// detectEquivocation compares a block with the earlier blocks of its producer, and records evidence if they
+// conflict. The block's seal must have been verified.
 func (e *Engine) detectEquivocation(b *consensus.Block) {
 	x, err := DecodeExtra(b.Extra)
 	if err != nil {
@@ -38,10 +38,10 @@ func (e *Engine) detectEquivocation(b *consensus.Block) {
 	if b.Producer == e.self {
 		e.raisePromise(b.Slot, x.rank())
 	}
-	fresh := seenHeader{vote: vote{slot: b.Slot, maxProduced: x.MaxProduced, rank: x.rank()}, block: b}
+	fresh := seenHeader{headerVote: headerVote{slot: b.Slot, maxProduced: x.MaxProduced, rank: x.rank()}, block: b}
 	list := e.evidence.headers[b.Producer]
 	for _, old := range list {
-		if old.block.ID != b.ID && contradict(old.vote, fresh.vote) {
+		if old.block.ID != b.ID && conflicts(old.headerVote, fresh.headerVote) {
 			e.addEvidence(consensus.Evidence{
 				A: consensus.Sealed{Raw: old.block.Raw, Seal: old.block.Seal}, B: consensus.Sealed{Raw: b.Raw, Seal: b.Seal},
 			}, true)
@@ -54,8 +54,8 @@ func (e *Engine) detectEquivocation(b *consensus.Block) {
 	e.evidence.headers[b.Producer] = append(list, fresh)
 }
 
-// raisePromise raises the promise to that of a block of this node's own. A node that has lost its disk
-// learns of its earlier blocks from others, and is still bound by them.
+// raisePromise raises the promise to cover a block that this delegate has signed. A node that has lost its
+// disk learns of its earlier blocks from peers, and is still bound by them.
 func (e *Engine) raisePromise(slot uint64, r rank) {
 	if slot > e.promise.Slot {
 		e.promise.Slot, e.proposal = slot, nil // the proposal's MaxProduced is too low now
@@ -65,9 +65,9 @@ func (e *Engine) raisePromise(slot uint64, r rank) {
 	}
 }
 
-// addEvidence verifies evidence and keeps it for this node's next block. With tell it also sends the
-// evidence to everyone.
-func (e *Engine) addEvidence(evidence consensus.Evidence, tell bool) {
+// addEvidence verifies evidence and stores it for this node's next block. If broadcast is set, it also sends
+// new evidence to all peers.
+func (e *Engine) addEvidence(evidence consensus.Evidence, broadcast bool) {
 	k, err := VerifyEvidence(evidence, e.Genesis, e.Read, e.Verifier)
 	if err != nil {
 		return
@@ -77,31 +77,30 @@ func (e *Engine) addEvidence(evidence consensus.Evidence, tell bool) {
 	}
 	e.evidence.convicted[k] = evidence
 	e.out.Emit(consensus.Convicted{Evidence: evidence})
-	if tell {
+	if broadcast {
 		e.out.Send(consensus.Everyone, consensus.Accuse{Evidence: evidence})
 	}
 }
 
-// convictions returns operations for the known convictions that a ledger does not have yet, by
-// ascending key.
+// convictions returns an OpConvict for each convicted candidate that l has not jailed yet, by ascending key.
 func (c *evidencePool) convictions(l *Ledger) []Operation {
 	var ops []Operation
-	for _, k := range ascending(maps.Keys(c.convicted)) {
-		if who, known := l.candidates[k]; known && !who.jailed {
+	for _, k := range sortedKeys(maps.Keys(c.convicted)) {
+		if cand, known := l.candidates[k]; known && !cand.jailed {
 			ops = append(ops, Convict(k, c.convicted[k]))
 		}
 	}
 	return ops
 }
 
-// convictionsHold reports whether all evidence in a block is valid.
-func (e *Engine) convictionsHold(b *consensus.Block) bool {
+// convictionsAreValid reports whether all evidence in a block is valid.
+func (e *Engine) convictionsAreValid(b *consensus.Block) bool {
 	ops, err := DecodeOperations(b.Body)
-	return err == nil && !slices.ContainsFunc(ops, e.unfounded)
+	return err == nil && !slices.ContainsFunc(ops, e.isUnprovenConviction)
 }
 
-// unfounded reports whether an operation is a conviction without valid evidence.
-func (e *Engine) unfounded(op Operation) bool {
+// isUnprovenConviction reports whether op is a conviction without valid evidence.
+func (e *Engine) isUnprovenConviction(op Operation) bool {
 	if op.Kind != OpConvict {
 		return false
 	}
@@ -120,26 +119,26 @@ func (e *Engine) Body(parent object.Hash, body []byte, c consensus.Change) []byt
 		return nil
 	}
 	ops = slices.DeleteFunc(ops, func(op Operation) bool { return op.Kind != OpConvict })
-	return EncodeOperations(e.admissible(parent, append(ops, operations(c)...)))
+	return EncodeOperations(e.filterAdmissible(parent, append(ops, diffElectorate(c)...)))
 }
 
-// admissible applies operations in order to the ledger after a parent and returns those that succeed.
-// It skips operations that would make the block invalid or the body too large. It returns nil if the
-// parent is not in the tree.
-func (e *Engine) admissible(parent object.Hash, ops []Operation) []Operation {
+// filterAdmissible applies ops in order to the ledger after parent, and returns the operations that succeed.
+// It skips operations that would make the block invalid or its body too large. It returns nil if the parent
+// is not in the tree.
+func (e *Engine) filterAdmissible(parent object.Hash, ops []Operation) []Operation {
 	n := e.nodes[parent]
 	if n == nil {
 		return nil
 	}
-	next, room := n.state.ledger.clone(), consensus.MaxBodyBytes-16
+	next, capacity := n.state.ledger.clone(), consensus.MaxBodyBytes-16
 	var admitted []Operation
 	for _, op := range ops {
-		if len(admitted) == MaxOperations || e.unfounded(op) {
+		if len(admitted) == MaxOperations || e.isUnprovenConviction(op) {
 			continue
 		}
-		if size := len(EncodeOperations([]Operation{op})); size <= room && next.apply(op) == nil {
+		if size := len(EncodeOperations([]Operation{op})); size <= capacity && next.apply(op) == nil {
 			admitted = append(admitted, op)
-			room -= size
+			capacity -= size
 		}
 	}
 	return admitted

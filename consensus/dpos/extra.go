@@ -5,12 +5,12 @@ import (
 	"aergo/repo/object"
 )
 
-// Extra is this engine's part of a header, Header.Extra. Every node can compute all of its values but
-// MaxProduced. Only the producer knows that one, and a wrong value convicts it: see contradict.
+// Extra is this engine's part of a header, stored in Header.Extra. Validators can check every field except
+// MaxProduced. Only the producer knows that value, but understating it yields evidence: see conflicts.
 type Extra struct {
 	Round       uint64
 	In          object.Hash // in-value revealed; zero in a producer's later blocks of a round
-	Signature   object.Hash // In xor all signatures of the previous round; zero if In is
+	Signature   object.Hash // In xor all Signatures of the previous round; zero if In is zero
 	MaxProduced uint64      // highest earlier slot in which the producer made a block on any fork
 	Era         uint64      // completed handovers between sets of delegates, as of the parent
 	MaxPrevoted uint64      // slot of the highest block with a quorum of prevotes in this era, as of the parent
@@ -20,7 +20,7 @@ const extraItems = 7
 
 func (x *Extra) rank() rank { return rank{era: x.Era, prevoted: x.MaxPrevoted} }
 
-// Encode returns the one encoding of x.
+// Encode returns the canonical encoding of x.
 func (x *Extra) Encode() []byte {
 	b := object.AppendArray(make([]byte, 0, 100), extraItems)
 	b = object.AppendUint(b, consensus.Version)
@@ -38,7 +38,7 @@ func DecodeExtra(data []byte) (Extra, error) {
 	r.ArrayOf(extraItems)
 	consensus.ReadVersion(r)
 	x := Extra{
-		Round: r.Uint(), In: optional(r), Signature: optional(r), MaxProduced: r.Uint(), Era: r.Uint(), MaxPrevoted: r.Uint(),
+		Round: r.Uint(), In: readOptional(r), Signature: readOptional(r), MaxProduced: r.Uint(), Era: r.Uint(), MaxPrevoted: r.Uint(),
 	}
 	return x, r.End()
 }
@@ -51,7 +51,7 @@ func appendOptional(b []byte, h object.Hash) []byte {
 	return object.AppendHash(b, h)
 }
 
-func optional(r *object.Reader) object.Hash {
+func readOptional(r *object.Reader) object.Hash {
 	b := r.Bytes(object.HashSize)
 	if r.Err() != nil || len(b) == 0 {
 		return object.Hash{}

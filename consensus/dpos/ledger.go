@@ -26,12 +26,12 @@ type account struct {
 	candidate key.Public // zero if none
 }
 
-// Ledger is the stakes, votes and candidates of a chain after a block. It is immutable; Apply returns
-// a new one.
+// Ledger holds the stakes, votes and candidates of a chain after a block. It is immutable; Apply returns a
+// new Ledger.
 type Ledger struct {
 	candidates map[key.Public]candidate
 	accounts   map[key.Public]account
-	encoded    []byte // cache of encode; nil until then
+	encoded    []byte // cached result of encode; nil before the first call
 }
 
 func newLedger(first []Registration) (*Ledger, error) {
@@ -120,8 +120,7 @@ func (l *Ledger) clone() *Ledger {
 	return &Ledger{candidates: maps.Clone(l.candidates), accounts: maps.Clone(l.accounts)}
 }
 
-// ascending returns keys sorted.
-func ascending(keys iter.Seq[key.Public]) []key.Public {
+func sortedKeys(keys iter.Seq[key.Public]) []key.Public {
 	return slices.SortedFunc(keys, consensus.CompareKeys)
 }
 
@@ -158,10 +157,10 @@ func (l *Ledger) ranking() []Delegate {
 	return ranked
 }
 
-// elect returns the next set of delegates. A new term fills all seats by ranking. Within a term the set
-// changes only where a delegate was convicted: the next candidate by ranking replaces it. stakes is the
-// ledger of two rounds ago, by which candidates are ranked; now is the newest one, which knows the
-// convicted. If nobody can be elected, the set stays as it is.
+// elect returns the next set of delegates. A new term fills all seats by ranking. Within a term only
+// convicted delegates are replaced, by the next candidates in the ranking. Candidates are ranked by stakes,
+// the ledger of two rounds ago, while convictions are read from now, the newest ledger. If nothing changes or
+// no candidate is electable, elect returns set itself.
 func elect(set *Set, newTerm bool, stakes, now *Ledger, seats int) *Set {
 	var members []Delegate
 	if !newTerm {

@@ -8,20 +8,20 @@ import (
 	"aergo/repo/object"
 )
 
-// OpKind says what an Operation does.
+// OpKind is the type of an Operation.
 type OpKind uint8
 
 // The kinds of operation.
 const (
 	OpRegister OpKind = 1 // Key becomes a candidate or registers another hash chain
-	OpResign   OpKind = 2 // Key is no longer elected
+	OpResign   OpKind = 2 // Key stops being a candidate
 	OpStake    OpKind = 3 // Key adds Amount to its stake
 	OpUnstake  OpKind = 4 // Key withdraws Amount
 	OpVote     OpKind = 5 // Key votes for Candidate with its stake
 	OpConvict  OpKind = 6 // Key is convicted by Evidence
 )
 
-// Operation is one change of the ledger by a block. Kind decides which fields are used.
+// Operation is one change that a block makes to the Ledger. Kind determines which other fields are set.
 type Operation struct {
 	Kind      OpKind
 	Key       key.Public
@@ -39,7 +39,7 @@ func Convict(producer key.Public, e consensus.Evidence) Operation {
 	return Operation{Kind: OpConvict, Key: producer, Evidence: &e}
 }
 
-// EncodeOperations returns the body of a block with these operations. Without any it is empty.
+// EncodeOperations returns the block body that holds ops. The body is empty if ops is.
 func EncodeOperations(ops []Operation) []byte {
 	if len(ops) == 0 {
 		return nil
@@ -71,7 +71,7 @@ func EncodeOperations(ops []Operation) []byte {
 	return b
 }
 
-// DecodeOperations reads a body. The error wraps object.ErrMalformed.
+// DecodeOperations decodes a block body. The error wraps object.ErrMalformed.
 func DecodeOperations(body []byte) ([]Operation, error) {
 	if len(body) == 0 {
 		return nil, nil
@@ -122,16 +122,16 @@ func readOperation(r *object.Reader) Operation {
 	return op
 }
 
-// vote is the part of a header that binds its producer.
-type vote struct {
+// headerVote is the part of a header that binds its producer.
+type headerVote struct {
 	slot, maxProduced uint64
 	rank              rank
 }
 
-// contradict reports whether two headers prove that their producer broke the protocol. An honest producer
-// makes one block in a slot, names its previous slot in each header, and never goes back to a chain of
-// lower rank.
-func contradict(a, b vote) bool {
+// conflicts reports whether two different headers of one producer prove that it broke the protocol. An honest
+// producer makes at most one block per slot, states its previous slot in each header, and never moves to a
+// chain of lower rank.
+func conflicts(a, b headerVote) bool {
 	if a.slot > b.slot {
 		a, b = b, a
 	}
@@ -141,7 +141,7 @@ func contradict(a, b vote) bool {
 // VerifyEvidence returns the delegate that evidence convicts, or an error if the headers do not
 // contradict each other. It needs nothing but the headers.
 func VerifyEvidence(e consensus.Evidence, g *Genesis, read consensus.Reader, verifier consensus.Verifier) (key.Public, error) {
-	var votes [2]vote
+	var votes [2]headerVote
 	var producers [2]key.Public
 	for i, s := range [...]consensus.Sealed{e.A, e.B} {
 		h, err := read(s.Raw)
@@ -158,13 +158,13 @@ func VerifyEvidence(e consensus.Evidence, g *Genesis, read consensus.Reader, ver
 		if err := verifier.Verify(h.Producer, key.DomainBlock, h.Lineage, object.Sum(s.Raw), s.Seal); err != nil {
 			return key.Public{}, err
 		}
-		votes[i] = vote{slot: h.Slot, maxProduced: x.MaxProduced, rank: x.rank()}
+		votes[i] = headerVote{slot: h.Slot, maxProduced: x.MaxProduced, rank: x.rank()}
 		producers[i] = h.Producer
 	}
 	if votes[0].rank.era>>eraBits != votes[1].rank.era>>eraBits {
 		return key.Public{}, fmt.Errorf("evidence: %w: of two epochs", consensus.ErrInvalid)
 	}
-	if producers[0] != producers[1] || object.Sum(e.A.Raw) == object.Sum(e.B.Raw) || !contradict(votes[0], votes[1]) {
+	if producers[0] != producers[1] || object.Sum(e.A.Raw) == object.Sum(e.B.Raw) || !conflicts(votes[0], votes[1]) {
 		return key.Public{}, fmt.Errorf("evidence: %w: no contradiction", consensus.ErrInvalid)
 	}
 	return producers[0], nil

@@ -7,57 +7,57 @@ import (
 	"aergo/repo/key"
 )
 
-// viewTimeoutRounds is the number of rounds after which delegates stop voting if no block becomes final.
-// A quorum of delegates needs two.
+// viewTimeoutRounds is the number of rounds without a new final block after which delegates stop voting. With
+// a quorum online, finality takes two rounds.
 const viewTimeoutRounds = 8
 
-// idle reports whether a block only votes, and holds neither content nor operations.
-func idle(h *consensus.Header) bool { return h.Content.IsZero() && h.Operations.IsZero() }
+// isIdle reports whether a block has neither content nor operations, and so serves only to vote.
+func isIdle(h *consensus.Header) bool { return h.Content.IsZero() && h.Operations.IsZero() }
 
-// rests reports whether a chain needs no more blocks: the last block with content is final, and no change
+// isIdle reports whether a chain needs no more blocks: the last block with content is final, and no change
 // of delegates is due or under way.
-func (s *state) rests() bool {
-	return s.work <= s.votes.final && s.successors == nil && !s.votes.inHandover()
+func (s *state) isIdle() bool {
+	return s.lastWorkHeight <= s.votes.final && s.successors == nil && !s.votes.inHandover()
 }
 
-// stalled reports whether no block became final for viewTimeoutRounds. Too few delegates are online then,
-// and more votes of the same delegates do not help.
-func (s *state) stalled() bool {
+// isStalled reports whether no block has become final for viewTimeoutRounds. That means too few delegates are
+// online, and more votes from the same delegates would not help.
+func (s *state) isStalled() bool {
 	final, _ := s.genesis.Params.RoundOf(max(s.votes.finalSlot, 1))
 	return s.schedule.round > final+viewTimeoutRounds
 }
 
-// pacemaker decides how long this node votes on a stalled chain. It only controls when the node makes
-// idle blocks; no rule for blocks depends on it.
+// pacemaker decides how long this node keeps voting on a stalled chain. It only controls when the node makes
+// idle blocks; the validity of blocks does not depend on it.
 type pacemaker struct {
 	timeout  uint64                // last slot in which the node votes on a stalled chain
 	lastWork uint64                // slot of the newest block with content
-	heard    map[key.Public]uint64 // slot in which the last block of each delegate arrived
+	lastSeen map[key.Public]uint64 // slot in which the last block of each delegate arrived
 }
 
-// restartTimeout restarts the view timeout if a new block has content, or if its producer was silent for
-// as long as the timeout: then a quorum may be online again.
+// restartTimeout restarts the view timeout if a new block has content, or if its producer had been silent for
+// a whole timeout, in which case a quorum may be online again.
 func (e *Engine) restartTimeout(h *consensus.Header) {
-	if !idle(h) {
+	if !isIdle(h) {
 		e.pacemaker.lastWork = max(e.pacemaker.lastWork, h.Slot)
 	}
-	viewTimeout := e.Genesis.Params.firstOf(viewTimeoutRounds)
-	if !idle(h) || e.slot > e.pacemaker.heard[h.Producer]+viewTimeout {
+	viewTimeout := e.Genesis.Params.firstSlotOf(viewTimeoutRounds)
+	if !isIdle(h) || e.slot > e.pacemaker.lastSeen[h.Producer]+viewTimeout {
 		e.pacemaker.timeout = e.slot + viewTimeout
 	}
-	e.pacemaker.heard[h.Producer] = e.slot
+	e.pacemaker.lastSeen[h.Producer] = e.slot
 }
 
 // timedOut reports whether this node has stopped voting on a stalled chain.
 func (e *Engine) timedOut(ahead *state) bool {
-	return !ahead.rests() && ahead.stalled() && ahead.successors == nil && e.slot > e.pacemaker.timeout
+	return !ahead.isIdle() && ahead.isStalled() && ahead.successors == nil && e.slot > e.pacemaker.timeout
 }
 
-// mayRest reports whether this delegate may let its slot pass without a block. After the view timeout it
-// still votes in some rounds, with exponential backoff: when the number of rounds since the last final
-// block, or since the newest block with content if that is later, is a power of two. Otherwise a quorum
-// that is online again would not notice.
-func (e *Engine) mayRest(ahead *state) bool {
+// maySkipSlot reports whether this delegate may let its slot pass if it has no work. After the view timeout
+// it still votes with exponential backoff, so that a quorum that comes back online notices: it votes when the
+// number of rounds since the last final block, or since the newest block with content if that is later, is a
+// power of two.
+func (e *Engine) maySkipSlot(ahead *state) bool {
 	since, _ := e.Genesis.Params.RoundOf(max(ahead.votes.finalSlot, e.pacemaker.lastWork, 1))
-	return ahead.rests() || e.timedOut(ahead) && bits.OnesCount64(ahead.schedule.round-since) != 1
+	return ahead.isIdle() || e.timedOut(ahead) && bits.OnesCount64(ahead.schedule.round-since) != 1
 }

@@ -13,14 +13,14 @@ import (
 // at once, delegates retry soon, however old the last final block is.
 func TestWorkAfterALongRest(t *testing.T) {
 	g := &Genesis{Params: Params{Seats: 3}}
-	e := &Engine{Config: Config{Genesis: g}, pacemaker: pacemaker{heard: map[key.Public]uint64{}}}
+	e := &Engine{Config: Config{Genesis: g}, pacemaker: pacemaker{lastSeen: map[key.Public]uint64{}}}
 	const began = 1000
-	e.slot = g.Params.firstOf(began)
+	e.slot = g.Params.firstSlotOf(began)
 	e.restartTimeout(&consensus.Header{Slot: e.slot, Content: object.Hash{1}})
 	var votes []uint64 // rounds with blocks after the work
 	for after := range uint64(100) {
-		e.slot = g.Params.firstOf(began + after)
-		if !e.mayRest(&state{genesis: g, work: 1, schedule: schedule{round: began + after}}) {
+		e.slot = g.Params.firstSlotOf(began + after)
+		if !e.maySkipSlot(&state{genesis: g, lastWorkHeight: 1, schedule: schedule{round: began + after}}) {
 			votes = append(votes, after)
 		}
 	}

@@ -11,44 +11,44 @@ import (
 // maxWindowLog bounds the exponent of the exclusion window.
 const maxWindowLog = 16
 
-// Params are the parameters of a chain. Other ones take a new epoch.
+// Params are the parameters of a chain. Changing them requires a new epoch.
 type Params struct {
 	SlotMillis      uint64 // length of a slot
-	ToleranceMillis uint64 // a node accepts a block so long before its slot; below SlotMillis
+	ToleranceMillis uint64 // how early a block may arrive; less than SlotMillis
 	Seats           int    // number of delegates; a round has one slot more
 	TermRounds      uint64 // rounds between elections
-	WindowRounds    uint64 // the n-th exclusion of a delegate lasts 2^n windows of so many rounds
-	CertifyEvery    uint64 // delegates certify each block whose height is a multiple, and each change of delegates
+	WindowRounds    uint64 // a delegate's n-th exclusion lasts WindowRounds * 2^n rounds
+	CertifyEvery    uint64 // interval of certified heights; changes of delegates are certified too
 }
 
-// Genesis is the parameters and first candidates of a chain.
+// Genesis holds the parameters and the first candidates of a chain.
 type Genesis struct {
 	Lineage    object.Hash
 	Branch     object.Hash
-	ID         object.Hash // of the block that the chain grows from
-	Height     uint64      // of that block
-	TimeMillis uint64      // at which slot 1 begins
+	ID         object.Hash // ID of the parent of the first block
+	Height     uint64      // height of that parent
+	TimeMillis uint64      // start of slot 1
 	Params     Params
-	Candidates []Registration // those with the most stake are the first delegates
+	Candidates []Registration // the candidates with the most stake are the first delegates
 
-	// The fields below are those of a chain that goes on from the last block of another engine.
+	// The fields below are set for a chain that continues from the last block of an earlier epoch.
 
-	Epoch      uint64               // greater than that of the engines before; below 2^40
-	Electorate consensus.Electorate // in place of Candidates
+	Epoch      uint64               // greater than all earlier epochs; below 2^40
+	Electorate consensus.Electorate // used instead of Candidates
 }
 
-// eraBits is the number of low bits of an era that count handovers. The others are the epoch: slots begin
-// again with each, and headers of two epochs must not pass for a contradiction.
+// eraBits is the number of low bits of an era that count handovers. The high bits hold the epoch, because
+// slots restart in each epoch and headers of two epochs must not be mistaken for a conflict.
 const eraBits = 24
 
-// Registration is one of the first candidates.
+// Registration is a candidate at the genesis.
 type Registration struct {
 	Key    key.Public
-	Anchor object.Hash // of its hash chain
+	Anchor object.Hash // anchor of its hash chain
 	Stake  uint64
 }
 
-// Check returns an error if no chain can start from the genesis.
+// Check returns an error wrapping consensus.ErrInvalid if no chain can start from g.
 func (g *Genesis) Check() error {
 	p := g.Params
 	switch {
@@ -77,12 +77,12 @@ func (g *Genesis) StartOf(slot uint64) uint64 {
 	return g.TimeMillis + (slot-1)*g.Params.SlotMillis
 }
 
-// firstOf returns the first slot of a round.
-func (p Params) firstOf(round uint64) uint64 { return round*(uint64(p.Seats)+1) + 1 }
+// firstSlotOf returns the first slot of a round.
+func (p Params) firstSlotOf(round uint64) uint64 { return round*(uint64(p.Seats)+1) + 1 }
 
-// RoundOf returns the round of a slot and the slot's place in it, both from 0. Slots count from 1;
-// slot 0 is that of the genesis.
-func (p Params) RoundOf(slot uint64) (round uint64, place int) {
+// RoundOf returns the round of a slot and the slot's position in it, both from 0. Slots count from 1; slot 0
+// is that of the genesis.
+func (p Params) RoundOf(slot uint64) (round uint64, position int) {
 	length := uint64(p.Seats) + 1
 	return (slot - 1) / length, int((slot - 1) % length)
 }

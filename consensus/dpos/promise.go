@@ -5,19 +5,20 @@ import (
 	"aergo/repo/object"
 )
 
-// Promise binds a delegate: it never makes a block in an earlier slot, nor on a chain of lower rank. The
-// promise is synced before its block is sent. Promise and block are one record, because a promise whose
-// block was lost would bind the delegate to a rank that no chain has.
+// Promise records a delegate's latest block, so that even after a crash it produces no block in that slot or
+// an earlier one, and none on a chain of lower rank. It is synced before the block is sent. The block is part
+// of the same record, because a promise without its block would bind the delegate to a rank that no chain
+// has.
 type Promise struct {
 	Slot     uint64 // highest slot in which the delegate made a block
 	Era      uint64 // Extra.Era of that block
-	Prevoted uint64 // and its Extra.MaxPrevoted
-	Block    []byte // Block.Encode
+	Prevoted uint64 // Extra.MaxPrevoted of that block
+	Block    []byte // the block, as written by Block.Encode; may be empty
 }
 
 func (p Promise) rank() rank { return rank{era: p.Era, prevoted: p.Prevoted} }
 
-// Encode returns the one encoding of p.
+// Encode returns the canonical encoding of p.
 func (p Promise) Encode() []byte {
 	b := object.AppendArray(make([]byte, 0, len(p.Block)+32), 5)
 	b = object.AppendUint(b, consensus.Version)

@@ -14,8 +14,8 @@ type Protocol struct {
 	first       *Set
 }
 
-// NewProtocol returns the protocol of the chain with a genesis, which the caller must not change
-// afterwards. The error wraps consensus.ErrInvalid.
+// NewProtocol returns the protocol of the chain that starts at g. The caller must not modify g afterwards.
+// The error wraps consensus.ErrInvalid.
 func NewProtocol(g *Genesis) (*Protocol, error) {
 	s, err := newState(g)
 	if err != nil {
@@ -33,7 +33,7 @@ func (p *Protocol) Genesis() consensus.Genesis {
 	}
 }
 
-// NewEngine implements consensus.Protocol. The delegate's hash chains follow from its key.
+// NewEngine implements consensus.Protocol. The delegate's hash chains are derived from its key.
 func (p *Protocol) NewEngine(signer consensus.Signer, records []consensus.Record) (consensus.Engine, error) {
 	cfg := Config{Genesis: p.genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(1 << 8), Signer: signer}
 	if signer != nil {

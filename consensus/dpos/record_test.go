@@ -80,7 +80,7 @@ func stateCodec(g *Genesis) codec {
 			return nil, err
 		}
 		if s.slot < math.MaxUint64/2 {
-			_, _ = s.upTo(s.slot+1).template(), s.upTo(s.slot+1000).template()
+			_, _ = s.advanceTo(s.slot+1).template(), s.advanceTo(s.slot+1000).template()
 		}
 		if r := object.NewReader(data); r.Skip(4) == nil || r.End() != nil {
 			return nil, errors.New("a state is not one item")
@@ -94,7 +94,7 @@ func FuzzState(f *testing.F) {
 	c.Params.TermRounds = 2
 	worked := c.grow(f, first, 1, 8)
 	vote := []Operation{{Kind: OpStake, Key: c.Candidates[4].Key, Amount: 50}}
-	voted, err := worked.apply(c.draft(worked, 9, worked.votes.lastBy(worked.upTo(9).template().Producer), vote, nil))
+	voted, err := worked.apply(c.draft(worked, 9, worked.votes.lastSlotOf(worked.advanceTo(9).template().Producer), vote, nil))
 	must.Do(f, err)
 	handed := c.grow(f, voted, 10, 22)
 	if !handed.votes.inHandover() {

@@ -10,28 +10,32 @@ import (
 	"aergo/repo/object"
 )
 
-// seat is the record of one delegate on a chain.
+// seat is the scheduling record of one delegate on a chain.
+//
+// An in-value is the next preimage in the delegate's hash chain. It is fixed in advance but unknown to other
+// delegates until it is revealed. A signature here is not a cryptographic signature: it is an in-value xor
+// the previous round's signatureSum, and serves as the delegate's random number for the next round's order.
 type seat struct {
-	key       key.Public
-	anchor    object.Hash // of its hash chain
-	in        object.Hash // last in-value revealed; the anchor before the first
-	signature object.Hash // of the previous round
-	fresh     object.Hash // signature of this round, once revealed
-	revealed  bool        // whether it has revealed an in-value in this round
-	lost      uint64      // slots missed since it was elected
-	missed    uint64      // slots missed in a row
-	failures  uint64      // times excluded in this term
-	until     uint64      // first round after its exclusion
+	key           key.Public
+	anchor        object.Hash // anchor of the delegate's hash chain
+	in            object.Hash // last in-value revealed; the anchor before the first
+	signature     object.Hash // signature of the previous round
+	nextSignature object.Hash // signature of this round, once revealed
+	revealed      bool        // the delegate has revealed an in-value in this round
+	lost          uint64      // slots missed since it was elected
+	missed        uint64      // slots missed in a row
+	failures      uint64      // times excluded in this term
+	excludedUntil uint64      // first round after its exclusion
 }
 
 // schedule is the proposer schedule of a round.
 type schedule struct {
-	slot  uint64 // missed slots are counted up to this one
-	round uint64
-	seats []seat      // by ascending key
-	all   object.Hash // xor of all signatures of the previous round
-	order []int
-	extra int // index in seats of the delegate with the extra block
+	slot         uint64 // missed slots are counted up to this one
+	round        uint64
+	seats        []seat      // by ascending key
+	signatureSum object.Hash // xor of all signatures of the previous round
+	order        []int       // indices in seats, in the order of their slots
+	extra        int         // index in seats of the delegate with the extra block
 }
 
 // newSchedule returns the schedule of round 0. No in-value has been revealed yet, so signatures are
@@ -41,13 +45,13 @@ func newSchedule(g *Genesis, set *Set) schedule {
 	for _, m := range set.members {
 		seed := object.Sum(slices.Concat(g.Lineage[:], g.Branch[:], m.Key[:]))
 		r.seats = append(r.seats, seat{key: m.Key, anchor: m.Anchor, in: m.Anchor, signature: seed})
-		r.all = xor(r.all, seed)
+		r.signatureSum = xor(r.signatureSum, seed)
 	}
-	r.arrange(everySeat(len(r.seats)), everySeat(len(r.seats))[:1])
+	r.arrange(allSeats(len(r.seats)), allSeats(len(r.seats))[:1])
 	return r
 }
 
-func everySeat(n int) []int {
+func allSeats(n int) []int {
 	all := make([]int, n)
 	for i := range all {
 		all[i] = i
@@ -55,41 +59,43 @@ func everySeat(n int) []int {
 	return all
 }
 
-// producerAt returns the index in seats of the producer of a slot, given the slot's place in the round.
-func (r *schedule) producerAt(place, seatsPerRound int) int {
-	if place == seatsPerRound {
+// producerAt returns the index in seats of a slot's producer, given the slot's position in the round.
+func (r *schedule) producerAt(position, seatsPerRound int) int {
+	if position == seatsPerRound {
 		return r.extra
 	}
-	return r.order[place%len(r.order)]
+	return r.order[position%len(r.order)]
 }
 
 // signatureOf returns the signature of a delegate that reveals an in-value in this round.
-func (r *schedule) signatureOf(in object.Hash) object.Hash { return xor(in, r.all) }
+func (r *schedule) signatureOf(in object.Hash) object.Hash { return xor(in, r.signatureSum) }
 
-// endRound computes the signatures of the round that ends. If a delegate has withheld its in-value, its
-// previous one counts. It returns the number of delegates that made a block.
+// endRound computes the signatures of the round that ends. For a delegate that has withheld its in-value, the
+// previous in-value is used. It returns the number of delegates that made a block.
 func (r *schedule) endRound() (active int) {
 	all := object.Hash{}
 	for i := range r.seats {
 		s := &r.seats[i]
 		if s.revealed {
-			s.signature = s.fresh
+			s.signature = s.nextSignature
 			active++
 		} else {
-			s.signature = xor(s.in, r.all)
+			s.signature = xor(s.in, r.signatureSum)
 		}
-		s.fresh, s.revealed = object.Hash{}, false
+		s.nextSignature, s.revealed = object.Hash{}, false
 		all = xor(all, s.signature)
 	}
-	r.all = all
+	r.signatureSum = all
 	return active
 }
 
-// arrange computes the order of the next round from the signatures of the last one. scheduled are the
-// delegates that take part, n of them; before is the last order. Delegates choose places in the last
-// order, new ones after them by key. Each takes the place signature mod n, or the next free one after it,
-// cyclically. The signature of the delegate that was first in the last order, mod n, is the place of the
-// delegate with the extra block.
+// arrange computes the order of the next round from the signatures of the last round. scheduled lists the n
+// seats that take part, and before is the last round's order.
+//
+// Delegates pick positions in the last round's order, followed by newcomers by key. Each takes position
+// signature mod n, or the next free position after it, cyclically. For example, with n = 3 and signatures 7,
+// 4 and 3, the first delegate takes position 1, the second finds 1 taken and takes 2, and the third takes 0.
+// The extra block goes to the position given by the signature of the last round's first delegate, mod n.
 func (r *schedule) arrange(scheduled, before []int) {
 	n := len(scheduled)
 	queue := make([]int, 0, n)
@@ -106,11 +112,11 @@ func (r *schedule) arrange(scheduled, before []int) {
 	r.order = make([]int, n)
 	taken := make([]bool, n)
 	for _, i := range queue {
-		place := modulo(r.seats[i].signature, n)
-		for taken[place] {
-			place = (place + 1) % n
+		position := modulo(r.seats[i].signature, n)
+		for taken[position] {
+			position = (position + 1) % n
 		}
-		taken[place], r.order[place] = true, i
+		taken[position], r.order[position] = true, i
 	}
 	first := scheduled[0] // if no delegate of the last round is left
 	if len(before) > 0 {
@@ -119,15 +125,15 @@ func (r *schedule) arrange(scheduled, before []int) {
 	r.extra = r.order[modulo(r.seats[first].signature, n)]
 }
 
-// reseat replaces the delegates by another set. Delegates that stay keep their records, unless they
-// have registered another hash chain. New ones begin with their anchor, which they have chosen at
-// least two rounds ago. places are indices in the old seats; reseat returns the new ones, without
+// reseat replaces the seats with the delegates of another set. Delegates that stay keep their records, but
+// restart their in-values if they have registered a new hash chain. Newcomers start with their anchor, which
+// they chose at least two rounds ago. reseat translates order from old to new seat indices, dropping the
 // delegates that left.
-func (r *schedule) reseat(set *Set, places []int) []int {
+func (r *schedule) reseat(set *Set, order []int) []int {
 	old := r.seats
 	r.seats = make([]seat, 0, set.Len())
 	for _, m := range set.members {
-		next := seat{key: m.Key, anchor: m.Anchor, in: m.Anchor, signature: xor(m.Anchor, r.all)}
+		next := seat{key: m.Key, anchor: m.Anchor, in: m.Anchor, signature: xor(m.Anchor, r.signatureSum)}
 		if i := findSeat(old, m.Key); i >= 0 {
 			kept := old[i]
 			if kept.anchor != m.Anchor {
@@ -137,12 +143,12 @@ func (r *schedule) reseat(set *Set, places []int) []int {
 		}
 		r.seats = append(r.seats, next)
 	}
-	r.all = object.Hash{}
+	r.signatureSum = object.Hash{}
 	for _, s := range r.seats {
-		r.all = xor(r.all, s.signature)
+		r.signatureSum = xor(r.signatureSum, s.signature)
 	}
 	var moved []int
-	for _, i := range places {
+	for _, i := range order {
 		if j := findSeat(r.seats, old[i].key); j >= 0 {
 			moved = append(moved, j)
 		}

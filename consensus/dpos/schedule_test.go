@@ -32,13 +32,13 @@ func scheduleOf(n int, v values) schedule {
 // reveal reveals a delegate's value of a round.
 func (r *schedule) show(i int, in object.Hash) {
 	s := &r.seats[i]
-	s.in, s.fresh, s.revealed = in, r.signatureOf(in), true
+	s.in, s.nextSignature, s.revealed = in, r.signatureOf(in), true
 }
 
 // turnRound ends the round and begins the next one with all delegates.
 func (r *schedule) turnRound() {
 	r.endRound()
-	r.arrange(everySeat(len(r.seats)), r.order)
+	r.arrange(allSeats(len(r.seats)), r.order)
 }
 
 // uniform is Anderson's test for tables of which each trial adds one permutation: the

@@ -11,16 +11,16 @@ import (
 // Delegate is a member of a Set.
 type Delegate struct {
 	Key    key.Public
-	Anchor object.Hash // of the hash chain that was registered when it was elected
+	Anchor object.Hash // anchor of the hash chain that was registered at the election
 }
 
-// Set is the delegates whose votes decide about a range of heights. It is immutable.
+// Set is a set of delegates, whose votes decide a range of heights. It is immutable.
 type Set struct {
 	members []Delegate // by ascending key
 	hash    object.Hash
 }
 
-// NewSet returns a set of delegates. It keeps the slice and sorts it.
+// NewSet returns a set of delegates. It sorts and retains members.
 func NewSet(members []Delegate) *Set {
 	slices.SortFunc(members, func(a, b Delegate) int { return consensus.CompareKeys(a.Key, b.Key) })
 	s := &Set{members: members}
@@ -46,7 +46,7 @@ func (s *Set) Hash() object.Hash { return s.hash }
 // Members returns the delegates by ascending key. The caller must not change them.
 func (s *Set) Members() []Delegate { return s.members }
 
-// Quorum returns the number of votes that decide: more than two thirds.
+// Quorum returns the number of votes needed for a decision: more than two thirds.
 func (s *Set) Quorum() int { return consensus.Quorum(len(s.members)) }
 
 // index returns the index of a delegate in the set, or -1.

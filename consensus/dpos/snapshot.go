@@ -17,11 +17,11 @@ func (e *Engine) State(id object.Hash) ([]byte, bool) {
 	return n.state.encode(), true
 }
 
-// Records returns a state, the blocks that were executed since, and the promise. The state is that after
-// an older final block, so that a new engine has recent blocks to send to others and signs them again.
-// Records includes writes that are not synced yet. See consensus.Engine.
+// Records returns a state, the blocks executed since, and the promise. The state is taken from an older final
+// block, so that a restored engine has recent blocks to serve to peers and attests them again. The result
+// includes writes that are not synced yet. See consensus.Engine.
 func (e *Engine) Records() []consensus.Record {
-	from, line := e.recent()
+	from, line := e.recentFinalBlocks()
 	records := []consensus.Record{{Kind: consensus.RecordState, Data: from.encode()}}
 	add := func(b *consensus.Block) {
 		records = append(records, consensus.Record{Kind: consensus.RecordBlock, Data: b.Encode()})
@@ -29,10 +29,9 @@ func (e *Engine) Records() []consensus.Record {
 	for _, b := range line {
 		add(b)
 	}
-	// The chain whose votes made the last final block final comes first, so that New finds the same
-	// block final.
+	// The fork whose votes finalized the root goes first, so that New arrives at the same final block.
 	first := map[*node]bool{}
-	for n := e.decided; n != nil; n = n.parent {
+	for n := e.finalizer; n != nil; n = n.parent {
 		first[n] = true
 	}
 	for stack := []*node{e.root}; len(stack) > 0; {
@@ -54,14 +53,14 @@ func (e *Engine) Records() []consensus.Record {
 			stack = append(stack, next)
 		}
 	}
-	if e.Signer != nil && !e.forgot {
+	if e.Signer != nil && !e.promiseLost {
 		records = append(records, consensus.Record{Kind: consensus.RecordPromise, Data: e.promise.Encode()})
 	}
 	return records
 }
 
-// recent returns the state after an older final block and the final blocks above that, lowest first.
-func (e *Engine) recent() (*state, []*consensus.Block) {
+// recentFinalBlocks returns the state at the older checkpoint, and the final blocks since then, lowest first.
+func (e *Engine) recentFinalBlocks() (*state, []*consensus.Block) {
 	from := e.checkpoints[0]
 	var line []*consensus.Block
 	for id := e.root.state.id; id != from.id; {
@@ -76,9 +75,9 @@ func (e *Engine) recent() (*state, []*consensus.Block) {
 	return from, line
 }
 
-// checkpoint keeps the state after every so many final blocks. The older of two checkpoints is between
-// half the length of the archive and all of it behind.
-func (e *Engine) checkpoint() {
+// advanceCheckpoints saves the root's state every maxArchive/2 final blocks. The blocks since the older
+// checkpoint therefore normally still are in the archive.
+func (e *Engine) advanceCheckpoints() {
 	if e.root.state.height >= e.checkpoints[1].height+maxArchive/2 {
 		e.checkpoints = [2]*state{e.checkpoints[1], e.root.state}
 	}

@@ -207,17 +207,17 @@ func TestAdmissible(t *testing.T) {
 		{Kind: OpConvict, Key: a}, bad, {Kind: 99, Key: a},
 	}
 	var got []int
-	for _, op := range s.admissible(s.Status().Head, ops) {
+	for _, op := range s.filterAdmissible(s.Status().Head, ops) {
 		got = append(got, slices.Index(ops, op))
 	}
 	if want := []int{1, 2, 5, 4}; !slices.Equal(got, want) { // 4 and 6 are the same operation
 		t.Errorf("admitted %v, want %v", got, want)
 	}
-	if s.admissible(object.Hash{1}, ops) != nil {
+	if s.filterAdmissible(object.Hash{1}, ops) != nil {
 		t.Error("operations on a block that is not in the tree")
 	}
 	many := slices.Repeat([]Operation{{Kind: OpStake, Key: who, Amount: 1}}, 2*MaxOperations)
-	if body := EncodeOperations(s.admissible(s.Status().Head, many)); len(body) > consensus.MaxBodyBytes {
+	if body := EncodeOperations(s.filterAdmissible(s.Status().Head, many)); len(body) > consensus.MaxBodyBytes {
 		t.Errorf("a body of %d bytes", len(body))
 	} else if _, err := DecodeOperations(body); err != nil {
 		t.Error(err)
@@ -260,7 +260,7 @@ func TestView(t *testing.T) {
 
 // TestTallies compares tallies with plain slices.
 func TestTallies(t *testing.T) {
-	var list tallies
+	var list tallyList
 	var plain []tally
 	for i := range uint64(1000) {
 		before, was := list, slices.Clone(plain)
@@ -276,7 +276,7 @@ func TestTallies(t *testing.T) {
 			plain = plain[i%41:]
 		}
 		for _, c := range []struct {
-			list  tallies
+			list  tallyList
 			plain []tally
 		}{{before, was}, {list, plain}} {
 			if c.list.count != len(c.plain) {

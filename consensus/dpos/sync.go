@@ -7,13 +7,13 @@ import (
 	"aergo/repo/object"
 )
 
-// Bounds of blocks kept for others, and of data received from others.
+// Limits on the data stored for peers and received from peers.
 const (
-	maxArchive  = 1024 // final blocks kept for others
+	maxArchive  = 1024 // final blocks stored for peers
 	maxOrphans  = 256
 	maxEarly    = 128
 	maxPeers    = 1024
-	earlyRounds = 2 // blocks of later rounds than these are dropped
+	earlyRounds = 2 // blocks more than this many rounds ahead are dropped
 )
 
 // receive handles a message from another node.
@@ -23,26 +23,26 @@ func (e *Engine) receive(from consensus.Peer, m consensus.Message) {
 		for _, b := range m.Blocks[:min(len(m.Blocks), consensus.MaxRun)] {
 			e.receiveBlock(from, b)
 		}
-		e.requestRest(from, m.Blocks)
+		e.requestMore(from, m.Blocks)
 	case consensus.Want:
-		e.serve(from, m)
+		e.serveBlocks(from, m)
 	case consensus.Standing:
 		if m.Vote != nil {
-			e.collect(*m.Vote)
+			e.collectAttestation(*m.Vote)
 		}
 		if !e.knows(m.Head) {
-			e.request(from, m.Head)
+			e.requestBlock(from, m.Head)
 		} else if from != consensus.Everyone && e.isAhead(m.Head) {
-			e.out.Send(from, e.standing())
+			e.out.Send(from, e.peerStatus())
 		}
 	case consensus.Attestation:
-		e.collect(m)
+		e.collectAttestation(m)
 	case consensus.Accuse:
 		e.addEvidence(m.Evidence, false)
 	}
 }
 
-// receiveBlock adds a block to the tree, or keeps it until its slot begins or its parent arrives.
+// receiveBlock adds a block to the tree, or buffers it until its slot begins or its parent arrives.
 func (e *Engine) receiveBlock(from consensus.Peer, b *consensus.Block) {
 	g := e.Genesis
 	if b == nil || b.Slot == 0 || b.Lineage != g.Lineage || b.Branch != g.Branch || b.Height <= e.root.state.height || e.knows(b.ID) {
@@ -55,11 +55,11 @@ func (e *Engine) receiveBlock(from consensus.Peer, b *consensus.Block) {
 		return
 	}
 	if e.nodes[b.Parent] != nil {
-		e.grow(b)
+		e.addWithDescendants(b)
 		return
 	}
 	if e.orphans.add(b) && from != consensus.Everyone {
-		e.request(from, b.Parent)
+		e.requestBlock(from, b.Parent)
 	}
 }
 
@@ -67,9 +67,9 @@ func (e *Engine) knows(id object.Hash) bool {
 	return e.nodes[id] != nil || e.archive.blocks[id] != nil || id == e.Genesis.ID
 }
 
-// request asks a peer for a block or, if descendants of it are waiting, for its first missing ancestor.
-func (e *Engine) request(from consensus.Peer, id object.Hash) {
-	if at := e.orphans.bottom(id); !e.knows(at) {
+// requestBlock asks a peer for a block or, if that block is an orphan, for its first missing ancestor.
+func (e *Engine) requestBlock(from consensus.Peer, id object.Hash) {
+	if at := e.orphans.firstMissing(id); !e.knows(at) {
 		if len(e.wanted) >= maxPeers {
 			clear(e.wanted)
 		}
@@ -78,9 +78,9 @@ func (e *Engine) request(from consensus.Peer, id object.Hash) {
 	}
 }
 
-// requestRest asks for more blocks if a peer has sent a full message. The locator then begins with
-// the last block received: the peer may be on a fork of which this node's chain has no block.
-func (e *Engine) requestRest(from consensus.Peer, got []*consensus.Block) {
+// requestMore asks for the next blocks after a peer has sent a full Announce. The locator starts with the
+// last block received, because the peer may be on a fork that this node's chain does not include.
+func (e *Engine) requestMore(from consensus.Peer, got []*consensus.Block) {
 	if len(got) < consensus.MaxRun || got[consensus.MaxRun-1] == nil {
 		return
 	}
@@ -91,8 +91,8 @@ func (e *Engine) requestRest(from consensus.Peer, got []*consensus.Block) {
 	}
 }
 
-// locator returns ids of this node's chain from the head down to the last final block, with exponentially
-// growing distances.
+// locator returns block IDs from the head down to the last final block, at exponentially growing distances. A
+// peer uses them to find the point where its chain diverges.
 func (e *Engine) locator() []object.Hash {
 	var ids []object.Hash
 	for at, step, skip := e.head, 1, 1; at != e.root; at = at.parent {
@@ -105,8 +105,8 @@ func (e *Engine) locator() []object.Hash {
 	return append(ids, e.root.state.id)
 }
 
-// serve sends the blocks that a peer lacks, lowest first.
-func (e *Engine) serve(to consensus.Peer, w consensus.Want) {
+// serveBlocks sends the blocks that a peer lacks, lowest first.
+func (e *Engine) serveBlocks(to consensus.Peer, w consensus.Want) {
 	has := map[object.Hash]bool{}
 	for _, id := range w.Have[:min(len(w.Have), consensus.MaxRun)] {
 		has[id] = true
@@ -130,26 +130,26 @@ func (e *Engine) serve(to consensus.Peer, w consensus.Want) {
 	e.out.Send(to, consensus.Announce{Blocks: line[:min(len(line), consensus.MaxRun)]})
 }
 
-// announceStanding sends this node's head and final height to everyone.
-func (e *Engine) announceStanding() {
-	e.out.Send(consensus.Everyone, e.standing())
+// broadcastStatus sends this node's head and final height to everyone.
+func (e *Engine) broadcastStatus() {
+	e.out.Send(consensus.Everyone, e.peerStatus())
 }
 
-func (e *Engine) standing() consensus.Standing {
+func (e *Engine) peerStatus() consensus.Standing {
 	turn := e.slot
-	if e.head.state.rests() {
+	if e.head.state.isIdle() {
 		turn, _ = e.Genesis.Params.RoundOf(max(e.slot, 1))
 	}
-	return consensus.Standing{Head: e.head.state.id, Final: e.root.state.height, Vote: e.certifier.reminder(turn)}
+	return consensus.Standing{Head: e.head.state.id, Final: e.root.state.height, Vote: e.certifier.attestationToRepeat(turn)}
 }
 
-// announcesNow reports whether announceStanding is due: once a slot, or once a round while the chain rests.
-// before is the slot of the last tick.
-func (e *Engine) announcesNow(before uint64) bool {
+// isStatusDue reports whether to call broadcastStatus: once per slot, or once per round while the chain is
+// idle. before is the slot of the previous tick.
+func (e *Engine) isStatusDue(before uint64) bool {
 	if e.slot == 0 || e.slot == before {
 		return false
 	}
-	if before == 0 || !e.head.state.rests() {
+	if before == 0 || !e.head.state.isIdle() {
 		return true
 	}
 	last, _ := e.Genesis.Params.RoundOf(before)
@@ -157,11 +157,11 @@ func (e *Engine) announcesNow(before uint64) bool {
 	return now != last
 }
 
-// isAhead reports whether this node's chain rests and is ahead of a peer's head that this node knows. The
-// node then answers the peer, which would otherwise wait for the next round. Of two nodes at most one is
-// ahead of the other, so that they do not answer each other forever.
+// isAhead reports whether this node's chain is idle and ahead of a peer's head, which must be a known block.
+// The node then replies with its own status, so that the peer need not wait for the next round. Of two nodes
+// at most one is ahead, so replies cannot loop.
 func (e *Engine) isAhead(head object.Hash) bool {
-	if !e.head.state.rests() {
+	if !e.head.state.isIdle() {
 		return false
 	}
 	n := e.nodes[head]
@@ -172,33 +172,33 @@ func (e *Engine) isAhead(head object.Hash) bool {
 	return c > 0 || c == 0 && e.head.state.height > n.state.height
 }
 
-// archive holds the newest final blocks, for other nodes.
+// archive holds the newest final blocks, to serve them to peers.
 type archive struct {
 	blocks map[object.Hash]*consensus.Block
-	line   []object.Hash // oldest first
+	order  []object.Hash // oldest first
 }
 
 func newArchive() archive { return archive{blocks: map[object.Hash]*consensus.Block{}} }
 
 func (a *archive) add(b *consensus.Block) {
 	a.blocks[b.ID] = b
-	a.line = append(a.line, b.ID)
-	if len(a.line) > maxArchive {
-		delete(a.blocks, a.line[0])
-		a.line = a.line[1:]
+	a.order = append(a.order, b.ID)
+	if len(a.order) > maxArchive {
+		delete(a.blocks, a.order[0])
+		a.order = a.order[1:]
 	}
 }
 
-// orphans are blocks whose parents are missing. The oldest are dropped first.
-type orphans struct {
+// orphanPool holds blocks whose parents are missing. When it is full, the oldest block is dropped.
+type orphanPool struct {
 	blocks map[object.Hash]*consensus.Block
 	queue  []object.Hash
 }
 
-func newOrphans() orphans { return orphans{blocks: map[object.Hash]*consensus.Block{}} }
+func newOrphans() orphanPool { return orphanPool{blocks: map[object.Hash]*consensus.Block{}} }
 
-// add keeps a block, and reports whether it is new.
-func (o *orphans) add(b *consensus.Block) bool {
+// add stores a block, and reports whether it is new.
+func (o *orphanPool) add(b *consensus.Block) bool {
 	if o.blocks[b.ID] != nil {
 		return false
 	}
@@ -212,7 +212,7 @@ func (o *orphans) add(b *consensus.Block) bool {
 }
 
 // take removes and returns the children of a block in order of arrival.
-func (o *orphans) take(parent object.Hash) []*consensus.Block {
+func (o *orphanPool) take(parent object.Hash) []*consensus.Block {
 	var children []*consensus.Block
 	o.queue = slices.DeleteFunc(o.queue, func(id object.Hash) bool {
 		b := o.blocks[id]
@@ -226,8 +226,9 @@ func (o *orphans) take(parent object.Hash) []*consensus.Block {
 	return children
 }
 
-// bottom returns the block itself, or its first ancestor, that is not an orphan.
-func (o *orphans) bottom(id object.Hash) object.Hash {
+// firstMissing returns the ID of the first block that is not in the pool, starting at id and following
+// parents.
+func (o *orphanPool) firstMissing(id object.Hash) object.Hash {
 	for range maxOrphans {
 		b := o.blocks[id]
 		if b == nil {

@@ -8,46 +8,46 @@ import (
 	"aergo/repo/object"
 )
 
-// node is a block of the tree that grows from the last final block.
+// node is a block in the tree of forks that is rooted at the last final block.
 type node struct {
-	block    *consensus.Block // nil for the genesis
-	state    *state           // state of the chain after the block
-	voters   *Set             // delegates whose votes make the block final
-	parent   *node            // nil for the last final block
-	children []*node
-	executed bool // its content was found valid
-	asked    bool // an Execute was emitted
-	rank     rank // rank of the chain up to the parent, as the header states it
-	inTime   bool // it arrived before the end of its slot
+	block     *consensus.Block // nil for the genesis
+	state     *state           // state of the chain after the block
+	voters    *Set             // delegates whose votes make the block final
+	parent    *node            // nil for the last final block
+	children  []*node
+	executed  bool // the content was found valid
+	requested bool // an Execute was emitted
+	rank      rank // rank of the chain up to the parent, as the header states it
+	inTime    bool // the block arrived before the end of its slot
 }
 
-// better is the fork choice rule: higher rank first, then greater height. Ranks are those in the
-// headers, so the votes of a block count only once another block is built on it. Of equal blocks
-// that are at most one slot old, one that arrived in its slot is better than a late one, so that
-// nobody gains by withholding a block. Otherwise the lower id is better, so that nodes agree as
-// soon as they know the same blocks.
-func (e *Engine) better(n, than *node) bool {
-	if c := n.rank.compare(than.rank); c != 0 {
+// isBetter is the fork choice rule: it reports whether n is a better head than the other node. Higher rank
+// wins, then greater height. Ranks are taken from the headers, so a block's votes count only once it has a
+// child. Between tied blocks at most one slot old, a punctual block beats a late one, so that withholding a
+// block gains nothing. Otherwise the lower ID wins, so that nodes that know the same blocks choose the same
+// head.
+func (e *Engine) isBetter(n, other *node) bool {
+	if c := n.rank.compare(other.rank); c != 0 {
 		return c > 0
 	}
-	a, b := n.state, than.state
+	a, b := n.state, other.state
 	if a.height != b.height {
 		return a.height > b.height
 	}
-	if n.inTime != than.inTime && e.slot <= max(a.slot, b.slot)+1 {
+	if n.inTime != other.inTime && e.slot <= max(a.slot, b.slot)+1 {
 		return n.inTime
 	}
 	return bytes.Compare(a.id[:], b.id[:]) < 0
 }
 
-// connect checks a block by all rules but the validity of its content, and adds it to the tree. It
-// returns nil if the block is invalid or its parent is missing.
+// connect validates everything about a block except its content, and adds it to the tree. It returns nil if
+// the block is invalid or already known, or if its parent is missing.
 func (e *Engine) connect(b *consensus.Block) *node {
 	parent := e.nodes[b.Parent]
 	if parent == nil || e.nodes[b.ID] != nil {
 		return nil
 	}
-	// Verify the cheap things first: anybody can send blocks.
+	// Run the cheap checks first, because any peer can send blocks.
 	if _, known := parent.state.ledger.candidates[b.Producer]; !known {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (e *Engine) connect(b *consensus.Block) *node {
 		return nil
 	}
 	s, err := parent.state.apply(b)
-	if err != nil || !e.convictionsHold(b) {
+	if err != nil || !e.convictionsAreValid(b) {
 		return nil
 	}
 	n := &node{block: b, state: s, parent: parent, voters: parent.state.votes.voters(b.Height), rank: parent.state.votes.rank, inTime: e.slot <= b.Slot}
@@ -66,52 +66,53 @@ func (e *Engine) connect(b *consensus.Block) *node {
 	return n
 }
 
-// grow adds a block and its waiting descendants to the tree.
-func (e *Engine) grow(b *consensus.Block) {
+// addWithDescendants adds a block to the tree, along with the orphans that descend from it.
+func (e *Engine) addWithDescendants(b *consensus.Block) {
 	n := e.connect(b)
 	if n == nil {
 		return
 	}
-	e.execute(n)
+	e.requestExecution(n)
 	for _, child := range e.orphans.take(b.ID) {
-		e.grow(child)
+		e.addWithDescendants(child)
 	}
 }
 
-// execute asks the driver to check a block's content, once the parent's is known to be valid.
-func (e *Engine) execute(n *node) {
-	if n.parent.executed && !n.asked {
-		n.asked = true
+// requestExecution asks the driver to validate a block's content, once the parent's content is known to be
+// valid.
+func (e *Engine) requestExecution(n *node) {
+	if n.parent.executed && !n.requested {
+		n.requested = true
 		e.out.Emit(consensus.Execute{Block: n.block})
 	}
 }
 
-// executed handles the result of an Execute. A block with invalid content stays in the tree, so
-// that it is not fetched again, but no block is built on it.
-func (e *Engine) executed(in consensus.Executed) {
+// handleExecuted handles the answer to an Execute. A block with invalid content stays in the tree, so that it
+// is not fetched again, but it never becomes the head.
+func (e *Engine) handleExecuted(in consensus.Executed) {
 	n := e.nodes[in.ID]
-	if n == nil || !n.asked || n.executed || !in.Valid {
+	if n == nil || !n.requested || n.executed || !in.Valid {
 		return
 	}
 	e.out.Write(consensus.Record{Kind: consensus.RecordBlock, Data: n.block.Encode()})
 	e.adopt(n)
 }
 
-// adopt makes a block with valid content a candidate for the head.
+// adopt marks a block's content as valid, considers the block for the head, and continues with its children.
 func (e *Engine) adopt(n *node) {
 	n.executed = true
-	e.consider(n)
+	e.updateHead(n)
 	for _, child := range n.children {
-		e.execute(child)
+		e.requestExecution(child)
 	}
 	for _, child := range e.orphans.take(n.state.id) {
-		e.grow(child)
+		e.addWithDescendants(child)
 	}
 }
 
-// consider makes a block the head if it is better, and updates the last final block.
-func (e *Engine) consider(n *node) {
-	if !e.better(n, e.head) {
+// updateHead makes n the head if it is better than the current head, and advances the last final block.
+func (e *Engine) updateHead(n *node) {
+	if !e.isBetter(n, e.head) {
 		return
 	}
 	e.head = n
@@ -126,28 +127,27 @@ func (e *Engine) consider(n *node) {
 		}
 	}
 	e.prune(line[0])
-	e.decided = n
+	e.finalizer = n
 	for i := len(line) - 1; i >= 0; i-- {
 		e.archive.add(line[i].block)
 	}
-	e.checkpoint()
+	e.advanceCheckpoints()
 	e.out.Emit(consensus.Finalised{ID: line[0].state.id, Height: line[0].state.height})
 	for i := len(line) - 1; i >= 0; i-- {
 		e.startCertificate(line[i])
 	}
 }
 
-// reconsider applies the fork choice again to blocks that are more than one slot old. For them it
-// no longer matters whether they arrived late, so all nodes that know the same blocks choose the
-// same head.
-func (e *Engine) reconsider() {
+// reselectHead reruns the fork choice over blocks that are more than one slot old. Punctuality no longer
+// counts for them, so all nodes that know the same blocks converge on the same head.
+func (e *Engine) reselectHead() {
 	best := e.head
 	for _, n := range e.nodes {
-		if n.executed && e.slot > max(n.state.slot, best.state.slot)+1 && e.better(n, best) {
+		if n.executed && e.slot > max(n.state.slot, best.state.slot)+1 && e.isBetter(n, best) {
 			best = n
 		}
 	}
-	e.consider(best)
+	e.updateHead(best)
 }
 
 // prune removes all blocks that do not descend from the new root.

@@ -13,17 +13,17 @@ import (
 func (e *Engine) View() consensus.View {
 	s := e.head.state
 	if e.slot > s.slot {
-		s = s.upTo(e.slot)
+		s = s.advanceTo(e.slot)
 	}
 	v := consensus.View{
-		Now: e.slot, Slot: s.slot, Round: s.schedule.round, Term: s.term, Era: s.votes.rank.era % (1 << eraBits), Rests: s.rests(), Waits: e.timedOut(s),
+		Now: e.slot, Slot: s.slot, Round: s.schedule.round, Term: s.term, Era: s.votes.rank.era % (1 << eraBits), Rests: s.isIdle(), Waits: e.timedOut(s),
 		Handover: s.votes.inHandover(), FinalHeight: s.votes.final, Prevoted: s.votes.rank.prevoted, Extra: s.schedule.seats[s.schedule.extra].key,
 		Candidates: s.candidates(), Quorum: consensus.Quorum(len(s.schedule.seats)),
 	}
 	for i, seat := range s.schedule.seats {
 		v.Seats = append(v.Seats, consensus.Seat{
 			Key: seat.key, Place: slices.Index(s.schedule.order, i), Revealed: seat.revealed, In: seat.in, Lost: seat.lost, Missed: seat.missed,
-			Failures: seat.failures, ExcludeTo: seat.until, Jailed: s.ledger.Jailed(seat.key),
+			Failures: seat.failures, ExcludeTo: seat.excludedUntil, Jailed: s.ledger.Jailed(seat.key),
 		})
 	}
 	next := s.successors
@@ -51,14 +51,14 @@ func (s *state) candidates() []consensus.Candidate {
 	return list
 }
 
-// Producers is exact for the rest of the head's round. Later rounds depend on blocks that are still to be
-// made. See consensus.Engine.
+// Producers returns the producers of n slots. The result is exact only for the rest of the head's round,
+// because later rounds depend on future blocks. See consensus.Engine.
 func (e *Engine) Producers(fromSlot uint64, n int) []key.Public {
 	s := e.head.state
 	fromSlot = max(fromSlot, s.slot+1)
 	keys := make([]key.Public, 0, n)
 	for slot := fromSlot; len(keys) < n; slot++ {
-		keys = append(keys, s.upTo(slot).template().Producer)
+		keys = append(keys, s.advanceTo(slot).template().Producer)
 	}
 	return keys
 }

@@ -7,9 +7,9 @@ import (
 	"aergo/repo/key"
 )
 
-// rank compares forks by their prevotes: first by the number of completed handovers, then by the
-// slot of the highest block with a quorum of prevotes. A delegate never builds on a chain of lower
-// rank than before.
+// rank orders forks by their prevotes: first by era, the number of completed handovers, then by the slot of
+// the highest block with a quorum of prevotes. A delegate never builds on a chain of lower rank than it has
+// built on before, which is this protocol's equivalent of a lock.
 type rank struct {
 	era      uint64
 	prevoted uint64
@@ -19,47 +19,62 @@ func (r rank) compare(other rank) int {
 	return cmp.Or(cmp.Compare(r.era, other.era), cmp.Compare(r.prevoted, other.prevoted))
 }
 
-// votes counts the votes in the headers of one chain. This is Lisk-BFT (LIP 0014) with slots in
-// place of heights, and with a handover between sets of delegates. PROTOCOL.md explains the
-// differences. The value is immutable.
-type votes struct {
+// voteCounter counts the votes in the headers of one chain. It implements Lisk-BFT (LIP 0014) with slots in
+// place of heights, plus a handover between sets of delegates. Its methods return a modified copy.
+//
+// There are no vote messages. A header states MaxProduced, the last slot in which its producer made a block
+// on any fork, and that implies two votes. The block prevotes itself and every ancestor in a slot after
+// MaxProduced. It precommits every ancestor that already has a quorum of prevotes and lies after the last
+// slot in which the producer may have voted on another fork. A block with a quorum of precommits is final.
+//
+// The invariant: once a quorum has precommitted a block, no chain without that block gets a quorum of
+// prevotes in the same or a later slot. The two quorums would share an honest delegate. Had it prevoted the
+// other chain first, its MaxProduced would have ruled out the precommit. Afterwards it builds only on chains
+// whose rank has reached that slot, which takes an earlier such quorum. Section 5 of PROTOCOL.md has the full
+// proof.
+//
+// For example, let P, Q, R and S produce slots 1 to 4 and P and Q slots 5 and 6, with a quorum of three. The
+// blocks of slots 1, 2 and 3 prevote block 1. The blocks of slots 4, 5 and 6 then precommit it, so block 1 is
+// final at slot 6. Had P made its previous block in slot 3 of another fork, its block in slot 5 would state
+// MaxProduced 3, and cast no vote for blocks 1 to 3.
+type voteCounter struct {
 	final     uint64 // height of the last final block
-	finalSlot uint64 // slot of that block
+	finalSlot uint64 // slot of the last final block
 	rank      rank
-	set       *Set // delegates whose votes decide now
-	next      *Set // delegates whose votes decide above the barrier; equal to set without a handover
-	barrier   uint64
-	tallies   tallies // votes for the blocks above the last final one
+	set       *Set      // delegates whose votes decide now
+	next      *Set      // delegates whose votes decide above the barrier; equal to set without a handover
+	barrier   uint64    // height of the last block that set decides in a handover
+	tallies   tallyList // votes for the blocks above the last final one
 }
 
-// startHandover names the next set. The block at the barrier is the last one about which the current set
-// decides.
-func (v votes) startHandover(next *Set, barrier uint64) votes {
+// startHandover begins the handover to the next set. The block at the barrier height is the last block that
+// the current set decides.
+func (v voteCounter) startHandover(next *Set, barrier uint64) voteCounter {
 	v.next, v.barrier = next, barrier
 	return v
 }
 
 // inHandover reports whether a handover is under way.
-func (v *votes) inHandover() bool { return v.next != v.set }
+func (v *voteCounter) inHandover() bool { return v.next != v.set }
 
-// voters returns the set that decides about a height.
-func (v *votes) voters(height uint64) *Set {
+// voters returns the set whose votes make the block at a height final.
+func (v *voteCounter) voters(height uint64) *Set {
 	if v.inHandover() && height > v.barrier {
 		return v.next
 	}
 	return v.set
 }
 
-// add counts the votes of the next block.
-func (v votes) add(block tally) votes {
+// add appends the next block, and counts the votes that its header implies.
+func (v voteCounter) add(block tally) voteCounter {
 	v.tallies = v.tallies.clone()
 	v.tallies.add(block)
-	own := v.notPrevoted(block)
+	foreignSlot := v.lastForeignSlot(block)
 	bit, nextBit := v.set.bit(block.producer), v.next.bit(block.producer)
 	// Precommits count for blocks with a quorum of prevotes as of the parent: the producer has stated
 	// in its header that it knows no chain of higher rank.
 	for i := range v.tallies.count {
-		if t := v.tallies.at(i); t.slot > own && v.set.decides(t.prevotes) {
+		if t := v.tallies.at(i); t.slot > foreignSlot && v.set.hasQuorum(t.prevotes) {
 			v.tallies.edit(i).precommits |= bit
 		}
 	}
@@ -70,50 +85,49 @@ func (v votes) add(block tally) votes {
 		t := v.tallies.edit(i)
 		t.prevotes |= bit
 		if v.inHandover() && v.final+uint64(i)+1 > v.barrier {
-			t.ahead |= nextBit
+			t.nextPrevotes |= nextBit
 		}
 	}
-	return v.settle().raise()
+	return v.finalize().updateRank()
 }
 
-// raise updates the rank to the highest block with a quorum of prevotes.
-func (v votes) raise() votes {
+// updateRank raises the rank to the slot of the highest block with a quorum of prevotes.
+func (v voteCounter) updateRank() voteCounter {
 	for i := range v.tallies.count {
 		t := v.tallies.at(i)
-		if t.slot > v.rank.prevoted && v.set.decides(t.prevotes) {
+		if t.slot > v.rank.prevoted && v.set.hasQuorum(t.prevotes) {
 			v.rank.prevoted = t.slot
 		}
 	}
 	return v
 }
 
-// settle makes the highest block with a quorum of precommits final, with all blocks below. During a
-// handover the current set can make no block above the barrier final, but only the barrier itself.
-// That completes the handover, and the votes of the next set decide, including those it has cast
-// already.
-func (v votes) settle() votes {
+// finalize makes the highest block with a quorum of precommits final, along with its ancestors. During a
+// handover the current set can finalize blocks only up to the barrier. Finalizing the barrier completes the
+// handover: from then on the next set decides, and the prevotes that it has already cast count.
+func (v voteCounter) finalize() voteCounter {
 	for i := v.tallies.count - 1; i >= 0; i-- {
-		if !v.set.decides(v.tallies.at(i).precommits) {
+		if !v.set.hasQuorum(v.tallies.at(i).precommits) {
 			continue
 		}
 		height := v.final + uint64(i) + 1
 		if !v.inHandover() || height < v.barrier {
-			return v.cut(i + 1)
+			return v.finalizeLowest(i + 1)
 		}
-		v = v.cut(int(v.barrier - v.final))
+		v = v.finalizeLowest(int(v.barrier - v.final))
 		v.set = v.next
 		v.rank = rank{era: v.rank.era + 1, prevoted: v.finalSlot}
 		for j := range v.tallies.count {
 			t := v.tallies.edit(j)
-			t.prevotes, t.precommits, t.ahead = t.ahead, 0, 0
+			t.prevotes, t.precommits, t.nextPrevotes = t.nextPrevotes, 0, 0
 		}
 		return v
 	}
 	return v
 }
 
-// cut makes the n lowest blocks final.
-func (v votes) cut(n int) votes {
+// finalizeLowest makes the n lowest tallied blocks final, and drops their tallies.
+func (v voteCounter) finalizeLowest(n int) voteCounter {
 	v.final += uint64(n)
 	v.finalSlot = v.tallies.at(n - 1).slot
 	v.rank.prevoted = max(v.rank.prevoted, v.finalSlot)
@@ -121,9 +135,9 @@ func (v votes) cut(n int) votes {
 	return v
 }
 
-// notPrevoted returns the last slot in which the producer of the newest block may have voted on another
-// fork. All its later blocks are on this chain.
-func (v *votes) notPrevoted(newest tally) uint64 {
+// lastForeignSlot returns the last slot in which the producer of the newest block may have voted on another
+// fork. It follows the producer's maxProduced links for as long as they lead to blocks of this chain.
+func (v *voteCounter) lastForeignSlot(newest tally) uint64 {
 	at := newest.maxProduced
 	for i := v.tallies.count - 2; i >= 0; i-- {
 		if t := v.tallies.at(i); t.slot == at && t.producer == newest.producer {
@@ -133,8 +147,8 @@ func (v *votes) notPrevoted(newest tally) uint64 {
 	return at
 }
 
-// lastBy returns the slot of a delegate's newest block above the final one, or 0.
-func (v *votes) lastBy(k key.Public) uint64 {
+// lastSlotOf returns the slot of a delegate's newest block above the last final block, or 0.
+func (v *voteCounter) lastSlotOf(k key.Public) uint64 {
 	for i := v.tallies.count - 1; i >= 0; i-- {
 		if t := v.tallies.at(i); t.producer == k {
 			return t.slot
@@ -143,7 +157,7 @@ func (v *votes) lastBy(k key.Public) uint64 {
 	return 0
 }
 
-// bit returns the bit of a delegate, and 0 if it is not in the set.
+// bit returns the bit that represents a delegate in a tally, or 0 if k is not in the set.
 func (s *Set) bit(k key.Public) uint64 {
 	if i := s.index(k); i >= 0 {
 		return 1 << i
@@ -151,5 +165,5 @@ func (s *Set) bit(k key.Public) uint64 {
 	return 0
 }
 
-// decides reports whether votes are a quorum.
-func (s *Set) decides(votes uint64) bool { return bits.OnesCount64(votes) >= s.Quorum() }
+// hasQuorum reports whether a bit set of votes is a quorum of s.
+func (s *Set) hasQuorum(votes uint64) bool { return bits.OnesCount64(votes) >= s.Quorum() }

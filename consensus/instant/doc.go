@@ -30,6 +30,6 @@
 // out, and in round 1 S proposes B. Q and R are locked on A and prevote nil, so B gets at most two prevotes,
 // even if P turns faulty. In round 2, Q proposes A again with its polka, and A becomes final everywhere.
 //
-// Had only Q seen the polka of round 0, nobody could have finalized A. P, R and S would be free to give B a
+// Had only Q seen the polka of round 0, no node could have finalized A. P, R and S would be free to give B a
 // polka in round 1, and on seeing it Q would precommit B and move its lock from (A, round 0) to (B, round 1).
 package instant

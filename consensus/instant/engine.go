@@ -137,18 +137,18 @@ func (e *engine) receiveStatement(from consensus.Peer, n consensus.Note) bool {
 
 // handleVote stores a verified vote or other statement. It drops a proposal that lacks its sealed block.
 func (e *engine) handleVote(s statement, n consensus.Note) {
-	w := signedStatement{statement: s, signature: n.Signature}
+	signed := signedStatement{statement: s, signature: n.Signature}
 	if s.kind == proposal {
 		if len(n.Blocks) != 1 {
 			return
 		}
-		if w.block = finalchain.CopyOf(n.Blocks[0]); w.block == nil || w.block.ID != s.subject || !e.IsSealed(w.block) {
+		if signed.block = finalchain.CopyOf(n.Blocks[0]); signed.block == nil || signed.block.ID != s.subject || !e.IsSealed(signed.block) {
 			return
 		}
 	}
 
 	if v := e.votesAt(s.height).logOf(n.Signer); v.find(s.kind, s.round) == nil {
-		v.add(w)
+		v.add(signed)
 	}
 	if m := e.misses[n.Signer]; m != nil {
 		m.consecutive = 0

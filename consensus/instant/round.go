@@ -132,11 +132,11 @@ func (e *engine) isTimely(b *consensus.Block) bool {
 // lockAllows reports whether this node's lock allows a prevote for b. The locked block may already be final
 // on another node, and only a later polka for b proves that it is not. See the package comment.
 func (e *engine) lockAllows(b *consensus.Block) bool {
-	p := &e.voteState
-	if p.height != e.Height() || p.locked.IsZero() || p.locked == b.ID {
+	vs := &e.voteState
+	if vs.height != e.Height() || vs.locked.IsZero() || vs.locked == b.ID {
 		return true
 	}
-	return e.polka != nil && e.polka.block.ID == b.ID && e.polka.round > p.lockedRound
+	return e.polka != nil && e.polka.block.ID == b.ID && e.polka.round > vs.lockedRound
 }
 
 // precommit precommits the block that has a polka in the current round, or nil once a polka is no longer

@@ -14,8 +14,8 @@ import (
 // that asks for turns and wastes them cannot stop the chain.
 func (e *engine) proposer() key.Public {
 	leader := e.Head.leader(e.round)
-	if w := e.currentVotes()[leader].find(yield, 0); w != nil && e.round == 0 && e.Head.Delegates.Has(key.Public(w.subject)) {
-		return key.Public(w.subject)
+	if s := e.currentVotes()[leader].find(yield, 0); s != nil && e.round == 0 && e.Head.Delegates.Has(key.Public(s.subject)) {
+		return key.Public(s.subject)
 	}
 	return leader
 }
@@ -24,14 +24,14 @@ func (e *engine) proposer() key.Public {
 // made the block for this round, or if the block has the latest polka.
 func (e *engine) proposal() *consensus.Block {
 	proposer := e.proposer()
-	w := e.currentVotes()[proposer].find(proposal, e.round)
-	if w == nil {
+	s := e.currentVotes()[proposer].find(proposal, e.round)
+	if s == nil {
 		return nil
 	}
 
-	isNew := w.block.Producer == proposer && roundOf(w.block) == e.round
-	if isNew || e.polka != nil && e.polka.block.ID == w.subject {
-		return w.block
+	isNew := s.block.Producer == proposer && roundOf(s.block) == e.round
+	if isNew || e.polka != nil && e.polka.block.ID == s.subject {
+		return s.block
 	}
 	return nil
 }

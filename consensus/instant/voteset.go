@@ -32,8 +32,8 @@ func (v *delegateLog) find(k kind, round uint64) *signedStatement {
 		return nil
 	}
 	for i := range v.statements {
-		if w := &v.statements[i]; w.kind == k && w.round == round {
-			return w
+		if s := &v.statements[i]; s.kind == k && s.round == round {
+			return s
 		}
 	}
 	return nil
@@ -47,9 +47,9 @@ func (v *delegateLog) highestRound() uint64 {
 	return v.statements[len(v.statements)-1].round
 }
 
-func (v *delegateLog) add(w signedStatement) {
-	at, _ := slices.BinarySearchFunc(v.statements, w.round, func(w signedStatement, round uint64) int { return cmp.Compare(w.round, round) })
-	if v.statements = slices.Insert(v.statements, at, w); len(v.statements) > maxStatements {
+func (v *delegateLog) add(s signedStatement) {
+	at, _ := slices.BinarySearchFunc(v.statements, s.round, func(s signedStatement, round uint64) int { return cmp.Compare(s.round, round) })
+	if v.statements = slices.Insert(v.statements, at, s); len(v.statements) > maxStatements {
 		v.statements = slices.Delete(v.statements, 0, 1)
 	}
 }
@@ -75,8 +75,8 @@ func (b voteSet) isEmpty(delegates []key.Public) bool {
 func (b voteSet) signatures(delegates []key.Public, vote statement) []consensus.Signed {
 	var all []consensus.Signed
 	for _, k := range delegates {
-		if w := b[k].find(vote.kind, vote.round); w != nil && w.subject == vote.subject {
-			all = append(all, consensus.Signed{Key: k, Signature: w.signature})
+		if s := b[k].find(vote.kind, vote.round); s != nil && s.subject == vote.subject {
+			all = append(all, consensus.Signed{Key: k, Signature: s.signature})
 		}
 	}
 	return all
@@ -106,12 +106,12 @@ func (b voteSet) latestQuorum(delegates []key.Public, k kind) (vote statement, f
 		if b[delegate] == nil {
 			continue
 		}
-		for _, w := range b[delegate].statements {
-			if w.kind != k || w.subject.IsZero() {
+		for _, s := range b[delegate].statements {
+			if s.kind != k || s.subject.IsZero() {
 				continue
 			}
-			if counts[w.statement]++; counts[w.statement] >= consensus.Quorum(len(delegates)) && (!found || w.round > vote.round) {
-				vote, found = w.statement, true
+			if counts[s.statement]++; counts[s.statement] >= consensus.Quorum(len(delegates)) && (!found || s.round > vote.round) {
+				vote, found = s.statement, true
 			}
 		}
 	}
@@ -135,9 +135,9 @@ func (b voteSet) findProposed(delegates []key.Public, id object.Hash) *consensus
 		if b[k] == nil {
 			continue
 		}
-		for _, w := range b[k].statements {
-			if w.block != nil && w.subject == id {
-				return w.block
+		for _, s := range b[k].statements {
+			if s.block != nil && s.subject == id {
+				return s.block
 			}
 		}
 	}

@@ -36,22 +36,22 @@ func (e *engine) hasSigned(k kind) bool {
 // on disk: otherwise a restarted node could vote twice in one round, and be convicted. A precommit for a
 // block moves the lock to that block.
 func (e *engine) signVote(k kind, subject object.Hash, blocks ...*consensus.Block) {
-	p := &e.voteState
-	if p.height != e.Height() {
-		*p = voteState{height: e.Height()}
+	vs := &e.voteState
+	if vs.height != e.Height() {
+		*vs = voteState{height: e.Height()}
 	}
-	if p.round != e.round || p.signed == nil {
-		p.round, p.signed = e.round, map[kind]object.Hash{}
+	if vs.round != e.round || vs.signed == nil {
+		vs.round, vs.signed = e.round, map[kind]object.Hash{}
 	}
 
-	p.signed[k] = subject
+	vs.signed[k] = subject
 	if k == precommit && !subject.IsZero() {
-		p.locked, p.lockedRound = subject, e.round
+		vs.locked, vs.lockedRound = subject, e.round
 	}
 	if e.polka != nil && e.Examine(e.polka.block) == finalchain.Valid {
-		p.polka = e.polka
+		vs.polka = e.polka
 	}
-	e.Write(p.record())
+	e.Write(vs.record())
 
 	s := e.sign(e.newStatement(k, subject), blocks...)
 	s.write = e.Written()
@@ -105,17 +105,17 @@ func (e *engine) rebroadcast() {
 // resume re-enters the round recorded in the vote state of an earlier run, and queues that round's votes
 // again. A proposal is not repeated, because its block was not stored.
 func (e *engine) resume() {
-	p := &e.voteState
-	if p.height != e.Height() || !e.canVote() {
+	vs := &e.voteState
+	if vs.height != e.Height() || !e.canVote() {
 		return
 	}
 
-	e.startRound(p.round)
-	if p.polka != nil && e.Admit(p.polka.block, finalchain.Valid) {
-		e.polka = p.polka
+	e.startRound(vs.round)
+	if vs.polka != nil && e.Admit(vs.polka.block, finalchain.Valid) {
+		e.polka = vs.polka
 	}
 	for _, k := range [...]kind{prevote, precommit} {
-		if subject, signed := p.signed[k]; signed {
+		if subject, signed := vs.signed[k]; signed {
 			e.unsynced = append(e.unsynced, e.sign(e.newStatement(k, subject)))
 		}
 	}
@@ -123,22 +123,22 @@ func (e *engine) resume() {
 
 const voteStateItems = 8
 
-func (p *voteState) record() consensus.Record {
+func (vs *voteState) record() consensus.Record {
 	b := object.AppendArray(nil, voteStateItems)
 	b = object.AppendUint(b, consensus.Version)
-	b = object.AppendUint(b, p.height)
-	b = object.AppendUint(b, p.round)
-	b = object.AppendArray(b, len(p.signed))
-	for _, k := range slices.Sorted(maps.Keys(p.signed)) {
-		b = object.AppendHash(object.AppendUint(object.AppendArray(b, 2), uint64(k)), p.signed[k])
+	b = object.AppendUint(b, vs.height)
+	b = object.AppendUint(b, vs.round)
+	b = object.AppendArray(b, len(vs.signed))
+	for _, k := range slices.Sorted(maps.Keys(vs.signed)) {
+		b = object.AppendHash(object.AppendUint(object.AppendArray(b, 2), uint64(k)), vs.signed[k])
 	}
-	b = object.AppendHash(b, p.locked)
-	b = object.AppendUint(b, p.lockedRound)
+	b = object.AppendHash(b, vs.locked)
+	b = object.AppendUint(b, vs.lockedRound)
 
-	if p.polka == nil {
+	if vs.polka == nil {
 		b = object.AppendBytes((&proof{}).appendTo(b), nil)
 	} else {
-		b = object.AppendBytes(p.polka.appendTo(b), p.polka.block.Encode())
+		b = object.AppendBytes(vs.polka.appendTo(b), vs.polka.block.Encode())
 	}
 	return consensus.Record{Kind: consensus.RecordPromise, Data: b}
 }
@@ -149,20 +149,20 @@ func decodeVoteState(data []byte) (voteState, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(voteStateItems)
 	consensus.ReadVersion(r)
-	p := voteState{height: r.Uint(), round: r.Uint(), signed: map[kind]object.Hash{}}
+	vs := voteState{height: r.Uint(), round: r.Uint(), signed: map[kind]object.Hash{}}
 	for range r.Array(int(precommit)) {
 		r.ArrayOf(2)
 		k := kind(r.UintMax(uint64(precommit)))
-		p.signed[k] = r.Hash()
+		vs.signed[k] = r.Hash()
 	}
-	p.locked, p.lockedRound = r.Hash(), r.Uint()
+	vs.locked, vs.lockedRound = r.Hash(), r.Uint()
 	polka, block := readProof(r), r.Bytes(consensus.MaxBlockBytes)
 	err := r.End()
 	if err != nil || len(block) == 0 {
-		return p, err
+		return vs, err
 	}
 
-	p.polka = polka
+	vs.polka = polka
 	polka.block, err = consensus.DecodeBlock(consensus.DecodeHeader, block)
-	return p, err
+	return vs, err
 }

@@ -13,61 +13,66 @@ import (
 	"aergo/repo/object"
 )
 
-// callQueue holds calls of Do until they are final. They are executed in this node's turn, and
-// again in a later one if the block does not become final.
+// callQueue tracks the calls of Do until their changes are final. A call is executed in this node's turn, and
+// again in a later turn if its block is abandoned.
+//
+// A call remembers every block that has included it, because an abandoned fork can still win. For example, a
+// call goes into block X, the head moves to a fork without X, and the call runs again in block Y. X and Y are
+// on different forks, so at most one of them becomes final, and the caller is answered as soon as either
+// does.
 type callQueue struct {
-	mu      sync.Mutex
-	waiting []*call // wait for a turn
-	placed  []*call // in a block that is not final
-	after   []*call // in a final block; their callers are answered once the refs have moved
+	mu       sync.Mutex
+	waiting  []*call // waiting for a turn
+	inBlocks []*call // in a block that is not final
+	final    []*call // in a final block; their callers are answered once the refs have moved
 }
 
+// call is one invocation of Do or DoAlone.
 type call struct {
 	by     *repo.Repo
-	do     func(*repo.Repo) error
-	alone  bool            // in a block of its own
-	ctx    context.Context // of the caller
-	blocks []object.Hash   // ids of the blocks of the delegates' chain with the change, on one fork each
-	found  error           // nil, or a repo.ErrNothing that is valid once the block is final
-	done   chan error      // with a capacity of one
+	fn     func(*repo.Repo) error
+	alone  bool            // the call needs a block to itself
+	ctx    context.Context // the caller's context
+	blocks []object.Hash   // blocks of the delegates' chain that include the change, at most one per fork
+	result error           // nil, or a repo.ErrNothing to return once the block is final
+	done   chan error      // receives the answer; buffered
 }
 
-// Do changes the repository as the identity of by. It calls fn in this node's next turn, and
-// returns when the change is final. fn may be called several times, each time with the current
-// repository; the results of the last call count. The error is that of fn, wraps ErrNoSeat or
-// ErrStopped, or is that of ctx. The last two also wrap ErrUndecided if fn has been called, because
-// the change may still become final.
+// Do changes the repository as the identity of by. It calls fn in this node's next turn, and returns when the
+// change is final. fn may be called several times, each time with the current repository; only the last
+// call's effects count. The error is that of fn, wraps ErrNoSeat or ErrStopped, or is that of ctx. The last
+// two also wrap ErrUndecided if fn has been called, because the change may still become final.
 func (n *Node) Do(ctx context.Context, by *repo.Repo, fn func(r *repo.Repo) error) error {
-	return n.call(ctx, &call{by: by, do: fn})
+	return n.submitCall(ctx, &call{by: by, fn: fn})
 }
 
 // DoAlone is Do with a change that has a block of the delegates' chain to itself.
 func (n *Node) DoAlone(ctx context.Context, by *repo.Repo, fn func(r *repo.Repo) error) error {
-	return n.call(ctx, &call{by: by, do: fn, alone: true})
+	return n.submitCall(ctx, &call{by: by, fn: fn, alone: true})
 }
 
-func (n *Node) call(ctx context.Context, v *call) error {
+func (n *Node) submitCall(ctx context.Context, c *call) error {
 	if err := n.awaitReady(ctx); err != nil {
 		return err
 	}
 	if !n.Seated() {
 		return ErrNoSeat
 	}
-	v.ctx, v.done = ctx, make(chan error, 1)
+	c.ctx, c.done = ctx, make(chan error, 1)
 	n.calls.mu.Lock()
-	n.calls.waiting = append(n.calls.waiting, v)
+	n.calls.waiting = append(n.calls.waiting, c)
 	n.calls.mu.Unlock()
-	n.workArrived()
+	n.notifyWork()
 	var cause error
 	select {
-	case err := <-v.done:
+	case err := <-c.done:
 		return err
 	case <-n.quit:
 		cause = ErrStopped
 	case <-ctx.Done():
 		cause = ctx.Err()
 	}
-	if n.calls.withdraw(v) {
+	if n.calls.withdraw(c) {
 		return cause
 	}
 	return fmt.Errorf("%w: %w", ErrUndecided, cause)
@@ -88,144 +93,146 @@ func (n *Node) Try(ctx context.Context, by *repo.Repo, fn func(r *repo.Repo) err
 }
 
 // take removes and returns the calls that wait for a turn.
-func (v *callQueue) take() []*call {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	all := v.waiting
-	v.waiting = nil
+func (q *callQueue) take() []*call {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	all := q.waiting
+	q.waiting = nil
 	return all
 }
 
-// any reports whether a call waits for a turn.
-func (v *callQueue) any() bool {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return len(v.waiting) > 0
+// hasWaiting reports whether a call waits for a turn.
+func (q *callQueue) hasWaiting() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.waiting) > 0
 }
 
-// withdraw removes a call that waits for a turn, and reports whether no block can have its change.
-func (v *callQueue) withdraw(x *call) bool {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	before := len(v.waiting)
-	v.waiting = slices.DeleteFunc(v.waiting, func(other *call) bool { return other == x })
-	return len(v.waiting) < before && len(x.blocks) == 0
+// withdraw removes a call from the waiting list. It reports whether the call was waiting and has never been
+// in a block, so that its change certainly did not happen.
+func (q *callQueue) withdraw(c *call) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	before := len(q.waiting)
+	q.waiting = slices.DeleteFunc(q.waiting, func(other *call) bool { return other == c })
+	return len(q.waiting) < before && len(c.blocks) == 0
 }
 
-// answerUnchanged answers calls that found nothing to change. Their answer is only valid once the
-// newest block with content is final, since the change that they found may be in it.
-func (n *Node) answerUnchanged(all []*call, on *position) {
-	on = n.newestWork(on) // a resting chain leaves idle blocks without finality
+// answerUnchanged answers calls that found nothing to change. The answer must wait until the newest block
+// with content is final, because that block may be the reason that nothing was left to change.
+func (n *Node) answerUnchanged(all []*call, on *blockState) {
+	on = n.newestWork(on) // an idle chain never finalizes its trailing idle blocks
 	if on.height > n.final.height {
-		n.calls.placeIn(all, on.id)
+		n.calls.markInBlock(all, on.id)
 		return
 	}
 	if len(all) > 0 {
-		n.calls.settle(all)
-		n.follow()
+		n.calls.markFinal(all)
+		n.queueRefUpdate()
 	}
 }
 
-// settle answers calls as soon as the refs have moved to the last final block.
-func (v *callQueue) settle(all []*call) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.after = append(v.after, all...)
+// markFinal queues calls to be answered once the refs have moved to the last final block.
+func (q *callQueue) markFinal(all []*call) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.final = append(q.final, all...)
 }
 
 // requeue puts calls back to the front of the queue.
-func (v *callQueue) requeue(all []*call) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.waiting = append(all, v.waiting...)
+func (q *callQueue) requeue(all []*call) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.waiting = append(all, q.waiting...)
 }
 
-// placeIn records the block that contains the changes of calls.
-func (v *callQueue) placeIn(all []*call, block object.Hash) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	for _, x := range all {
-		x.blocks = append(x.blocks, block)
+// markInBlock records the block that contains the changes of calls.
+func (q *callQueue) markInBlock(all []*call, block object.Hash) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, c := range all {
+		c.blocks = append(c.blocks, block)
 	}
-	v.placed = append(v.placed, all...)
+	q.inBlocks = append(q.inBlocks, all...)
 }
 
-// lost requeues the calls in a block that was refused.
-func (v *callQueue) lost(block object.Hash) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
+// requeueBlock requeues the calls of a block that the engine has rejected.
+func (q *callQueue) requeueBlock(block object.Hash) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
 	var again []*call
-	v.placed = slices.DeleteFunc(v.placed, func(x *call) bool {
-		refused := x.blocks[len(x.blocks)-1] == block
+	q.inBlocks = slices.DeleteFunc(q.inBlocks, func(c *call) bool {
+		refused := c.blocks[len(c.blocks)-1] == block
 		if refused {
-			x.blocks = x.blocks[:len(x.blocks)-1]
-			again = append(again, x)
+			c.blocks = c.blocks[:len(c.blocks)-1]
+			again = append(again, c)
 		}
 		return refused
 	})
-	v.waiting = append(again, v.waiting...)
+	q.waiting = append(again, q.waiting...)
 }
 
-// sort settles the calls in final blocks, which it reports, and has those wait for a turn that are in no
-// block that counts.
-func (v *callQueue) sort(isFinal, counts func(block object.Hash) bool) (settled bool) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	all := append(v.placed, v.waiting...)
-	v.placed, v.waiting = nil, nil
-	for _, x := range all {
+// reclassify re-sorts the open calls after the chain has changed. A call in a final block becomes final, a
+// call in a block for which isLive holds stays in inBlocks, and any other call waits for a turn. It reports
+// whether any call became final.
+func (q *callQueue) reclassify(isFinal, isLive func(block object.Hash) bool) (settled bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	all := append(q.inBlocks, q.waiting...)
+	q.inBlocks, q.waiting = nil, nil
+	for _, c := range all {
 		switch {
-		case slices.ContainsFunc(x.blocks, isFinal):
-			v.after, settled = append(v.after, x), true
-		case slices.ContainsFunc(x.blocks, counts):
-			v.placed = append(v.placed, x)
+		case slices.ContainsFunc(c.blocks, isFinal):
+			q.final, settled = append(q.final, c), true
+		case slices.ContainsFunc(c.blocks, isLive):
+			q.inBlocks = append(q.inBlocks, c)
 		default:
-			v.waiting = append(v.waiting, x)
+			q.waiting = append(q.waiting, c)
 		}
 	}
 	return settled
 }
 
-// settled removes and returns the final calls whose callers can be answered once the refs have moved.
-func (v *callQueue) settled() []*call {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	all := v.after
-	v.after = nil
+// takeFinal removes and returns the final calls whose callers can be answered once the refs have moved.
+func (q *callQueue) takeFinal() []*call {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	all := q.final
+	q.final = nil
 	return all
 }
 
-// run executes calls in a sandbox and returns those that may have changed it. After a time limit it
-// leaves the rest for later turns; at least one call is executed. Calls that fail are answered at
-// once, since they change nothing.
-func (v *callQueue) run(ctx context.Context, sandbox *statemachine.Sandbox, all []*call, within time.Duration) (did []*call, err error) {
+// run executes calls in a sandbox, and returns the calls whose answer depends on the block. After the time
+// limit it requeues the rest, but it always gets to the first call. A call that fails is answered at once,
+// because it has changed nothing.
+func (q *callQueue) run(ctx context.Context, sandbox *statemachine.Sandbox, all []*call, limit time.Duration) (executed []*call, err error) {
 	began := time.Now()
-	for i, x := range all {
-		if i > 0 && time.Since(began) > within || len(did) > 0 && (x.alone || did[len(did)-1].alone) {
-			v.requeue(all[i:])
-			return did, nil
+	for i, c := range all {
+		if i > 0 && time.Since(began) > limit || len(executed) > 0 && (c.alone || executed[len(executed)-1].alone) {
+			q.requeue(all[i:])
+			return executed, nil
 		}
-		if x.ctx.Err() != nil {
-			x.done <- x.ctx.Err()
+		if c.ctx.Err() != nil {
+			c.done <- c.ctx.Err()
 			continue
 		}
 		if ctx.Err() != nil {
-			v.requeue(all[i:])
-			return did, ctx.Err()
+			q.requeue(all[i:])
+			return executed, ctx.Err()
 		}
-		refusal, err := sandbox.Execute(ctx, x.by, x.do)
+		refusal, err := sandbox.Execute(ctx, c.by, c.fn)
 		if err = errors.Join(err, ctx.Err()); err != nil {
-			v.requeue(all[i:])
-			return did, err
+			q.requeue(all[i:])
+			return executed, err
 		}
-		x.found = nil
+		c.result = nil
 		if errors.Is(refusal, repo.ErrNothing) {
-			x.found = refusal // valid once the change that it found is final
+			c.result = refusal // holds only once the state that the call saw is final
 		} else if refusal != nil {
-			x.done <- refusal
+			c.done <- refusal
 			continue
 		}
-		did = append(did, x)
+		executed = append(executed, c)
 	}
-	return did, nil
+	return executed, nil
 }

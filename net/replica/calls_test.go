@@ -16,7 +16,7 @@ func TestCallsFollowTheFork(t *testing.T) {
 	}
 	var q callQueue
 	x := &call{done: make(chan error, 1)}
-	q.placeIn([]*call{x}, one)
+	q.markInBlock([]*call{x}, one)
 	for _, step := range []struct {
 		name           string
 		final, counts  func(object.Hash) bool
@@ -27,19 +27,19 @@ func TestCallsFollowTheFork(t *testing.T) {
 		{"the first fork is longer again", among(), among(one), false, false},
 		{"its block is final", among(one), among(), false, true},
 	} {
-		if settled := q.sort(step.final, step.counts); settled != step.settled || q.any() != step.waits {
-			t.Errorf("%s: settled %v, waits %v", step.name, settled, q.any())
+		if settled := q.reclassify(step.final, step.counts); settled != step.settled || q.hasWaiting() != step.waits {
+			t.Errorf("%s: settled %v, waits %v", step.name, settled, q.hasWaiting())
 		}
 	}
-	if all := q.settled(); len(all) != 1 || all[0] != x {
+	if all := q.takeFinal(); len(all) != 1 || all[0] != x {
 		t.Errorf("%d calls are settled", len(all))
 	}
 
-	q.placeIn([]*call{x}, one)
-	q.sort(among(), among())
-	q.placeIn(q.take(), other)
-	q.lost(other) // the engine has refused it
-	if !q.any() {
+	q.markInBlock([]*call{x}, one)
+	q.reclassify(among(), among())
+	q.markInBlock(q.take(), other)
+	q.requeueBlock(other) // the engine has refused it
+	if !q.hasWaiting() {
 		t.Error("a call in a block that was refused does not wait")
 	}
 	if q.withdraw(x) {

@@ -1,14 +1,16 @@
-// Package replica replicates one repository among the nodes of its network. A Node drives the
-// consensus engine that the repository names in its Directory; the package only knows the
-// interfaces of package consensus.
+// Package replica replicates a repository among the nodes of its network. A Node drives the consensus engine
+// named in the repository's Directory (its table of identities, rights and settings), through the interfaces
+// of package consensus alone.
 //
-// A Node has one loop, which owns the engine. The loop gives the engine the time and the messages
-// of other nodes, and carries out its outputs. It keeps the engine's records in a journal, makes
-// blocks when the engine asks for them, executes blocks of other nodes, and moves the repository's
-// refs to the blocks that were agreed on. A worker goroutine does all work on the repository, one
-// task at a time, so that the loop never blocks (worker.go). PROTOCOL.md specifies the messages
-// between nodes.
+// The engine orders the blocks of the delegates' chain. The content of each such block names a tree
+// (directorytree.Tree) with the heads of all branches, the tags and the Directory. An idle block has no
+// content, and only carries votes.
 //
-// The package neither decides about consensus nor checks the contents of blocks itself, and opens
-// no connections: the caller passes Peers.
+// A Node runs one event loop, which owns the engine. The loop feeds the engine the time and the messages of
+// peers, and carries out its outputs: it appends records to a journal, builds blocks, executes the blocks of
+// peers, and moves the repository's refs to the agreed trees. Slow work on the repository runs on a single
+// worker goroutine, so that it does not block the loop. PROTOCOL.md specifies the messages between nodes.
+//
+// The package does not itself decide which block is final, validate contents (see net/statemachine), or open
+// connections: the caller supplies Peers.
 package replica

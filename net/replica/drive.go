@@ -11,27 +11,29 @@ import (
 	"aergo/repo/object"
 )
 
-// step gives the engine an input, carries out the outputs, and does the same for inputs that follow
-// from them.
+// step feeds an input to the engine and carries out the outputs. Outputs can cause further inputs, which are
+// queued and handled in order, so the engine is never re-entered.
 func (n *Node) step(in consensus.Input) {
 	n.pending = append(n.pending, in)
 	if len(n.pending) > 1 {
 		return // an outer call of step handles it
 	}
 	for len(n.pending) > 0 && n.failure == nil {
-		n.outputs(n.engine.Step(n.pending[0]))
+		n.handleOutputs(n.engine.Step(n.pending[0]))
 		n.pending = n.pending[1:]
 	}
 	n.pending = nil
 }
 
-func (n *Node) outputs(all []consensus.Output) {
-	var entries []entry
+// handleOutputs carries out the outputs of one engine step. It appends their writes to the journal together,
+// and then queues the Synced input.
+func (n *Node) handleOutputs(all []consensus.Output) {
+	var entries []journalEntry
 	var last uint64
 	for _, out := range all {
 		switch out := out.(type) {
 		case consensus.Write:
-			entries, last = append(entries, n.entry(out.Record)), out.Number
+			entries, last = append(entries, n.newEntry(out.Record)), out.Number
 		case consensus.Send:
 			n.send(out)
 		case consensus.Produce:
@@ -39,17 +41,17 @@ func (n *Node) outputs(all []consensus.Output) {
 		case consensus.Execute:
 			n.execute(out.Block)
 		case consensus.HeadChanged:
-			n.moveHead(n.positions[out.ID])
+			n.moveHead(n.states[out.ID])
 			n.seated.Store(n.hasSeat())
-			n.follow()
+			n.queueRefUpdate()
 		case consensus.Finalised:
-			n.finalised(out)
+			n.handleFinalised(out)
 		case consensus.Convicted:
-			n.convicted(out.Evidence)
+			n.storeEvidence(out.Evidence)
 		case consensus.Certified:
-			n.certified(out)
+			n.handleCertified(out)
 		case consensus.Renew:
-			n.renew(out.Anchor)
+			n.renewHashChain(out.Anchor)
 		}
 	}
 	if len(entries) == 0 {
@@ -60,14 +62,14 @@ func (n *Node) outputs(all []consensus.Output) {
 		return
 	}
 	n.pending = append(n.pending, consensus.Synced{Write: last})
-	if n.journal.isLong(n.condenseBytes) {
-		n.condense()
+	if n.journal.needsCompaction(n.compactBytes) {
+		n.compactJournal()
 	}
 }
 
-// entry returns a record with the content of its block.
-func (n *Node) entry(r consensus.Record) entry {
-	e := entry{Record: r}
+// newEntry returns the journal entry for a record, which includes the content of the record's block.
+func (n *Node) newEntry(r consensus.Record) journalEntry {
+	e := journalEntry{Record: r}
 	if data, err := r.Block(); err == nil && data != nil {
 		if b, err := consensus.DecodeBlock(consensus.DecodeHeader, data); err == nil && !b.Content.IsZero() {
 			e.content = n.contentOf(b)
@@ -78,11 +80,11 @@ func (n *Node) entry(r consensus.Record) entry {
 
 // contentOf returns the content of a valid block.
 func (n *Node) contentOf(b *consensus.Block) []byte {
-	if m := n.positions[b.ID]; m != nil {
+	if m := n.states[b.ID]; m != nil {
 		return m.content
 	}
-	if i := slices.IndexFunc(n.past, func(m *position) bool { return m.id == b.ID }); i >= 0 {
-		return n.past[i].content
+	if i := slices.IndexFunc(n.recentFinal, func(m *blockState) bool { return m.id == b.ID }); i >= 0 {
+		return n.recentFinal[i].content
 	}
 	return n.contents.known[b.Content]
 }
@@ -90,7 +92,7 @@ func (n *Node) contentOf(b *consensus.Block) []byte {
 // tick gives the engine the time, unless the pacemaker has paused its clock.
 func (n *Node) tick() {
 	now := n.opts.Clock()
-	n.closeIfEnded()
+	n.startTransitionIfClosed()
 	n.voteForOpening(now)
 	n.sweep(now)
 	if n.pacemaker.isPaused(now) {
@@ -99,44 +101,44 @@ func (n *Node) tick() {
 	}
 	n.step(consensus.Tick{NowMillis: uint64(now.UnixMilli())})
 
-	// Seats may change with a round, even if the chain rests by then.
-	if round := (max(n.slotNow(), 1) - 1) / n.genesis.RoundSlots; round != n.seatedIn {
-		n.seatedIn = round
+	// Seats may change with a round, even if the chain is idle by then.
+	if round := (max(n.slotNow(), 1) - 1) / n.genesis.RoundSlots; round != n.seatCheckRound {
+		n.seatCheckRound = round
 		n.seated.Store(n.hasSeat())
 	}
 }
 
-// finalised handles a new final block.
-func (n *Node) finalised(out consensus.Finalised) {
-	final := n.positions[out.ID]
+// handleFinalised records that a block and its ancestors are final.
+func (n *Node) handleFinalised(out consensus.Finalised) {
+	final := n.states[out.ID]
 	if final == nil {
 		n.failure = fmt.Errorf("block %s: final, and not known here", out.ID.Short())
 		return
 	}
-	line := n.settle(final)
-	n.past = append(n.past, line...)
-	n.past = n.past[max(len(n.past)-pastBlocks, 0):]
-	n.calls.sort(n.isPast, func(id object.Hash) bool { return n.positions[id] != nil })
-	n.follow()
-	n.closeIfEnded()
+	line := n.finalize(final)
+	n.recentFinal = append(n.recentFinal, line...)
+	n.recentFinal = n.recentFinal[max(len(n.recentFinal)-pastBlocks, 0):]
+	n.calls.reclassify(n.isRecentFinal, func(id object.Hash) bool { return n.states[id] != nil })
+	n.queueRefUpdate()
+	n.startTransitionIfClosed()
 }
 
-// isPast reports whether a block is one of the newest final ones.
-func (n *Node) isPast(id object.Hash) bool {
-	return slices.ContainsFunc(n.past, func(m *position) bool { return m.id == id })
+// isRecentFinal reports whether a block is among the last pastBlocks final blocks.
+func (n *Node) isRecentFinal(id object.Hash) bool {
+	return slices.ContainsFunc(n.recentFinal, func(m *blockState) bool { return m.id == id })
 }
 
-// follow queues a task that moves the repository's refs to the engine's head and last final block.
-func (n *Node) follow() {
-	if n.follows || n.head == nil {
+// queueRefUpdate queues updateRefsTask, unless it is already queued.
+func (n *Node) queueRefUpdate() {
+	if n.refUpdateQueued || n.head == nil {
 		return
 	}
-	n.follows = true
-	n.worker.enqueue(n.followTask)
+	n.refUpdateQueued = true
+	n.worker.enqueue(n.updateRefsTask)
 }
 
-// convicted stores the evidence against a delegate in the repository.
-func (n *Node) convicted(e consensus.Evidence) {
+// storeEvidence saves the evidence against a delegate in the repository.
+func (n *Node) storeEvidence(e consensus.Evidence) {
 	h, err := consensus.DecodeHeader(e.A.Raw)
 	if err != nil {
 		return
@@ -150,63 +152,64 @@ func (n *Node) convicted(e consensus.Evidence) {
 	})
 }
 
-// send sends a message of the engine, with the contents of the blocks in it.
+// send sends an engine message, along with the contents of the blocks it carries.
 func (n *Node) send(out consensus.Send) {
-	message := inEpoch(n.rules.Load().height, consensusMessage(out.Message, n.contents.of(consensus.BlocksIn(out.Message))))
+	message := wrapInEpoch(n.rules.Load().height, consensusMessage(out.Message, n.contents.forBlocks(consensus.BlocksIn(out.Message))))
 	if out.To == consensus.Everyone {
-		n.spread(message)
-	} else if int(out.To) <= len(n.names) {
-		n.sendTo(n.names[out.To-1], message)
+		n.broadcast(message)
+	} else if int(out.To) <= len(n.peerIDs) {
+		n.sendTo(n.peerIDs[out.To-1], message)
 	}
 }
 
-// spread sends a message to all other nodes. An error counts as a lost message.
-func (n *Node) spread(message []byte) {
+// broadcast sends a message to all peers. An error is treated as a lost message.
+func (n *Node) broadcast(message []byte) {
 	if err := n.opts.Peers.Spread(message); err != nil {
 		n.log.Debug("message not sent", "error", err.Error())
 	}
 }
 
-// sendTo is spread for one node.
+// sendTo sends a message to one peer. An error is treated as a lost message.
 func (n *Node) sendTo(id peer.ID, message []byte) {
 	if err := n.opts.Peers.Send(id, message); err != nil {
 		n.log.Debug("message not sent", "peer", string(id), "error", err.Error())
 	}
 }
 
-// number returns the engine's number for a peer.
-func (n *Node) number(id peer.ID) consensus.Peer {
-	if p, known := n.numbers[id]; known {
+// peerNumber returns the number by which the engine knows a peer, assigning one if necessary.
+func (n *Node) peerNumber(id peer.ID) consensus.Peer {
+	if p, known := n.peerNumbers[id]; known {
 		return p
 	}
-	n.names = append(n.names, id)
-	n.numbers[id] = consensus.Peer(len(n.names))
-	return n.numbers[id]
+	n.peerIDs = append(n.peerIDs, id)
+	n.peerNumbers[id] = consensus.Peer(len(n.peerIDs))
+	return n.peerNumbers[id]
 }
 
 // receiveConsensus handles a message from another node's engine.
 func (n *Node) receiveConsensus(from peer.ID, m *peerMessage) {
 	for _, data := range m.contents {
-		n.contents.keep(data)
+		n.contents.add(data)
 	}
 	for _, b := range consensus.BlocksIn(m.consensus) {
-		n.sources.note(b.ID, from)
+		n.sources.add(b.ID, from)
 		if at, known := n.opts.Where(b.Producer); known {
-			n.pacemaker.blockArrived(at, n.opts.Clock())
+			n.pacemaker.endBusyPause(at, n.opts.Clock())
 		}
 	}
 	if s, ok := m.consensus.(consensus.Standing); ok {
-		n.finals[from] = s.Final
-		n.joinIfBehind(from, s)
+		n.peerFinals[from] = s.Final
+		n.catchUpIfBehind(from, s)
 	}
-	n.step(consensus.Received{From: n.number(from), Message: m.consensus})
+	n.step(consensus.Received{From: n.peerNumber(from), Message: m.consensus})
 }
 
-// pastBlocks is the number of final blocks whose positions are kept. Engine.Records goes back less.
+// pastBlocks is the number of final blocks whose states stay in memory. It exceeds the number of blocks that
+// Engine.Records reaches back.
 const pastBlocks = 1100
 
-// condense replaces the records in the journal by Engine.Records.
-func (n *Node) condense() {
+// compactJournal replaces the journal's entries with Engine.Records.
+func (n *Node) compactJournal() {
 	if n.isClosed(n.final) {
 		return // the next epoch begins another journal, and needs the last block of this one
 	}
@@ -216,44 +219,45 @@ func (n *Node) condense() {
 		n.failure = err
 		return
 	}
-	i := slices.IndexFunc(n.past, func(m *position) bool { return m.id == id })
+	i := slices.IndexFunc(n.recentFinal, func(m *blockState) bool { return m.id == id })
 	if i < 0 {
 		return // the journal begins with this state already
 	}
-	g := &base{tree: n.past[i].tree, history: n.past[i].history, opening: n.base.opening}
-	entries := make([]entry, len(records))
+	base := &journalBase{tree: n.recentFinal[i].tree, history: n.recentFinal[i].history, opening: n.base.opening}
+	entries := make([]journalEntry, len(records))
 	for i, r := range records {
-		entries[i] = n.entry(r)
+		entries[i] = n.newEntry(r)
 	}
-	if err := n.journal.replace(g, entries); err != nil {
+	if err := n.journal.replace(base, entries); err != nil {
 		n.failure = fmt.Errorf("%s: %w", journalFile, err)
 	}
 }
 
-// announceBusy tells the other nodes once a slot that this node's turn takes longer.
+// announceBusy notifies the peers, once per slot, that this node is still building its block.
 func (n *Node) announceBusy(now time.Time) {
-	slot := n.slot()
-	if n.pacemaker.turnBegan.IsZero() || now.Sub(n.pacemaker.turnBegan) < slot/2 || now.Sub(n.saidBusy) < slot {
+	slot := n.slotDuration()
+	if n.pacemaker.turnBegan.IsZero() || now.Sub(n.pacemaker.turnBegan) < slot/2 || now.Sub(n.busySentAt) < slot {
 		return
 	}
-	n.saidBusy = now
+	n.busySentAt = now
 	for _, id := range n.opts.Others() {
-		n.sendTo(id, busyMessage(n.asked))
+		n.sendTo(id, busyMessage(n.turnSlot))
 	}
 }
 
-// busy handles a busy message. It counts only if the sender is the producer of the slot.
-func (n *Node) busy(from peer.ID, slot uint64) {
+// handleBusy handles a peer's notice that it is still building the block of a slot. The notice counts only if
+// the peer is that slot's producer.
+func (n *Node) handleBusy(from peer.ID, slot uint64) {
 	now := n.opts.Clock()
 	if at := n.genesis.SlotAt(uint64(now.UnixMilli())); slot > at || slot+n.genesis.RoundSlots*pauseSlots < at {
 		return
 	}
-	if whose := n.engine.Producers(slot, 1); len(whose) == 1 {
-		if id, known := n.opts.Where(whose[0]); known && id == from {
-			n.pacemaker.delegateIsBusy(id, now, n.slot())
+	if producers := n.engine.Producers(slot, 1); len(producers) == 1 {
+		if id, known := n.opts.Where(producers[0]); known && id == from {
+			n.pacemaker.pauseForBusy(id, now, n.slotDuration())
 		}
 	}
 }
 
-// slot returns the length of a slot. It may be called outside the loop.
-func (n *Node) slot() time.Duration { return n.rules.Load().slot }
+// slotDuration returns the length of a slot. It may be called outside the loop.
+func (n *Node) slotDuration() time.Duration { return n.rules.Load().slot }

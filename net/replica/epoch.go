@@ -16,64 +16,70 @@ import (
 	"aergo/repo/object"
 )
 
-// A block that enacts an amendment closes its epoch: the engine gets only empty blocks on top of it, and
-// those count for nothing. When it is final the delegates certify the opening of the next epoch, and each
-// node makes a new engine from there. A node that has missed that hears of the later epoch from others, and
-// goes by a snapshot of theirs.
+// An epoch is a stretch of the chain under one set of consensus settings. A block that enacts an amendment of
+// the settings closes its epoch: only idle blocks may follow it, and they are discarded afterwards. Once the
+// closing block is final, the delegates certify the opening of the next epoch, and each node starts a new
+// engine from that opening. A node that misses the transition learns of the later epoch from its peers'
+// messages, and catches up from a snapshot.
 
-// rules are the protocol of an epoch and what it began with. They are immutable.
-type rules struct {
+// epochRules holds the protocol of an epoch and the facts fixed at its opening. It is immutable.
+type epochRules struct {
 	consensus.Protocol
-	height    uint64 // of the opening, by which messages name the epoch; 0 for the first
+	height    uint64 // height of the opening, which identifies the epoch in messages; 0 for the first epoch
 	slot      time.Duration
 	amended   uint64       // see directory.Network
-	convicted []key.Public // in earlier epochs
+	convicted []key.Public // delegates convicted in earlier epochs
 }
 
-func firstRules(p consensus.Protocol) *rules { return &rules{Protocol: p, slot: slotOf(p)} }
+func firstEpochRules(p consensus.Protocol) *epochRules {
+	return &epochRules{Protocol: p, slot: slotLength(p)}
+}
 
-func slotOf(p consensus.Protocol) time.Duration {
+func slotLength(p consensus.Protocol) time.Duration {
 	return time.Duration(p.Genesis().SlotMillis) * time.Millisecond
 }
 
-// rulesAt returns the rules of the epoch that a base is in.
-func (n *Node) rulesAt(ctx context.Context, g *base) (*rules, error) {
-	if g.opening == nil {
-		return firstRules(n.opts.Protocol), nil
+// rulesAt returns the rules of the epoch that a journal base belongs to.
+func (n *Node) rulesAt(ctx context.Context, base *journalBase) (*epochRules, error) {
+	if base.opening == nil {
+		return firstEpochRules(n.opts.Protocol), nil
 	}
 
-	d, err := n.opts.Repo.DirectoryOf(ctx, &directorytree.Tree{Service: g.opening.Directory})
+	d, err := n.opts.Repo.DirectoryOf(ctx, &directorytree.Tree{Service: base.opening.Directory})
 	if err != nil {
 		return nil, err
 	}
-	p, err := g.opening.Protocol(d)
+	p, err := base.opening.Protocol(d)
 	if err != nil {
 		return nil, err
 	}
 	if n.tune != nil {
 		n.tune(p)
 	}
-	return &rules{Protocol: p, slot: slotOf(p), height: g.opening.Height, amended: d.Height, convicted: g.opening.Convicted}, nil
+	return &epochRules{Protocol: p, slot: slotLength(p), height: base.opening.Height, amended: d.Height, convicted: base.opening.Convicted}, nil
 }
 
-// isClosed reports whether a block, or one below it, has closed the epoch.
-func (n *Node) isClosed(m *position) bool {
-	return m.charter != nil && m.charter.Directory.Network().Amended != n.rules.Load().amended
+// isClosed reports whether a block or one of its ancestors has closed the current epoch.
+func (n *Node) isClosed(s *blockState) bool {
+	return s.charter != nil && s.charter.Directory.Network().Amended != n.rules.Load().amended
 }
 
-// isDue reports whether the block after one has to enact an amendment.
-func (m *position) isDue() bool { return m != nil && m.charter != nil && m.charter.Due != nil }
+// hasDueAmendment reports whether the next block must enact an amendment.
+func (s *blockState) hasDueAmendment() bool {
+	return s != nil && s.charter != nil && s.charter.Due != nil
+}
 
-// unknownChange returns an error if the block after one has to enact what this program does not know.
-func (m *position) unknownChange() error {
-	if !m.isDue() || m.charter.Unknown == nil {
+// checkDueAmendment returns an error if the next block must enact an amendment that this version of the
+// program does not support.
+func (s *blockState) checkDueAmendment() error {
+	if !s.hasDueAmendment() || s.charter.Unknown == nil {
 		return nil
 	}
-	return fmt.Errorf("%w; this node stops at height %d until its program is replaced by a later one", m.charter.Unknown, m.height)
+	return fmt.Errorf("%w; this node stops at height %d until its program is replaced by a later one", s.charter.Unknown, s.height)
 }
 
-// electorates returns the change of the electorate between two trees, and the charter of the second.
-func (n *Node) electorates(ctx context.Context, before, after *directorytree.Tree) (consensus.Change, *governance.Charter, error) {
+// electorateChange returns the change of the electorate between two trees, and the charter of the second.
+func (n *Node) electorateChange(ctx context.Context, before, after *directorytree.Tree) (consensus.Change, *governance.Charter, error) {
 	old, err := n.opts.Repo.CharterOf(ctx, before)
 	if err != nil {
 		return consensus.Change{}, nil, err
@@ -83,16 +89,16 @@ func (n *Node) electorates(ctx context.Context, before, after *directorytree.Tre
 		return consensus.Change{}, now, err
 	}
 	if old.Directory.Network().Amended != now.Directory.Network().Amended {
-		return consensus.Change{}, now, nil // the next engine elects for itself
+		return consensus.Change{}, now, nil // the next epoch's engine holds its own election
 	}
 
 	convicted := n.rules.Load().convicted
 	return consensus.Change{Before: epoch.Without(old.Electorate(), convicted), After: epoch.Without(now.Electorate(), convicted)}, now, nil
 }
 
-// loadCharters reads the charters of the positions that a journal has led to.
+// loadCharters loads the charters of the block states that were restored from the journal.
 func (n *Node) loadCharters(ctx context.Context) error {
-	for _, m := range n.positions {
+	for _, m := range n.states {
 		var err error
 		if m.charter, err = n.opts.Repo.CharterOf(ctx, m.tree); err != nil && n.head.descendsFrom(m) {
 			return err // the blocks of another fork may be missing after a backup was restored
@@ -101,37 +107,39 @@ func (n *Node) loadCharters(ctx context.Context) error {
 	return nil
 }
 
-// closing is the end of an epoch, from when its last block is final until the next one runs here.
-type closing struct {
+// epochTransition is the state between the finalization of an epoch's last block and the start of the next
+// epoch on this node.
+type epochTransition struct {
 	*epoch.Tally
-	last    *position
-	content *directorytree.Content // of the opening
+	last    *blockState
+	content *directorytree.Content // content of the opening
 	began   time.Time
-	voted   time.Time // when this node last sent its vote, or tried to go on
+	voted   time.Time // when this node last sent its vote or tried to open the epoch
 	saving  bool      // the certified opening is being saved
 }
 
-// closeIfEnded begins the closing once the last block of the epoch is final.
-func (n *Node) closeIfEnded() {
-	if n.closing != nil || !n.isClosed(n.final) {
+// startTransitionIfClosed starts the transition to the next epoch once the closing block is final.
+func (n *Node) startTransitionIfClosed() {
+	if n.transition != nil || !n.isClosed(n.final) {
 		return
 	}
-	i := len(n.past) - 1
-	for i >= 0 && n.past[i].idle {
+	i := len(n.recentFinal) - 1
+	for i >= 0 && n.recentFinal[i].idle {
 		i--
 	}
 	if i < 0 {
 		n.failure = fmt.Errorf("%w: it lacks the block that has changed the settings", ErrDamaged)
 		return
 	}
-	last, c := n.past[i], n.final.charter
+	last, c := n.recentFinal[i], n.final.charter
 	h, err := consensus.DecodeHeader(last.raw)
 	if err != nil {
 		n.failure = err
 		return
 	}
 
-	// The blocks above the last one convict nobody, so every node has the same list, whatever its head is.
+	// Blocks after the closing block hold no convictions, so every node computes the same list regardless of
+	// its head.
 	terms := epoch.Terms{Directory: c.Directory.ID, Convicted: slices.Clone(n.rules.Load().convicted), Denied: c.Denied}
 	for _, candidate := range n.engine.View().Candidates {
 		if candidate.Jailed {
@@ -145,14 +153,15 @@ func (n *Node) closeIfEnded() {
 		return
 	}
 
-	n.closing = &closing{Tally: epoch.NewTally(opening), last: last, content: content, began: n.opts.Clock()}
-	n.voteForOpening(n.closing.began)
+	n.transition = &epochTransition{Tally: epoch.NewTally(opening), last: last, content: content, began: n.opts.Clock()}
+	n.voteForOpening(n.transition.began)
 }
 
-// voteForOpening sends this node's vote, once a slot since it may get lost.
+// voteForOpening sends this node's vote for the opening. It repeats the vote once per slot or second,
+// whichever is shorter, because messages may be lost.
 func (n *Node) voteForOpening(now time.Time) {
-	c := n.closing
-	if c == nil || now.Sub(c.voted).Abs() < min(n.slot(), time.Second) {
+	c := n.transition
+	if c == nil || now.Sub(c.voted).Abs() < min(n.slotDuration(), time.Second) {
 		return
 	}
 	c.voted = now
@@ -170,54 +179,55 @@ func (n *Node) voteForOpening(now time.Time) {
 	}
 
 	if vote := c.Sign(n.opts.Signer); vote != nil {
-		n.spread(inEpoch(n.rules.Load().height, voteMessage(vote)))
+		n.broadcast(wrapInEpoch(n.rules.Load().height, voteMessage(vote)))
 	}
 	n.openIfCertified()
 }
 
-// receiveInEpoch handles a message of an engine or a vote if it is of this node's epoch. Otherwise one of the
-// two nodes is behind.
+// receiveInEpoch handles an engine message or a vote for an opening. If the message is from another epoch, it
+// makes the node that is behind catch up instead.
 func (n *Node) receiveInEpoch(from peer.ID, m *peerMessage) {
 	here := n.rules.Load().height
 	if m.epoch != here {
-		n.finals[from] = m.epoch // that opening is final there, and no more of what counts here
+		n.peerFinals[from] = m.epoch // the peer's opening is final; its later blocks are of another epoch
 	}
 
 	switch {
 	case m.epoch > here:
-		// The votes that have sufficed there are usually on their way.
-		if n.closing == nil || !n.closing.saving && n.opts.Clock().Sub(n.closing.began) > min(n.slot(), time.Second)/2 {
+		// The votes that certified the opening for the peer are usually under way, so wait for them briefly
+		// before fetching a snapshot.
+		if n.transition == nil || !n.transition.saving && n.opts.Clock().Sub(n.transition.began) > min(n.slotDuration(), time.Second)/2 {
 			n.catchUp(from, m.epoch)
 		}
 	case m.epoch < here:
-		n.sendTo(from, inEpoch(here, nil))
+		n.sendTo(from, wrapInEpoch(here, nil))
 	case m.consensus != nil:
 		n.receiveConsensus(from, m)
-	case m.vote != nil && n.closing != nil && n.closing.Add(m.vote):
-		// Its sender may have been the first, when nobody counted votes yet; this node's vote may have come
-		// too early, too.
-		n.closing.voted = time.Time{}
+	case m.vote != nil && n.transition != nil && n.transition.Add(m.vote):
+		// The sender may have begun its transition after this node voted, and so have dropped that vote. Send
+		// it again.
+		n.transition.voted = time.Time{}
 		n.voteForOpening(n.opts.Clock())
 	}
 }
 
 // openIfCertified saves the proof of the opening, and then begins the next epoch.
 func (n *Node) openIfCertified() {
-	c := n.closing
+	c := n.transition
 	certificate, keys := c.Certificate()
 	if certificate == nil || c.saving {
 		return
 	}
 
-	// If the last block has named other delegates, they never came to decide anything.
+	// A change of delegates in the closing block never took effect, so the proof omits it.
 	f := &lightclient.Finality{
 		Changes: slices.DeleteFunc(slices.Clone(n.proofs.changes), func(x lightclient.Certified) bool { return x.Certificate.Height >= c.last.height }),
 		Last:    lightclient.Certified{Raw: c.Raw, Certificate: certificate, Keys: keys},
 		Content: c.content, History: c.last.history, Tree: c.last.tree,
 	}
-	s := &snapshot{finality: f, base: base{tree: c.last.tree, history: c.last.history.Append(c.ID), opening: c.Opening}}
+	s := &snapshot{finality: f, journalBase: journalBase{tree: c.last.tree, history: c.last.history.Append(c.ID), opening: c.Opening}}
 	var blocks []object.Hash
-	for _, m := range n.past {
+	for _, m := range n.recentFinal {
 		if m.height > n.proofs.savedHeight && m.height <= c.last.height {
 			blocks = append(blocks, m.id)
 		}
@@ -227,9 +237,9 @@ func (n *Node) openIfCertified() {
 	n.worker.enqueue(func(ctx context.Context) func() {
 		err := n.saveFinality(ctx, s, append(blocks, c.ID))
 		return func() {
-			if c.saving = false; err == nil && n.closing == c {
+			if c.saving = false; err == nil && n.transition == c {
 				n.restart(ctx, &startingPoint{snapshot: s})
-			} else if n.closing == c {
+			} else if n.transition == c {
 				n.log.Warn("the next epoch does not begin yet", "error", err.Error())
 			}
 		}

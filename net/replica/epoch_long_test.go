@@ -51,7 +51,7 @@ func TestLongEveryEngineFollowsEvery(t *testing.T) {
 			if _, err := now.Since(seen.Follow().Height).Verify(seen.Follow()); err != nil {
 				t.Fatalf("from %s to %s: %v", engines[i], engine, err)
 			}
-			if got, want := w.member("d1").node.slot(), time.Duration(100+20*(i%3))*time.Millisecond; got != want {
+			if got, want := w.member("d1").node.slotDuration(), time.Duration(100+20*(i%3))*time.Millisecond; got != want {
 				t.Errorf("slots of %s, want %s", got, want)
 			}
 			seen = now

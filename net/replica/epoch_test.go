@@ -226,7 +226,7 @@ func TestNobodyEnactsEarly(t *testing.T) {
 			t.Errorf("in its own turn: %v", err)
 		}
 
-		m.node.spreadSubmissions([]repo.Submission{signed})
+		m.node.broadcastSubmissions([]repo.Submission{signed})
 		m.submit("it goes on")
 		w.agree(2)
 		if n := m.directory().Network; n.Seats != 2 {

@@ -17,35 +17,36 @@ import (
 	"aergo/repo/object"
 )
 
-// The contents of files travel apart from blocks, so that a slow transfer delays only its sender:
+// The contents of files are transferred separately from blocks, so that a slow transfer delays only its
+// sender:
 //
-//   - The node that receives new files sends them to a quorum of delegates (spreadFiles) before a batch that
-//     names them may get into a block.
-//   - A delegate without them votes for no block that names them, and fetches them meanwhile (takeFiles). The
-//     others go on.
-//   - Blocks that others have made final need no vote. A node that catches up takes them as they are, and the
-//     files afterwards (completeFiles).
+//   - The node that receives new files sends them to a quorum of delegates (replicateFiles) before a batch
+//     that names them may enter a block.
+//   - A delegate that lacks the files fetches them (fetchFiles) before it votes for a block that names them.
+//     The other delegates do not wait for it.
+//   - A block that is already final elsewhere needs no vote. A node that catches up accepts it at once, and
+//     fetches the files afterwards (backfillFiles).
 
-// spreadFiles returns when a quorum of the delegates has some files, all of which are here. It waits for them
-// as a push does.
-func (n *Node) spreadFiles(ctx context.Context, files []object.FileRef) error {
+// replicateFiles sends files that this node has to the delegates, and returns once a quorum has them. After
+// reaching the quorum it waits at most as long again for the slower delegates.
+func (n *Node) replicateFiles(ctx context.Context, files []object.FileRef) error {
 	s, err := n.Status(ctx)
 	if err != nil {
 		return err
 	}
-	var bringing sync.WaitGroup
-	defer bringing.Wait()
+	var senders sync.WaitGroup
+	defer senders.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	need, asked := s.Quorum, 0
 	answers := make(chan error, len(s.Seats))
 	for _, seat := range s.Seats {
-		if seat.Key == n.key() {
+		if seat.Key == n.delegateKey() {
 			need--
 			continue
 		}
 		asked++
-		bringing.Go(func() { answers <- n.bringFiles(ctx, seat.Key, files) })
+		senders.Go(func() { answers <- n.sendFiles(ctx, seat.Key, files) })
 	}
 	began := time.Now()
 	var late <-chan time.Time
@@ -72,12 +73,13 @@ func (n *Node) spreadFiles(ctx context.Context, files []object.FileRef) error {
 	return nil
 }
 
-// bringFiles sends files to a delegate. It tries again until that has worked, unless the delegate takes none.
-func (n *Node) bringFiles(ctx context.Context, to key.Public, files []object.FileRef) error {
+// sendFiles sends files to a delegate, retrying until it succeeds, ctx ends or the delegate turns out not to
+// support files.
+func (n *Node) sendFiles(ctx context.Context, to key.Public, files []object.FileRef) error {
 	for attempt := 0; ; attempt++ {
-		err := errNobody
+		err := errNoPeers
 		if id, known := n.opts.Where(to); known {
-			err = n.bringFilesTo(ctx, id, files)
+			err = n.sendFilesTo(ctx, id, files)
 		}
 		if err == nil || errors.Is(err, repo.ErrTakesNoFiles) {
 			return err
@@ -89,8 +91,8 @@ func (n *Node) bringFiles(ctx context.Context, to key.Public, files []object.Fil
 	}
 }
 
-func (n *Node) bringFilesTo(ctx context.Context, id peer.ID, files []object.FileRef) error {
-	other, err := n.opts.Remote(ctx, id) // not a shared one: this may take long
+func (n *Node) sendFilesTo(ctx context.Context, id peer.ID, files []object.FileRef) error {
+	other, err := n.opts.Remote(ctx, id) // a connection of its own, because this may take long
 	if err != nil {
 		return err
 	}
@@ -102,11 +104,11 @@ func (n *Node) bringFilesTo(ctx context.Context, id peer.ID, files []object.File
 	return taker.TakeFiles(ctx, repo.AsRemote(n.opts.Repo.Repo).Objects(), "", files)
 }
 
-// takeFiles fetches files that a block names from the node that the block was fetched from.
-func (n *Node) takeFiles(ctx context.Context, from peer.ID, files []object.FileRef, wait time.Duration) error {
+// fetchFiles fetches the files that a block names from the peer that served the block.
+func (n *Node) fetchFiles(ctx context.Context, from peer.ID, files []object.FileRef, wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	other, err := n.opts.Remote(ctx, from) // not a shared one: this may take long
+	other, err := n.opts.Remote(ctx, from) // a connection of its own, because this may take long
 	if err != nil {
 		return err
 	}
@@ -117,17 +119,17 @@ func (n *Node) takeFiles(ctx context.Context, from peer.ID, files []object.FileR
 // processor is ProcessProposal or ProcessFinal.
 type processor func(s *statemachine.Sandbox, ctx context.Context, next *directorytree.Tree, producer key.Public, from repo.Source) error
 
-// withFiles calls a function that checks a block. If files are missing that the block names, they are fetched
-// from a node, and the function is called again. A block that lies ahead of the clock fails, and is looked at
-// again later. Neither holds up one that others have made final already.
-func (n *Node) withFiles(ctx context.Context, b *consensus.Block, from peer.ID, wait time.Duration, check func(processor) error) error {
+// checkWithFiles validates a block by calling check. If the block names missing files, it fetches them from a
+// peer and calls check again. A block that is dated ahead of the clock fails, and the caller retries it
+// later. Neither condition delays a block that is already final elsewhere.
+func (n *Node) checkWithFiles(ctx context.Context, b *consensus.Block, from peer.ID, wait time.Duration, check func(processor) error) error {
 	err := check((*statemachine.Sandbox).ProcessProposal)
 	var absent *statemachine.AbsentFilesError
 	if !errors.As(err, &absent) && !errors.Is(err, repo.ErrAhead) {
 		return err
 	}
 	final := false
-	if err := n.ask(ctx, func() { final = n.isFinalElsewhere(b.Height) }); err != nil {
+	if err := n.awaitInLoop(ctx, func() { final = n.isFinalElsewhere(b.Height) }); err != nil {
 		return err
 	}
 	if final {
@@ -137,32 +139,32 @@ func (n *Node) withFiles(ctx context.Context, b *consensus.Block, from peer.ID, 
 		n.log.Warn("block waits for its time", "block", b.ID.Short(), "error", err.Error())
 		return err
 	}
-	if err := n.takeFiles(ctx, from, absent.Files, wait); err != nil {
+	if err := n.fetchFiles(ctx, from, absent.Files, wait); err != nil {
 		return err
 	}
 	return check((*statemachine.Sandbox).ProcessProposal)
 }
 
-// isFinalElsewhere reports whether so many delegates say that a height is final that one of them is honest.
+// isFinalElsewhere reports whether more delegates report a height as final than can be faulty.
 func (n *Node) isFinalElsewhere(height uint64) bool {
-	v, said := n.engine.View(), 0
+	v, reported := n.engine.View(), 0
 	for _, seat := range v.Seats {
-		if id, known := n.opts.Where(seat.Key); known && n.finals[id] >= height {
-			said++
+		if id, known := n.opts.Where(seat.Key); known && n.peerFinals[id] >= height {
+			reported++
 		}
 	}
-	return said > len(v.Seats)-v.Quorum
+	return reported > len(v.Seats)-v.Quorum
 }
 
 const (
-	// completeSlots is the number of slots between two looks for files that are still to come.
-	completeSlots = 16
-	// maxCompletePause is the longest pause after other nodes lacked some of them, too.
-	maxCompletePause = time.Hour
+	// backfillSlots is the number of slots between checks for missing files.
+	backfillSlots = 16
+	// maxBackfillPause is the longest pause after failed attempts to fetch them.
+	maxBackfillPause = time.Hour
 )
 
-// completeFiles fetches files that are still to come, as long as the node runs.
-func (n *Node) completeFiles(ctx context.Context) {
+// backfillFiles periodically fetches the files that accepted blocks name but this node lacks, until ctx ends.
+func (n *Node) backfillFiles(ctx context.Context) {
 	if err := n.opts.Repo.FindLackingFiles(ctx); err != nil && ctx.Err() == nil {
 		n.log.Error("files not looked for", "error", err.Error())
 	}
@@ -170,14 +172,14 @@ func (n *Node) completeFiles(ctx context.Context) {
 	for {
 		if !n.opts.Repo.LacksFiles() {
 			failures = 0
-		} else if err := n.completeFrom(ctx); err != nil && ctx.Err() == nil {
+		} else if err := n.backfillFromPeers(ctx); err != nil && ctx.Err() == nil {
 			n.log.Info("files are still missing", "error", err.Error())
 			failures++
 		}
 
-		pause := completeSlots * n.slot()
+		pause := backfillSlots * n.slotDuration()
 		if failures > 0 {
-			pause = backoff.Delay(pause, maxCompletePause, failures)
+			pause = backoff.Delay(pause, maxBackfillPause, failures)
 		}
 		if backoff.Sleep(ctx, pause) != nil {
 			return
@@ -185,9 +187,9 @@ func (n *Node) completeFiles(ctx context.Context) {
 	}
 }
 
-// completeFrom asks one node after the other for the files that are still to come.
-func (n *Node) completeFrom(ctx context.Context) error {
-	failed := errNobody
+// backfillFromPeers asks one peer after another for the missing files, until none is missing.
+func (n *Node) backfillFromPeers(ctx context.Context) error {
+	failed := errNoPeers
 	for _, id := range n.opts.Others() {
 		other, err := n.opts.Remote(ctx, id)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"aergo/repo/object"
 )
 
-func someEntries() []entry { return []entry{entryNamed("a"), entryNamed("b")} }
+func someEntries() []journalEntry { return []journalEntry{entryNamed("a"), entryNamed("b")} }
 
 // FuzzMessage decodes messages of other nodes.
 func FuzzMessage(f *testing.F) {
@@ -41,8 +41,8 @@ func FuzzMessage(f *testing.F) {
 
 // FuzzRequest decodes requests and answers of other nodes.
 func FuzzRequest(f *testing.F) {
-	f.Add((&request{about: askContents, hashes: []object.Hash{{1}, {2}}}).encode())
-	f.Add((&request{about: askBlocks, height: 5}).encode())
+	f.Add((&request{kind: reqContents, hashes: []object.Hash{{1}, {2}}}).encode())
+	f.Add((&request{kind: reqBlocks, height: 5}).encode())
 	f.Add(contentsAnswer([][]byte{[]byte("content")}))
 	f.Add(blocksAnswer([]object.Hash{{1}, {2}}))
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -60,8 +60,8 @@ func FuzzRequest(f *testing.F) {
 
 // FuzzSnapshot decodes snapshots of other nodes.
 func FuzzSnapshot(f *testing.F) {
-	f.Add((&snapshot{base: *someBase()}).encode())
-	f.Add((&snapshot{base: *someBase(), state: []byte("state")}).encode())
+	f.Add((&snapshot{journalBase: *someBase()}).encode())
+	f.Add((&snapshot{journalBase: *someBase(), state: []byte("state")}).encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if s, err := readSnapshot(data); err == nil && string(s.encode()) != string(data) {
 			t.Errorf("a snapshot has two encodings")
@@ -84,9 +84,9 @@ func FuzzJournal(f *testing.F) {
 			}
 		}
 		// Decode payloads without a valid checksum, too.
-		if entries, err := readEntries(data); err == nil && len(entries) > 0 && string(encodeEntries(entries)[0][headBytes:]) != string(data) {
+		if entries, err := readEntries(data); err == nil && len(entries) > 0 && string(encodeEntries(entries)[0][frameHeaderBytes:]) != string(data) {
 			t.Errorf("entries have two encodings")
 		}
-		_ = goesOn(data)
+		_ = hasIntactTail(data)
 	})
 }

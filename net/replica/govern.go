@@ -11,25 +11,25 @@ import (
 )
 
 // Govern changes the Directory as the identity of by, and returns when the change is final. This node need
-// not be a delegate: it signs the change and sends it to all nodes. If a contradicting change becomes final
-// first, it signs again on top of that. Errors are those of repo.SignDirectory. ErrStopped and the error of
-// ctx come with ErrUndecided.
+// not be a delegate: it signs the change and sends it to all nodes. If a conflicting change becomes final
+// first, Govern signs again on top of it. Errors are those of repo.SignDirectory. ErrStopped and the error of
+// ctx are wrapped together with ErrUndecided.
 func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChange) (repo.DirectoryChanged, error) {
-	var signed []repo.Submission // the newest is last
+	var signed []repo.Submission // all attempts, oldest first
 	for {
 		moved := n.directoryChanged.changed()
 
-		// While a block can still take the last signature, a second one would make the change twice. The
-		// check comes first because it also fails for a change that has just been decided.
+		// Signing again while a block can still include the last attempt would apply the change twice. The
+		// check precedes findDecided because it also fails for a change that has just been decided.
 		open := len(signed) > 0 && n.opts.Repo.CheckDirectoryChange(ctx, signed[len(signed)-1]) == nil
-		if out, done, err := decidedOf(ctx, by, signed); err != nil || done {
+		if out, done, err := findDecided(ctx, by, signed); err != nil || done {
 			return out, err
 		}
 		if !open {
 			s, err := by.SignDirectory(ctx, req)
 			if err != nil {
 				// An earlier attempt may have succeeded, so that nothing is left to change.
-				if out, done, decided := decidedOf(ctx, by, signed); decided == nil && done {
+				if out, done, decided := findDecided(ctx, by, signed); decided == nil && done {
 					return out, nil
 				}
 				return repo.DirectoryChanged{}, err
@@ -41,7 +41,7 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 			signed = append(signed, s)
 		}
 
-		if err := n.spreadUntil(ctx, moved, signed[len(signed)-1]); err != nil {
+		if err := n.broadcastUntil(ctx, moved, signed[len(signed)-1]); err != nil {
 			return repo.DirectoryChanged{}, err
 		}
 	}
@@ -61,21 +61,21 @@ func (n *Node) GovernSigned(ctx context.Context, s repo.Submission) (repo.Direct
 		if err := n.opts.Repo.CheckDirectoryChange(ctx, s); err != nil {
 			return repo.DirectoryChanged{}, err
 		}
-		if err := n.spreadUntil(ctx, moved, s); err != nil {
+		if err := n.broadcastUntil(ctx, moved, s); err != nil {
 			return repo.DirectoryChanged{}, err
 		}
 	}
 }
 
-// spreadUntil sends a signed change to all nodes once a round until the final Directory changes.
-func (n *Node) spreadUntil(ctx context.Context, moved <-chan struct{}, s repo.Submission) error {
-	round := n.slot() * time.Duration(n.rules.Load().Genesis().RoundSlots)
+// broadcastUntil sends a signed change to all nodes once a round until the final Directory changes.
+func (n *Node) broadcastUntil(ctx context.Context, moved <-chan struct{}, s repo.Submission) error {
+	round := n.slotDuration() * time.Duration(n.rules.Load().Genesis().RoundSlots)
 	again := time.NewTicker(max(round, 100*time.Millisecond))
 	defer again.Stop()
 	for {
 		n.changes.add([]repo.Submission{s})
-		n.spreadSubmissions([]repo.Submission{s})
-		n.workArrived()
+		n.broadcastSubmissions([]repo.Submission{s})
+		n.notifyWork()
 		select {
 		case <-again.C: // the message may have been lost
 		case <-moved:
@@ -88,7 +88,9 @@ func (n *Node) spreadUntil(ctx context.Context, moved <-chan struct{}, s repo.Su
 	}
 }
 
-func decidedOf(ctx context.Context, by *repo.Repo, signed []repo.Submission) (repo.DirectoryChanged, bool, error) {
+// findDecided returns the outcome of the first of the signed changes that has been decided, and false if none
+// has.
+func findDecided(ctx context.Context, by *repo.Repo, signed []repo.Submission) (repo.DirectoryChanged, bool, error) {
 	for _, s := range signed {
 		if out, done, err := by.DirectoryDecided(ctx, s); err != nil || done {
 			return out, done, err

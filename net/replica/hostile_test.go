@@ -36,7 +36,7 @@ type told struct {
 	data     []byte // replaces the encoded content unless it is nil
 	withheld bool   // whether the content is not sent
 	body     []dpos.Operation
-	parent   *position
+	parent   *blockState
 	by       key.Public
 }
 
@@ -86,7 +86,7 @@ func (l *liar) bend(m *member, message []byte) []byte {
 }
 
 func (l *liar) make(m *member, b *consensus.Block) {
-	at := m.node.positions[b.ID]
+	at := m.node.states[b.ID]
 	if at == nil || at.parent == nil {
 		return
 	}
@@ -199,7 +199,7 @@ func TestLyingDelegate(t *testing.T) {
 		} {
 			t.Log(c.name)
 			for _, m := range w.nodes { // so that all nodes connect again
-				must.Do(t, m.node.ask(t.Context(), func() { m.node.remotes.close() }))
+				must.Do(t, m.node.awaitInLoop(t.Context(), func() { m.node.remotes.close() }))
 			}
 			bad.lies.tell(c.lie, c.serve)
 			done := make(chan error, 1)

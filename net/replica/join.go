@@ -22,7 +22,8 @@ const (
 	joinPause      = 500 * time.Millisecond
 )
 
-// backOff waits after attempt number attempt, from 0. It returns an error if ctx is cancelled.
+// backOff sleeps for the pause that follows the given attempt, counted from 0. It returns an error if ctx is
+// cancelled.
 func backOff(ctx context.Context, attempt int) error {
 	return backoff.Sleep(ctx, backoff.Delay(firstJoinPause, joinPause, attempt))
 }
@@ -30,21 +31,21 @@ func backOff(ctx context.Context, attempt int) error {
 // startingPoint is a snapshot from which an engine starts.
 type startingPoint struct {
 	*snapshot
-	own    []entry       // records of this node that still count
-	blocks []object.Hash // ids of all blocks of the delegates' chain up to the base, if they come from another node
+	own    []journalEntry // this node's records that still apply
+	blocks []object.Hash  // IDs of the delegates' chain up to the base; only for a peer's snapshot
 }
 
 // entries returns the records with which the journal begins.
-func (s *startingPoint) entries() []entry {
+func (s *startingPoint) entries() []journalEntry {
 	if len(s.state) == 0 {
 		return s.own
 	}
-	return append([]entry{{Record: consensus.Record{Kind: consensus.RecordState, Data: s.state}}}, s.own...)
+	return append([]journalEntry{{Record: consensus.Record{Kind: consensus.RecordState, Data: s.state}}}, s.own...)
 }
 
-// keep saves what proves a snapshot of another node, unless this one has saved a later proof. No later proof
-// holds without the changes of delegates in it.
-func (n *Node) keep(ctx context.Context, s *startingPoint) error {
+// storeSnapshot saves a peer's snapshot and its block IDs, unless this node has already saved a later
+// finality proof. Later proofs depend on the changes of delegates in the snapshot.
+func (n *Node) storeSnapshot(ctx context.Context, s *startingPoint) error {
 	if err := n.opts.Repo.KeepFinalBlocks(ctx, s.blocks); err != nil || s.finality == nil {
 		return err
 	}
@@ -52,25 +53,24 @@ func (n *Node) keep(ctx context.Context, s *startingPoint) error {
 		return err
 	}
 
-	if s.isOpening() { // which no engine certifies again
+	if s.isOpening() { // no engine will certify the opening again, so save its proof now
 		s.finality.Tree = s.tree
 		return n.saveFinality(ctx, s.snapshot, []object.Hash{s.opening.ID})
 	}
 	return durable.Replace(n.opts.Folder, snapshotFile, s.encode(), 0o600)
 }
 
-// join gets a snapshot from another node and the blocks in its tree. It tries all nodes until one
-// answers.
+// join fetches a snapshot and the blocks of its tree. It tries all peers repeatedly until one succeeds.
 func (n *Node) join(ctx context.Context) (*startingPoint, error) {
-	said := map[peer.ID]string{}
+	lastError := map[peer.ID]string{}
 	for attempt := 0; ; attempt++ {
 		for _, id := range n.opts.Others() {
-			s, err := n.joinBy(ctx, id)
+			s, err := n.joinFrom(ctx, id)
 			if err == nil || errors.Is(err, errLaterRules) {
 				return s, err
 			}
-			if said[id] != err.Error() { // log each error once
-				said[id] = err.Error()
+			if lastError[id] != err.Error() { // log each error once
+				lastError[id] = err.Error()
 				n.log.Info("no snapshot", "peer", string(id), "error", err.Error())
 			}
 		}
@@ -80,18 +80,18 @@ func (n *Node) join(ctx context.Context) (*startingPoint, error) {
 	}
 }
 
-// joinBy gets the snapshot of one node and the blocks in its tree.
-func (n *Node) joinBy(ctx context.Context, id peer.ID) (*startingPoint, error) {
-	s, err := n.snapshotOf(ctx, id)
+// joinFrom fetches and verifies the snapshot of one peer, and the blocks of its tree.
+func (n *Node) joinFrom(ctx context.Context, id peer.ID) (*startingPoint, error) {
+	s, err := n.fetchSnapshot(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 	out := &startingPoint{snapshot: s}
-	if out.blocks, err = n.blocksOf(ctx, id, s.history); err != nil {
+	if out.blocks, err = n.fetchBlockIDs(ctx, id, s.history); err != nil {
 		return nil, err
 	}
 
-	err = n.obtain(ctx, s.tree, id)
+	err = n.fetchTree(ctx, s.tree, id)
 	if errors.Is(err, object.ErrLater) && errors.Is(err, directory.ErrInvalid) {
 		err = fmt.Errorf("%w: %w", errLaterRules, err)
 	}
@@ -101,13 +101,13 @@ func (n *Node) joinBy(ctx context.Context, id peer.ID) (*startingPoint, error) {
 	return out, n.checkEpoch(ctx, out)
 }
 
-// checkEpoch checks that a snapshot has the opening of the epoch that its tree is in. The blocks of the tree
-// are here.
+// checkEpoch checks that a snapshot's opening belongs to the epoch of its tree. The blocks of the tree must
+// have been fetched.
 func (n *Node) checkEpoch(ctx context.Context, s *startingPoint) error {
 	if o := s.opening; o != nil && (o.Height > uint64(len(s.blocks)) || s.blocks[o.Height-1] != o.ID) {
 		return fmt.Errorf("snapshot: %w: its opening is no block of the chain", consensus.ErrInvalid)
 	}
-	rules, err := n.rulesAt(ctx, &s.base)
+	rules, err := n.rulesAt(ctx, &s.journalBase)
 	if err != nil {
 		return err
 	}
@@ -122,10 +122,10 @@ func (n *Node) slotNow() uint64 {
 	return n.genesis.SlotAt(uint64(n.opts.Clock().UnixMilli()))
 }
 
-func (n *Node) snapshotOf(ctx context.Context, id peer.ID) (*snapshot, error) {
+func (n *Node) fetchSnapshot(ctx context.Context, id peer.ID) (*snapshot, error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchWait)
 	defer cancel()
-	data, err := n.opts.Peers.Ask(ctx, id, (&request{about: askSnapshot}).encode())
+	data, err := n.opts.Peers.Ask(ctx, id, (&request{kind: reqSnapshot}).encode())
 	if err != nil {
 		return nil, err
 	}
@@ -136,13 +136,13 @@ func (n *Node) snapshotOf(ctx context.Context, id peer.ID) (*snapshot, error) {
 	return s, s.check(n.opts.Protocol.Genesis())
 }
 
-// blocksOf fetches the ids of all blocks of a history. A node needs them to prove the consistency
-// of checkpoints.
-func (n *Node) blocksOf(ctx context.Context, id peer.ID, want directorytree.History) ([]object.Hash, error) {
+// fetchBlockIDs fetches the IDs of all blocks in a history, and verifies them against its root. A node needs
+// them to prove the consistency of checkpoints.
+func (n *Node) fetchBlockIDs(ctx context.Context, id peer.ID, want directorytree.History) ([]object.Hash, error) {
 	var ids []object.Hash
 	var got directorytree.History
 	for got.Size() < want.Size() {
-		data, err := n.opts.Peers.Ask(ctx, id, (&request{about: askBlocks, height: got.Size() + 1}).encode())
+		data, err := n.opts.Peers.Ask(ctx, id, (&request{kind: reqBlocks, height: got.Size() + 1}).encode())
 		if err != nil {
 			return nil, err
 		}
@@ -163,13 +163,13 @@ func (n *Node) blocksOf(ctx context.Context, id peer.ID, want directorytree.Hist
 	return ids, nil
 }
 
-// obtain fetches the blocks in a tree from one node.
-func (n *Node) obtain(ctx context.Context, tree *directorytree.Tree, from peer.ID) error {
+// fetchTree fetches the blocks that a tree refers to from one peer.
+func (n *Node) fetchTree(ctx context.Context, tree *directorytree.Tree, from peer.ID) error {
 	other, err := n.opts.Remote(ctx, from)
 	if err != nil {
 		return err
 	}
-	_, err = n.opts.Repo.FollowErasures(ctx, other) // nobody has any more what was erased
+	_, err = n.opts.Repo.FollowErasures(ctx, other) // no peer can serve erased values any more
 	if err == nil {
 		err = n.opts.Repo.FetchTree(ctx, tree, other.Objects())
 	}

@@ -17,45 +17,46 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrDamaged says that the journal of a node is corrupt.
+// ErrDamaged is returned when a node's journal is corrupt.
 var ErrDamaged = errors.New("damaged journal")
 
 const (
-	journalFile = "journal"
-	headBytes   = 8 // length and checksum of a frame
-	// maxFrameBytes bounds a frame, which has at least a tree, or a block with its content.
+	journalFile      = "journal"
+	frameHeaderBytes = 8 // length and checksum of a frame
+	// maxFrameBytes bounds a frame. It is large enough for a tree, or for a block with its content.
 	maxFrameBytes = directorytree.MaxTreeBytes + 1<<20
 	// fullFrameBytes is the size at which a new frame is begun.
 	fullFrameBytes = 16 << 20
-	// condenseBytes is the size at which a journal is condensed.
-	condenseBytes = 32 << 20
+	// compactBytes is the size at which a journal is compacted.
+	compactBytes = 32 << 20
 )
 
-// base is the tree and the history before the records of a journal: those after the genesis, or
-// after the block of the first RecordState.
-type base struct {
+// journalBase is the tree and history on which a journal's records build: the state at the genesis, or after
+// the block of the leading RecordState.
+type journalBase struct {
 	tree    *directorytree.Tree
 	history directorytree.History // history including that block
-	opening *epoch.Opening        // of the epoch, and its genesis; nil in the first
+	opening *epoch.Opening        // block that opened the epoch, and is its genesis; nil in the first epoch
 }
 
 // epoch returns the height of the opening, and 0 in the first epoch.
-func (g *base) epoch() uint64 {
-	if g.opening == nil {
+func (base *journalBase) epoch() uint64 {
+	if base.opening == nil {
 		return 0
 	}
-	return g.opening.Height
+	return base.opening.Height
 }
 
-// entry is a record of the engine with the content of its block.
-type entry struct {
+// journalEntry is an engine record together with the content of its block.
+type journalEntry struct {
 	consensus.Record
 	content []byte
 }
 
-// journal is the file with the records of a node's engine. It begins with a base. Each write is one
-// frame. An interrupted write leaves a torn frame at the end, which is removed. Any other damage is
-// an error, since a promise may be lost. A journal is not safe for concurrent use.
+// journal is the append-only file that holds the records of a node's engine. It is a sequence of frames, of
+// which the first is the journalBase. An interrupted write leaves a torn frame at the end, which is cut off
+// when the journal is opened. Any other damage is an error, because a node that has lost the record of a vote
+// could contradict it. A journal is not safe for concurrent use.
 //
 // A frame is the length and the CRC-32C of its payload, 4 bytes each, big-endian, and the payload.
 // That is [1, tree, history] for the base, with the opening as a fourth element after the first epoch, and
@@ -77,10 +78,10 @@ func appendFrame(b, payload []byte) []byte {
 	return append(b, payload...)
 }
 
-func (g *base) encode() []byte {
-	parts := [][]byte{g.tree.Encode(), g.history.Encode()}
-	if g.opening != nil {
-		parts = append(parts, g.opening.Encode())
+func (base *journalBase) encode() []byte {
+	parts := [][]byte{base.tree.Encode(), base.history.Encode()}
+	if base.opening != nil {
+		parts = append(parts, base.opening.Encode())
 	}
 
 	b := object.AppendUint(object.AppendArray(nil, 1+len(parts)), wireVersion)
@@ -90,7 +91,7 @@ func (g *base) encode() []byte {
 	return b
 }
 
-func readBase(payload []byte) (*base, error) {
+func readBase(payload []byte) (*journalBase, error) {
 	r := object.NewReader(payload)
 	items := r.Array(4)
 	r.Version(wireVersion)
@@ -104,19 +105,19 @@ func readBase(payload []byte) (*base, error) {
 	if err := r.End(); err != nil {
 		return nil, err
 	}
-	g := &base{}
+	base := &journalBase{}
 	var err error
-	if g.tree, err = directorytree.DecodeTree(tree); err != nil {
+	if base.tree, err = directorytree.DecodeTree(tree); err != nil {
 		return nil, err
 	}
-	if g.history, err = directorytree.DecodeHistory(history); err == nil && items == 4 {
-		g.opening, err = epoch.Decode(opening)
+	if base.history, err = directorytree.DecodeHistory(history); err == nil && items == 4 {
+		base.opening, err = epoch.Decode(opening)
 	}
-	return g, err
+	return base, err
 }
 
-// encodeEntries returns the frames with entries.
-func encodeEntries(entries []entry) [][]byte {
+// encodeEntries encodes entries into as many frames as they need.
+func encodeEntries(entries []journalEntry) [][]byte {
 	var frames [][]byte
 	for len(entries) > 0 {
 		n, size := 0, 0
@@ -139,14 +140,14 @@ func encodeEntries(entries []entry) [][]byte {
 }
 
 // readEntries reads the payload of a frame. The error wraps object.ErrMalformed.
-func readEntries(payload []byte) ([]entry, error) {
+func readEntries(payload []byte) ([]journalEntry, error) {
 	r := object.NewReader(payload)
 	r.ArrayOf(2)
 	r.Version(wireVersion)
-	var entries []entry
+	var entries []journalEntry
 	for range r.Array(fullFrameBytes) {
 		r.ArrayOf(3)
-		e := entry{Record: consensus.Record{Kind: consensus.RecordKind(r.UintMax(255)), Data: r.Bytes(maxFrameBytes)}, content: r.Bytes(directorytree.MaxContentBytes)}
+		e := journalEntry{Record: consensus.Record{Kind: consensus.RecordKind(r.UintMax(255)), Data: r.Bytes(maxFrameBytes)}, content: r.Bytes(directorytree.MaxContentBytes)}
 		if r.Err() != nil {
 			break
 		}
@@ -156,7 +157,7 @@ func readEntries(payload []byte) ([]entry, error) {
 }
 
 // openJournal reads a journal and opens it for appending. The base is nil if there is no journal.
-func openJournal(fs billy.Filesystem) (*journal, *base, []entry, error) {
+func openJournal(fs billy.Filesystem) (*journal, *journalBase, []journalEntry, error) {
 	f, err := fs.OpenFile(journalFile, os.O_RDWR, 0o600)
 	if errors.Is(err, os.ErrNotExist) {
 		return &journal{fs: fs}, nil, nil, nil
@@ -165,33 +166,33 @@ func openJournal(fs billy.Filesystem) (*journal, *base, []entry, error) {
 		return nil, nil, nil, err
 	}
 	j := &journal{fs: fs, file: f}
-	g, entries, err := j.read()
+	base, entries, err := j.read()
 	if err != nil {
 		return nil, nil, nil, errors.Join(fmt.Errorf("%s: %w", fs.Join(fs.Root(), journalFile), err), f.Close())
 	}
-	return j, g, entries, nil
+	return j, base, entries, nil
 }
 
-func (j *journal) read() (*base, []entry, error) {
+func (j *journal) read() (*journalBase, []journalEntry, error) {
 	data, err := io.ReadAll(j.file)
 	if err != nil {
 		return nil, nil, err
 	}
-	var g *base
-	var entries []entry
+	var base *journalBase
+	var entries []journalEntry
 	for {
 		rest := data[j.sizeBytes:]
 		payload, whole := nextFrame(rest)
-		if !whole && goesOn(rest) {
+		if !whole && hasIntactTail(rest) {
 			return nil, nil, fmt.Errorf("%w at byte %d, and not at its end", ErrDamaged, j.sizeBytes)
 		}
 		if !whole {
 			break
 		}
-		if g == nil {
-			g, err = readBase(payload)
+		if base == nil {
+			base, err = readBase(payload)
 		} else {
-			var more []entry
+			var more []journalEntry
 			more, err = readEntries(payload)
 			entries = append(entries, more...)
 		}
@@ -201,56 +202,56 @@ func (j *journal) read() (*base, []entry, error) {
 		if err != nil {
 			return nil, nil, fmt.Errorf("%w at byte %d: %w", ErrDamaged, j.sizeBytes, err)
 		}
-		j.sizeBytes += headBytes + int64(len(payload))
+		j.sizeBytes += frameHeaderBytes + int64(len(payload))
 	}
-	if g == nil {
+	if base == nil {
 		return nil, nil, fmt.Errorf("%w: it does not begin", ErrDamaged) // replace writes the base atomically
 	}
 	if err := j.file.Truncate(j.sizeBytes); err != nil {
 		return nil, nil, err
 	}
 	_, err = j.file.Seek(j.sizeBytes, io.SeekStart)
-	return g, entries, err
+	return base, entries, err
 }
 
 // nextFrame returns the payload of the first frame of data, and false if it is incomplete or corrupt.
 func nextFrame(data []byte) ([]byte, bool) {
-	if len(data) < headBytes {
+	if len(data) < frameHeaderBytes {
 		return nil, false
 	}
 	size := binary.BigEndian.Uint32(data)
-	if size == 0 || size > maxFrameBytes || int64(len(data)) < headBytes+int64(size) {
+	if size == 0 || size > maxFrameBytes || int64(len(data)) < frameHeaderBytes+int64(size) {
 		return nil, false
 	}
-	payload := data[headBytes : headBytes+size]
+	payload := data[frameHeaderBytes : frameHeaderBytes+size]
 	return payload, checksum(payload) == binary.BigEndian.Uint32(data[4:])
 }
 
-// goesOn reports whether intact frames follow a broken one up to the end. Then the broken one is not
-// an interrupted write.
-func goesOn(data []byte) bool {
-	for at := 1; at+headBytes+1 < len(data); at++ {
+// hasIntactTail reports whether the broken frame at the start of data is followed by intact frames up to the
+// end. If so, the frame is corrupt, because an interrupted write can only tear the last frame.
+func hasIntactTail(data []byte) bool {
+	for at := 1; at+frameHeaderBytes+1 < len(data); at++ {
 		// Every payload begins with a short array and the version.
-		if data[at+headBytes]&0xf0 == 0x80 && data[at+headBytes+1] == wireVersion && areFrames(data[at:]) {
+		if data[at+frameHeaderBytes]&0xf0 == 0x80 && data[at+frameHeaderBytes+1] == wireVersion && allFramesIntact(data[at:]) {
 			return true
 		}
 	}
 	return false
 }
 
-func areFrames(data []byte) bool {
+func allFramesIntact(data []byte) bool {
 	for len(data) > 0 {
 		payload, whole := nextFrame(data)
 		if !whole {
 			return false
 		}
-		data = data[headBytes+len(payload):]
+		data = data[frameHeaderBytes+len(payload):]
 	}
 	return true
 }
 
 // append appends and syncs entries.
-func (j *journal) append(entries []entry) error {
+func (j *journal) append(entries []journalEntry) error {
 	for _, frame := range encodeEntries(entries) {
 		if _, err := j.file.Write(frame); err != nil {
 			return err
@@ -263,13 +264,12 @@ func (j *journal) append(entries []entry) error {
 	return nil
 }
 
-// isLong reports whether the journal should be condensed: it is larger than a limit, and twice as
-// large as after the last replace.
-func (j *journal) isLong(bytes int64) bool { return j.sizeBytes > max(bytes, 2*j.baseBytes) }
+// needsCompaction reports whether the journal is larger than a limit, and has doubled since the last replace.
+func (j *journal) needsCompaction(bytes int64) bool { return j.sizeBytes > max(bytes, 2*j.baseBytes) }
 
 // replace atomically replaces the base and all entries.
-func (j *journal) replace(g *base, entries []entry) error {
-	b := appendFrame(nil, g.encode())
+func (j *journal) replace(base *journalBase, entries []journalEntry) error {
+	b := appendFrame(nil, base.encode())
 	for _, frame := range encodeEntries(entries) {
 		b = append(b, frame...)
 	}

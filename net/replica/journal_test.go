@@ -18,12 +18,12 @@ import (
 	"aergo/repo/ref"
 )
 
-func someBase() *base {
-	return &base{tree: directorytree.NewTree(object.Hash{1}, "master", []ref.Branch{{Name: "master"}}, nil)}
+func someBase() *journalBase {
+	return &journalBase{tree: directorytree.NewTree(object.Hash{1}, "master", []ref.Branch{{Name: "master"}}, nil)}
 }
 
-func entryNamed(s string) entry {
-	return entry{Record: consensus.Record{Kind: consensus.RecordBlock, Data: []byte(s)}, content: []byte("content of " + s)}
+func entryNamed(s string) journalEntry {
+	return journalEntry{Record: consensus.Record{Kind: consensus.RecordBlock, Data: []byte(s)}, content: []byte("content of " + s)}
 }
 
 // listed returns the names of the entries in a journal.
@@ -53,20 +53,20 @@ func TestJournalCrash(t *testing.T) {
 			fs := faultfs.New()
 			j, _, _, err := openJournal(fs)
 			must.Do(t, err)
-			must.Do(t, j.replace(someBase(), []entry{entryNamed("a")}))
+			must.Do(t, j.replace(someBase(), []journalEntry{entryNamed("a")}))
 			start := fs.Ops()
 			fs.SetPlan(faultfs.CrashAt(start + n))
 			kept, all := "a", "a"
 			for i := range 6 {
 				name := fmt.Sprintf("b%d", i)
 				all += " " + name
-				more := []entry{entryNamed(name)}
+				more := []journalEntry{entryNamed(name)}
 				if i%2 == 0 {
 					all += " " + name + "+"
 					more = append(more, entryNamed(name+"+"))
 				}
 				if i == 3 {
-					var before []entry
+					var before []journalEntry
 					for name := range strings.FieldsSeq(kept) {
 						before = append(before, entryNamed(name))
 					}
@@ -87,7 +87,7 @@ func TestJournalCrash(t *testing.T) {
 			}
 			j, _, _, err = openJournal(after)
 			must.Do(t, err)
-			must.Do(t, j.append([]entry{entryNamed("more")}))
+			must.Do(t, j.append([]journalEntry{entryNamed("more")}))
 			if now, err := listed(t, after.SyncedClone()); err != nil || now != got+" more" {
 				t.Fatalf("crash at %d: %q, %v, want %q and more", n, now, err, got)
 			}
@@ -104,7 +104,7 @@ func TestDamagedJournal(t *testing.T) {
 	var ends []int64
 	for _, name := range []string{"a", "b", "c"} {
 		ends = append(ends, j.sizeBytes)
-		must.Do(t, j.append([]entry{entryNamed(name)}))
+		must.Do(t, j.append([]journalEntry{entryNamed(name)}))
 	}
 	must.Do(t, j.close())
 	whole, err := util.ReadFile(fs, journalFile)

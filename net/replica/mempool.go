@@ -13,8 +13,8 @@ import (
 // maxMempoolBytes bounds the size of the mempool.
 const maxMempoolBytes = 32 << 20
 
-// mempool holds signed changes of the Directory that wait for a block. The repository has the
-// mempool for batches of branches.
+// mempool holds signed Directory changes that wait for a block. Batches for branches wait in the repository's
+// own mempool instead.
 type mempool struct {
 	mu    sync.Mutex
 	known map[object.Hash]bool
@@ -22,38 +22,38 @@ type mempool struct {
 	bytes int
 }
 
-// add adds new changes as long as there is room.
-func (h *mempool) add(all []repo.Submission) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.known == nil {
-		h.known = map[object.Hash]bool{}
+// add adds changes, skipping duplicates and changes that would exceed maxMempoolBytes.
+func (p *mempool) add(all []repo.Submission) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.known == nil {
+		p.known = map[object.Hash]bool{}
 	}
 	for _, s := range all {
 		id := object.Sum(s.Batch)
-		if h.known[id] || h.bytes+s.SizeBytes() > maxMempoolBytes {
+		if p.known[id] || p.bytes+s.SizeBytes() > maxMempoolBytes {
 			continue
 		}
-		h.known[id] = true
-		h.list = append(h.list, s)
-		h.bytes += s.SizeBytes()
+		p.known[id] = true
+		p.list = append(p.list, s)
+		p.bytes += s.SizeBytes()
 	}
 }
 
-func (h *mempool) any() bool { return h.len() > 0 }
+func (p *mempool) hasChanges() bool { return p.len() > 0 }
 
-func (h *mempool) len() int {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return len(h.list)
+func (p *mempool) len() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.list)
 }
 
-// take removes and returns all changes. Their senders repeat those that get into no block.
-func (h *mempool) take() []repo.Submission {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	all := h.list
-	h.list, h.known, h.bytes = nil, nil, 0
+// take removes and returns all changes. Their senders resend any that do not make it into a block.
+func (p *mempool) take() []repo.Submission {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	all := p.list
+	p.list, p.known, p.bytes = nil, nil, 0
 	return all
 }
 
@@ -71,17 +71,17 @@ func (n *Node) Receive(from peer.ID, message []byte) gossip.Worth {
 	}
 	switch {
 	case m.consensus != nil, m.vote != nil, m.epoch > 0:
-		n.do(func() { n.receiveInEpoch(from, m) })
+		n.runInLoop(func() { n.receiveInEpoch(from, m) })
 	case m.busy > 0:
-		n.do(func() { n.busy(from, m.busy) })
+		n.runInLoop(func() { n.handleBusy(from, m.busy) })
 	default:
 		n.receiveSubmissions(m.submissions)
 	}
 	return gossip.Useful
 }
 
-// receiveSubmissions adds submissions of another node to the mempools. They may be dropped: the
-// node that has accepted a submission keeps it until it is final.
+// receiveSubmissions adds a peer's submissions to the mempools. Dropping one is harmless, because the node
+// that accepted it stores and resends it until it is final.
 func (n *Node) receiveSubmissions(all []repo.Submission) {
 	var changes, batches []repo.Submission
 	for _, s := range all {
@@ -93,14 +93,14 @@ func (n *Node) receiveSubmissions(all []repo.Submission) {
 	}
 	n.changes.add(changes)
 	n.opts.Repo.AddRelayed(batches)
-	n.workArrived()
+	n.notifyWork()
 }
 
 // maxSpreadBytes bounds the submissions in one message.
 const maxSpreadBytes = 256 << 10
 
-// relaySubmissions sends submissions that were just accepted to each other node. They do not forward them to
-// each other: a node that misses one finds it in the next block.
+// relaySubmissions sends submissions directly to each peer. Peers do not forward them: a peer that misses a
+// submission finds it in the next block.
 func (n *Node) relaySubmissions(all []repo.Submission) {
 	others := n.opts.Others()
 	sendSubmissions(all, func(message []byte) {
@@ -110,10 +110,10 @@ func (n *Node) relaySubmissions(all []repo.Submission) {
 	})
 }
 
-// spreadSubmissions sends submissions to all other nodes, which forward them.
-func (n *Node) spreadSubmissions(all []repo.Submission) { sendSubmissions(all, n.spread) }
+// broadcastSubmissions gossips submissions to all peers, which forward them.
+func (n *Node) broadcastSubmissions(all []repo.Submission) { sendSubmissions(all, n.broadcast) }
 
-// sendSubmissions sends submissions in as many messages as it takes.
+// sendSubmissions splits submissions into messages, and passes each to send.
 func sendSubmissions(all []repo.Submission, send func(message []byte)) {
 	for len(all) > 0 {
 		size, i := 0, 0

@@ -40,24 +40,24 @@ type Options struct {
 	Repo statemachine.Machine
 	// Folder is the folder for the node's own files.
 	Folder billy.Filesystem
-	// Protocol is the consensus protocol with which the network was founded. The node finds later ones
-	// itself.
+	// Protocol is the consensus protocol with which the network was founded. The node derives the protocols
+	// of later epochs from the Directory.
 	Protocol consensus.Protocol
-	// First is the first tree of the network. A node without records needs it if the network was founded
-	// here and has no final block yet; nil otherwise.
+	// First is the network's first tree. It is needed only by a node without a journal, if the network was
+	// founded here and has no final block yet. Otherwise it is nil.
 	First *directorytree.Tree
 	// Signer signs for this node's delegate; nil for a node that only follows.
 	Signer consensus.Signer
-	// Renew registers the anchor of another hash chain for the delegate. The node calls it when few
-	// values are left in the current one. Nil never registers one.
+	// Renew registers the anchor of a new hash chain for the delegate. The node calls it when the current
+	// chain is nearly used up. If Renew is nil, no new chain is registered.
 	Renew func(ctx context.Context, anchor object.Hash) error
 	Peers Peers
-	// Where returns the node of a delegate, and Others all nodes but this one.
+	// Where returns the peer ID of a delegate's node. Others returns the peer IDs of all other nodes.
 	Where  func(key.Public) (peer.ID, bool)
 	Others func() []peer.ID
 	// Remote opens another node's copy of the repository. The Node closes it.
 	Remote func(ctx context.Context, at peer.ID) (repo.Remote, error)
-	// Governed is called when the Directory has changed; may be nil.
+	// Governed is called after the final Directory has changed. It may be nil.
 	Governed func(ctx context.Context) error
 	// Clock returns the time; nil for the system's clock.
 	Clock func() time.Time
@@ -75,85 +75,85 @@ type Node struct {
 	ready   chan struct{} // closed when the engine runs
 	failure error         // why the loop ended; read it after ended is closed
 
-	rules atomic.Pointer[rules]    // of the present epoch; the loop replaces them
-	tune  func(consensus.Protocol) // lets tests adjust the protocol of a later epoch; may be nil
+	rules atomic.Pointer[epochRules] // rules of the current epoch; written only by the loop
+	tune  func(consensus.Protocol)   // lets tests adjust the protocol of a later epoch; may be nil
 
-	// The following fields belong to the loop.
-	genesis   consensus.Genesis // of the present epoch
-	closing   *closing          // nil unless the last block of the epoch is final
-	engine    consensus.Engine
-	journal   *journal
-	positions map[object.Hash]*position // after the last final block and its descendants
-	final     *position
-	past      []*position // after the newest final blocks, lowest first
-	contents  *contents
-	sources   sources
-	numbers   map[peer.ID]consensus.Peer
-	names     []peer.ID // by number, from 1
-	head      *position
-	pending   []consensus.Input // inputs that follow from outputs of the engine
-	pacemaker pacemaker
-	asked     uint64    // slot of the last Produce with work
-	saidBusy  time.Time // time of the last busy message
-	// silentTo is the last slot in which this node makes no block because it started without a
-	// journal. It may have lost one, and learns of its earlier blocks from other nodes.
-	silentTo       uint64
-	changes        mempool
-	calls          callQueue
-	work           workWatch
-	follows        bool      // followTask is queued
-	savingFinality bool      // saveFinalityTask is queued
-	renewed        time.Time // time of the last attempt to register a hash chain
-	skipping       bool      // a snapshot of another node is being fetched
-	skipped        time.Time // when the last one had been
-	seatedIn       uint64    // round in which a tick has last updated seated
-	// farBehind is the number of final blocks behind another node at which this one uses a snapshot.
+	// The following fields are accessed only by the loop.
+	genesis     consensus.Genesis // genesis of the current epoch
+	transition  *epochTransition  // nil unless the last block of the epoch is final
+	engine      consensus.Engine
+	journal     *journal
+	states      map[object.Hash]*blockState // by block ID: the last final block and its descendants
+	final       *blockState
+	recentFinal []*blockState // the newest final blocks, lowest first
+	contents    *contentCache
+	sources     blockSources
+	peerNumbers map[peer.ID]consensus.Peer
+	peerIDs     []peer.ID // indexed by peer number - 1
+	head        *blockState
+	pending     []consensus.Input // inputs queued while the engine's outputs are handled
+	pacemaker   pacemaker
+	turnSlot    uint64    // slot of the last Produce with work
+	busySentAt  time.Time // time of the last busy message
+	// silentUntil is the last slot in which this node produces no block, after a start without a journal. The
+	// journal may have been lost, so the node first has to learn of its earlier blocks from peers.
+	silentUntil     uint64
+	changes         mempool
+	calls           callQueue
+	work            workWatch
+	refUpdateQueued bool      // updateRefsTask is queued
+	savingFinality  bool      // saveFinalityTask is queued
+	renewedAt       time.Time // time of the last attempt to register a hash chain
+	catchingUp      bool      // a peer's snapshot is being fetched
+	caughtUpAt      time.Time // end of the last attempt to catch up
+	seatCheckRound  uint64    // round in which tick last updated seated
+	// farBehind is the lag, in final blocks, at which this node catches up from a snapshot.
 	farBehind uint64
-	// condenseBytes is the size of the journal at which it is condensed.
-	condenseBytes   int64
-	retries         map[object.Hash]int
-	finals          map[peer.ID]uint64 // final heights of other nodes
-	fetching        int                // number of blocks that are being fetched
-	base            *base              // base of the journal
-	proofs          proofs
-	reorganisations uint64 // times at which the head has left accepted blocks with content
+	// compactBytes is the journal size at which the journal is compacted.
+	compactBytes    int64
+	retries         map[object.Hash]int // failed attempts to fetch each block
+	peerFinals      map[peer.ID]uint64  // final height that each peer last reported
+	fetching        int                 // number of blocks that are being fetched
+	base            *journalBase
+	proofs          proofStore
+	reorganisations uint64 // number of head changes that abandoned an accepted block with content
 
-	// The following fields belong to the worker.
-	sandbox  *statemachine.Sandbox
-	followed [2]*directorytree.Tree // accepted and final tree of the refs
-	trust    lightclient.Trust      // trust for the next finality; zero for the founding delegates
+	// The following fields are accessed only by the worker.
+	sandbox      *statemachine.Sandbox
+	appliedTrees [2]*directorytree.Tree // accepted and final tree that the refs were last moved to
+	trust        lightclient.Trust      // verifies the next finality proof; zero for the founding delegates
 
-	remotes      remotes
+	remotes      remoteCache
 	fetchers     sync.WaitGroup
 	inBackground func(task) // runs a task that waits for other nodes in its own goroutine
 
-	directoryChanged notifier
-	seated           atomic.Bool
-	waiting          atomic.Bool // a submission accepted here may not be final yet
+	directoryChanged   notifier
+	seated             atomic.Bool
+	hasOpenSubmissions atomic.Bool // a submission accepted here may not be final yet
 }
 
-// position is the state of the repository after a block of the delegates' chain.
-type position struct {
-	id      object.Hash
-	height  uint64
-	parent  *position // nil for the last final block
-	tree    *directorytree.Tree
-	history directorytree.History // history including the block
-	raw     []byte                // encoded header of the block; nil for the base of the journal
-	idle    bool
-	content []byte    // content of the block; nil if it is idle
-	before  *snapshot // snapshot after the parent; nil if the block is idle
+// blockState is the state of the repository after a block of the delegates' chain.
+type blockState struct {
+	id             object.Hash
+	height         uint64
+	parent         *blockState // nil for the last final block
+	tree           *directorytree.Tree
+	history        directorytree.History // history including the block
+	raw            []byte                // encoded header of the block; nil for the base of the journal
+	idle           bool
+	content        []byte    // content of the block; nil if it is idle
+	parentSnapshot *snapshot // snapshot after the parent; nil if the block is idle
 
-	charter *governance.Charter // governs the next block; nil for blocks that were final at the start
+	charter *governance.Charter // governs the next block; nil for blocks that were already final at startup
 }
 
 var (
-	// ErrStopped says that the node has stopped or is stopping.
+	// ErrStopped is returned when the node has stopped or is stopping.
 	ErrStopped = problem.New("replica.stopped", "the node has stopped")
-	// ErrNoSeat says that the node makes no blocks because it is not a delegate.
+	// ErrNoSeat is returned when the node cannot make blocks because it is not a delegate.
 	ErrNoSeat = problem.New("replica.no-seat", "this node has no seat among the delegates")
-	// ErrUndecided says that a caller stopped waiting before the delegates decided. The change may still
-	// become final.
+	// ErrUndecided is returned when a caller stops waiting before the delegates have decided. The change may
+	// still become final.
 	ErrUndecided = errors.New("the delegates have not agreed on it yet")
 )
 
@@ -170,10 +170,10 @@ func New(o Options) (*Node, error) {
 	}
 	n := &Node{
 		opts: o, log: o.Log, genesis: o.Protocol.Genesis(), inputs: make(chan func(), 1024), worker: newWorker(), quit: make(chan struct{}), ended: make(chan struct{}), ready: make(chan struct{}),
-		positions: map[object.Hash]*position{}, contents: newContents(), numbers: map[peer.ID]consensus.Peer{}, finals: map[peer.ID]uint64{},
-		farBehind: farBehind, condenseBytes: condenseBytes, pacemaker: pacemaker{limit: pauseLimit},
+		states: map[object.Hash]*blockState{}, contents: newContentCache(), peerNumbers: map[peer.ID]consensus.Peer{}, peerFinals: map[peer.ID]uint64{},
+		farBehind: farBehind, compactBytes: compactBytes, pacemaker: pacemaker{limit: pauseLimit},
 	}
-	n.rules.Store(firstRules(o.Protocol))
+	n.rules.Store(firstEpochRules(o.Protocol))
 	return n, nil
 }
 
@@ -192,8 +192,8 @@ func (n *Node) Run(ctx context.Context) error {
 		}
 		close(n.ended)
 	}()
-	defer n.opts.Repo.LeaveSealing()() // from now on, even while the node is starting
-	defer n.opts.Repo.SpreadFilesBy(n.spreadFiles)()
+	defer n.opts.Repo.LeaveSealing()() // takes effect now, even while the node is starting
+	defer n.opts.Repo.SpreadFilesBy(n.replicateFiles)()
 	if n.failure = n.start(ctx); n.failure != nil {
 		if ctx.Err() != nil {
 			n.failure = nil
@@ -203,26 +203,26 @@ func (n *Node) Run(ctx context.Context) error {
 	n.inBackground = func(t task) {
 		n.fetchers.Go(func() {
 			if after := t(ctx); after != nil {
-				n.do(after)
+				n.runInLoop(after)
 			}
 		})
 	}
-	n.worker.start(ctx, n.do)
-	n.waiting.Store(true)
-	if n.silentTo > 0 { // count from now on, when messages arrive
-		n.silentTo = n.slotNow() + max(2*n.genesis.RoundSlots, silentForSlots)
+	n.worker.start(ctx, n.runInLoop)
+	n.hasOpenSubmissions.Store(true)
+	if n.silentUntil > 0 { // count from now, because only now can messages arrive
+		n.silentUntil = n.slotNow() + max(2*n.genesis.RoundSlots, minSilentSlots)
 	}
 	close(n.ready)
-	go n.listen(ctx)
+	go n.relayAccepted(ctx)
 	n.fetchers.Go(func() { n.repeatSubmissions(ctx) })
-	n.fetchers.Go(func() { n.completeFiles(ctx) })
-	every := n.tickEvery()
+	n.fetchers.Go(func() { n.backfillFiles(ctx) })
+	every := n.tickInterval()
 	ticks := time.NewTicker(every)
 	defer ticks.Stop()
 	n.tick()
 	for {
-		if every != n.tickEvery() { // another epoch has begun
-			every = n.tickEvery()
+		if every != n.tickInterval() { // another epoch has begun
+			every = n.tickInterval()
 			ticks.Reset(every)
 		}
 		select {
@@ -242,12 +242,13 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 }
 
-// silentForSlots is the minimal number of slots without blocks of a node that started without a journal.
-const silentForSlots = 8
+// minSilentSlots is the minimum number of slots in which a node that started without a journal makes no
+// block.
+const minSilentSlots = 8
 
-// tickEvery returns the time between ticks of the engine.
-func (n *Node) tickEvery() time.Duration {
-	return max(n.slot()/8, 2*time.Millisecond)
+// tickInterval returns the time between ticks of the engine.
+func (n *Node) tickInterval() time.Duration {
+	return max(n.slotDuration()/8, 2*time.Millisecond)
 }
 
 // awaitReady waits until the engine runs. The error is ErrStopped or that of ctx.
@@ -262,8 +263,8 @@ func (n *Node) awaitReady(ctx context.Context) error {
 	}
 }
 
-// do runs fn in the loop. It returns false if the loop has ended.
-func (n *Node) do(fn func()) bool {
+// runInLoop runs fn in the loop. It returns false if the loop has ended.
+func (n *Node) runInLoop(fn func()) bool {
 	select {
 	case n.inputs <- fn:
 		return true
@@ -272,11 +273,11 @@ func (n *Node) do(fn func()) bool {
 	}
 }
 
-// ask runs fn in the loop and waits for it. After an error fn may still run, so the caller must not read what
-// it writes.
-func (n *Node) ask(ctx context.Context, fn func()) error {
+// awaitInLoop runs fn in the loop and waits for it to return. After an error fn may still run, so the caller
+// must not read the variables that fn writes.
+func (n *Node) awaitInLoop(ctx context.Context, fn func()) error {
 	done := make(chan struct{})
-	if !n.do(func() { fn(); close(done) }) {
+	if !n.runInLoop(func() { fn(); close(done) }) {
 		return ErrStopped
 	}
 	select {
@@ -289,28 +290,28 @@ func (n *Node) ask(ctx context.Context, fn func()) error {
 	}
 }
 
-// start makes the engine from the journal or, without one, from a snapshot of another node.
+// start creates the engine from the journal or, if there is none, from the first tree or a peer's snapshot.
 func (n *Node) start(ctx context.Context) error {
-	j, g, entries, err := openJournal(n.opts.Folder)
+	j, base, entries, err := openJournal(n.opts.Folder)
 	if err != nil {
 		return err
 	}
 	n.journal = j
-	if g == nil {
+	if base == nil {
 		if n.opts.First != nil {
-			g = &base{tree: n.opts.First}
+			base = &journalBase{tree: n.opts.First}
 		} else {
 			s, err := n.join(ctx)
 			if err != nil {
 				return err
 			}
-			if err := n.keep(ctx, s); err != nil {
+			if err := n.storeSnapshot(ctx, s); err != nil {
 				return err
 			}
-			g, entries = &s.base, s.entries()
-			n.silentTo = 1
+			base, entries = &s.journalBase, s.entries()
+			n.silentUntil = 1
 		}
-		if err := j.replace(g, entries); err != nil {
+		if err := j.replace(base, entries); err != nil {
 			return err
 		}
 	}
@@ -325,16 +326,16 @@ func (n *Node) start(ctx context.Context) error {
 		return err
 	}
 	n.proofs.load(earlier, final)
-	return n.resume(ctx, g, entries)
+	return n.resume(ctx, base, entries)
 }
 
-// resume makes the engine from its records, and computes the positions after its blocks.
-func (n *Node) resume(ctx context.Context, g *base, entries []entry) error {
+// resume restores the engine from journal entries, and recomputes the states after their blocks.
+func (n *Node) resume(ctx context.Context, base *journalBase, entries []journalEntry) error {
 	records := make([]consensus.Record, len(entries))
 	for i, e := range entries {
 		records[i] = e.Record
 	}
-	rules, err := n.rulesAt(ctx, g)
+	rules, err := n.rulesAt(ctx, base)
 	if err != nil {
 		return err
 	}
@@ -344,61 +345,61 @@ func (n *Node) resume(ctx context.Context, g *base, entries []entry) error {
 	}
 	n.engine, n.genesis = engine, rules.Genesis()
 	n.rules.Store(rules)
-	first, err := basePosition(n.genesis, g, entries)
+	first, err := baseState(n.genesis, base, entries)
 	if err != nil {
 		return err
 	}
-	n.positions[first.id], n.final, n.base = first, first, g
+	n.states[first.id], n.final, n.base = first, first, base
 	for _, e := range entries {
 		if err := n.replay(e); err != nil {
 			return fmt.Errorf("%s: %w", journalFile, err)
 		}
 	}
 	s := engine.Status()
-	n.head = n.positions[s.Head]
-	if n.positions[s.Head] == nil || n.positions[s.Final] == nil {
+	n.head = n.states[s.Head]
+	if n.states[s.Head] == nil || n.states[s.Final] == nil {
 		return fmt.Errorf("%w: it lacks blocks that the engine needs", ErrDamaged)
 	}
-	n.past = n.settle(n.positions[s.Final])
+	n.recentFinal = n.finalize(n.states[s.Final])
 	n.seated.Store(n.hasSeat())
 	n.log.Info("network", "height", s.HeadHeight, "final", s.FinalHeight, "epoch", rules.height)
 
-	if err := n.followTo(ctx, n.head.tree, n.final.tree); err != nil {
+	if err := n.moveRefs(ctx, n.head.tree, n.final.tree); err != nil {
 		return err
 	}
 	if err := n.loadCharters(ctx); err != nil {
 		return err
 	}
-	return n.final.unknownChange()
+	return n.final.checkDueAmendment()
 }
 
-// listen sends submissions that were accepted here to other nodes.
-func (n *Node) listen(ctx context.Context) {
+// relayAccepted sends the submissions accepted by this node to its peers as they arrive.
+func (n *Node) relayAccepted(ctx context.Context) {
 	for {
 		fresh, err := n.opts.Repo.AwaitSubmissions(ctx)
 		if err != nil {
 			return
 		}
-		n.waiting.Store(true)
+		n.hasOpenSubmissions.Store(true)
 		n.relaySubmissions(fresh)
-		n.workArrived()
+		n.notifyWork()
 	}
 }
 
-// repeatSlots is the number of slots after which a node sends its open submissions again, since the delegates
-// may have missed them. A delegate does so only if none of its own blocks gets them in, as when its clock is
-// far ahead.
+// repeatSlots is the interval, in slots, at which a node resends its open submissions, in case the delegates
+// missed them. A delegate resends only if its own blocks fail to include them, for example because its clock
+// is far ahead.
 const repeatSlots = 16
 
 func (n *Node) repeatSubmissions(ctx context.Context) {
-	var oldest []byte // the first batch that was open the last time
+	var oldest []byte // the oldest open batch at the previous check
 	for {
 		select {
-		case <-time.After(repeatSlots * n.slot()):
+		case <-time.After(repeatSlots * n.slotDuration()):
 		case <-ctx.Done():
 			return
 		}
-		if !n.waiting.Load() {
+		if !n.hasOpenSubmissions.Load() {
 			continue
 		}
 
@@ -407,7 +408,7 @@ func (n *Node) repeatSubmissions(ctx context.Context) {
 			n.log.Error("submissions not repeated", "error", err.Error())
 		case err != nil || len(open) == 0:
 		case !n.Seated():
-			n.spreadSubmissions(open)
+			n.broadcastSubmissions(open)
 		case bytes.Equal(open[0].Batch, oldest):
 			n.relaySubmissions(open)
 		default:

@@ -285,7 +285,7 @@ func TestStopped(t *testing.T) {
 			m.submit(fmt.Sprint(i))
 			<-began
 			busy := make(chan struct{}) // so that the loop sees the cancellation and the cancelled task at once
-			m.node.do(func() { <-busy })
+			m.node.runInLoop(func() { <-busy })
 			m.end()
 			must.Become(t, "what was under way is stopped", func() bool { return len(m.node.inputs) > 0 })
 			close(busy)

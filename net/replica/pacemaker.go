@@ -7,28 +7,27 @@ import (
 	"aergo/repo/key"
 )
 
-// pacemaker extends the current slot of the engine by pausing its clock. Otherwise the node would
-// make a block on an old head while a large block is under way. It pauses while the node executes a
-// block of another node, fetches the objects of one, makes a large one itself, or has a message
-// from the producer of a slot that its block takes longer. Every pause has a limit. Safety does not
-// depend on the pacemaker, and abusing it only causes delays.
+// pacemaker extends the engine's current slot by withholding ticks, so that the node does not build on a
+// stale head while a large block is under way. It pauses the clock while the node fetches or executes a
+// peer's block, while it builds its own, and while a slot's producer reports that it is busy. Every pause is
+// bounded. Safety does not depend on the pacemaker, so a faulty peer can use it only to cause delays.
 type pacemaker struct {
 	limit     time.Duration // longest pause for one reason
 	executing int           // number of blocks of other nodes in execution
 	since     time.Time     // time at which executing became positive
-	turnBegan time.Time     // begin of this node's turn; zero if it is over
-	busy      pauses[peer.ID]
-	fetching  pauses[key.Public] // by the producers of blocks that are being fetched
+	turnBegan time.Time     // start of this node's turn; zero outside a turn
+	busy      pauseSet[peer.ID]
+	fetching  pauseSet[key.Public] // by the producers of blocks that are being fetched
 }
 
-// pauses is the pauses caused by delegates.
-type pauses[K comparable] map[K]*pause
+// pauseSet holds the latest pause caused by each delegate.
+type pauseSet[K comparable] map[K]*pause
 
 // pause is a pause caused by one delegate.
 type pause struct {
 	began time.Time
-	until time.Time // it ends then, unless it is extended
-	next  time.Time // the same delegate can cause no other pause before
+	until time.Time // end of the pause, unless it is extended
+	next  time.Time // earliest time at which the same delegate may cause another pause
 }
 
 const (
@@ -46,9 +45,9 @@ func (p *pacemaker) isPaused(now time.Time) bool {
 	return p.busy.isActive(now, p.limit) || p.fetching.isActive(now, p.limit)
 }
 
-func (all pauses[K]) isActive(now time.Time, limit time.Duration) bool {
-	for _, w := range all {
-		if now.Before(w.until) && now.Sub(w.began) < limit {
+func (ps pauseSet[K]) isActive(now time.Time, limit time.Duration) bool {
+	for _, p := range ps {
+		if now.Before(p.until) && now.Sub(p.began) < limit {
 			return true
 		}
 	}
@@ -66,43 +65,43 @@ func (p *pacemaker) beginExecution(now time.Time) {
 // endExecution ends the pause of one beginExecution.
 func (p *pacemaker) endExecution() { p.executing-- }
 
-// delegateIsBusy pauses the clock because a producer says that its block takes longer.
-func (p *pacemaker) delegateIsBusy(from peer.ID, now time.Time, slot time.Duration) {
+// pauseForBusy pauses the clock because a producer reports that it is still building its block.
+func (p *pacemaker) pauseForBusy(from peer.ID, now time.Time, slot time.Duration) {
 	if p.busy == nil {
-		p.busy = pauses[peer.ID]{}
+		p.busy = pauseSet[peer.ID]{}
 	}
 	p.busy.extend(from, now, slot)
 }
 
-// fetchContinues pauses the clock because a producer's block is being fetched and there is progress.
-func (p *pacemaker) fetchContinues(producer key.Public, now time.Time, slot time.Duration) {
+// pauseForFetch pauses the clock because a producer's block is being fetched and there is progress.
+func (p *pacemaker) pauseForFetch(producer key.Public, now time.Time, slot time.Duration) {
 	if p.fetching == nil {
-		p.fetching = pauses[key.Public]{}
+		p.fetching = pauseSet[key.Public]{}
 	}
 	p.fetching.extend(producer, now, slot)
 }
 
-// fetchDone ends the pause of fetchContinues.
-func (p *pacemaker) fetchDone(producer key.Public) { delete(p.fetching, producer) }
+// endFetchPause ends the pause of pauseForFetch.
+func (p *pacemaker) endFetchPause(producer key.Public) { delete(p.fetching, producer) }
 
-// extend begins a pause for a delegate or extends it. After a pause the same delegate cannot cause
-// another one for as long as the pause has lasted. So a faulty delegate can pause the clock for at
-// most half of the time.
-func (all pauses[K]) extend(from K, now time.Time, slot time.Duration) {
-	w := all[from]
-	if w == nil || !now.Before(w.until) {
-		if w != nil && now.Before(w.next) {
+// extend begins a pause for a delegate or extends it. Each pause is followed by an equally long period in
+// which that delegate cannot cause another, so a faulty delegate can pause the clock for at most half of the
+// time.
+func (ps pauseSet[K]) extend(from K, now time.Time, slot time.Duration) {
+	p := ps[from]
+	if p == nil || !now.Before(p.until) {
+		if p != nil && now.Before(p.next) {
 			return
 		}
-		w = &pause{began: now}
-		all[from] = w
+		p = &pause{began: now}
+		ps[from] = p
 	}
-	w.until = now.Add(pauseSlots * slot)
-	w.next = w.until.Add(w.until.Sub(w.began))
+	p.until = now.Add(pauseSlots * slot)
+	p.next = p.until.Add(p.until.Sub(p.began))
 }
 
-// blockArrived ends the pause of delegateIsBusy.
-func (p *pacemaker) blockArrived(from peer.ID, now time.Time) {
+// endBusyPause ends the pause of pauseForBusy, once the producer's block has arrived.
+func (p *pacemaker) endBusyPause(from peer.ID, now time.Time) {
 	if w := p.busy[from]; w != nil && now.Before(w.until) {
 		w.until = now
 	}

@@ -11,38 +11,40 @@ import (
 	"aergo/repo/object"
 )
 
-// proofs collects the certificates that prove the last final tree.
-type proofs struct {
+// proofStore collects the certificates that prove the last final tree to a client that trusts only the
+// founding delegates.
+type proofStore struct {
 	changes     []lightclient.Certified // changes of delegates, oldest first
-	last        *position               // after the newest certified block with content
+	last        *blockState             // newest certified block with content
 	proof       lightclient.Certified   // certificate of last
 	content     []byte                  // content of last
 	savedHeight uint64                  // height of the last saved finality
 	unsaved     bool
-	nextSave    time.Time // earliest time at which the next one is saved
-	earlier     *snapshot // snapshot of an earlier run; nil when there is a newer one
+	nextSave    time.Time // earliest time for the next save
+	restored    *snapshot // snapshot of an earlier run; nil once there is a newer snapshot
 }
 
 // load restores the snapshot of an earlier run and the finality in the repository. Both may be nil.
-func (p *proofs) load(s *snapshot, f *lightclient.Finality) {
+func (p *proofStore) load(s *snapshot, f *lightclient.Finality) {
 	if f != nil {
 		p.changes, p.savedHeight = f.Changed(), f.Height()
 	}
 	if s == nil || s.finality == nil {
 		return
 	}
-	if p.earlier = s; s.finality.Height() > p.savedHeight { // the node has joined by it
+	if p.restored = s; s.finality.Height() > p.savedHeight { // the node joined from this snapshot
 		p.changes = s.finality.Changed()
 	}
 }
 
-// restart forgets all but a snapshot from which the node goes on, and whose blocks are saved.
-func (p *proofs) restart(s *snapshot) {
-	*p = proofs{changes: s.finality.Changed(), savedHeight: s.history.Size(), earlier: s}
+// restart resets the store to the snapshot from which the node continues. The snapshot's block IDs must have
+// been saved.
+func (p *proofStore) restart(s *snapshot) {
+	*p = proofStore{changes: s.finality.Changed(), savedHeight: s.history.Size(), restored: s}
 }
 
 // add adds the certificate of a final block.
-func (p *proofs) add(m *position, c lightclient.Certified, contents *contents) {
+func (p *proofStore) add(m *blockState, c lightclient.Certified, contents *contentCache) {
 	h, err := consensus.DecodeHeader(c.Raw)
 	if err != nil {
 		return
@@ -56,16 +58,16 @@ func (p *proofs) add(m *position, c lightclient.Certified, contents *contents) {
 			p.unsaved = p.unsaved || p.last != nil && p.last.height > p.savedHeight // the proof of last may have lacked this change
 		}
 	}
-	if m.idle || m.before == nil || p.last != nil && p.last.height >= m.height {
+	if m.idle || m.parentSnapshot == nil || p.last != nil && p.last.height >= m.height {
 		return
 	}
 	// After a restart the last certificate may arrive again. It is saved again, since files beside the
 	// repository may have been lost.
-	p.last, p.proof, p.content, p.unsaved, p.earlier = m, c, contents.known[h.Content], m.height >= p.savedHeight, nil
+	p.last, p.proof, p.content, p.unsaved, p.restored = m, c, contents.known[h.Content], m.height >= p.savedHeight, nil
 }
 
 // finality returns the proof of the last certified tree, and nil if there is none yet.
-func (p *proofs) finality() *lightclient.Finality {
+func (p *proofStore) finality() *lightclient.Finality {
 	if p.last == nil {
 		return nil
 	}
@@ -73,7 +75,7 @@ func (p *proofs) finality() *lightclient.Finality {
 	if err != nil {
 		return nil
 	}
-	f := &lightclient.Finality{Last: p.proof, Content: c, History: p.last.before.history, Tree: p.last.tree}
+	f := &lightclient.Finality{Last: p.proof, Content: c, History: p.last.parentSnapshot.history, Tree: p.last.tree}
 	for _, change := range p.changes {
 		if change.Certificate.Height < p.last.height {
 			f.Changes = append(f.Changes, change)
@@ -82,9 +84,9 @@ func (p *proofs) finality() *lightclient.Finality {
 	return f
 }
 
-// takeUnsaved returns the snapshot and the ids of the final blocks since the last saved one, and
-// nil if there is nothing to save.
-func (p *proofs) takeUnsaved(past []*position) (*snapshot, []object.Hash) {
+// takeUnsaved returns the newest snapshot and the IDs of the final blocks since the last save, or nil if
+// there is nothing to save.
+func (p *proofStore) takeUnsaved(past []*blockState) (*snapshot, []object.Hash) {
 	if !p.unsaved {
 		return nil, nil
 	}
@@ -98,17 +100,16 @@ func (p *proofs) takeUnsaved(past []*position) (*snapshot, []object.Hash) {
 	return p.snapshot(nil), ids
 }
 
-// snapshot returns the snapshot for nodes that join. first is the base of a network without a
-// certificate.
-func (p *proofs) snapshot(first *base) *snapshot {
+// snapshot returns the snapshot for joining nodes. Before the first certificate it holds only first.
+func (p *proofStore) snapshot(first *journalBase) *snapshot {
 	f := p.finality()
 	switch {
-	case f == nil && p.earlier != nil:
-		return p.earlier
+	case f == nil && p.restored != nil:
+		return p.restored
 	case f == nil:
-		return &snapshot{base: *first}
+		return &snapshot{journalBase: *first}
 	}
-	s := *p.last.before
+	s := *p.last.parentSnapshot
 	s.finality = f
 	return &s
 }

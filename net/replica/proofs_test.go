@@ -18,16 +18,16 @@ import (
 // success.
 func TestWhatWasNotKept(t *testing.T) {
 	c := chains.New(object.Sum([]byte("lineage")), key.FromSeed([key.SeedSize]byte{1}))
-	var p proofs
-	var past []*position
+	var p proofStore
+	var past []*blockState
 	var last lightclient.Certified
-	contents := newContents()
+	contents := newContentCache()
 	final := func(want ...int) {
 		t.Helper()
 		height := uint64(len(past) + 1)
 		f := c.Add(directorytree.NewTree(object.Hash{1}, "master", []ref.Branch{{Name: "master", Head: object.Sum(fmt.Append(nil, height))}}, nil))
-		contents.keep(f.Content.Encode())
-		past = append(past, &position{id: f.ID(), height: height, tree: f.Tree, before: &snapshot{base: base{history: f.History}}})
+		contents.add(f.Content.Encode())
+		past = append(past, &blockState{id: f.ID(), height: height, tree: f.Tree, parentSnapshot: &snapshot{journalBase: journalBase{history: f.History}}})
 		last = f.Last
 		p.add(past[height-1], last, contents)
 		s, ids := p.takeUnsaved(past)
@@ -50,12 +50,12 @@ func TestWhatWasNotKept(t *testing.T) {
 	if again, _ := p.takeUnsaved(past); again != nil {
 		t.Error("what is no news is kept again")
 	}
-	p = proofs{savedHeight: 4} // after a restart the last certificate arrives again
+	p = proofStore{savedHeight: 4} // after a restart the last certificate arrives again
 	p.add(past[3], last, contents)
 	if s, ids := p.takeUnsaved(past); s == nil || !slices.Equal(ids, c.Blocks[3:]) {
 		t.Errorf("after it has come back these are to be kept: %v of %+v", ids, s)
 	}
-	p = proofs{savedHeight: 5}
+	p = proofStore{savedHeight: 5}
 	p.add(past[3], last, contents)
 	if again, _ := p.takeUnsaved(past); again != nil {
 		t.Error("something older is kept in place of what is known")

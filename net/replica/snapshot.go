@@ -18,14 +18,16 @@ import (
 	"aergo/repo/object"
 )
 
-// snapshot is the data from which a node joins a network: the engine's state, the tree and the
-// history after a block. The finality proves that the next block is final, and that block has the
-// hashes of all three. Before the first certificate a snapshot is the first tree alone. At the opening of an
-// epoch it has no state, and the finality is that of the opening itself.
+// snapshot is the data that a node needs to join a network: the engine's state, the tree and the history
+// after some block. The next block commits to the hashes of all three, and finality proves that this next
+// block is final.
+//
+// There are two special cases. Before the first certificate, a snapshot holds only the first tree. At the
+// opening of an epoch it has no engine state, and finality proves the opening itself.
 type snapshot struct {
 	finality *lightclient.Finality // nil before the first certificate
 	state    []byte
-	base
+	journalBase
 }
 
 func (s *snapshot) encode() []byte {
@@ -37,35 +39,35 @@ func (s *snapshot) encode() []byte {
 		b = object.AppendBytes(b, s.finality.WithoutTree().Encode()) // the tree follows from base and content
 	}
 	b = object.AppendBytes(b, s.state)
-	return object.AppendBytes(b, s.base.encode())
+	return object.AppendBytes(b, s.journalBase.encode())
 }
 
 func readSnapshot(data []byte) (*snapshot, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(4)
 	r.Version(wireVersion)
-	finality, state, ground := r.Bytes(lightclient.MaxFinalityBytes), r.Bytes(maxFrameBytes), r.Bytes(maxFrameBytes)
+	finality, state, baseData := r.Bytes(lightclient.MaxFinalityBytes), r.Bytes(maxFrameBytes), r.Bytes(maxFrameBytes)
 	if err := r.End(); err != nil {
 		return nil, err
 	}
 	s := &snapshot{state: state}
-	g, err := readBase(ground)
+	base, err := readBase(baseData)
 	if err != nil {
 		return nil, err
 	}
-	s.base = *g
+	s.journalBase = *base
 	if len(finality) > 0 {
 		s.finality, err = lightclient.DecodeFinality(finality)
 	}
 	return s, err
 }
 
-// isOpening reports whether the snapshot is that after the opening of an epoch.
+// isOpening reports whether the snapshot was taken at the opening of an epoch.
 func (s *snapshot) isOpening() bool {
 	return s.opening != nil && s.finality != nil && s.finality.ID() == s.opening.ID
 }
 
-// check verifies a snapshot with the founding delegates in the genesis.
+// check verifies a snapshot, trusting only the founding delegates in g.
 func (s *snapshot) check(g consensus.Genesis) error {
 	if s.finality == nil {
 		if s.tree.Service != g.ID || s.history.Size() != 0 || len(s.state) > 0 || s.opening != nil {
@@ -102,10 +104,10 @@ func (s *snapshot) check(g consensus.Genesis) error {
 	return nil
 }
 
-// followTo moves the repository's refs to the accepted and the final tree. If blocks are missing
+// moveRefs moves the repository's refs to the accepted and the final tree. If blocks are missing
 // because the repository was restored from a backup, it fetches them from other nodes and retries
 // until it succeeds.
-func (n *Node) followTo(ctx context.Context, accepted, final *directorytree.Tree) error {
+func (n *Node) moveRefs(ctx context.Context, accepted, final *directorytree.Tree) error {
 	for attempt := 0; ; attempt++ {
 		err := n.opts.Repo.FinalizeBlock(ctx, accepted, final)
 		if !errors.Is(err, statemachine.ErrAbsent) {
@@ -125,32 +127,33 @@ func (n *Node) followTo(ctx context.Context, accepted, final *directorytree.Tree
 	}
 }
 
-// fetchMissing fetches the blocks in a tree from the first node that has them.
+// fetchMissing fetches the blocks that a tree refers to from the first peer that has them.
 func (n *Node) fetchMissing(ctx context.Context, tree *directorytree.Tree) error {
-	err := errNobody
+	err := errNoPeers
 	for _, id := range n.opts.Others() {
-		if err = n.obtain(ctx, tree, id); err == nil || ctx.Err() != nil {
+		if err = n.fetchTree(ctx, tree, id); err == nil || ctx.Err() != nil {
 			return err
 		}
 	}
 	return err
 }
 
-// snapshotAt returns the snapshot at a position with the engine's state there, and nil without a state.
-func (n *Node) snapshotAt(m *position, state []byte) *snapshot {
+// snapshotAt returns the snapshot after a block, given the engine's state after it. It returns nil if state
+// is nil.
+func (n *Node) snapshotAt(m *blockState, state []byte) *snapshot {
 	if state == nil {
 		return nil
 	}
-	return &snapshot{state: state, base: base{tree: m.tree, history: m.history, opening: n.base.opening}}
+	return &snapshot{state: state, journalBase: journalBase{tree: m.tree, history: m.history, opening: n.base.opening}}
 }
 
-// certified handles the certificate of a final block.
-func (n *Node) certified(out consensus.Certified) {
-	i := slices.IndexFunc(n.past, func(m *position) bool { return m.id == out.Certificate.ID })
+// handleCertified stores the certificate of a final block, and schedules saveFinalityTask.
+func (n *Node) handleCertified(out consensus.Certified) {
+	i := slices.IndexFunc(n.recentFinal, func(m *blockState) bool { return m.id == out.Certificate.ID })
 	if i < 0 {
 		return
 	}
-	m := n.past[i]
+	m := n.recentFinal[i]
 	n.proofs.add(m, lightclient.Certified{Raw: m.raw, Certificate: out.Certificate, Keys: out.Delegates}, n.contents)
 	if n.proofs.unsaved && !n.savingFinality {
 		n.savingFinality = true
@@ -158,18 +161,18 @@ func (n *Node) certified(out consensus.Certified) {
 	}
 }
 
-// savePause is the pause after saving a finality, in times of what that took, and at most a slot. The next
-// block waits for the same worker, and there may be dozens in a second.
-const savePause = 20
+// savePauseFactor rate-limits saveFinalityTask: the pause after a save is this multiple of its duration, but
+// at most a slot. Saves share the worker with blocks, of which there may be dozens per second.
+const savePauseFactor = 20
 
-// saveFinalityTask saves the newest finality and snapshot.
+// saveFinalityTask saves the newest finality proof and snapshot.
 func (n *Node) saveFinalityTask(ctx context.Context) func() {
 	var s *snapshot
 	var blocks []object.Hash
-	if n.ask(ctx, func() {
+	if n.awaitInLoop(ctx, func() {
 		n.savingFinality = false
-		if n.closing == nil || !n.closing.saving { // the proof of the opening is a later one
-			s, blocks = n.proofs.takeUnsaved(n.past)
+		if n.transition == nil || !n.transition.saving { // the proof of the opening supersedes this one
+			s, blocks = n.proofs.takeUnsaved(n.recentFinal)
 		}
 	}) != nil || s == nil {
 		return nil
@@ -180,15 +183,15 @@ func (n *Node) saveFinalityTask(ctx context.Context) func() {
 		n.log.Error("finality not kept", "error", err.Error())
 		return nil
 	}
-	next := time.Now().Add(min(savePause*time.Since(began), n.slot()))
+	next := time.Now().Add(min(savePauseFactor*time.Since(began), n.slotDuration()))
 	return func() { n.proofs.savedHeight, n.proofs.nextSave = max(n.proofs.savedHeight, s.finality.Height()), next }
 }
 
 // snapshotFile is the file beside the journal with the snapshot for nodes that join.
 const snapshotFile = "snapshot"
 
-// saveFinality verifies and saves a finality in the repository, for clones and proofs, and the
-// snapshot for nodes that join.
+// saveFinality verifies the finality proof of s and saves it in the repository, where clones and row proofs
+// use it. It also writes the snapshot file.
 func (n *Node) saveFinality(ctx context.Context, s *snapshot, blocks []object.Hash) error {
 	if n.trust.IsZero() {
 		founded := n.opts.Protocol.Genesis()
@@ -239,14 +242,14 @@ func (n *Node) Answer(ctx context.Context, _ peer.ID, data []byte) ([]byte, erro
 	default:
 		return nil, errNotReady
 	}
-	if q.about == askBlocks {
+	if q.kind == reqBlocks {
 		ids, err := n.opts.Repo.FinalBlocksFrom(ctx, q.height, maxBlockIDs)
 		return blocksAnswer(ids), err
 	}
 	var answer []byte
-	err = n.ask(ctx, func() {
-		switch q.about {
-		case askSnapshot:
+	err = n.awaitInLoop(ctx, func() {
+		switch q.kind {
+		case reqSnapshot:
 			answer = n.proofs.snapshot(n.base).encode()
 		default:
 			var list [][]byte

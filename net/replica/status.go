@@ -10,7 +10,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Status is the status of a node and its engine.
+// Status describes the current state of a node and its engine.
 type Status struct {
 	consensus.Status
 	consensus.View
@@ -18,19 +18,19 @@ type Status struct {
 	Coming []key.Public // producers of the slots of one round, from View.Now on
 
 	SlotLength time.Duration
-	SlotBegan  time.Time // of View.Now; zero before the first slot
+	SlotBegan  time.Time // start of slot View.Now; zero before the first slot
 
 	Unsettled       bool        // an accepted block with content is not final
-	FinalTree       object.Hash // of the repository after the last final block
+	FinalTree       object.Hash // hash of the tree after the last final block
 	Calls           int         // calls of Do and changes of the Directory that are not final
-	Inputs, Tasks   int         // that wait for the loop, and for the worker
-	Reorganisations uint64      // times at which the head has left accepted blocks with content, since Run began
+	Inputs, Tasks   int         // lengths of the queues of the loop and of the worker
+	Reorganisations uint64      // head changes that abandoned an accepted block with content, since Run began
 
-	FinalWork      uint64            // height of the newest final block with content; 0 if that was long ago
-	Finals         map[string]uint64 // final heights that other nodes have named, by their ids
-	FinalElsewhere uint64            // highest height that so many delegates call final that one of them is honest
-	Notices        []string          // of the charter after the last final block; nobody may change them
-	Producers      []string          // likewise
+	FinalWork      uint64            // height of the newest final block with content; 0 if it is not recent
+	Finals         map[string]uint64 // final height that each peer last reported, by peer ID
+	FinalElsewhere uint64            // highest height that at least one honest delegate reports as final
+	Notices        []string          // from the charter after the last final block; must not be modified
+	Producers      []string          // from the same charter; must not be modified
 }
 
 // Status returns the status of the node. The error is ErrStopped or that of ctx.
@@ -40,28 +40,28 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 	}
 
 	var s Status
-	if err := n.ask(ctx, func() { s = n.status() }); err != nil {
+	if err := n.awaitInLoop(ctx, func() { s = n.status() }); err != nil {
 		return Status{}, err // the loop may still write to s
 	}
 	return s, nil
 }
 
-// status is Status within the loop.
+// status implements Status. It must be called in the loop.
 func (n *Node) status() Status {
-	s := Status{Status: n.engine.Status(), View: n.engine.View(), Self: n.key(), Reorganisations: n.reorganisations}
+	s := Status{Status: n.engine.Status(), View: n.engine.View(), Self: n.delegateKey(), Reorganisations: n.reorganisations}
 	s.Coming = n.engine.Producers(s.Now, int(n.genesis.RoundSlots))
-	if s.SlotLength = n.slot(); s.Now > 0 {
+	if s.SlotLength = n.slotDuration(); s.Now > 0 {
 		s.SlotBegan = time.UnixMilli(int64(n.genesis.StartOf(s.Now))).UTC()
 	}
 
 	s.Unsettled, s.FinalTree = n.head != nil && n.newestWork(n.head).height > n.final.height, n.final.tree.Hash()
 	s.Calls, s.Inputs, s.Tasks = n.calls.len()+n.changes.len(), len(n.inputs), n.worker.len()
 
-	s.Finals, s.FinalElsewhere = make(map[string]uint64, len(n.finals)), n.finalElsewhere(s.Seats)
-	for id, height := range n.finals {
+	s.Finals, s.FinalElsewhere = make(map[string]uint64, len(n.peerFinals)), n.finalElsewhere(s.Seats)
+	for id, height := range n.peerFinals {
 		s.Finals[string(id)] = height
 	}
-	for _, m := range slices.Backward(n.past) {
+	for _, m := range slices.Backward(n.recentFinal) {
 		if !m.idle {
 			s.FinalWork = m.height
 			break
@@ -74,25 +74,24 @@ func (n *Node) status() Status {
 	return s
 }
 
-// finalElsewhere returns the highest height that more delegates have called final than may lie.
+// finalElsewhere returns the highest height that more delegates report as final than can be faulty.
 func (n *Node) finalElsewhere(seats []consensus.Seat) uint64 {
 	if len(seats) == 0 {
 		return 0
 	}
 
-	said := make([]uint64, len(seats))
+	reported := make([]uint64, len(seats))
 	for i, seat := range seats {
 		if id, known := n.opts.Where(seat.Key); known {
-			said[i] = n.finals[id]
+			reported[i] = n.peerFinals[id]
 		}
 	}
-	slices.Sort(said)
-	return said[consensus.Quorum(len(said))-1]
+	slices.Sort(reported)
+	return reported[consensus.Quorum(len(reported))-1]
 }
 
-// moveHead follows the engine to another head, and counts a reorganisation if changes that were accepted are
-// left behind.
-func (n *Node) moveHead(to *position) {
+// moveHead sets the head, and counts a reorganisation if that abandons an accepted block with content.
+func (n *Node) moveHead(to *blockState) {
 	if n.head != nil && to != nil {
 		if work := n.newestWork(n.head); work.height > n.final.height && !to.descendsFrom(work) {
 			n.reorganisations++
@@ -101,16 +100,16 @@ func (n *Node) moveHead(to *position) {
 	n.head = to
 }
 
-func (v *callQueue) len() int {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return len(v.waiting) + len(v.placed) + len(v.after)
+func (q *callQueue) len() int {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.waiting) + len(q.inBlocks) + len(q.final)
 }
 
-func (h *worker) len() int {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return len(h.queue)
+func (w *worker) len() int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return len(w.queue)
 }
 
 // Seated reports whether this node's delegate is elected, or will be after the next handover.
@@ -118,19 +117,19 @@ func (n *Node) Seated() bool { return n.seated.Load() }
 
 func (n *Node) hasSeat() bool {
 	v := n.engine.View()
-	return n.opts.Signer != nil && v.HasSeat(n.key())
+	return n.opts.Signer != nil && v.HasSeat(n.delegateKey())
 }
 
 // renewPause is the pause between attempts to register a hash chain. The engine repeats its request.
 const renewPause = time.Hour
 
-// renew registers another hash chain for this node's delegate.
-func (n *Node) renew(anchor object.Hash) {
+// renewHashChain registers a new hash chain for this node's delegate, at most once per renewPause.
+func (n *Node) renewHashChain(anchor object.Hash) {
 	now := n.opts.Clock()
-	if n.opts.Renew == nil || now.Sub(n.renewed) < renewPause {
+	if n.opts.Renew == nil || now.Sub(n.renewedAt) < renewPause {
 		return
 	}
-	n.renewed = now
+	n.renewedAt = now
 	n.inBackground(func(ctx context.Context) func() {
 		if err := n.opts.Renew(ctx, anchor); err != nil && ctx.Err() == nil {
 			n.log.Error("hash chain not registered", "error", err.Error())

@@ -14,12 +14,12 @@ import (
 // No liar alone makes a node believe that it is behind.
 func TestFinalElsewhere(t *testing.T) {
 	for want, said := range map[uint64][]uint64{9: {9}, 8: {0, 8, 0}, 0: {0, 99, 0, 0}, 7: {7, 99, 0, 3}} {
-		n := &Node{finals: map[peer.ID]uint64{}}
+		n := &Node{peerFinals: map[peer.ID]uint64{}}
 		n.opts.Where = func(k key.Public) (peer.ID, bool) { return peer.ID(fmt.Sprint(k[0])), true }
 
 		var seats []consensus.Seat
 		for i, height := range said {
-			seats, n.finals[peer.ID(fmt.Sprint(i))] = append(seats, consensus.Seat{Key: key.Public{byte(i)}}), height
+			seats, n.peerFinals[peer.ID(fmt.Sprint(i))] = append(seats, consensus.Seat{Key: key.Public{byte(i)}}), height
 		}
 		if got := n.finalElsewhere(seats); got != want {
 			t.Errorf("%v: %d", said, got)
@@ -42,14 +42,14 @@ func TestNothingWaitsAtAFollower(t *testing.T) {
 
 // Only a head that leaves changes behind is a reorganisation.
 func TestReorganisationsAreCounted(t *testing.T) {
-	after := func(parent *position, idle bool) *position {
-		return &position{parent: parent, height: parent.height + 1, idle: idle}
+	after := func(parent *blockState, idle bool) *blockState {
+		return &blockState{parent: parent, height: parent.height + 1, idle: idle}
 	}
-	final := &position{height: 7}
+	final := &blockState{height: 7}
 	work, idle := after(final, false), after(final, true)
 
 	for name, c := range map[string]struct {
-		from, to *position
+		from, to *blockState
 		want     uint64
 	}{
 		"onwards":                  {work, after(work, false), 0},

@@ -15,119 +15,120 @@ import (
 	"aergo/repo/object"
 )
 
-// turnResult is the change of the repository by this node's delegate in its turn.
+// turnResult is the outcome of this delegate's turn to build a block.
 type turnResult struct {
-	tree  *directorytree.Tree
-	turns consensus.Change // of the electorate
-	calls []*call
+	tree       *directorytree.Tree
+	electorate consensus.Change // change of the electorate by the block
+	calls      []*call
 
-	charter *governance.Charter // of the tree; nil if that is the parent's
+	charter *governance.Charter // charter of tree; nil if it is the parent's
 }
 
-// produce answers a Produce with a block of all waiting work, with an idle block, or not at all.
+// produce answers a Produce with a block of the waiting work, with an idle block, or with no block.
 func (n *Node) produce(p consensus.Produce) {
-	parent := n.positions[p.Header.Parent]
-	if parent == nil || p.Header.Slot <= n.silentTo && !n.genesis.Prompt {
+	parent := n.states[p.Header.Parent]
+	if parent == nil || p.Header.Slot <= n.silentUntil && !n.genesis.Prompt {
 		return
 	}
-	if n.closing != nil {
+	if n.transition != nil {
 		n.decline()
 		return
 	}
-	if n.isClosed(parent) || parent.unknownChange() != nil {
+	if n.isClosed(parent) || parent.checkDueAmendment() != nil {
 		p.Body = nil
-		n.answer(p, parent, &turnResult{tree: parent.tree}) // it only votes
+		n.buildBlock(p, parent, &turnResult{tree: parent.tree}) // an idle block
 		return
 	}
-	// A resting chain never decides about other forks, so calls do not wait for blocks there.
-	if n.newestWork(parent).height <= n.final.height && n.calls.sort(n.isPast, func(id object.Hash) bool { m := n.positions[id]; return m != nil && parent.descendsFrom(m) }) {
-		n.follow()
+	// An idle chain never finalizes anything that would rule out other forks, so calls must not keep waiting
+	// for blocks on those forks.
+	if n.newestWork(parent).height <= n.final.height && n.calls.reclassify(n.isRecentFinal, func(id object.Hash) bool { result := n.states[id]; return result != nil && parent.descendsFrom(result) }) {
+		n.queueRefUpdate()
 	}
 	if !n.hasWork() {
-		n.answer(p, parent, &turnResult{tree: parent.tree})
+		n.buildBlock(p, parent, &turnResult{tree: parent.tree})
 		return
 	}
-	ends := time.UnixMilli(int64(n.genesis.StartOf(p.Header.Slot + 1)))
+	deadline := time.UnixMilli(int64(n.genesis.StartOf(p.Header.Slot + 1)))
 	if n.genesis.Prompt {
-		ends = n.opts.Clock().Add(pauseLimit)
+		deadline = n.opts.Clock().Add(pauseLimit)
 	}
-	n.asked, n.pacemaker.turnBegan, n.work.barren = p.Header.Slot, n.opts.Clock(), true
+	n.turnSlot, n.pacemaker.turnBegan, n.work.foundNothing = p.Header.Slot, n.opts.Clock(), true
 	n.worker.enqueue(func(ctx context.Context) func() {
-		m, err := n.turn(ctx, parent, ends)
+		result, err := n.runTurn(ctx, parent, deadline)
 		if err != nil {
 			n.log.Error("turn", "slot", p.Header.Slot, "error", err.Error())
-			m = &turnResult{tree: parent.tree}
+			result = &turnResult{tree: parent.tree}
 		}
 		return func() {
 			n.pacemaker.turnBegan = time.Time{}
-			n.work.barren = n.work.barren && m.tree == parent.tree
-			n.answer(p, parent, m)
-			n.tellWork()
+			n.work.foundNothing = n.work.foundNothing && result.tree == parent.tree
+			n.buildBlock(p, parent, result)
+			n.reportWork()
 		}
 	})
 }
 
-// newestWork returns the newest block up to another one that is not idle.
-func (n *Node) newestWork(on *position) *position {
+// newestWork returns the newest block with content at or below on. It stops at the last final block.
+func (n *Node) newestWork(on *blockState) *blockState {
 	for on.idle && on.parent != nil {
 		on = on.parent
 	}
 	return on
 }
 
-// turn executes calls, submissions and changes of the Directory after a parent block. It stops to
-// take calls and submissions after a part of the slot, because all other nodes have to execute
-// them, too. After the end of the slot it does nothing.
-func (n *Node) turn(ctx context.Context, parent *position, ends time.Time) (*turnResult, error) {
-	m := &turnResult{tree: parent.tree}
-	if !n.opts.Clock().Before(ends) {
-		return m, nil // the worker was busy, and the slot is over
+// runTurn executes the waiting calls, submissions and Directory changes on top of parent. It stops taking
+// calls and submissions after a fraction of the slot, because every other node has to execute them too. If
+// the deadline has already passed, it does nothing.
+func (n *Node) runTurn(ctx context.Context, parent *blockState, deadline time.Time) (*turnResult, error) {
+	result := &turnResult{tree: parent.tree}
+	if !n.opts.Clock().Before(deadline) {
+		return result, nil // the worker was busy, and the slot is over
 	}
 	sandbox, err := n.sandboxAt(ctx, parent.tree)
 	if err != nil {
 		return nil, err
 	}
 	if erasing, err := sandbox.IsErasing(ctx); err != nil || erasing {
-		return m, err // only idle blocks follow until it is final
+		return result, err // only idle blocks may follow until the erasure is final
 	}
-	if parent.isDue() {
-		m.tree, err = sandbox.Enact(ctx, parent.charter.Due.Number)
+	if parent.hasDueAmendment() {
+		result.tree, err = sandbox.Enact(ctx, parent.charter.Due.Number)
 	} else {
-		changes, within := n.changes.take(), n.slot()/turnShare
-		if m.calls, err = n.calls.run(ctx, sandbox, n.calls.take(), within); err == nil {
-			m.tree, err = sandbox.PrepareProposal(ctx, changes, within)
+		changes, limit := n.changes.take(), n.slotDuration()/turnShare
+		if result.calls, err = n.calls.run(ctx, sandbox, n.calls.take(), limit); err == nil {
+			result.tree, err = sandbox.PrepareProposal(ctx, changes, limit)
 		}
 	}
 	if err == nil {
 		_, err = n.openSubmissions(ctx)
 	}
 	if err == nil {
-		m.turns, m.charter, err = n.electorates(ctx, parent.tree, m.tree)
+		result.electorate, result.charter, err = n.electorateChange(ctx, parent.tree, result.tree)
 	}
 	if err != nil {
-		n.calls.requeue(m.calls)
+		n.calls.requeue(result.calls)
 		n.sandbox = nil // its state is unknown after an error
 		return nil, err
 	}
-	return m, nil
+	return result, nil
 }
 
-// turnShare is the part of a slot, one in turnShare, that submissions may take; calls may take as
-// much. The other nodes need the rest to execute them.
+// turnShare limits the time of a turn: submissions may take 1/turnShare of a slot, and so may calls. Peers
+// need the rest of the slot to execute them.
 const turnShare = 3
 
 // openSubmissions returns the submissions that were accepted here and are not final, and updates
-// waiting.
+// hasOpenSubmissions.
 func (n *Node) openSubmissions(ctx context.Context) ([]repo.Submission, error) {
-	n.waiting.Store(false)
+	n.hasOpenSubmissions.Store(false)
 	open, err := n.opts.Repo.OpenSubmissions(ctx)
 	if len(open) > 0 || err != nil {
-		n.waiting.Store(true)
+		n.hasOpenSubmissions.Store(true)
 	}
 	return open, err
 }
 
-// sandboxAt returns the sandbox at a tree. It fetches missing blocks.
+// sandboxAt returns the sandbox, moved to a tree. It fetches missing blocks from peers.
 func (n *Node) sandboxAt(ctx context.Context, tree *directorytree.Tree) (*statemachine.Sandbox, error) {
 	err := n.moveSandbox(ctx, tree)
 	if errors.Is(err, statemachine.ErrAbsent) {
@@ -150,60 +151,61 @@ func (n *Node) moveSandbox(ctx context.Context, tree *directorytree.Tree) (err e
 	return err
 }
 
-// answer gives the engine a block with the result of a turn.
-func (n *Node) answer(p consensus.Produce, parent *position, m *turnResult) {
-	idle := m.tree == parent.tree
+// buildBlock builds a block from the result of a turn, and passes it to the engine.
+func (n *Node) buildBlock(p consensus.Produce, parent *blockState, result *turnResult) {
+	idle := result.tree == parent.tree
 	if idle && p.Rests && len(p.Body) == 0 {
-		n.answerUnchanged(m.calls, parent)
+		n.answerUnchanged(result.calls, parent)
 		n.decline()
 		return
 	}
 	h := p.Header
 	state, known := n.engine.State(parent.id)
 	if !known {
-		n.calls.requeue(m.calls) // the parent's fork has lost in the meantime
+		n.calls.requeue(result.calls) // the parent's fork has been abandoned in the meantime
 		n.decline()
 		return
 	}
-	body := n.engine.Body(parent.id, p.Body, m.turns)
+	body := n.engine.Body(parent.id, p.Body, result.electorate)
 	h.Operations = consensus.HashBody(body)
 	var data []byte
 	if !idle {
-		c := directorytree.Content{Tree: m.tree.Hash(), Engine: object.Sum(state), History: parent.history.Root(), Change: directorytree.Diff(parent.tree, m.tree)}
+		c := directorytree.Content{Tree: result.tree.Hash(), Engine: object.Sum(state), History: parent.history.Root(), Change: directorytree.Diff(parent.tree, result.tree)}
 		data = c.Encode()
-		n.contents.keep(data)
+		n.contents.add(data)
 		h.Content = object.Sum(data)
 	}
 	raw := h.Encode()
 	id := object.Sum(raw)
-	n.positions[id] = &position{id: id, height: h.Height, raw: raw, parent: parent, tree: m.tree, history: parent.history.Append(id), idle: idle, content: data}
-	n.positions[id].charter = cmp.Or(m.charter, parent.charter)
+	n.states[id] = &blockState{id: id, height: h.Height, raw: raw, parent: parent, tree: result.tree, history: parent.history.Append(id), idle: idle, content: data}
+	n.states[id].charter = cmp.Or(result.charter, parent.charter)
 	if idle {
-		n.answerUnchanged(m.calls, parent)
+		n.answerUnchanged(result.calls, parent)
 	} else {
-		n.positions[id].before = n.snapshotAt(parent, state)
-		n.calls.placeIn(m.calls, id)
+		n.states[id].parentSnapshot = n.snapshotAt(parent, state)
+		n.calls.markInBlock(result.calls, id)
 	}
 	n.step(consensus.Built{Raw: raw, Body: body})
 	if idle {
 		return
 	}
 	if _, known := n.engine.State(id); !known {
-		delete(n.positions, id) // the engine has refused it because the slot is over
-		n.calls.lost(id)
+		delete(n.states, id) // the engine has refused it because the slot is over
+		n.calls.requeueBlock(id)
 	}
 }
 
-// decline answers a Produce with no block. Only prompt engines wait for that.
+// decline answers a Produce with no block. Only engines with Genesis.Prompt wait for such an answer.
 func (n *Node) decline() {
 	if n.genesis.Prompt {
 		n.step(consensus.Built{})
 	}
 }
 
-// executed answers an Execute. v is valid if invalid is nil.
-func (n *Node) executed(b *consensus.Block, parent *position, v verdict, invalid error) {
-	var state []byte // only blocks with content have its hash
+// finishExecution runs the last checks on a block, and answers the engine's Execute. If invalid is not nil,
+// the block has already been rejected and v is ignored.
+func (n *Node) finishExecution(b *consensus.Block, parent *blockState, v executionResult, invalid error) {
+	var state []byte // only blocks with content commit to the engine's state
 	if !b.Content.IsZero() {
 		state, _ = n.engine.State(parent.id)
 	}
@@ -215,33 +217,33 @@ func (n *Node) executed(b *consensus.Block, parent *position, v verdict, invalid
 		n.step(consensus.Executed{ID: b.ID})
 		return
 	}
-	if n.positions[b.Parent] != nil {
-		n.positions[b.ID] = v.position
-		if !v.position.idle {
-			v.position.before = n.snapshotAt(parent, state)
+	if n.states[b.Parent] != nil {
+		n.states[b.ID] = v.state
+		if !v.state.idle {
+			v.state.parentSnapshot = n.snapshotAt(parent, state)
 		}
 	}
 	n.step(consensus.Executed{ID: b.ID, Valid: true})
 }
 
-// followTask moves the refs to the engine's head and last final block, and then answers callers
-// whose changes are final.
-func (n *Node) followTask(ctx context.Context) func() {
+// updateRefsTask moves the refs to the engine's head and last final block, and then answers the callers whose
+// changes are final.
+func (n *Node) updateRefsTask(ctx context.Context) func() {
 	var accepted, final *directorytree.Tree
 	var done []*call
 	var unknown error
-	if n.ask(ctx, func() {
-		n.follows = false
-		accepted, final, done = n.head.tree, n.final.tree, n.calls.settled()
-		unknown = n.final.unknownChange()
+	if n.awaitInLoop(ctx, func() {
+		n.refUpdateQueued = false
+		accepted, final, done = n.head.tree, n.final.tree, n.calls.takeFinal()
+		unknown = n.final.checkDueAmendment()
 	}) != nil {
 		return nil
 	}
-	if accepted != n.followed[0] || final != n.followed[1] {
-		if err := n.followTo(ctx, accepted, final); err != nil {
+	if accepted != n.appliedTrees[0] || final != n.appliedTrees[1] {
+		if err := n.moveRefs(ctx, accepted, final); err != nil {
 			return func() { n.failure = err }
 		}
-		if n.followed[1] == nil || n.followed[1].Service != final.Service {
+		if n.appliedTrees[1] == nil || n.appliedTrees[1].Service != final.Service {
 			if n.opts.Governed != nil {
 				if err := n.opts.Governed(ctx); err != nil {
 					return func() { n.failure = err }
@@ -249,19 +251,19 @@ func (n *Node) followTask(ctx context.Context) func() {
 			}
 			n.directoryChanged.notify()
 		}
-		n.followed = [2]*directorytree.Tree{accepted, final}
+		n.appliedTrees = [2]*directorytree.Tree{accepted, final}
 	}
-	for _, v := range done {
-		v.done <- v.found
+	for _, c := range done {
+		c.done <- c.result
 	}
 	if unknown != nil {
 		return func() { n.failure = unknown }
 	}
-	return n.tellWork
+	return n.reportWork
 }
 
-// key returns the public key of this node's delegate, and zero if the node only follows.
-func (n *Node) key() key.Public {
+// delegateKey returns the public key of this node's delegate, or zero if the node only follows.
+func (n *Node) delegateKey() key.Public {
 	if n.opts.Signer == nil {
 		return key.Public{}
 	}

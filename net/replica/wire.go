@@ -15,18 +15,18 @@ const wireVersion = 1
 
 // Types of messages.
 const (
-	aboutConsensus   = 1 // message of an engine, with the contents of the blocks in it
-	aboutSubmissions = 2 // submissions that wait for a block
-	aboutWork        = 3 // the sender's block takes longer than its slot
-	aboutEpoch       = 4 // the sender's epoch, if it is not the first, around a message of an engine, a vote or nothing
-	aboutOpening     = 5 // vote for the opening of the next epoch
+	msgConsensus   = 1 // message of an engine, with the contents of the blocks in it
+	msgSubmissions = 2 // submissions that wait for a block
+	msgBusy        = 3 // the sender is still building its block
+	msgEpoch       = 4 // envelope with the sender's epoch, around an engine message, a vote or nothing
+	msgOpening     = 5 // vote for the opening of the next epoch
 )
 
 // Types of requests.
 const (
-	askContents = 1 // contents of blocks by their hashes
-	askSnapshot = 2
-	askBlocks   = 3 // ids of final blocks from a height on
+	reqContents = 1 // contents of blocks by their hashes
+	reqSnapshot = 2
+	reqBlocks   = 3 // IDs of final blocks from a given height on
 )
 
 // Bounds of messages.
@@ -46,15 +46,15 @@ type peerMessage struct {
 	epoch       uint64 // height of the opening of the sender's epoch
 }
 
-// inEpoch encodes a message of the epoch that was opened at a height. Those of the first epoch stay as they
-// are.
-func inEpoch(height uint64, message []byte) []byte {
+// wrapInEpoch wraps a message in an envelope that names the epoch opened at height. Messages of the first
+// epoch, height 0, have no envelope.
+func wrapInEpoch(height uint64, message []byte) []byte {
 	if height == 0 {
 		return message
 	}
 	b := object.AppendArray(make([]byte, 0, len(message)+24), 4)
 	b = object.AppendUint(b, wireVersion)
-	b = object.AppendUint(b, aboutEpoch)
+	b = object.AppendUint(b, msgEpoch)
 	b = object.AppendUint(b, height)
 	return object.AppendBytes(b, message)
 }
@@ -63,15 +63,15 @@ func inEpoch(height uint64, message []byte) []byte {
 func voteMessage(v *epoch.Vote) []byte {
 	b := object.AppendArray(nil, 3)
 	b = object.AppendUint(b, wireVersion)
-	b = object.AppendUint(b, aboutOpening)
+	b = object.AppendUint(b, msgOpening)
 	return object.AppendBytes(b, v.Encode())
 }
 
-// busyMessage encodes the message that this node's block for a slot takes longer.
+// busyMessage encodes the notice that this node is still building its block for a slot.
 func busyMessage(slot uint64) []byte {
 	b := object.AppendArray(nil, 3)
 	b = object.AppendUint(b, wireVersion)
-	b = object.AppendUint(b, aboutWork)
+	b = object.AppendUint(b, msgBusy)
 	return object.AppendUint(b, slot)
 }
 
@@ -79,28 +79,28 @@ func busyMessage(slot uint64) []byte {
 func consensusMessage(m consensus.Message, contents [][]byte) []byte {
 	b := object.AppendArray(nil, 4)
 	b = object.AppendUint(b, wireVersion)
-	b = object.AppendUint(b, aboutConsensus)
+	b = object.AppendUint(b, msgConsensus)
 	b = object.AppendBytes(b, consensus.EncodeMessage(m))
-	return appendAll(b, contents)
+	return appendByteStrings(b, contents)
 }
 
 // submissionsMessage encodes submissions.
 func submissionsMessage(all []repo.Submission) []byte {
 	b := object.AppendArray(nil, 3)
 	b = object.AppendUint(b, wireVersion)
-	b = object.AppendUint(b, aboutSubmissions)
+	b = object.AppendUint(b, msgSubmissions)
 	b = object.AppendArray(b, len(all))
 	for _, s := range all {
 		b = object.AppendArray(b, 4)
 		b = object.AppendText(b, string(s.Branch))
 		b = object.AppendBytes(b, s.Batch)
 		b = object.AppendBytes(b, s.Seal)
-		b = appendAll(b, s.Chunks)
+		b = appendByteStrings(b, s.Chunks)
 	}
 	return b
 }
 
-func appendAll(b []byte, list [][]byte) []byte {
+func appendByteStrings(b []byte, list [][]byte) []byte {
 	b = object.AppendArray(b, len(list))
 	for _, x := range list {
 		b = object.AppendBytes(b, x)
@@ -108,12 +108,13 @@ func appendAll(b []byte, list [][]byte) []byte {
 	return b
 }
 
-// readMessage decodes a message. It keeps data. The error wraps object.ErrMalformed.
+// readMessage decodes a message. The result retains data. The error wraps object.ErrMalformed.
 func readMessage(read consensus.Reader, data []byte) (*peerMessage, error) {
 	return readInEpoch(read, data, 0)
 }
 
-// readInEpoch is readMessage for the inside of a message that names an epoch, or with 0 for a whole one.
+// readInEpoch decodes the message inside the envelope of the epoch opened at height, or a top-level message
+// if height is 0.
 func readInEpoch(read consensus.Reader, data []byte, height uint64) (*peerMessage, error) {
 	if len(data) > maxMessageBytes {
 		return nil, fmt.Errorf("%w: message of %d bytes", object.ErrMalformed, len(data))
@@ -122,25 +123,25 @@ func readInEpoch(read consensus.Reader, data []byte, height uint64) (*peerMessag
 	items := r.Array(4)
 	r.Version(wireVersion)
 	m := &peerMessage{epoch: height}
-	switch about := r.UintMax(aboutOpening); {
+	switch about := r.UintMax(msgOpening); {
 	case r.Err() != nil:
-	case about == aboutConsensus && items == 4:
+	case about == msgConsensus && items == 4:
 		inner := r.Bytes(consensus.MaxMessageBytes)
-		m.contents = readAll(r, consensus.MaxRun, directorytree.MaxContentBytes)
+		m.contents = readByteStrings(r, consensus.MaxRun, directorytree.MaxContentBytes)
 		if r.Err() == nil {
 			var err error
 			if m.consensus, err = consensus.DecodeMessage(read, inner); err != nil {
 				return nil, err
 			}
 		}
-	case about == aboutOpening && items == 3:
+	case about == msgOpening && items == 3:
 		var err error
 		if m.vote, err = epoch.DecodeVote(r.Bytes(consensus.MaxBodyBytes)); err != nil {
 			return nil, err
 		}
 	case height > 0:
 		r.Fail("message %d in an epoch", about)
-	case about == aboutEpoch && items == 4:
+	case about == msgEpoch && items == 4:
 		m.epoch = r.Uint()
 		inner := r.Bytes(maxMessageBytes)
 		if m.epoch == 0 {
@@ -149,9 +150,9 @@ func readInEpoch(read consensus.Reader, data []byte, height uint64) (*peerMessag
 		if r.End() == nil && len(inner) > 0 {
 			return readInEpoch(read, inner, m.epoch)
 		}
-	case about == aboutSubmissions && items == 3:
+	case about == msgSubmissions && items == 3:
 		m.submissions = readSubmissions(r)
-	case about == aboutWork && items == 3:
+	case about == msgBusy && items == 3:
 		if m.busy = r.Uint(); m.busy == 0 {
 			r.Fail("no slot")
 		}
@@ -170,7 +171,7 @@ func readSubmissions(r *object.Reader) []repo.Submission {
 		r.ArrayOf(4)
 		s := repo.Submission{
 			Branch: ref.Name(r.Text(256)), Batch: r.Bytes(object.MaxSizeBytes), Seal: r.Bytes(object.SealSize),
-			Chunks: readAll(r, object.MaxChunks, object.MaxSizeBytes),
+			Chunks: readByteStrings(r, object.MaxChunks, object.MaxSizeBytes),
 		}
 		if r.Err() != nil {
 			return nil
@@ -180,7 +181,7 @@ func readSubmissions(r *object.Reader) []repo.Submission {
 	return all
 }
 
-func readAll(r *object.Reader, most, maxBytes int) [][]byte {
+func readByteStrings(r *object.Reader, most, maxBytes int) [][]byte {
 	var list [][]byte
 	for range r.Array(most) {
 		x := r.Bytes(maxBytes)
@@ -194,15 +195,15 @@ func readAll(r *object.Reader, most, maxBytes int) [][]byte {
 
 // request is a request to another node.
 type request struct {
-	about  uint64
-	hashes []object.Hash // of askContents
-	height uint64        // of askBlocks
+	kind   uint64
+	hashes []object.Hash // for reqContents
+	height uint64        // of reqBlocks
 }
 
 func (q *request) encode() []byte {
 	b := object.AppendArray(nil, 4)
 	b = object.AppendUint(b, wireVersion)
-	b = object.AppendUint(b, q.about)
+	b = object.AppendUint(b, q.kind)
 	b = object.AppendArray(b, len(q.hashes))
 	for _, h := range q.hashes {
 		b = object.AppendHash(b, h)
@@ -215,7 +216,7 @@ func readRequest(data []byte) (*request, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(4)
 	r.Version(wireVersion)
-	q := &request{about: r.UintMax(askBlocks)}
+	q := &request{kind: r.UintMax(reqBlocks)}
 	for range r.Array(consensus.MaxRun) {
 		q.hashes = append(q.hashes, r.Hash())
 	}
@@ -223,7 +224,7 @@ func readRequest(data []byte) (*request, error) {
 	return q, r.End()
 }
 
-// blocksAnswer encodes ids of blocks, lowest first.
+// blocksAnswer encodes IDs of blocks, lowest first.
 func blocksAnswer(ids []object.Hash) []byte {
 	b := object.AppendArray(nil, len(ids))
 	for _, id := range ids {
@@ -242,10 +243,10 @@ func readBlocksAnswer(data []byte) ([]object.Hash, error) {
 }
 
 // contentsAnswer encodes contents in any order.
-func contentsAnswer(contents [][]byte) []byte { return appendAll(nil, contents) }
+func contentsAnswer(contents [][]byte) []byte { return appendByteStrings(nil, contents) }
 
 func readContentsAnswer(data []byte) ([][]byte, error) {
 	r := object.NewReader(data)
-	list := readAll(r, consensus.MaxRun, directorytree.MaxContentBytes)
+	list := readByteStrings(r, consensus.MaxRun, directorytree.MaxContentBytes)
 	return list, r.End()
 }

@@ -10,61 +10,64 @@ import (
 	"aergo/repo"
 )
 
-// workWatch tells a prompt engine when something waits for a block. Other engines ask in every slot.
+// workWatch holds the state for reporting work to an engine with Genesis.Prompt. Other engines ask for a
+// block in every slot, and need no reports.
 type workWatch struct {
-	arrived atomic.Bool // the loop has yet to hear of new work
+	arrived atomic.Bool // a notice of new work is queued for the loop
 
-	// The following fields belong to the loop.
-	barren   bool // the last turn found nothing to do, and nothing has arrived since
-	sweeping bool // sweepTask is queued
-	swept    time.Time
+	// The following fields are accessed only by the loop.
+	foundNothing bool // the last turn found nothing to do, and nothing has arrived since
+	sweeping     bool // sweepTask is queued
+	sweptAt      time.Time
 }
 
-// sweepsInSlot is how often in a slot a node looks whether its submissions still need a block. An engine
-// takes work that waits for half a slot as a sign that the leader has not got it.
-const sweepsInSlot = 4
+// sweepsPerSlot is how often per slot a node checks whether its submissions still need a block. It must be
+// more than twice, because an engine takes work that has waited half a slot as a sign that the leader lacks
+// it.
+const sweepsPerSlot = 4
 
-// hasWork reports whether something may need a block.
+// hasWork reports whether any call, submission or amendment may need a block.
 func (n *Node) hasWork() bool {
-	return n.calls.any() || n.changes.any() || n.opts.Repo.HasRelayed() || n.waiting.Load() || n.head.isDue()
+	return n.calls.hasWaiting() || n.changes.hasChanges() || n.opts.Repo.HasRelayed() || n.hasOpenSubmissions.Load() || n.head.hasDueAmendment()
 }
 
-// workArrived has the loop tell the engine of new work. It must not be called in the loop.
-func (n *Node) workArrived() {
+// notifyWork makes the loop report new work to the engine. It must not be called from the loop.
+func (n *Node) notifyWork() {
 	if n.work.arrived.Swap(true) {
 		return
 	}
-	n.do(func() {
+	n.runInLoop(func() {
 		n.work.arrived.Store(false)
-		n.work.barren = false
-		n.tellWork()
+		n.work.foundNothing = false
+		n.reportWork()
 	})
 }
 
-// tellWork tells the engine what waits, but not during a turn, which may take it all. After a turn in vain it
-// keeps silent until the next sweep: work that has to wait must not keep the delegates spinning.
-func (n *Node) tellWork() {
-	if n.engine == nil || !n.genesis.Prompt || n.work.barren || !n.pacemaker.turnBegan.IsZero() {
+// reportWork sends the engine a Work input, except during a turn, which may consume all the work. After a
+// turn that found nothing to do, it stays silent until new work arrives or the next sweep: work that cannot
+// be included yet must not keep the delegates spinning.
+func (n *Node) reportWork() {
+	if n.engine == nil || !n.genesis.Prompt || n.work.foundNothing || !n.pacemaker.turnBegan.IsZero() {
 		return
 	}
-	n.step(consensus.Work{NowMillis: uint64(n.opts.Clock().UnixMilli()), Waits: n.hasWork(), Own: n.calls.any()})
+	n.step(consensus.Work{NowMillis: uint64(n.opts.Clock().UnixMilli()), Waits: n.hasWork(), Own: n.calls.hasWaiting()})
 }
 
-// sweep queues a sweepTask if one is due. Unless the engine is prompt, those who have a seat have turns
-// instead.
+// sweep queues a sweepTask if it is due. With an engine that is not Prompt, delegates need no sweeps, because
+// their regular turns do the same job.
 func (n *Node) sweep(now time.Time) {
-	if n.work.sweeping || now.Sub(n.work.swept).Abs() < n.slot()/sweepsInSlot {
+	if n.work.sweeping || now.Sub(n.work.sweptAt).Abs() < n.slotDuration()/sweepsPerSlot {
 		return
 	}
-	if needed := n.genesis.Prompt && n.hasWork() || !n.Seated() && n.changes.any(); !needed {
+	if needed := n.genesis.Prompt && n.hasWork() || !n.Seated() && n.changes.hasChanges(); !needed {
 		return
 	}
 	n.work.sweeping = true
 	n.worker.enqueue(n.sweepTask)
 }
 
-// sweepTask forgets the submissions that final blocks have decided. A turn does that, too, but a node may
-// have none for a long time.
+// sweepTask drops the submissions that final blocks have decided. A turn does that too, but a node may go
+// without a turn for a long time.
 func (n *Node) sweepTask(ctx context.Context) func() {
 	err := n.opts.Repo.ForgetDecided(ctx)
 	if err == nil {
@@ -73,15 +76,15 @@ func (n *Node) sweepTask(ctx context.Context) func() {
 	if err != nil && ctx.Err() == nil {
 		n.log.Error("submissions not swept", "error", err.Error())
 	}
-	n.changes.add(n.stillOpen(ctx, n.changes.take()))
+	n.changes.add(n.filterApplicable(ctx, n.changes.take()))
 
 	return func() {
-		n.work.sweeping, n.work.swept, n.work.barren = false, n.opts.Clock(), false
-		n.tellWork()
+		n.work.sweeping, n.work.sweptAt, n.work.foundNothing = false, n.opts.Clock(), false
+		n.reportWork()
 	}
 }
 
-// stillOpen returns those changes of the Directory that its next block could hold.
-func (n *Node) stillOpen(ctx context.Context, changes []repo.Submission) []repo.Submission {
+// filterApplicable returns the Directory changes that the next block could still include.
+func (n *Node) filterApplicable(ctx context.Context, changes []repo.Submission) []repo.Submission {
 	return slices.DeleteFunc(changes, func(s repo.Submission) bool { return n.opts.Repo.CheckDirectoryChange(ctx, s) != nil })
 }

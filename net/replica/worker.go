@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// worker runs tasks that take long, one after the other, in its own goroutine.
+// worker runs slow tasks one at a time, in its own goroutine.
 type worker struct {
 	mu     sync.Mutex
 	queue  []task
@@ -14,29 +14,29 @@ type worker struct {
 	done   chan struct{} // closed when the goroutine has ended; nil before start
 }
 
-// task is a function for the worker. The loop runs the function that it returns, unless that is nil.
+// task is a job for the worker. If it returns a function, the loop runs that function.
 type task func(ctx context.Context) (after func())
 
 func newWorker() *worker { return &worker{wake: make(chan struct{}, 1)} }
 
 // start starts the goroutine. loop runs a function in the node's loop.
-func (h *worker) start(ctx context.Context, loop func(func()) bool) {
-	h.done = make(chan struct{})
+func (w *worker) start(ctx context.Context, loop func(func()) bool) {
+	w.done = make(chan struct{})
 	go func() {
-		defer close(h.done)
+		defer close(w.done)
 		for {
-			h.mu.Lock()
-			if h.closed {
-				h.mu.Unlock()
+			w.mu.Lock()
+			if w.closed {
+				w.mu.Unlock()
 				return
 			}
 			var next task
-			if len(h.queue) > 0 {
-				next, h.queue = h.queue[0], h.queue[1:]
+			if len(w.queue) > 0 {
+				next, w.queue = w.queue[0], w.queue[1:]
 			}
-			h.mu.Unlock()
+			w.mu.Unlock()
 			if next == nil {
-				<-h.wake
+				<-w.wake
 				continue
 			}
 			if after := next(ctx); after != nil {
@@ -46,38 +46,37 @@ func (h *worker) start(ctx context.Context, loop func(func()) bool) {
 	}()
 }
 
-// enqueue adds a task to the queue.
-func (h *worker) enqueue(t task) {
-	h.mu.Lock()
-	h.queue = append(h.queue, t)
-	h.mu.Unlock()
-	h.wakeUp()
+func (w *worker) enqueue(t task) {
+	w.mu.Lock()
+	w.queue = append(w.queue, t)
+	w.mu.Unlock()
+	w.wakeUp()
 }
 
-func (h *worker) wakeUp() {
+func (w *worker) wakeUp() {
 	select {
-	case h.wake <- struct{}{}:
+	case w.wake <- struct{}{}:
 	default:
 	}
 }
 
 // close drops the queue and waits for the current task. The context of tasks must have been cancelled.
-func (h *worker) close() {
-	h.mu.Lock()
-	h.closed = true
-	h.mu.Unlock()
-	h.wakeUp()
-	if h.done != nil {
-		<-h.done
+func (w *worker) close() {
+	w.mu.Lock()
+	w.closed = true
+	w.mu.Unlock()
+	w.wakeUp()
+	if w.done != nil {
+		<-w.done
 	}
 }
 
-// onWorker runs fn on the worker and waits for it. The pacemaker pauses the engine's clock meanwhile.
-func (n *Node) onWorker(ctx context.Context, fn func(ctx context.Context) error) error {
+// runOnWorker runs fn on the worker and waits for it. The pacemaker pauses the engine's clock meanwhile.
+func (n *Node) runOnWorker(ctx context.Context, fn func(ctx context.Context) error) error {
 	done := make(chan error, 1)
 	n.worker.enqueue(func(ctx context.Context) func() {
-		n.do(func() { n.pacemaker.beginExecution(n.opts.Clock()) })
-		defer n.do(n.pacemaker.endExecution)
+		n.runInLoop(func() { n.pacemaker.beginExecution(n.opts.Clock()) })
+		defer n.runInLoop(n.pacemaker.endExecution)
 		done <- fn(ctx)
 		return nil
 	})

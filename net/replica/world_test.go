@@ -177,7 +177,7 @@ func (m *member) start() {
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: level})).With("node", m.name),
 	})
 	must.Do(t, err)
-	node.farBehind, node.condenseBytes = cmp.Or(m.farBehind, node.farBehind), cmp.Or(m.condense, node.condenseBytes)
+	node.farBehind, node.compactBytes = cmp.Or(m.farBehind, node.farBehind), cmp.Or(m.condense, node.compactBytes)
 	node.tune = shortenChains
 	ctx, cancel := context.WithCancel(context.Background())
 	w.mu.Lock()

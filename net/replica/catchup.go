@@ -1,0 +1,102 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/consensus"
+	"aergo/net/peer"
+	"aergo/repo/object"
+)
+
+// farBehind is the lag, in final blocks, at which a node catches up from a snapshot. Engines store more
+// blocks than that for their peers.
+const farBehind = 500
+
+// errLaterRules is returned when a final tree has blocks or settings that need a later version of this
+// program.
+var errLaterRules = errors.New("the network uses rules that this version of aergo does not know")
+
+// catchUpIfBehind starts to catch up from a peer's snapshot if the peer is far ahead.
+func (n *Node) catchUpIfBehind(from peer.ID, s consensus.Standing) {
+	if s.Final >= n.final.height+n.farBehind {
+		n.catchUp(from, s.Final)
+	}
+}
+
+// catchUp fetches and verifies the snapshot of a peer that reports a greater height, and restarts the engine
+// from it. Attempts are at least a slot apart.
+func (n *Node) catchUp(from peer.ID, theirs uint64) {
+	if n.catchingUp || n.opts.Clock().Sub(n.caughtUpAt).Abs() < n.slotDuration() {
+		return
+	}
+	n.catchingUp = true
+	n.log.Info("far behind", "final", n.final.height, "peer", string(from), "theirs", theirs)
+
+	n.worker.enqueue(func(ctx context.Context) func() {
+		ahead, err := n.joinFrom(ctx, from)
+		if err == nil {
+			err = n.storeSnapshot(ctx, ahead)
+		}
+		return func() {
+			n.catchingUp, n.caughtUpAt = false, n.opts.Clock()
+			if err == nil {
+				err = n.skipTo(ctx, ahead)
+			}
+			if errors.Is(err, errLaterRules) {
+				n.failure = err
+			} else if err != nil {
+				n.log.Warn("still behind", "peer", string(from), "error", err.Error())
+			}
+		}
+	})
+}
+
+// skipTo restarts the engine from a peer's snapshot, if the snapshot is ahead. Within the same epoch it
+// carries over this node's promises and newer blocks. In a later epoch the node has not voted yet.
+func (n *Node) skipTo(ctx context.Context, to *startingPoint) error {
+	if to.finality == nil {
+		return fmt.Errorf("snapshot: %w: it is the beginning", consensus.ErrInvalid)
+	}
+
+	switch here, there := n.rules.Load().height, to.epoch(); {
+	case there < here, there == here && to.history.Size() <= n.final.height:
+		return nil
+	case there == here:
+		for _, r := range n.engine.Records() {
+			if r.Kind != consensus.RecordState {
+				to.own = append(to.own, n.newEntry(r))
+			}
+		}
+	}
+	n.restart(ctx, to)
+	return n.failure
+}
+
+// restart replaces the journal and the engine with new ones that begin at a starting point. Waiting calls
+// stay queued.
+func (n *Node) restart(ctx context.Context, to *startingPoint) {
+	entries := to.entries()
+	if err := n.journal.replace(&to.journalBase, entries); err != nil {
+		n.failure = fmt.Errorf("%s: %w", journalFile, err)
+		return
+	}
+
+	n.states, n.recentFinal, n.head, n.pending, n.transition = map[object.Hash]*blockState{}, nil, nil, nil, nil
+	clear(n.peerFinals)
+	n.proofs.restart(to.snapshot)
+	if to.epoch() != n.rules.Load().height {
+		n.silentUntil = 0 // slot numbers restart in a new epoch
+	}
+	if err := n.resume(ctx, &to.journalBase, entries); err != nil {
+		n.failure = err
+		return
+	}
+
+	n.calls.reclassify(func(id object.Hash) bool { return n.isRecentFinal(id) || slices.Contains(to.blocks, id) }, func(id object.Hash) bool { return n.states[id] != nil })
+	n.work.foundNothing = false
+	n.tick()
+	n.queueRefUpdate()
+}
