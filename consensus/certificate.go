@@ -57,6 +57,7 @@ func (c *Certificate) Verify(lineage object.Hash, delegates []key.Public, verifi
 	if len(c.Signed) < quorum {
 		return fmt.Errorf("certificate of %s: %w: %d signatures, want %d", c.ID.Short(), ErrInvalid, len(c.Signed), quorum)
 	}
+
 	hash := Statement(c.Branch, c.Height, c.ID, c.Delegates)
 	next := 0
 	for _, s := range c.Signed {
@@ -143,6 +144,7 @@ func (l LightClient) Accept(raw []byte, c *Certificate, keys []key.Public, read 
 		h.Lineage != l.Lineage || h.Branch != l.Branch || h.Delegates != l.Delegates || h.Height <= l.Height {
 		return l, fmt.Errorf("header %s: %w: not what its certificate or the chain so far calls for", c.ID.Short(), ErrInvalid)
 	}
+
 	if err := c.Verify(l.Lineage, keys, verifier); err != nil {
 		return l, err
 	}

@@ -89,7 +89,8 @@ func (h *Header) Encode() []byte {
 
 // Equal reports whether two headers have the same fields.
 func (h *Header) Equal(other *Header) bool {
-	return h.Lineage == other.Lineage && h.Branch == other.Branch && h.Height == other.Height && h.Slot == other.Slot && h.TimeMillis == other.TimeMillis &&
+	return h.Lineage == other.Lineage && h.Branch == other.Branch && h.Height == other.Height &&
+		h.Slot == other.Slot && h.TimeMillis == other.TimeMillis &&
 		h.Parent == other.Parent && h.Content == other.Content && h.Operations == other.Operations && h.Delegates == other.Delegates &&
 		h.NextDelegates == other.NextDelegates && h.Producer == other.Producer && bytes.Equal(h.Extra, other.Extra)
 }

@@ -80,10 +80,12 @@ func DecodeMessage(read Reader, data []byte) (Message, error) {
 	if len(data) > MaxMessageBytes {
 		return nil, fmt.Errorf("%w: message of %d bytes", object.ErrMalformed, len(data))
 	}
+
 	r := object.NewReader(data)
 	items := r.Array(7)
 	ReadVersion(r)
 	number := r.UintMax(numberNote)
+
 	var m Message
 	want := 0
 	switch number {
@@ -104,6 +106,7 @@ func DecodeMessage(read Reader, data []byte) (Message, error) {
 	default:
 		r.Fail("message %d", number)
 	}
+
 	if items != want {
 		r.Fail("message %d with %d items", number, items)
 	}

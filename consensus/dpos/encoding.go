@@ -71,7 +71,8 @@ func decodeState(g *Genesis, data []byte) (*state, error) {
 	}
 	s.sitting = s.schedule.set()
 	s.votes = readVotes(r, s.sitting)
-	if v := &s.votes; r.Err() == nil && (v.final+uint64(v.tallies.count) != s.height || v.tallies.count > 0 && v.tallies.at(v.tallies.count-1).slot != s.slot) {
+	if v := &s.votes; r.Err() == nil && (v.final+uint64(v.tallies.count) != s.height ||
+		v.tallies.count > 0 && v.tallies.at(v.tallies.count-1).slot != s.slot) {
 		r.Fail("votes do not reach up to height %d, slot %d", s.height, s.slot)
 	}
 	s.ledger = readLedger(r, nil)
@@ -140,7 +141,8 @@ func readSchedule(r *object.Reader, slot uint64) schedule {
 		taken[i] = true
 		t.order = append(t.order, int(i))
 	}
-	if t.extra = int(r.UintMax(uint64(max(len(t.seats), 1) - 1))); len(t.order) == 0 {
+	t.extra = int(r.UintMax(uint64(max(len(t.seats), 1) - 1)))
+	if len(t.order) == 0 {
 		r.Fail("nobody takes part")
 	}
 	return t

@@ -74,20 +74,24 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	if cfg.Genesis == nil || cfg.Read == nil || cfg.Verifier == nil || (cfg.Signer == nil) != (cfg.Chains == nil) {
 		return nil, errors.New("dpos: incomplete configuration")
 	}
+
 	first, err := newState(cfg.Genesis)
 	if err != nil {
 		return nil, err
 	}
 	joined := len(records) > 0 && records[0].Kind == consensus.RecordState
 	if joined {
-		if first, err = decodeState(cfg.Genesis, records[0].Data); err != nil {
+		first, err = decodeState(cfg.Genesis, records[0].Data)
+		if err != nil {
 			return nil, fmt.Errorf("record 0: %w", err)
 		}
 	}
+
 	root := &node{state: first, executed: true}
 	e := &Engine{
 		Config: cfg, nodes: map[object.Hash]*node{first.id: root}, root: root, head: root, checkpoints: [2]*state{first, first},
-		archive: newArchive(), orphans: newOrphans(), wanted: map[consensus.Peer]object.Hash{}, evidence: newEvidencePool(), certifier: newCertifier(),
+		archive: newArchive(), orphans: newOrphans(), wanted: map[consensus.Peer]object.Hash{},
+		evidence: newEvidencePool(), certifier: newCertifier(),
 		pacemaker: pacemaker{lastSeen: map[key.Public]uint64{}},
 	}
 	if cfg.Signer != nil {
@@ -96,7 +100,9 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 			e.raisePromise(first.slot, first.votes.rank)
 		}
 	}
-	e.promiseLost = joined && cfg.Signer != nil && !slices.ContainsFunc(records, func(r consensus.Record) bool { return r.Kind == consensus.RecordPromise })
+
+	isPromise := func(r consensus.Record) bool { return r.Kind == consensus.RecordPromise }
+	e.promiseLost = joined && cfg.Signer != nil && !slices.ContainsFunc(records, isPromise)
 	for i, r := range records {
 		if i == 0 && joined {
 			continue
@@ -105,6 +111,7 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 			return nil, fmt.Errorf("record %d: %w", i, err)
 		}
 	}
+
 	if c, known := e.head.state.ledger.candidates[e.self]; known && cfg.Signer != nil {
 		e.Chains.With(c.anchor) // computing a hash chain is slow, so do it before the delegate's first slot
 	}
@@ -204,16 +211,19 @@ func (e *Engine) tick(nowMillis uint64) {
 	before := e.slot
 	e.slot = g.SlotAt(nowMillis)
 	if e.promiseLost {
-		e.promise.Slot, e.promiseLost = max(e.promise.Slot, e.slot), false
+		e.promise.Slot = max(e.promise.Slot, e.slot)
+		e.promiseLost = false
 	}
 	if before == 0 { // this node has just started: it votes for a while even if the chain is stalled
 		e.pacemaker.timeout = e.slot + g.Params.firstSlotOf(viewTimeoutRounds)
 	}
+
 	early := e.early
 	e.early = nil
 	for _, b := range early {
 		e.receiveBlock(consensus.Everyone, b)
 	}
+
 	if e.slot != before {
 		e.reselectHead()
 	}
@@ -227,18 +237,21 @@ func (e *Engine) tick(nowMillis uint64) {
 // on the head.
 func (e *Engine) propose() {
 	at := e.head.state
-	if e.Signer == nil || e.slot <= at.slot || e.slot <= e.attemptedSlot || e.slot <= e.promise.Slot || at.votes.rank.compare(e.promise.rank()) < 0 {
+	if e.Signer == nil || e.slot <= at.slot || e.slot <= e.attemptedSlot || e.slot <= e.promise.Slot ||
+		at.votes.rank.compare(e.promise.rank()) < 0 {
 		return
 	}
 	if e.foreignTurn.head == at.id && e.foreignTurn.slot == e.slot {
 		return // computed at an earlier tick of this slot
 	}
+
 	ahead := at.advanceTo(e.slot)
 	h := ahead.template()
 	if h.Producer != e.self {
 		e.foreignTurn.head, e.foreignTurn.slot = at.id, e.slot
 		return
 	}
+
 	seat := ahead.schedule.seats[findSeat(ahead.schedule.seats, e.self)]
 	x := Extra{Round: ahead.schedule.round, MaxProduced: e.promise.Slot, Era: at.votes.rank.era, MaxPrevoted: at.votes.rank.prevoted}
 	if !seat.revealed {
@@ -249,7 +262,9 @@ func (e *Engine) propose() {
 		x.In, x.Signature = in, ahead.schedule.signatureOf(in)
 	}
 	h.Extra = x.Encode()
-	e.attemptedSlot, e.proposal = e.slot, &h
+
+	e.attemptedSlot = e.slot
+	e.proposal = &h
 	ops := e.evidence.convictions(ahead.ledger)
 	e.out.Emit(consensus.Produce{Header: h, Body: EncodeOperations(ops), Rests: len(ops) == 0 && e.maySkipSlot(ahead)})
 }
@@ -281,12 +296,14 @@ func (e *Engine) sealBuilt(in consensus.Built) {
 	if want == nil || want.Slot <= e.promise.Slot {
 		return
 	}
+
 	b, err := consensus.Open(e.Read, in.Raw, key.Signature{}, in.Body)
 	if err != nil {
 		return
 	}
 	due := *want
-	due.Content, due.Operations = b.Content, b.Operations
+	due.Content = b.Content
+	due.Operations = b.Operations
 	parent := e.nodes[b.Parent]
 	if !due.Equal(&b.Header) || parent == nil {
 		return
@@ -294,6 +311,7 @@ func (e *Engine) sealBuilt(in consensus.Built) {
 	if _, err := parent.state.apply(b); err != nil {
 		return
 	}
+
 	b.Seal = e.Signer.Sign(key.DomainBlock, b.Lineage, b.ID)
 	r := parent.state.votes.rank
 	e.promise = Promise{Slot: b.Slot, Era: r.era, Prevoted: r.prevoted, Block: b.Encode()}

@@ -58,10 +58,13 @@ func (e *Engine) detectEquivocation(b *consensus.Block) {
 // disk learns of its earlier blocks from peers, and is still bound by them.
 func (e *Engine) raisePromise(slot uint64, r rank) {
 	if slot > e.promise.Slot {
-		e.promise.Slot, e.proposal = slot, nil // the proposal's MaxProduced is too low now
+		e.promise.Slot = slot
+		e.proposal = nil // the proposal's MaxProduced is too low now
 	}
 	if r.compare(e.promise.rank()) > 0 {
-		e.promise.Era, e.promise.Prevoted, e.proposal = r.era, r.prevoted, nil
+		e.promise.Era = r.era
+		e.promise.Prevoted = r.prevoted
+		e.proposal = nil
 	}
 }
 

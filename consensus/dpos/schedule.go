@@ -82,7 +82,8 @@ func (r *schedule) endRound() (active int) {
 		} else {
 			s.signature = xor(s.in, r.signatureSum)
 		}
-		s.nextSignature, s.revealed = object.Hash{}, false
+		s.nextSignature = object.Hash{}
+		s.revealed = false
 		all = xor(all, s.signature)
 	}
 	r.signatureSum = all
@@ -109,6 +110,7 @@ func (r *schedule) arrange(scheduled, before []int) {
 			queue = append(queue, i)
 		}
 	}
+
 	r.order = make([]int, n)
 	taken := make([]bool, n)
 	for _, i := range queue {
@@ -118,6 +120,7 @@ func (r *schedule) arrange(scheduled, before []int) {
 		}
 		taken[position], r.order[position] = true, i
 	}
+
 	first := scheduled[0] // if no delegate of the last round is left
 	if len(before) > 0 {
 		first = before[0]
@@ -137,7 +140,8 @@ func (r *schedule) reseat(set *Set, order []int) []int {
 		if i := findSeat(old, m.Key); i >= 0 {
 			kept := old[i]
 			if kept.anchor != m.Anchor {
-				kept.anchor, kept.in = m.Anchor, m.Anchor
+				kept.anchor = m.Anchor
+				kept.in = m.Anchor
 			}
 			next = kept
 		}
@@ -147,6 +151,7 @@ func (r *schedule) reseat(set *Set, order []int) []int {
 	for _, s := range r.seats {
 		r.signatureSum = xor(r.signatureSum, s.signature)
 	}
+
 	var moved []int
 	for _, i := range order {
 		if j := findSeat(r.seats, old[i].key); j >= 0 {

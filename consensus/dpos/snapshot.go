@@ -29,6 +29,7 @@ func (e *Engine) Records() []consensus.Record {
 	for _, b := range line {
 		add(b)
 	}
+
 	// The fork whose votes finalized the root goes first, so that New arrives at the same final block.
 	first := map[*node]bool{}
 	for n := e.finalizer; n != nil; n = n.parent {
@@ -53,6 +54,7 @@ func (e *Engine) Records() []consensus.Record {
 			stack = append(stack, next)
 		}
 	}
+
 	if e.Signer != nil && !e.promiseLost {
 		records = append(records, consensus.Record{Kind: consensus.RecordPromise, Data: e.promise.Encode()})
 	}

@@ -48,7 +48,8 @@ func newState(g *Genesis) (*state, error) {
 	}
 	return &state{
 		genesis: g, id: g.ID, height: g.Height, schedule: newSchedule(g, first), sitting: first,
-		votes: voteCounter{final: g.Height, rank: rank{era: g.Epoch << eraBits}, set: first, next: first}, lastWorkHeight: g.Height, ledger: l, pastLedgers: [2]*Ledger{l, l},
+		votes:          voteCounter{final: g.Height, rank: rank{era: g.Epoch << eraBits}, set: first, next: first},
+		lastWorkHeight: g.Height, ledger: l, pastLedgers: [2]*Ledger{l, l},
 	}, nil
 }
 
@@ -103,6 +104,7 @@ func (s *state) beginRound(round uint64) {
 	if round > s.schedule.round+1 {
 		active, s.pastLedgers[1] = 0, s.ledger
 	}
+
 	newTerm := round/s.genesis.Params.TermRounds > s.schedule.round/s.genesis.Params.TermRounds
 	s.schedule.round = round
 	if s.sitting != s.votes.set {
@@ -114,7 +116,9 @@ func (s *state) beginRound(round uint64) {
 			s.schedule.seats[i].failures = 0
 		}
 	}
-	s.successors, s.elected = nil, s.term
+
+	s.successors = nil
+	s.elected = s.term
 	if !s.votes.inHandover() {
 		s.elected = s.schedule.round / s.genesis.Params.TermRounds
 		if chosen := elect(s.sitting, s.elected > s.term, s.pastLedgers[1], s.ledger, s.genesis.Params.Seats); chosen != s.sitting {
@@ -140,6 +144,7 @@ func (s *state) scheduledSeats(active int) []int {
 			spare--
 		}
 	}
+
 	finalRound, _ := s.genesis.Params.RoundOf(max(s.votes.finalSlot, 1))
 	healthy := active >= s.sitting.Quorum() && finalRound+2 >= s.schedule.round
 	for _, i := range s.excludedSeats() {
@@ -148,6 +153,7 @@ func (s *state) scheduledSeats(active int) []int {
 			spare--
 		}
 	}
+
 	var in []int
 	for i := range seats {
 		if !out[i] {
@@ -198,10 +204,14 @@ func (s *state) apply(b *consensus.Block) (*state, error) {
 	}
 	n := s.advanceTo(b.Slot)
 	want := n.template()
-	want.Content, want.Operations, want.Extra = b.Content, b.Operations, b.Extra
+	want.Content = b.Content
+	want.Operations = b.Operations
+	want.Extra = b.Extra
 	if !want.Equal(&b.Header) {
-		return nil, fmt.Errorf("block %s: %w: not the header due in slot %d at height %d", b.ID.Short(), consensus.ErrInvalid, b.Slot, want.Height)
+		return nil, fmt.Errorf("block %s: %w: not the header due in slot %d at height %d",
+			b.ID.Short(), consensus.ErrInvalid, b.Slot, want.Height)
 	}
+
 	x, err := DecodeExtra(b.Extra)
 	if err != nil {
 		return nil, fmt.Errorf("block %s: %w", b.ID.Short(), err)
@@ -210,21 +220,29 @@ func (s *state) apply(b *consensus.Block) (*state, error) {
 		return nil, err
 	}
 	if x.MaxProduced >= b.Slot || x.MaxProduced < s.votes.lastSlotOf(b.Producer) || x.rank() != s.votes.rank {
-		return nil, fmt.Errorf("block %s: %w: votes of slots %d and %d in era %d", b.ID.Short(), consensus.ErrInvalid, x.MaxProduced, x.MaxPrevoted, x.Era)
+		return nil, fmt.Errorf("block %s: %w: votes of slots %d and %d in era %d",
+			b.ID.Short(), consensus.ErrInvalid, x.MaxProduced, x.MaxPrevoted, x.Era)
 	}
+
 	ops, err := DecodeOperations(b.Body)
 	if err != nil {
 		return nil, fmt.Errorf("block %s: %w", b.ID.Short(), err)
 	}
-	if n.ledger, err = n.ledger.Apply(ops); err != nil {
+	n.ledger, err = n.ledger.Apply(ops)
+	if err != nil {
 		return nil, fmt.Errorf("block %s: %w", b.ID.Short(), err)
 	}
-	n.id, n.height, n.slot, n.term = b.ID, b.Height, b.Slot, n.elected
+
+	n.id = b.ID
+	n.height = b.Height
+	n.slot = b.Slot
+	n.term = n.elected
 	if !isIdle(&b.Header) {
 		n.lastWorkHeight = b.Height
 	}
 	if n.successors != nil {
-		n.votes, n.successors = n.votes.startHandover(n.successors, n.height), nil
+		n.votes = n.votes.startHandover(n.successors, n.height)
+		n.successors = nil
 	}
 	n.votes = n.votes.add(tally{slot: b.Slot, maxProduced: x.MaxProduced, producer: b.Producer})
 	return n, nil
@@ -241,7 +259,9 @@ func (s *state) checkReveal(b *consensus.Block, x Extra) error {
 		if object.Sum(in[:]) != seat.in {
 			return fmt.Errorf("block %s: %w: not the in-value that %s committed to", b.ID.Short(), consensus.ErrInvalid, b.Producer.Short())
 		}
-		seat.in, seat.nextSignature, seat.revealed = in, signature, true
+		seat.in = in
+		seat.nextSignature = signature
+		seat.revealed = true
 	}
 	if x.Round != s.schedule.round || x.In != in || x.Signature != signature {
 		return fmt.Errorf("block %s: %w: wrong round or signature", b.ID.Short(), consensus.ErrInvalid)

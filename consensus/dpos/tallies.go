@@ -32,7 +32,8 @@ type tallyList struct {
 // clone returns a copy that can be changed independently.
 func (l *tallyList) clone() tallyList {
 	c := *l
-	c.runs, c.owned = slices.Clone(l.runs), make([]bool, len(l.runs))
+	c.runs = slices.Clone(l.runs)
+	c.owned = make([]bool, len(l.runs))
 	return c
 }
 
@@ -58,7 +59,8 @@ func (l *tallyList) copyRun(i int) {
 func (l *tallyList) add(t tally) {
 	i := (l.first + l.count) / tallyRun
 	if i == len(l.runs) {
-		l.runs, l.owned = append(l.runs, nil), append(l.owned, true)
+		l.runs = append(l.runs, nil)
+		l.owned = append(l.owned, true)
 	}
 	l.copyRun(i)
 	l.runs[i] = append(l.runs[i], t)
@@ -70,5 +72,7 @@ func (l *tallyList) cut(n int) {
 	l.first += n
 	l.count -= n
 	past := l.first / tallyRun
-	l.runs, l.owned, l.first = l.runs[past:], l.owned[past:], l.first%tallyRun
+	l.runs = l.runs[past:]
+	l.owned = l.owned[past:]
+	l.first = l.first % tallyRun
 }

@@ -47,6 +47,7 @@ func (e *Engine) connect(b *consensus.Block) *node {
 	if parent == nil || e.nodes[b.ID] != nil {
 		return nil
 	}
+
 	// Run the cheap checks first, because any peer can send blocks.
 	if _, known := parent.state.ledger.candidates[b.Producer]; !known {
 		return nil
@@ -58,7 +59,11 @@ func (e *Engine) connect(b *consensus.Block) *node {
 	if err != nil || !e.convictionsAreValid(b) {
 		return nil
 	}
-	n := &node{block: b, state: s, parent: parent, voters: parent.state.votes.voters(b.Height), rank: parent.state.votes.rank, inTime: e.slot <= b.Slot}
+
+	n := &node{
+		block: b, state: s, parent: parent,
+		voters: parent.state.votes.voters(b.Height), rank: parent.state.votes.rank, inTime: e.slot <= b.Slot,
+	}
 	parent.children = append(parent.children, n)
 	e.nodes[b.ID] = n
 	e.restartTimeout(&b.Header)
@@ -120,18 +125,21 @@ func (e *Engine) updateHead(n *node) {
 	if n.state.votes.final <= e.root.state.height {
 		return
 	}
+
 	var line []*node // newly final blocks, highest first
 	for at := n; at != e.root; at = at.parent {
 		if at.state.height <= n.state.votes.final {
 			line = append(line, at)
 		}
 	}
+
 	e.prune(line[0])
 	e.finalizer = n
 	for i := len(line) - 1; i >= 0; i-- {
 		e.archive.add(line[i].block)
 	}
 	e.advanceCheckpoints()
+
 	e.out.Emit(consensus.Finalised{ID: line[0].state.id, Height: line[0].state.height})
 	for i := len(line) - 1; i >= 0; i-- {
 		e.startCertificate(line[i])

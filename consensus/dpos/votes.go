@@ -71,6 +71,7 @@ func (v voteCounter) add(block tally) voteCounter {
 	v.tallies.add(block)
 	foreignSlot := v.lastForeignSlot(block)
 	bit, nextBit := v.set.bit(block.producer), v.next.bit(block.producer)
+
 	// Precommits count for blocks with a quorum of prevotes as of the parent: the producer has stated
 	// in its header that it knows no chain of higher rank.
 	for i := range v.tallies.count {
@@ -78,6 +79,7 @@ func (v voteCounter) add(block tally) voteCounter {
 			v.tallies.edit(i).precommits |= bit
 		}
 	}
+
 	for i := range v.tallies.count {
 		if v.tallies.at(i).slot <= block.maxProduced {
 			continue
@@ -119,7 +121,9 @@ func (v voteCounter) finalize() voteCounter {
 		v.rank = rank{era: v.rank.era + 1, prevoted: v.finalSlot}
 		for j := range v.tallies.count {
 			t := v.tallies.edit(j)
-			t.prevotes, t.precommits, t.nextPrevotes = t.nextPrevotes, 0, 0
+			t.prevotes = t.nextPrevotes
+			t.precommits = 0
+			t.nextPrevotes = 0
 		}
 		return v
 	}

@@ -42,7 +42,8 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 		e.rebroadcast()
 		e.TellStanding(e.isIdle())
 	case consensus.Work:
-		e.work, e.NowMillis = in, in.NowMillis
+		e.work = in
+		e.NowMillis = in.NowMillis
 	case consensus.Received:
 		if !e.receive(in.From, in.Message) {
 			return e.Take()
@@ -142,7 +143,8 @@ func (e *engine) handleVote(s statement, n consensus.Note) {
 		if len(n.Blocks) != 1 {
 			return
 		}
-		if signed.block = finalchain.CopyOf(n.Blocks[0]); signed.block == nil || signed.block.ID != s.subject || !e.IsSealed(signed.block) {
+		signed.block = finalchain.CopyOf(n.Blocks[0])
+		if signed.block == nil || signed.block.ID != s.subject || !e.IsSealed(signed.block) {
 			return
 		}
 	}

@@ -41,7 +41,8 @@ func (e *engine) extend(d *finalchain.Decision, after state) {
 	e.Extend(d, after)
 
 	delete(e.received, after.Height)
-	e.work, e.polka = consensus.Work{}, nil
+	e.work = consensus.Work{}
+	e.polka = nil
 	e.startRound(0)
 }
 

@@ -58,7 +58,8 @@ func decodeProofs(n consensus.Note) []*proof {
 	var proofs []*proof
 	for _, b := range n.Blocks {
 		p := readProof(r)
-		if p.block = finalchain.CopyOf(b); p.block == nil || r.Err() != nil {
+		p.block = finalchain.CopyOf(b)
+		if p.block == nil || r.Err() != nil {
 			return nil
 		}
 		proofs = append(proofs, p)

@@ -194,7 +194,11 @@ func (e *engine) findQuorum(k kind) *proof {
 	p := &proof{kind: k, round: vote.round, signed: e.currentVotes().signatures(e.Head.Delegates, vote)}
 	if c := e.Candidates[vote.subject]; c != nil {
 		p.block = c.Block
-	} else if p.block = e.currentVotes().findProposed(e.Head.Delegates, vote.subject); p.block == nil {
+		return p
+	}
+
+	p.block = e.currentVotes().findProposed(e.Head.Delegates, vote.subject)
+	if p.block == nil {
 		return nil
 	}
 	return p

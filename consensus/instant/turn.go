@@ -61,7 +61,9 @@ func (e *engine) takeTurn() {
 		return
 	}
 
-	e.blockRequested, e.blockOptional, e.work = true, !e.needsBlock(), consensus.Work{}
+	e.blockRequested = true
+	e.blockOptional = !e.needsBlock()
+	e.work = consensus.Work{}
 	e.Produce(object.AppendUint(nil, e.round), e.blockOptional)
 }
 

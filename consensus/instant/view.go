@@ -34,14 +34,16 @@ const stuckAfter = 4
 // View returns the delegates in the order in which they would lead. See consensus.Engine.
 func (e *engine) View() consensus.View {
 	s, v := &e.Head, e.BaseView()
-	v.Round, v.Rests = e.round, e.isIdle()
+	v.Round = e.round
+	v.Rests = e.isIdle()
 	v.Waits = !v.Rests && e.elapsed() > stuckAfter*e.roundTimeout()
 
 	first := slices.Index(s.Delegates, s.leader(e.round))
 	for i, k := range s.Delegates {
 		seat := consensus.Seat{Key: k, Place: (i - first + len(s.Delegates)) % len(s.Delegates)}
 		if m := e.misses[k]; m != nil {
-			seat.Lost, seat.Missed = m.total, m.consecutive
+			seat.Lost = m.total
+			seat.Missed = m.consecutive
 		}
 		v.Seats = append(v.Seats, seat)
 	}
@@ -53,7 +55,8 @@ func (e *engine) View() consensus.View {
 func (e *engine) Producers(_ uint64, n int) []key.Public {
 	keys := make([]key.Public, n)
 	for i := range keys {
-		if keys[i] = e.Head.leader(e.round + uint64(i)); i == 0 {
+		keys[i] = e.Head.leader(e.round + uint64(i))
+		if i == 0 {
 			keys[i] = e.proposer()
 		}
 	}

@@ -48,8 +48,11 @@ func (v *delegateLog) highestRound() uint64 {
 }
 
 func (v *delegateLog) add(s signedStatement) {
-	at, _ := slices.BinarySearchFunc(v.statements, s.round, func(s signedStatement, round uint64) int { return cmp.Compare(s.round, round) })
-	if v.statements = slices.Insert(v.statements, at, s); len(v.statements) > maxStatements {
+	at, _ := slices.BinarySearchFunc(v.statements, s.round, func(s signedStatement, round uint64) int {
+		return cmp.Compare(s.round, round)
+	})
+	v.statements = slices.Insert(v.statements, at, s)
+	if len(v.statements) > maxStatements {
 		v.statements = slices.Delete(v.statements, 0, 1)
 	}
 }
@@ -110,7 +113,8 @@ func (b voteSet) latestQuorum(delegates []key.Public, k kind) (vote statement, f
 			if s.kind != k || s.subject.IsZero() {
 				continue
 			}
-			if counts[s.statement]++; counts[s.statement] >= consensus.Quorum(len(delegates)) && (!found || s.round > vote.round) {
+			counts[s.statement]++
+			if counts[s.statement] >= consensus.Quorum(len(delegates)) && (!found || s.round > vote.round) {
 				vote, found = s.statement, true
 			}
 		}

@@ -41,12 +41,14 @@ func (e *engine) signVote(k kind, subject object.Hash, blocks ...*consensus.Bloc
 		*vs = voteState{height: e.Height()}
 	}
 	if vs.round != e.round || vs.signed == nil {
-		vs.round, vs.signed = e.round, map[kind]object.Hash{}
+		vs.round = e.round
+		vs.signed = map[kind]object.Hash{}
 	}
 
 	vs.signed[k] = subject
 	if k == precommit && !subject.IsZero() {
-		vs.locked, vs.lockedRound = subject, e.round
+		vs.locked = subject
+		vs.lockedRound = e.round
 	}
 	if e.polka != nil && e.Examine(e.polka.block) == finalchain.Valid {
 		vs.polka = e.polka
@@ -155,7 +157,8 @@ func decodeVoteState(data []byte) (voteState, error) {
 		k := kind(r.UintMax(uint64(precommit)))
 		vs.signed[k] = r.Hash()
 	}
-	vs.locked, vs.lockedRound = r.Hash(), r.Uint()
+	vs.locked = r.Hash()
+	vs.lockedRound = r.Uint()
 	polka, block := readProof(r), r.Bytes(consensus.MaxBlockBytes)
 	err := r.End()
 	if err != nil || len(block) == 0 {

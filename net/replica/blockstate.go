@@ -50,7 +50,8 @@ func (n *Node) replay(e journalEntry) error {
 // errNoContent.
 func (n *Node) stateAfter(parent *blockState, b *consensus.Block) (*blockState, error) {
 	s := &blockState{
-		id: b.ID, height: b.Height, raw: b.Raw, parent: parent, tree: parent.tree, history: parent.history.Append(b.ID), idle: b.Content.IsZero(),
+		id: b.ID, height: b.Height, raw: b.Raw, parent: parent,
+		tree: parent.tree, history: parent.history.Append(b.ID), idle: b.Content.IsZero(),
 	}
 	if s.idle {
 		s.charter = parent.charter
@@ -65,7 +66,8 @@ func (n *Node) stateAfter(parent *blockState, b *consensus.Block) (*blockState, 
 		return nil, fmt.Errorf("block %s: %w: its history is another one", b.ID.Short(), directorytree.ErrInvalid)
 	}
 	if !c.Change.IsEmpty() {
-		if s.tree, err = parent.tree.Apply(c.Change); err != nil {
+		s.tree, err = parent.tree.Apply(c.Change)
+		if err != nil {
 			return nil, fmt.Errorf("block %s: %w", b.ID.Short(), err)
 		}
 	}
@@ -89,7 +91,8 @@ func (n *Node) finalize(final *blockState) []*blockState {
 			kept[id] = s
 		}
 	}
-	n.states, n.final = kept, final
+	n.states = kept
+	n.final = final
 	for _, s := range line {
 		s.parent = nil // so that earlier states can be garbage collected
 	}

@@ -58,11 +58,13 @@ func (n *Node) submitCall(ctx context.Context, c *call) error {
 	if !n.Seated() {
 		return ErrNoSeat
 	}
-	c.ctx, c.done = ctx, make(chan error, 1)
+	c.ctx = ctx
+	c.done = make(chan error, 1)
 	n.calls.mu.Lock()
 	n.calls.waiting = append(n.calls.waiting, c)
 	n.calls.mu.Unlock()
 	n.notifyWork()
+
 	var cause error
 	select {
 	case err := <-c.done:
@@ -179,7 +181,8 @@ func (q *callQueue) reclassify(isFinal, isLive func(block object.Hash) bool) (se
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	all := append(q.inBlocks, q.waiting...)
-	q.inBlocks, q.waiting = nil, nil
+	q.inBlocks = nil
+	q.waiting = nil
 	for _, c := range all {
 		switch {
 		case slices.ContainsFunc(c.blocks, isFinal):
@@ -205,7 +208,9 @@ func (q *callQueue) takeFinal() []*call {
 // run executes calls in a sandbox, and returns the calls whose answer depends on the block. After the time
 // limit it requeues the rest, but it always gets to the first call. A call that fails is answered at once,
 // because it has changed nothing.
-func (q *callQueue) run(ctx context.Context, sandbox *statemachine.Sandbox, all []*call, limit time.Duration) (executed []*call, err error) {
+func (q *callQueue) run(
+	ctx context.Context, sandbox *statemachine.Sandbox, all []*call, limit time.Duration,
+) (executed []*call, err error) {
 	began := time.Now()
 	for i, c := range all {
 		if i > 0 && time.Since(began) > limit || len(executed) > 0 && (c.alone || executed[len(executed)-1].alone) {

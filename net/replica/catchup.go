@@ -41,7 +41,8 @@ func (n *Node) catchUp(from peer.ID, theirs uint64) {
 			err = n.storeSnapshot(ctx, ahead)
 		}
 		return func() {
-			n.catchingUp, n.caughtUpAt = false, n.opts.Clock()
+			n.catchingUp = false
+			n.caughtUpAt = n.opts.Clock()
 			if err == nil {
 				err = n.skipTo(ctx, ahead)
 			}
@@ -84,7 +85,11 @@ func (n *Node) restart(ctx context.Context, to *startingPoint) {
 		return
 	}
 
-	n.states, n.recentFinal, n.head, n.pending, n.transition = map[object.Hash]*blockState{}, nil, nil, nil, nil
+	n.states = map[object.Hash]*blockState{}
+	n.recentFinal = nil
+	n.head = nil
+	n.pending = nil
+	n.transition = nil
 	clear(n.peerFinals)
 	n.proofs.restart(to.snapshot)
 	if to.epoch() != n.rules.Load().height {
@@ -95,7 +100,8 @@ func (n *Node) restart(ctx context.Context, to *startingPoint) {
 		return
 	}
 
-	n.calls.reclassify(func(id object.Hash) bool { return n.isRecentFinal(id) || slices.Contains(to.blocks, id) }, func(id object.Hash) bool { return n.states[id] != nil })
+	isFinal := func(id object.Hash) bool { return n.isRecentFinal(id) || slices.Contains(to.blocks, id) }
+	n.calls.reclassify(isFinal, func(id object.Hash) bool { return n.states[id] != nil })
 	n.work.foundNothing = false
 	n.tick()
 	n.queueRefUpdate()

@@ -54,6 +54,7 @@ func (n *Node) handleOutputs(all []consensus.Output) {
 			n.renewHashChain(out.Anchor)
 		}
 	}
+
 	if len(entries) == 0 {
 		return
 	}
@@ -223,6 +224,7 @@ func (n *Node) compactJournal() {
 	if i < 0 {
 		return // the journal begins with this state already
 	}
+
 	base := &journalBase{tree: n.recentFinal[i].tree, history: n.recentFinal[i].history, opening: n.base.opening}
 	entries := make([]journalEntry, len(records))
 	for i, r := range records {

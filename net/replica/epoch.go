@@ -56,7 +56,9 @@ func (n *Node) rulesAt(ctx context.Context, base *journalBase) (*epochRules, err
 	if n.tune != nil {
 		n.tune(p)
 	}
-	return &epochRules{Protocol: p, slot: slotLength(p), height: base.opening.Height, amended: d.Height, convicted: base.opening.Convicted}, nil
+	return &epochRules{
+		Protocol: p, slot: slotLength(p), height: base.opening.Height, amended: d.Height, convicted: base.opening.Convicted,
+	}, nil
 }
 
 // isClosed reports whether a block or one of its ancestors has closed the current epoch.
@@ -100,7 +102,8 @@ func (n *Node) electorateChange(ctx context.Context, before, after *directorytre
 func (n *Node) loadCharters(ctx context.Context) error {
 	for _, m := range n.states {
 		var err error
-		if m.charter, err = n.opts.Repo.CharterOf(ctx, m.tree); err != nil && n.head.descendsFrom(m) {
+		m.charter, err = n.opts.Repo.CharterOf(ctx, m.tree)
+		if err != nil && n.head.descendsFrom(m) {
 			return err // the blocks of another fork may be missing after a backup was restored
 		}
 	}
@@ -221,7 +224,9 @@ func (n *Node) openIfCertified() {
 
 	// A change of delegates in the closing block never took effect, so the proof omits it.
 	f := &lightclient.Finality{
-		Changes: slices.DeleteFunc(slices.Clone(n.proofs.changes), func(x lightclient.Certified) bool { return x.Certificate.Height >= c.last.height }),
+		Changes: slices.DeleteFunc(slices.Clone(n.proofs.changes), func(x lightclient.Certified) bool {
+			return x.Certificate.Height >= c.last.height
+		}),
 		Last:    lightclient.Certified{Raw: c.Raw, Certificate: certificate, Keys: keys},
 		Content: c.content, History: c.last.history, Tree: c.last.tree,
 	}
@@ -237,7 +242,8 @@ func (n *Node) openIfCertified() {
 	n.worker.enqueue(func(ctx context.Context) func() {
 		err := n.saveFinality(ctx, s, append(blocks, c.ID))
 		return func() {
-			if c.saving = false; err == nil && n.transition == c {
+			c.saving = false
+			if err == nil && n.transition == c {
 				n.restart(ctx, &startingPoint{snapshot: s})
 			} else if n.transition == c {
 				n.log.Warn("the next epoch does not begin yet", "error", err.Error())

@@ -91,6 +91,7 @@ func (n *Node) execute(b *consensus.Block) {
 		n.retryLater(b)
 		return
 	}
+
 	n.fetching++
 	from, attempt := n.sources.get(b.ID), n.retries[b.ID]
 	if attempt == 0 {
@@ -122,7 +123,9 @@ func isInvalid(err error) bool {
 
 // fetchAndExecute fetches and executes a block. It asks the producer first, then the peers that sent the
 // block, then all other peers.
-func (n *Node) fetchAndExecute(ctx context.Context, b *consensus.Block, parent *blockState, from []peer.ID, attempt int) (v executionResult, err error) {
+func (n *Node) fetchAndExecute(
+	ctx context.Context, b *consensus.Block, parent *blockState, from []peer.ID, attempt int,
+) (v executionResult, err error) {
 	if at, known := n.opts.Where(b.Producer); known {
 		from = append([]peer.ID{at}, slices.DeleteFunc(from, func(id peer.ID) bool { return id == at })...)
 	}
@@ -134,11 +137,13 @@ func (n *Node) fetchAndExecute(ctx context.Context, b *consensus.Block, parent *
 	if attempt > 0 {
 		n.followErasures(ctx, from)
 	}
+
 	began := n.opts.Clock()
 	v, err = n.executeFromAny(ctx, b, parent, from, fetchWait<<min(attempt, 6))
 	n.log.Debug("block", "id", b.ID.Short(), "height", b.Height, "slot", b.Slot, "elapsed", n.opts.Clock().Sub(began), "valid", err == nil)
 	if attempt == 0 && (errors.Is(err, ipc.ErrMissing) || errors.Is(err, ipc.ErrVersion) || errors.Is(err, ipc.ErrEnded)) {
-		n.log.Error("block cannot be executed", "block", b.ID.Short(), "error", err.Error(), "hint", "put the aergo-evm of this release beside aergo")
+		n.log.Error("block cannot be executed", "block", b.ID.Short(), "error", err.Error(),
+			"hint", "put the aergo-evm of this release beside aergo")
 	}
 	return v, err
 }
@@ -170,7 +175,9 @@ var errNoPeers = errors.New("no other node can be asked for it")
 
 // executeFromAny tries the peers in order until one yields a result. If a peer makes no progress, the next
 // peer is tried in parallel, because the first may be disconnected while others have all the objects.
-func (n *Node) executeFromAny(ctx context.Context, b *consensus.Block, parent *blockState, from []peer.ID, wait time.Duration) (executionResult, error) {
+func (n *Node) executeFromAny(
+	ctx context.Context, b *consensus.Block, parent *blockState, from []peer.ID, wait time.Duration,
+) (executionResult, error) {
 	type answer struct {
 		from peer.ID
 		executionResult
@@ -183,6 +190,7 @@ func (n *Node) executeFromAny(ctx context.Context, b *consensus.Block, parent *b
 	defer idle.Stop()
 	var lastProgress atomic.Int64 // time of the last progress
 	err := fmt.Errorf("block %s: %w", b.ID.Short(), errNoPeers)
+
 	for inFlight, next := 0, 0; next < len(from) || inFlight > 0; {
 		select {
 		case a := <-answers:
@@ -213,7 +221,9 @@ func (n *Node) executeFromAny(ctx context.Context, b *consensus.Block, parent *b
 
 // executeFromPeer fetches a block's objects from one peer and executes the block. It calls onProgress
 // whenever it advances.
-func (n *Node) executeFromPeer(ctx context.Context, b *consensus.Block, parent *blockState, from peer.ID, wait time.Duration, onProgress func()) (executionResult, error) {
+func (n *Node) executeFromPeer(
+	ctx context.Context, b *consensus.Block, parent *blockState, from peer.ID, wait time.Duration, onProgress func(),
+) (executionResult, error) {
 	other, next, err := n.prefetch(ctx, b, parent, from, wait, onProgress)
 	if err != nil {
 		return executionResult{}, err
@@ -230,7 +240,8 @@ func (n *Node) executeFromPeer(ctx context.Context, b *consensus.Block, parent *
 			if err != nil {
 				return err
 			}
-			if err := process(sandbox, ctx, next.tree, b.Producer, &timeLimitedSource{Source: other.Objects(), left: max(2*n.slotDuration(), time.Second)}); err != nil {
+			source := &timeLimitedSource{Source: other.Objects(), left: max(2*n.slotDuration(), time.Second)}
+			if err := process(sandbox, ctx, next.tree, b.Producer, source); err != nil {
 				return err
 			}
 			v.electorate, next.charter, err = n.electorateChange(ctx, parent.tree, next.tree)
@@ -248,7 +259,9 @@ func (n *Node) executeFromPeer(ctx context.Context, b *consensus.Block, parent *
 
 // prefetch downloads a block's objects from one peer without executing them. It returns the connection and
 // the state after the block.
-func (n *Node) prefetch(ctx context.Context, b *consensus.Block, parent *blockState, from peer.ID, wait time.Duration, onProgress func()) (repo.Remote, *blockState, error) {
+func (n *Node) prefetch(
+	ctx context.Context, b *consensus.Block, parent *blockState, from peer.ID, wait time.Duration, onProgress func(),
+) (repo.Remote, *blockState, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	next, err := n.fetchState(ctx, b, parent, from)
@@ -259,6 +272,7 @@ func (n *Node) prefetch(ctx context.Context, b *consensus.Block, parent *blockSt
 	if err != nil {
 		return nil, nil, err
 	}
+
 	lastExtended := n.opts.Clock()
 	extendPause := func() {
 		onProgress()

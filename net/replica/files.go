@@ -38,6 +38,7 @@ func (n *Node) replicateFiles(ctx context.Context, files []object.FileRef) error
 	defer senders.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	need, asked := s.Quorum, 0
 	answers := make(chan error, len(s.Seats))
 	for _, seat := range s.Seats {
@@ -48,6 +49,7 @@ func (n *Node) replicateFiles(ctx context.Context, files []object.FileRef) error
 		asked++
 		senders.Go(func() { answers <- n.sendFiles(ctx, seat.Key, files) })
 	}
+
 	began := time.Now()
 	var late <-chan time.Time
 	for ; asked > 0; asked-- {
@@ -122,12 +124,15 @@ type processor func(s *statemachine.Sandbox, ctx context.Context, next *director
 // checkWithFiles validates a block by calling check. If the block names missing files, it fetches them from a
 // peer and calls check again. A block that is dated ahead of the clock fails, and the caller retries it
 // later. Neither condition delays a block that is already final elsewhere.
-func (n *Node) checkWithFiles(ctx context.Context, b *consensus.Block, from peer.ID, wait time.Duration, check func(processor) error) error {
+func (n *Node) checkWithFiles(
+	ctx context.Context, b *consensus.Block, from peer.ID, wait time.Duration, check func(processor) error,
+) error {
 	err := check((*statemachine.Sandbox).ProcessProposal)
 	var absent *statemachine.AbsentFilesError
 	if !errors.As(err, &absent) && !errors.Is(err, repo.ErrAhead) {
 		return err
 	}
+
 	final := false
 	if err := n.awaitInLoop(ctx, func() { final = n.isFinalElsewhere(b.Height) }); err != nil {
 		return err
@@ -201,7 +206,8 @@ func (n *Node) backfillFromPeers(ctx context.Context) error {
 		if err == nil && missing == 0 {
 			return nil
 		}
-		if failed = err; err == nil {
+		failed = err
+		if err == nil {
 			failed = fmt.Errorf("%d files are not at %s either", missing, id)
 		}
 	}

@@ -87,7 +87,8 @@ func (n *Node) joinFrom(ctx context.Context, id peer.ID) (*startingPoint, error)
 		return nil, err
 	}
 	out := &startingPoint{snapshot: s}
-	if out.blocks, err = n.fetchBlockIDs(ctx, id, s.history); err != nil {
+	out.blocks, err = n.fetchBlockIDs(ctx, id, s.history)
+	if err != nil {
 		return nil, err
 	}
 

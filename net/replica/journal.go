@@ -107,10 +107,12 @@ func readBase(payload []byte) (*journalBase, error) {
 	}
 	base := &journalBase{}
 	var err error
-	if base.tree, err = directorytree.DecodeTree(tree); err != nil {
+	base.tree, err = directorytree.DecodeTree(tree)
+	if err != nil {
 		return nil, err
 	}
-	if base.history, err = directorytree.DecodeHistory(history); err == nil && items == 4 {
+	base.history, err = directorytree.DecodeHistory(history)
+	if err == nil && items == 4 {
 		base.opening, err = epoch.Decode(opening)
 	}
 	return base, err
@@ -147,7 +149,10 @@ func readEntries(payload []byte) ([]journalEntry, error) {
 	var entries []journalEntry
 	for range r.Array(fullFrameBytes) {
 		r.ArrayOf(3)
-		e := journalEntry{Record: consensus.Record{Kind: consensus.RecordKind(r.UintMax(255)), Data: r.Bytes(maxFrameBytes)}, content: r.Bytes(directorytree.MaxContentBytes)}
+		e := journalEntry{
+			Record:  consensus.Record{Kind: consensus.RecordKind(r.UintMax(255)), Data: r.Bytes(maxFrameBytes)},
+			content: r.Bytes(directorytree.MaxContentBytes),
+		}
 		if r.Err() != nil {
 			break
 		}
@@ -283,7 +288,9 @@ func (j *journal) replace(base *journalBase, entries []journalEntry) error {
 	if err != nil {
 		return err
 	}
-	j.file, j.sizeBytes, j.baseBytes = f, int64(len(b)), int64(len(b))
+	j.file = f
+	j.sizeBytes = int64(len(b))
+	j.baseBytes = int64(len(b))
 	_, err = f.Seek(j.sizeBytes, io.SeekStart)
 	return err
 }

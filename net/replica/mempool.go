@@ -53,7 +53,9 @@ func (p *mempool) take() []repo.Submission {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	all := p.list
-	p.list, p.known, p.bytes = nil, nil, 0
+	p.list = nil
+	p.known = nil
+	p.bytes = 0
 	return all
 }
 

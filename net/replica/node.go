@@ -169,8 +169,10 @@ func New(o Options) (*Node, error) {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	n := &Node{
-		opts: o, log: o.Log, genesis: o.Protocol.Genesis(), inputs: make(chan func(), 1024), worker: newWorker(), quit: make(chan struct{}), ended: make(chan struct{}), ready: make(chan struct{}),
-		states: map[object.Hash]*blockState{}, contents: newContentCache(), peerNumbers: map[peer.ID]consensus.Peer{}, peerFinals: map[peer.ID]uint64{},
+		opts: o, log: o.Log, genesis: o.Protocol.Genesis(), inputs: make(chan func(), 1024), worker: newWorker(),
+		quit: make(chan struct{}), ended: make(chan struct{}), ready: make(chan struct{}),
+		states: map[object.Hash]*blockState{}, contents: newContentCache(),
+		peerNumbers: map[peer.ID]consensus.Peer{}, peerFinals: map[peer.ID]uint64{},
 		farBehind: farBehind, compactBytes: compactBytes, pacemaker: pacemaker{limit: pauseLimit},
 	}
 	n.rules.Store(firstEpochRules(o.Protocol))
@@ -192,14 +194,17 @@ func (n *Node) Run(ctx context.Context) error {
 		}
 		close(n.ended)
 	}()
+
 	defer n.opts.Repo.LeaveSealing()() // takes effect now, even while the node is starting
 	defer n.opts.Repo.SpreadFilesBy(n.replicateFiles)()
-	if n.failure = n.start(ctx); n.failure != nil {
+	n.failure = n.start(ctx)
+	if n.failure != nil {
 		if ctx.Err() != nil {
 			n.failure = nil
 		}
 		return n.failure
 	}
+
 	n.inBackground = func(t task) {
 		n.fetchers.Go(func() {
 			if after := t(ctx); after != nil {
@@ -212,10 +217,12 @@ func (n *Node) Run(ctx context.Context) error {
 	if n.silentUntil > 0 { // count from now, because only now can messages arrive
 		n.silentUntil = n.slotNow() + max(2*n.genesis.RoundSlots, minSilentSlots)
 	}
+
 	close(n.ready)
 	go n.relayAccepted(ctx)
 	n.fetchers.Go(func() { n.repeatSubmissions(ctx) })
 	n.fetchers.Go(func() { n.backfillFiles(ctx) })
+
 	every := n.tickInterval()
 	ticks := time.NewTicker(every)
 	defer ticks.Stop()
@@ -315,6 +322,7 @@ func (n *Node) start(ctx context.Context) error {
 			return err
 		}
 	}
+
 	earlier, err := n.loadSnapshot()
 	if errors.Is(err, ErrDamaged) { // the next final block replaces it
 		n.log.Warn("the snapshot for joining nodes is lost", "error", err.Error())
@@ -335,6 +343,7 @@ func (n *Node) resume(ctx context.Context, base *journalBase, entries []journalE
 	for i, e := range entries {
 		records[i] = e.Record
 	}
+
 	rules, err := n.rulesAt(ctx, base)
 	if err != nil {
 		return err
@@ -343,8 +352,10 @@ func (n *Node) resume(ctx context.Context, base *journalBase, entries []journalE
 	if err != nil {
 		return fmt.Errorf("%s: %w", journalFile, err)
 	}
-	n.engine, n.genesis = engine, rules.Genesis()
+	n.engine = engine
+	n.genesis = rules.Genesis()
 	n.rules.Store(rules)
+
 	first, err := baseState(n.genesis, base, entries)
 	if err != nil {
 		return err
@@ -355,6 +366,7 @@ func (n *Node) resume(ctx context.Context, base *journalBase, entries []journalE
 			return fmt.Errorf("%s: %w", journalFile, err)
 		}
 	}
+
 	s := engine.Status()
 	n.head = n.states[s.Head]
 	if n.states[s.Head] == nil || n.states[s.Final] == nil {

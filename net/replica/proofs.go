@@ -27,12 +27,14 @@ type proofStore struct {
 // load restores the snapshot of an earlier run and the finality in the repository. Both may be nil.
 func (p *proofStore) load(s *snapshot, f *lightclient.Finality) {
 	if f != nil {
-		p.changes, p.savedHeight = f.Changed(), f.Height()
+		p.changes = f.Changed()
+		p.savedHeight = f.Height()
 	}
 	if s == nil || s.finality == nil {
 		return
 	}
-	if p.restored = s; s.finality.Height() > p.savedHeight { // the node joined from this snapshot
+	p.restored = s
+	if s.finality.Height() > p.savedHeight { // the node joined from this snapshot
 		p.changes = s.finality.Changed()
 	}
 }
@@ -63,7 +65,11 @@ func (p *proofStore) add(m *blockState, c lightclient.Certified, contents *conte
 	}
 	// After a restart the last certificate may arrive again. It is saved again, since files beside the
 	// repository may have been lost.
-	p.last, p.proof, p.content, p.unsaved, p.restored = m, c, contents.known[h.Content], m.height >= p.savedHeight, nil
+	p.last = m
+	p.proof = c
+	p.content = contents.known[h.Content]
+	p.unsaved = m.height >= p.savedHeight
+	p.restored = nil
 }
 
 // finality returns the proof of the last certified tree, and nil if there is none yet.

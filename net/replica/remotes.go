@@ -32,7 +32,8 @@ func (r *remoteCache) open(ctx context.Context, at peer.ID, dial func(context.Co
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if other = r.known[at]; other != nil { // another goroutine was faster
+	other = r.known[at]
+	if other != nil { // another goroutine was faster
 		_ = fresh.Close()
 		return other, nil
 	}

@@ -75,6 +75,7 @@ func (s *snapshot) check(g consensus.Genesis) error {
 		}
 		return nil
 	}
+
 	final, err := s.finality.Verify(lightclient.Trust{Lineage: g.Lineage, Delegates: g.Delegates})
 	if err != nil {
 		return err
@@ -90,6 +91,7 @@ func (s *snapshot) check(g consensus.Genesis) error {
 		}
 		return nil
 	}
+
 	id, _, err := consensus.StateOf(s.state)
 	if err != nil {
 		return err
@@ -246,6 +248,7 @@ func (n *Node) Answer(ctx context.Context, _ peer.ID, data []byte) ([]byte, erro
 		ids, err := n.opts.Repo.FinalBlocksFrom(ctx, q.height, maxBlockIDs)
 		return blocksAnswer(ids), err
 	}
+
 	var answer []byte
 	err = n.awaitInLoop(ctx, func() {
 		switch q.kind {

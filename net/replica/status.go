@@ -50,14 +50,19 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 func (n *Node) status() Status {
 	s := Status{Status: n.engine.Status(), View: n.engine.View(), Self: n.delegateKey(), Reorganisations: n.reorganisations}
 	s.Coming = n.engine.Producers(s.Now, int(n.genesis.RoundSlots))
-	if s.SlotLength = n.slotDuration(); s.Now > 0 {
+	s.SlotLength = n.slotDuration()
+	if s.Now > 0 {
 		s.SlotBegan = time.UnixMilli(int64(n.genesis.StartOf(s.Now))).UTC()
 	}
 
-	s.Unsettled, s.FinalTree = n.head != nil && n.newestWork(n.head).height > n.final.height, n.final.tree.Hash()
-	s.Calls, s.Inputs, s.Tasks = n.calls.len()+n.changes.len(), len(n.inputs), n.worker.len()
+	s.Unsettled = n.head != nil && n.newestWork(n.head).height > n.final.height
+	s.FinalTree = n.final.tree.Hash()
+	s.Calls = n.calls.len() + n.changes.len()
+	s.Inputs = len(n.inputs)
+	s.Tasks = n.worker.len()
 
-	s.Finals, s.FinalElsewhere = make(map[string]uint64, len(n.peerFinals)), n.finalElsewhere(s.Seats)
+	s.Finals = make(map[string]uint64, len(n.peerFinals))
+	s.FinalElsewhere = n.finalElsewhere(s.Seats)
 	for id, height := range n.peerFinals {
 		s.Finals[string(id)] = height
 	}
@@ -69,7 +74,8 @@ func (n *Node) status() Status {
 	}
 
 	if c := n.final.charter; c != nil {
-		s.Notices, s.Producers = c.Notices, c.Producers
+		s.Notices = c.Notices
+		s.Producers = c.Producers
 	}
 	return s
 }

@@ -39,20 +39,28 @@ func (n *Node) produce(p consensus.Produce) {
 		n.buildBlock(p, parent, &turnResult{tree: parent.tree}) // an idle block
 		return
 	}
+
+	isOnThisFork := func(id object.Hash) bool {
+		s := n.states[id]
+		return s != nil && parent.descendsFrom(s)
+	}
 	// An idle chain never finalizes anything that would rule out other forks, so calls must not keep waiting
 	// for blocks on those forks.
-	if n.newestWork(parent).height <= n.final.height && n.calls.reclassify(n.isRecentFinal, func(id object.Hash) bool { result := n.states[id]; return result != nil && parent.descendsFrom(result) }) {
+	if n.newestWork(parent).height <= n.final.height && n.calls.reclassify(n.isRecentFinal, isOnThisFork) {
 		n.queueRefUpdate()
 	}
 	if !n.hasWork() {
 		n.buildBlock(p, parent, &turnResult{tree: parent.tree})
 		return
 	}
+
 	deadline := time.UnixMilli(int64(n.genesis.StartOf(p.Header.Slot + 1)))
 	if n.genesis.Prompt {
 		deadline = n.opts.Clock().Add(pauseLimit)
 	}
-	n.turnSlot, n.pacemaker.turnBegan, n.work.foundNothing = p.Header.Slot, n.opts.Clock(), true
+	n.turnSlot = p.Header.Slot
+	n.pacemaker.turnBegan = n.opts.Clock()
+	n.work.foundNothing = true
 	n.worker.enqueue(func(ctx context.Context) func() {
 		result, err := n.runTurn(ctx, parent, deadline)
 		if err != nil {
@@ -91,11 +99,13 @@ func (n *Node) runTurn(ctx context.Context, parent *blockState, deadline time.Ti
 	if erasing, err := sandbox.IsErasing(ctx); err != nil || erasing {
 		return result, err // only idle blocks may follow until the erasure is final
 	}
+
 	if parent.hasDueAmendment() {
 		result.tree, err = sandbox.Enact(ctx, parent.charter.Due.Number)
 	} else {
 		changes, limit := n.changes.take(), n.slotDuration()/turnShare
-		if result.calls, err = n.calls.run(ctx, sandbox, n.calls.take(), limit); err == nil {
+		result.calls, err = n.calls.run(ctx, sandbox, n.calls.take(), limit)
+		if err == nil {
 			result.tree, err = sandbox.PrepareProposal(ctx, changes, limit)
 		}
 	}
@@ -159,6 +169,7 @@ func (n *Node) buildBlock(p consensus.Produce, parent *blockState, result *turnR
 		n.decline()
 		return
 	}
+
 	h := p.Header
 	state, known := n.engine.State(parent.id)
 	if !known {
@@ -170,14 +181,21 @@ func (n *Node) buildBlock(p consensus.Produce, parent *blockState, result *turnR
 	h.Operations = consensus.HashBody(body)
 	var data []byte
 	if !idle {
-		c := directorytree.Content{Tree: result.tree.Hash(), Engine: object.Sum(state), History: parent.history.Root(), Change: directorytree.Diff(parent.tree, result.tree)}
+		c := directorytree.Content{
+			Tree: result.tree.Hash(), Engine: object.Sum(state), History: parent.history.Root(),
+			Change: directorytree.Diff(parent.tree, result.tree),
+		}
 		data = c.Encode()
 		n.contents.add(data)
 		h.Content = object.Sum(data)
 	}
+
 	raw := h.Encode()
 	id := object.Sum(raw)
-	n.states[id] = &blockState{id: id, height: h.Height, raw: raw, parent: parent, tree: result.tree, history: parent.history.Append(id), idle: idle, content: data}
+	n.states[id] = &blockState{
+		id: id, height: h.Height, raw: raw, parent: parent,
+		tree: result.tree, history: parent.history.Append(id), idle: idle, content: data,
+	}
 	n.states[id].charter = cmp.Or(result.charter, parent.charter)
 	if idle {
 		n.answerUnchanged(result.calls, parent)
@@ -185,6 +203,7 @@ func (n *Node) buildBlock(p consensus.Produce, parent *blockState, result *turnR
 		n.states[id].parentSnapshot = n.snapshotAt(parent, state)
 		n.calls.markInBlock(result.calls, id)
 	}
+
 	n.step(consensus.Built{Raw: raw, Body: body})
 	if idle {
 		return
@@ -239,6 +258,7 @@ func (n *Node) updateRefsTask(ctx context.Context) func() {
 	}) != nil {
 		return nil
 	}
+
 	if accepted != n.appliedTrees[0] || final != n.appliedTrees[1] {
 		if err := n.moveRefs(ctx, accepted, final); err != nil {
 			return func() { n.failure = err }
@@ -253,6 +273,7 @@ func (n *Node) updateRefsTask(ctx context.Context) func() {
 		}
 		n.appliedTrees = [2]*directorytree.Tree{accepted, final}
 	}
+
 	for _, c := range done {
 		c.done <- c.result
 	}

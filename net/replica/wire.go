@@ -130,13 +130,15 @@ func readInEpoch(read consensus.Reader, data []byte, height uint64) (*peerMessag
 		m.contents = readByteStrings(r, consensus.MaxRun, directorytree.MaxContentBytes)
 		if r.Err() == nil {
 			var err error
-			if m.consensus, err = consensus.DecodeMessage(read, inner); err != nil {
+			m.consensus, err = consensus.DecodeMessage(read, inner)
+			if err != nil {
 				return nil, err
 			}
 		}
 	case about == msgOpening && items == 3:
 		var err error
-		if m.vote, err = epoch.DecodeVote(r.Bytes(consensus.MaxBodyBytes)); err != nil {
+		m.vote, err = epoch.DecodeVote(r.Bytes(consensus.MaxBodyBytes))
+		if err != nil {
 			return nil, err
 		}
 	case height > 0:
@@ -153,7 +155,8 @@ func readInEpoch(read consensus.Reader, data []byte, height uint64) (*peerMessag
 	case about == msgSubmissions && items == 3:
 		m.submissions = readSubmissions(r)
 	case about == msgBusy && items == 3:
-		if m.busy = r.Uint(); m.busy == 0 {
+		m.busy = r.Uint()
+		if m.busy == 0 {
 			r.Fail("no slot")
 		}
 	default:

@@ -28,7 +28,8 @@ const sweepsPerSlot = 4
 
 // hasWork reports whether any call, submission or amendment may need a block.
 func (n *Node) hasWork() bool {
-	return n.calls.hasWaiting() || n.changes.hasChanges() || n.opts.Repo.HasRelayed() || n.hasOpenSubmissions.Load() || n.head.hasDueAmendment()
+	return n.calls.hasWaiting() || n.changes.hasChanges() || n.opts.Repo.HasRelayed() ||
+		n.hasOpenSubmissions.Load() || n.head.hasDueAmendment()
 }
 
 // notifyWork makes the loop report new work to the engine. It must not be called from the loop.
@@ -79,7 +80,9 @@ func (n *Node) sweepTask(ctx context.Context) func() {
 	n.changes.add(n.filterApplicable(ctx, n.changes.take()))
 
 	return func() {
-		n.work.sweeping, n.work.sweptAt, n.work.foundNothing = false, n.opts.Clock(), false
+		n.work.sweeping = false
+		n.work.sweptAt = n.opts.Clock()
+		n.work.foundNothing = false
 		n.reportWork()
 	}
 }
