@@ -1,11 +1,10 @@
-// Package accesslist finds out what transactions touch by running them, and keeps that as the access lists
-// which a block publishes (object.Access).
+// Package accesslist discovers the rows that transactions touch by running them, and builds the access lists
+// that a block publishes (object.Access).
 //
-// Run executes transactions on all workers with package optimistic, at the grain of rows, with the same
-// result as running them one after another. What each has touched is noted by its View, in its last
-// execution, so that it does not depend on what the workers did. Lists gathers these notes for a block, and
-// Declare turns a published list into the accesses to which a validator confines the call.
+// Run executes transactions optimistically on all workers, with the result of a serial run. Only the last
+// execution of each transaction is recorded, so the lists do not depend on scheduling. Lists collects them
+// for a block, and Lists.Declare converts a published list into the accesses to which a validator confines
+// the call.
 //
-// The package refuses to know what a transaction does, which transactions are worth a list, and how a tree is
-// made of the lists.
+// The caller interprets the transactions, chooses which get a list, and builds the transaction tree.
 package accesslist

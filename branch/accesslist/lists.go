@@ -9,15 +9,15 @@ import (
 	"aergo/table/execution"
 )
 
-// Lists are the access lists of a block. The zero Lists has none. Any number of goroutines may read them
-// while nobody adds.
+// Lists holds the access lists of a block. The zero value is empty. Concurrent reads are safe while no Add is
+// running.
 type Lists struct {
 	record    object.Access
-	indices   map[string]uint64 // of the keys; made by the first Add
-	sizeBytes int               // of the encoded record, at most
+	indices   map[string]uint64 // index of each key; built by the first Add
+	sizeBytes int               // upper bound of the encoded size
 }
 
-// ListsOf returns the lists of a record, which may be nil. The record stays as it is.
+// ListsOf returns the lists of record, which may be nil. Adding to them does not modify record.
 func ListsOf(record *object.Access) Lists {
 	if record == nil {
 		return Lists{}
@@ -34,28 +34,28 @@ func (l *Lists) Record() *object.Access {
 	return &record
 }
 
-// From returns the lists of the calls at a place of the block and behind it.
-func (l *Lists) From(place int) []object.AccessList {
-	at, _ := slices.BinarySearchFunc(l.record.Lists, uint64(place), func(a object.AccessList, place uint64) int { return cmp.Compare(a.Place, place) })
+// From returns the lists of the calls at or after the given position in the block.
+func (l *Lists) From(position int) []object.AccessList {
+	at, _ := slices.BinarySearchFunc(l.record.Lists, uint64(position), func(a object.AccessList, position uint64) int { return cmp.Compare(a.Place, position) })
 	return l.record.Lists[at:]
 }
 
-// At returns the list of the call at a place of the block, nil if there is none.
-func (l *Lists) At(place int) *object.AccessList {
-	if lists := l.From(place); len(lists) > 0 && lists[0].Place == uint64(place) {
+// At returns the list of the call at the given position in the block, or nil.
+func (l *Lists) At(position int) *object.AccessList {
+	if lists := l.From(position); len(lists) > 0 && lists[0].Place == uint64(position) {
 		return &lists[0]
 	}
 	return nil
 }
 
-// Upper bounds of the bytes that the parts of a record take, beside those of its keys.
+// Upper bounds of the encoded sizes of a record's parts, excluding the keys themselves.
 const recordBytes, keyHeadBytes, listBytes, indexBytes = 16, 3, 20, 5
 
-// Add adds what the call at a place has touched, which comes after all others, and returns its list. It
-// returns nil if the call has touched too much for a list, or the record is full.
-func (l *Lists) Add(place int, t *Touched) *object.AccessList {
+// Add adds and returns the list for the call at the given position, which must be after all others. It
+// returns nil if t is partial or the record is full.
+func (l *Lists) Add(position int, t *Touched) *object.AccessList {
 	if l.indices == nil {
-		l.index()
+		l.buildIndex()
 	}
 	most := listBytes
 	for _, keys := range [...][]string{t.Read, t.Written, t.Below} {
@@ -67,14 +67,14 @@ func (l *Lists) Add(place int, t *Touched) *object.AccessList {
 		return nil
 	}
 
-	list := object.AccessList{Place: uint64(place), Read: l.name(t.Read), Written: l.name(t.Written), Below: l.name(t.Below)}
+	list := object.AccessList{Place: uint64(position), Read: l.intern(t.Read), Written: l.intern(t.Written), Below: l.intern(t.Below)}
 	l.record.Lists = append(l.record.Lists, list)
 	l.sizeBytes += listBytes
 	return &list
 }
 
-// index finds the keys and the size of the record so far.
-func (l *Lists) index() {
+// buildIndex initializes indices and sizeBytes from the record.
+func (l *Lists) buildIndex() {
 	l.indices, l.sizeBytes = make(map[string]uint64, len(l.record.Keys)), recordBytes
 	for i, k := range l.record.Keys {
 		l.indices[string(k)] = uint64(i)
@@ -85,8 +85,8 @@ func (l *Lists) index() {
 	}
 }
 
-// name returns the indices of keys. Those that have none join the dictionary.
-func (l *Lists) name(keys []string) []uint64 {
+// intern returns the indices of keys in the record's dictionary, adding the missing ones.
+func (l *Lists) intern(keys []string) []uint64 {
 	if len(keys) == 0 {
 		return nil
 	}
@@ -104,8 +104,8 @@ func (l *Lists) name(keys []string) []uint64 {
 	return indices
 }
 
-// Declare calls add for the accesses that one of the lists stands for. A list does not say how long a row
-// becomes.
+// Declare calls add for the accesses that list stands for. A list does not bound the growth of a row, so the
+// maximum is assumed.
 func (l *Lists) Declare(list *object.AccessList, add func(execution.Access)) {
 	keys := l.record.Keys
 	for _, i := range list.Read {

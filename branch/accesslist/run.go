@@ -14,33 +14,32 @@ import (
 	"aergo/repo/state"
 )
 
-// A scan reads all rows below a prefix, those that come and go included. To the engine it is one read, of a
-// unit that stands for the prefix, and every change of a row is a delta on the units of the row's prefixes:
-// so changes do not wait for each other, and a scan runs again if one comes before it.
+// A scan depends on all rows under a prefix, including those that are added or deleted. The engine sees it as
+// one read of a unit that stands for the prefix, and each change of a row as a delta on the units of the
+// row's prefixes. So changes do not wait for each other, and a scan runs again if an earlier transaction
+// makes one.
 //
-// A transaction that changes a row cannot know which prefixes will be scanned. So transactions run window
-// after window, and have units for prefixes of the lengths that earlier windows have scanned, and of length
-// 0. A scan reads the longest unit that its prefix begins with. Windows also bound the deltas that one read
-// has to add up.
+// A writer cannot know which prefixes will be scanned. Transactions therefore run in windows, with units for
+// the prefix lengths that earlier windows have scanned, and for length 0. A scan reads the unit of the
+// longest such prefix of its own prefix. Windows also bound the deltas that one read has to add up.
 const (
-	firstWindow   = 16 // transactions; each window is twice as large as the one before
+	firstWindow   = 16 // transactions; each window is twice as large as the previous one
 	largestWindow = 512
 	maxLengths    = 16
 )
 
-// Run runs n transactions on a state, which it does not change, and returns the rows that they have changed.
-// The error is that of the first transaction that fails.
+// Run runs n transactions on base, which it does not modify, and returns the changed rows. The error is that
+// of the first transaction that fails.
 //
-// It calls execute any number of times for each transaction, on any of the pool's workers, but never twice at
-// once; the last call counts. execute has to be a function of what it reads in the view, and to pass the
-// view's errors on.
+// execute may be called several times for a transaction, on any worker but never concurrently, and the last
+// call counts. It must depend only on what it reads from the view, and must return the view's errors.
 //
-// It tells note what each transaction has touched, one after another, while later ones are executed. If that
-// fails, so does Run.
+// note is called with the accesses of each transaction, in order, while later ones execute. If it fails, so
+// does Run.
 func Run(
 	ctx context.Context, pool *dtt.Pool, base state.Tree, n int, execute func(i int, v *View) error, note func(i int, t *Touched) error,
 ) (*dirtyrows.Rows, error) {
-	before := &settled{ctx: ctx, base: base, rows: &dirtyrows.Rows{}, lengths: []int{0}}
+	before := &windowBase{ctx: ctx, base: base, rows: &dirtyrows.Rows{}, lengths: []int{0}}
 	engine := optimistic.NewDiscoverer[unit, content](before)
 	views := make([]*View, pool.Workers())
 	for i := range views {
@@ -77,13 +76,13 @@ func Run(
 			}
 			return nil
 		})
-		before.take(result, window)
+		before.advance(result, window)
 	}
 	return before.rows, noting.Wait()
 }
 
-// failure takes the error of a transaction through the engine, which would number it by its place in a
-// window.
+// failure carries a transaction's error through the engine, which would otherwise label it with its index in
+// the window.
 type failure struct{ error }
 
 // unit is a row, or all rows below a prefix.
@@ -92,19 +91,19 @@ type unit struct {
 	isPrefix bool
 }
 
-// content is what a unit holds: the row, or the changes that the window has made below the prefix.
+// content is the value of a unit: a row, or the window's changes under a prefix.
 type content struct {
 	row     dirtyrows.Row
 	changes *change
 }
 
-// change is a row after a transaction, with the changes before it. It never changes itself.
+// change is a node of an immutable list of changed rows, latest first.
 type change struct {
 	dirtyrows.Entry
 	earlier *change
 }
 
-// newest returns what the changes have left of the rows below a prefix, ascending.
+// newest returns the latest change of each row under prefix, in key order.
 func (c *change) newest(prefix []byte) (rows []dirtyrows.Entry) {
 	for ; c != nil; c = c.earlier {
 		if bytes.HasPrefix(c.Key, prefix) {
@@ -115,16 +114,17 @@ func (c *change) newest(prefix []byte) (rows []dirtyrows.Entry) {
 	return slices.CompactFunc(rows, func(a, b dirtyrows.Entry) bool { return bytes.Equal(a.Key, b.Key) })
 }
 
-// settled is the state before a window. It implements optimistic.State, and changes only between windows.
-type settled struct {
+// windowBase is the state before the current window. It implements optimistic.State, and changes only between
+// windows.
+type windowBase struct {
 	ctx     context.Context
 	base    state.Tree
-	rows    *dirtyrows.Rows // on top of base
-	lengths []int           // of the prefixes that have units, ascending from 0
+	rows    *dirtyrows.Rows // changes of earlier windows
+	lengths []int           // prefix lengths that have units, ascending from 0
 }
 
-// take moves on behind a window.
-func (s *settled) take(result *optimistic.Discovered[unit, content], window []Touched) {
+// advance applies the result of a finished window.
+func (s *windowBase) advance(result *optimistic.Discovered[unit, content], window []Touched) {
 	for _, c := range result.Changes {
 		if u := result.Keys[c.Unit]; !u.isPrefix {
 			s.rows.Set(u.key, c.Value.row)
@@ -141,7 +141,7 @@ func (s *settled) take(result *optimistic.Discovered[unit, content], window []To
 }
 
 // unitAbove returns the narrowest unit that has all rows below a prefix.
-func (s *settled) unitAbove(prefix []byte) unit {
+func (s *windowBase) unitAbove(prefix []byte) unit {
 	at, has := slices.BinarySearch(s.lengths, len(prefix))
 	if !has {
 		at--
@@ -150,7 +150,7 @@ func (s *settled) unitAbove(prefix []byte) unit {
 }
 
 // Load implements optimistic.State.
-func (s *settled) Load(u unit) (content, error) {
+func (s *windowBase) Load(u unit) (content, error) {
 	if u.isPrefix {
 		return content{}, nil
 	}
@@ -162,7 +162,7 @@ func (s *settled) Load(u unit) (content, error) {
 }
 
 // Add implements optimistic.State. Only prefixes have deltas.
-func (*settled) Add(value, delta content) content {
+func (*windowBase) Add(value, delta content) content {
 	if value.changes == nil {
 		return delta
 	}
@@ -177,7 +177,7 @@ func (*settled) Add(value, delta content) content {
 }
 
 // Equal implements optimistic.State.
-func (*settled) Equal(a, b content) bool {
+func (*windowBase) Equal(a, b content) bool {
 	x, y := a.changes, b.changes
 	for x != y && x != nil && y != nil && bytes.Equal(x.Key, y.Key) && sameRow(x.Row, y.Row) {
 		x, y = x.earlier, y.earlier

@@ -9,17 +9,18 @@ import (
 	"aergo/repo/object"
 )
 
-// Touched is what a transaction has touched, each key once, in the order in which it has first done so.
+// Accesses holds the distinct keys that a transaction has touched, in order of first use.
 type Touched struct {
-	Read    []string // rows that it has read and not written
+	Read    []string // rows that it has read but not written
 	Written []string
 	Below   []string // prefixes that it has scanned
-	// IsPartial says that it has touched more than a list can hold, or a key that no list can.
+	// IsPartial is set if the keys do not fit an access list: there are too many, or one is empty or too
+	// long.
 	IsPartial bool
 }
 
-// note adds a key to one of the three, if there is room, and returns it as a string.
-func (t *Touched) note(keys *[]string, k []byte) string {
+// add adds k to keys, which is one of the slices of t, unless t is partial. It returns k as a string.
+func (t *Touched) add(keys *[]string, k []byte) string {
 	if t.IsPartial {
 		return string(k)
 	}
@@ -35,34 +36,33 @@ func index(keys []string, k []byte) int {
 	return slices.IndexFunc(keys, func(known string) bool { return known == string(k) })
 }
 
-// View is the state as one execution of a transaction sees it: all of it, as the transactions before have
-// left it as far as is known. The transaction reads first, and then writes. What the view returns never
-// changes.
+// View is the unconfined state that one execution of a transaction sees, including the changes of earlier
+// transactions as far as they are known. A transaction must do all reads before its writes. Returned rows are
+// never modified.
 type View struct {
-	before  *settled
+	before  *windowBase
 	units   *optimistic.KeyView[unit, content]
 	touched *Touched
 
-	// window has all changes of the window so far, once the transaction has touched more than a list holds.
-	// From then on it reads the unit of all rows: so the engine need not remember each, and its memory is
-	// bounded.
+	// window holds all changes of the window so far, once the transaction's accesses are partial. From then
+	// on it reads the unit for all rows instead of single rows, which bounds the engine's memory.
 	window    []dirtyrows.Entry
 	hasWindow bool
 }
 
-// begin readies the view for an execution, which notes what it touches in t.
+// begin resets the view for an execution whose accesses go to t.
 func (v *View) begin(units *optimistic.KeyView[unit, content], t *Touched) {
 	*t = Touched{Read: t.Read[:0], Written: t.Written[:0], Below: t.Below[:0]}
 	*v = View{before: v.before, units: units, touched: t}
 }
 
-// Worker returns the number of the worker, below that of the pool's: no two executions have the same one at
-// once.
+// Worker returns the index of the pool's worker that runs the execution. Concurrent executions have different
+// indices.
 func (v *View) Worker() int { return v.units.Worker() }
 
-// Row returns a row, and false if it is absent.
+// Row returns a row, and whether it exists.
 func (v *View) Row(k []byte) ([]byte, bool, error) {
-	u := unit{key: v.touched.note(&v.touched.Read, k)}
+	u := unit{key: v.touched.add(&v.touched.Read, k)}
 	if !v.touched.IsPartial {
 		c, err := v.units.Read(u)
 		return c.row.Data, c.row.Exists, err
@@ -79,7 +79,7 @@ func (v *View) Row(k []byte) ([]byte, bool, error) {
 	return c.row.Data, c.row.Exists, err
 }
 
-// Exists says whether a row is there.
+// Exists reports whether a row exists.
 func (v *View) Exists(k []byte) (bool, error) {
 	_, exists, err := v.Row(k)
 	return exists, err
@@ -87,7 +87,7 @@ func (v *View) Exists(k []byte) (bool, error) {
 
 // Rows calls fn for the rows whose keys begin with a prefix, in the order of keys, until it returns false.
 func (v *View) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	v.touched.note(&v.touched.Below, prefix)
+	v.touched.add(&v.touched.Below, prefix)
 	own, err := v.changesBelow(prefix)
 	if err != nil {
 		return err
@@ -118,8 +118,8 @@ func (v *View) changesBelow(prefix []byte) ([]dirtyrows.Entry, error) {
 	return v.window[from:to], nil
 }
 
-// Claim returns a row that the transaction wants to change. It counts as written even if nothing comes of
-// that.
+// Claim returns a row that the transaction intends to change. The row counts as written even if Write is
+// never called.
 func (v *View) Claim(k []byte) (dirtyrows.Row, error) {
 	data, exists, err := v.Row(k)
 	t := v.touched
@@ -130,7 +130,7 @@ func (v *View) Claim(k []byte) (dirtyrows.Row, error) {
 	return dirtyrows.Row{Data: data, Exists: exists}, err
 }
 
-// Write changes a row that has been claimed. The view keeps the row's data.
+// Write changes a claimed row. The view retains row.Data.
 func (v *View) Write(k []byte, row dirtyrows.Row) {
 	name := string(k)
 	v.units.Write(unit{key: name}, content{row: row})

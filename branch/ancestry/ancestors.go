@@ -7,21 +7,21 @@ import (
 	"aergo/repo/object"
 )
 
-// Ancestors answers whether blocks are ancestors of one head, for ever earlier blocks, in one
-// walk.
+// Ancestors tests blocks for being ancestors of one head. The blocks must come latest first, so that one walk
+// serves all of them.
 type Ancestors struct {
 	read  Reader
 	queue frontier
 	known map[object.Hash]bool
 }
 
-// NewAncestors returns the ancestors of a head. It reads blocks as questions need them.
+// NewAncestors returns the Ancestors of head. It reads blocks on demand.
 func NewAncestors(read Reader, head Block) *Ancestors {
 	return &Ancestors{read: read, queue: frontier{head}, known: map[object.Hash]bool{head.ID: true}}
 }
 
-// Has says whether b is the head or an ancestor of it. b is no later than any block that was
-// asked about before.
+// Has reports whether b is the head or an ancestor of it. b must not be later than the block of an earlier
+// call.
 func (a *Ancestors) Has(ctx context.Context, b Block) (bool, error) {
 	for a.queue.Len() > 0 && a.queue[0].TimeMillis > b.TimeMillis {
 		at := heap.Pop(&a.queue).(Block)

@@ -1,11 +1,9 @@
-// Package ancestry walks the graph of a ledger's blocks, over parents and the heads that
-// merges took in: what two heads have in common, and what one of them has alone.
+// Package ancestry finds common ancestors in the graph of blocks, whose edges are parents and the heads that
+// merges absorbed.
 //
-// A block is later than its parent and than the head it absorbed: the rules of validity say
-// so, down to the millisecond. So time is a topological order of the whole graph, and every
-// walk visits a block only after all its descendants.
-//
-// The package refuses to know what blocks hold, and where they come from.
+// A valid block is at least a millisecond later than its parent and its absorbed head. So time is a
+// topological order of the graph, and a walk in that order visits a block after all its descendants. The
+// package needs only the IDs and times of blocks.
 package ancestry
 
 import (
@@ -15,24 +13,24 @@ import (
 	"aergo/repo/object"
 )
 
-// Block is a block as a point in the graph.
+// Block is a node of the graph.
 type Block struct {
 	ID, Parent, Absorbed object.Hash // zero for none
 	TimeMillis           uint64
 }
 
-// Reader finds a block by its id.
+// Reader loads a block by its ID.
 type Reader func(ctx context.Context, id object.Hash) (Block, error)
 
-// Head is an end of a walk.
+// Head is a starting point of a walk.
 type Head struct {
 	Block
-	// Without lists heads whose merges the walk from here does not follow: what came by them
-	// has not been taken into account.
+	// Without lists absorbed heads that the walk from this head does not follow, as if they had not been
+	// merged.
 	Without map[object.Hash]bool
 }
 
-// side says from which end of a walk a block was reached.
+// side is the set of heads from which a walk has reached a block.
 type side uint8
 
 const (
@@ -65,26 +63,25 @@ func (f *frontier) Pop() any {
 	return b
 }
 
-// walk paints the ancestors of two heads.
+// walk marks each ancestor of two heads with the heads that reach it.
 type walk struct {
 	read         Reader
 	ours, theirs Head
 	paint        map[object.Hash]side
 	blocks       map[object.Hash]Block
 	queue        frontier
-	fresh        int // queued blocks that are not common to both yet
+	fresh        int // queued blocks that only one head has reached
 }
 
-// Common returns the best common ancestors of two heads, latest first: those that are
-// ancestors of no other common ancestor. There may be several, after criss-cross merges, or
-// none, between branches with root blocks of their own. It also returns the blocks that
-// theirs has alone. It costs as much as the two have diverged.
+// Common returns the best common ancestors of two heads, latest first: those that are not ancestors of
+// another common ancestor. There may be several after criss-cross merges, and none for unrelated branches.
+// alone has the blocks that only theirs reaches. The cost is proportional to how far the heads have diverged.
 func Common(ctx context.Context, read Reader, ours, theirs Head) (common []Block, alone map[object.Hash]Block, err error) {
 	w := &walk{read: read, ours: ours, theirs: theirs, paint: map[object.Hash]side{}, blocks: map[object.Hash]Block{}}
-	w.reach(ours.Block, fromOurs)
-	w.reach(theirs.Block, fromTheirs)
+	w.mark(ours.Block, fromOurs)
+	w.mark(theirs.Block, fromTheirs)
 	alone = map[object.Hash]Block{}
-	for w.queue.Len() > 0 && w.fresh > 0 || w.pending() {
+	for w.queue.Len() > 0 && w.fresh > 0 || w.hasCandidates() {
 		b := heap.Pop(&w.queue).(Block)
 		s := w.paint[b.ID]
 		switch {
@@ -97,14 +94,14 @@ func Common(ctx context.Context, read Reader, ours, theirs Head) (common []Block
 			common = append(common, b)
 			s |= stale
 		}
-		if err := w.up(ctx, b, s); err != nil {
+		if err := w.visitParents(ctx, b, s); err != nil {
 			return nil, nil, err
 		}
 	}
 	return common, alone, nil
 }
 
-// Newest returns those of some blocks that are ancestors of no other, each once.
+// Newest returns, without duplicates, the given blocks that are not ancestors of another one.
 func Newest(ctx context.Context, read Reader, blocks []Block) ([]Block, error) {
 	var newest []Block
 	for i, b := range blocks {
@@ -127,15 +124,15 @@ func Newest(ctx context.Context, read Reader, blocks []Block) ([]Block, error) {
 	return newest, nil
 }
 
-// up goes on from a block to what it follows.
-func (w *walk) up(ctx context.Context, b Block, s side) error {
+// visitParents passes the marks s from b to its parent and its absorbed head.
+func (w *walk) visitParents(ctx context.Context, b Block, s side) error {
 	for _, up := range [...]object.Hash{b.Parent, b.Absorbed} {
 		if up.IsZero() {
 			continue
 		}
 		on := s
 		if up == b.Absorbed {
-			on = w.absorbed(up, s)
+			on = w.sidesFollowing(up, s)
 		}
 		if on&both == 0 {
 			continue
@@ -147,13 +144,13 @@ func (w *walk) up(ctx context.Context, b Block, s side) error {
 				return err
 			}
 		}
-		w.reach(ancestor, on)
+		w.mark(ancestor, on)
 	}
 	return nil
 }
 
-// absorbed returns from which ends a walk goes on to a head that a merge took in.
-func (w *walk) absorbed(head object.Hash, s side) side {
+// sidesFollowing returns the marks of s that pass to an absorbed head.
+func (w *walk) sidesFollowing(head object.Hash, s side) side {
 	if w.ours.Without[head] {
 		s &^= fromOurs
 	}
@@ -166,7 +163,7 @@ func (w *walk) absorbed(head object.Hash, s side) side {
 	return s
 }
 
-func (w *walk) reach(b Block, s side) {
+func (w *walk) mark(b Block, s side) {
 	before, known := w.paint[b.ID]
 	if before|s == before {
 		return
@@ -184,9 +181,9 @@ func (w *walk) reach(b Block, s side) {
 	w.paint[b.ID] = before | s
 }
 
-// pending says whether the queue still holds a common ancestor that no other common
-// ancestor descends to.
-func (w *walk) pending() bool {
+// hasCandidates reports whether the queue has a block that is not stale, and so may be a best common
+// ancestor.
+func (w *walk) hasCandidates() bool {
 	for i := range w.queue {
 		if w.paint[w.queue[i].ID]&stale == 0 {
 			return true

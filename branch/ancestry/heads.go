@@ -9,12 +9,12 @@ import (
 	"aergo/repo/object"
 )
 
-// Sorted returns a set of blocks, ascending.
+// Sorted returns the IDs in set, ascending.
 func Sorted(set map[object.Hash]bool) []object.Hash {
 	return slices.SortedFunc(maps.Keys(set), func(a, b object.Hash) int { return bytes.Compare(a[:], b[:]) })
 }
 
-// NameOf returns what names a set of blocks: equal sets have the same name.
+// SetKey returns a map key for a set of blocks. Equal sets have equal keys.
 func NameOf(set map[object.Hash]bool) string {
 	var b strings.Builder
 	for _, h := range Sorted(set) {

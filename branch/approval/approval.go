@@ -1,8 +1,8 @@
-// Package approval holds the blocks of a protected branch to its rule: each is a merge that enough people
-// have approved, or changes nothing. consensus/directory/DIRECTORY.md specifies it, under "Protected
+// Package approval enforces the rules of protected branches: each block must be a merge that enough people
+// have approved, or change nothing. consensus/directory/DIRECTORY.md specifies the rules, under "Protected
 // branches".
 //
-// The package refuses to know proposals: a block carries all that its verifier needs.
+// A block carries all the approvals that its verifier needs, so the package does not read proposals.
 package approval
 
 import (
@@ -12,41 +12,41 @@ import (
 	"aergo/repo/object"
 )
 
-// Domain is what approvals are signed for.
+// Domain is the signature domain of approvals.
 const Domain key.Domain = "aergo/approval/v1"
 
 // MaxCarried bounds the approvals of one merge.
 const MaxCarried = 64
 
-// Approval is somebody's signature under one head, for one branch. Neither is part of it: the block states
-// them.
+// Approval is a signature that approves merging one head into one branch. It contains neither: the block
+// names them.
 type Approval struct {
 	Key       key.Public
 	Signature key.Signature
 }
 
-// Subject is what is approved.
+// Subject is the merge that an approval signs.
 type Subject struct {
 	Lineage object.Hash
-	Branch  object.Hash // id of the branch that takes the merge
-	Head    object.Hash // that it merges
+	Branch  object.Hash // ID of the target branch
+	Head    object.Hash // source head
 }
 
 func (s Subject) id() object.Hash {
 	return object.Sum(object.AppendHash(object.AppendHash(object.AppendArray(nil, 2), s.Branch), s.Head))
 }
 
-// Sign approves.
+// Sign returns an approval of s.
 func (s Subject) Sign(by key.Private) Approval {
 	return Approval{by.Public(), by.Sign(Domain, s.Lineage, s.id())}
 }
 
-// Verify returns an error that wraps key.ErrBadSignature unless the approval is one of the subject.
+// Verify returns an error that wraps key.ErrBadSignature unless a approves s.
 func (s Subject) Verify(keys *key.Cache, a Approval) error {
 	return keys.Verify(a.Key, Domain, s.Lineage, s.id(), a.Signature)
 }
 
-// Extensions returns what the order of a merge carries of its approvals, nothing if it has none.
+// Extensions encodes approvals as extensions of a merge order. It returns nil if there are none.
 func Extensions(all []Approval) []object.Extension {
 	if len(all) == 0 {
 		return nil

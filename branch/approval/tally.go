@@ -11,21 +11,21 @@ import (
 // Weight says whether an approval counts, or why it does not.
 type Weight string
 
-// The weights. They are words for programs, too.
+// The weights. Their values are stable, since programs read them.
 const (
 	Counts     Weight = "counts"
-	Own        Weight = "own"         // its signer has written some of what is merged
-	Gone       Weight = "gone"        // the key is revoked or replaced, its time is over, or it may not read
-	Unentitled Weight = "no-standing" // its signer may not write on the branch, and the rule does not ask for them
+	Own        Weight = "own"         // the signer wrote some of the merged transactions
+	Gone       Weight = "gone"        // the key is revoked, replaced or expired, or may not read
+	Unentitled Weight = "no-standing" // the signer may not write to the branch, and the rule does not name them
 )
 
 // Tally counts the approvals of one merge.
 type Tally struct {
-	Needed   int      // people who have to approve
-	Approved []string // people whose approvals count, in the order in which they came
-	Lacking  []string // subjects of the rule from which none has come
-	// Strangers says that some of what is merged is signed by keys that the Directory does not know. They
-	// could be an approver's, so Needed is one more than the rule says, and two of each role have to approve.
+	Needed   int      // number of people who must approve
+	Approved []string // people whose approvals count, in order of arrival
+	Lacking  []string // people and roles that the rule names and that have not approved
+	// Strangers is set if some merged batch is signed by a key that the Directory does not know. The key
+	// could be an approver's, so Needed is one more than the rule says, and each role needs two approvals.
 	Strangers bool
 
 	directory *directory.Directory
@@ -35,8 +35,8 @@ type Tally struct {
 	from      map[string]int // approvals that count, by subject of the rule
 }
 
-// NewTally begins to count for a merge, at a time, of batches by some authors. A branch without protection
-// has a rule with nothing but its name.
+// NewTally starts counting approvals for a merge, at the given time, of batches by the given authors. For an
+// unprotected branch, rule has only the branch's name.
 func NewTally(d *directory.Directory, rule directory.Protection, atMillis uint64, authors []directory.Key) *Tally {
 	t := &Tally{
 		Needed: int(rule.Approvals), Lacking: slices.Clone(rule.From),
@@ -52,7 +52,7 @@ func NewTally(d *directory.Directory, rule directory.Protection, atMillis uint64
 	return t
 }
 
-// Weigh says whether an approval by a key would count.
+// Weigh returns the weight that an approval by k would have.
 func (t *Tally) Weigh(k directory.Key) Weight {
 	switch who := t.directory.Member(k, t.atMillis); {
 	case who == nil:
@@ -82,10 +82,10 @@ func (t *Tally) Add(k directory.Key) Weight {
 	return Counts
 }
 
-// Met says whether the rule is kept.
+// Met reports whether the approvals satisfy the rule.
 func (t *Tally) Met() bool { return len(t.Approved) >= t.Needed && len(t.Lacking) == 0 }
 
-// String says how far the approvals are, as in "1 of 2 approvals, waits for @finance".
+// String describes the progress, as in "1 of 2 approvals, waits for @finance".
 func (t *Tally) String() string {
 	text := strconv.Itoa(len(t.Approved)) + " of " + strconv.Itoa(t.Needed) + " approval"
 	if t.Needed != 1 {
@@ -97,12 +97,12 @@ func (t *Tally) String() string {
 	return text
 }
 
-// Subjects returns identities and roles as people write them: "ben and @finance".
+// FormatSubjects formats identities and roles for users, as in "ben and @finance".
 func Subjects(all []string) string {
 	return strings.ReplaceAll(strings.Join(all, " and "), directory.RolePrefix, "@")
 }
 
-// Demand says what a rule asks for, as in "2 approvals, from @finance among them".
+// DescribeRule describes what a rule requires, as in "2 approvals, from @finance among them".
 func Demand(rule *directory.Protection) string {
 	text := "1 approval"
 	if rule.Approvals != 1 {

@@ -13,14 +13,14 @@ import (
 
 // This file serves code that copies a state, collects garbage, or erases values.
 
-// Batches returns the batches of all transactions that the records of a state name, each once.
+// Batches returns the distinct batches that the records of a state refer to.
 func Batches(ctx context.Context, tree state.Tree) ([]object.Hash, error) {
-	standings, err := Standings(ctx, tree)
+	statuses, err := Standings(ctx, tree)
 	if err != nil {
 		return nil, err
 	}
 	named := map[object.Hash]bool{}
-	for tx := range standings {
+	for tx := range statuses {
 		named[tx.Batch] = true
 	}
 	err = each(ctx, tree, cellPrefix, func(_, record []byte) error {
@@ -32,8 +32,8 @@ func Batches(ctx context.Context, tree state.Tree) ([]object.Hash, error) {
 	return slices.SortedFunc(maps.Keys(named), func(a, b object.Hash) int { return bytes.Compare(a[:], b[:]) }), err
 }
 
-// Holds says whether what stands under a state key is a record with values of a row, and returns the state
-// key of that row. The key is nil for a hidden row, whose record does not tell.
+// HoldsValues reports whether the state entry with key k is a record that contains values of a row, and
+// returns that row's state key. The key is nil for a hidden row, whose record does not contain it.
 func Holds(k, record []byte) (row []byte, holds bool) {
 	if !bytes.HasPrefix(k, []byte(cellPrefix)) {
 		return nil, bytes.HasPrefix(k, []byte(hidePrefix))
@@ -42,7 +42,7 @@ func Holds(k, record []byte) (row []byte, holds bool) {
 	return []byte(a.row), err == nil
 }
 
-// Recorded returns what the records of a state say of a row: its open cells, and its fields if it is hidden.
+// RecordedRow returns the open cells of a row and, if it is hidden, its fields.
 func Recorded(ctx context.Context, tree state.Tree, row string) (r cellmerge.Row, err error) {
 	if r.Open, err = Cells(ctx, tree, row); err != nil || !r.IsHidden() {
 		return r, err
@@ -50,9 +50,9 @@ func Recorded(ctx context.Context, tree state.Tree, row string) (r cellmerge.Row
 	return RowOf(ctx, tree, row, nil, r.Open)
 }
 
-// Replace returns the edits that give a row's records other values, in the order of keys. was is what
-// Recorded returns, hidden what is to stand for its fields, and by returns what is to stand for a value. A
-// cell whose values all come out equal is open no longer.
+// Replace returns the edits, in key order, that replace the values in a row's records. was is the result of
+// RecordedRow, hidden replaces its fields, and by maps each value of an open cell to its replacement. A cell
+// whose values all become equal is no longer open.
 func Replace(row string, was cellmerge.Row, hidden []byte, by func(field string, enc []byte) []byte) []state.Edit {
 	is := cellmerge.Row{Fields: hidden, Open: maps.Clone(was.Open)}
 	for _, field := range slices.Sorted(maps.Keys(was.Open)) {

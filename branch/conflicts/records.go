@@ -1,15 +1,14 @@
-// Package conflicts keeps what is open in a state of edition 2: the values of open cells, rows that a
-// disputed deletion hides, and transactions that wait or have waited. The records lie beside the rows, where
-// no transaction reaches them:
+// Package conflicts stores the open conflicts of edition 2 in the state: the values of open cells, the rows
+// that a conflicting deletion hides, and the transactions that wait or have waited. The records have system
+// keys, which no transaction can reach:
 //
 //	KindSystem, "cell", row, number   one value of an open cell
 //	KindSystem, "hide", row           the fields of a hidden row
-//	KindSystem, "wait", batch, index  the standing of a transaction
+//	KindSystem, "wait", batch, index  the status of a transaction
 //
-// where row is the first 16 bytes of the SHA-256 of the row's state key. Those with values are encoded as
-// rows are, so that whatever looks for long values and files in rows finds them. docs/law.md has their bytes.
-//
-// The package refuses to know blocks, and how a merge comes to its records.
+// Here row is the first 16 bytes of the SHA-256 of the row's state key. Records with values are encoded like
+// rows, so that code that searches rows for long values and files also finds them there. docs/law.md
+// specifies the encoding, and package merge/edition2 computes the records of a merge.
 package conflicts
 
 import (
@@ -33,17 +32,17 @@ const (
 	hidePrefix = string(byte(key.KindSystem)) + "hide"
 	waitPrefix = string(byte(key.KindSystem)) + "wait"
 
-	// The fields of the record of a value.
+	// Field names in the record of a value.
 	aboutField = "about"
 	valueField = "value"
 )
 
-func below(prefix string) state.Span {
+func prefixSpan(prefix string) state.Span {
 	return state.Span{From: []byte(prefix), To: key.PrefixEnd([]byte(prefix))}
 }
 
 func each(ctx context.Context, tree state.Tree, prefix string, fn func(k, record []byte) error) error {
-	span := below(prefix)
+	span := prefixSpan(prefix)
 	return tree.Range(ctx, span.From, span.To, fn)
 }
 
@@ -84,7 +83,7 @@ func decodeAlternative(record []byte) (a alternative, err error) {
 	a.row, a.field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
 	a.By = cellmerge.Tx{Batch: r.Hash(), Index: r.UintMax(object.MaxBatchItems)}
 	a.Value, _ = rowcodec.Lookup(record, valueField)
-	if !bytes.Equal(a.encode(), record) { // else a value that is cut short would read as an absent one
+	if !bytes.Equal(a.encode(), record) { // otherwise a truncated value would read as absent
 		r.Fail("it is not encoded as records are")
 	}
 	if err := r.End(); err != nil {
@@ -93,7 +92,7 @@ func decodeAlternative(record []byte) (a alternative, err error) {
 	return a, nil
 }
 
-// Records returns the records of what is open in a row, in the order of their keys.
+// Records returns the records for the open cells of a row, in key order.
 func Records(row string, r cellmerge.Row) []state.Edit {
 	var out []state.Edit
 	for _, field := range slices.Sorted(maps.Keys(r.Open)) {
@@ -120,8 +119,8 @@ func Cells(ctx context.Context, tree state.Tree, row string) (open map[string]ce
 	return open, err
 }
 
-// RowOf returns a row with its open cells, given those and the row as its table has it, nil for none. The
-// table has the last word on what is shown: merge logic may have mended that.
+// RowOf combines a row as its table shows it (nil if absent) with its open cells. If the two disagree on a
+// shown value, the table wins: merge logic may have changed it.
 func RowOf(ctx context.Context, tree state.Tree, row string, shown []byte, open map[string]cellmerge.Cell) (cellmerge.Row, error) {
 	out := cellmerge.Row{Fields: shown, Open: open}
 	if out.IsHidden() {
@@ -149,14 +148,14 @@ func Row(ctx context.Context, tree state.Tree, row string) (cellmerge.Row, error
 	return RowOf(ctx, tree, row, shown, open)
 }
 
-// AnyOpen says whether a state has open cells.
+// AnyOpen reports whether a state has open cells.
 func AnyOpen(ctx context.Context, tree state.Tree) (bool, error) {
 	c := tree.Cursor(ctx)
 	found := c.Seek([]byte(cellPrefix)) && bytes.HasPrefix(c.Key(), []byte(cellPrefix))
 	return found, c.Err()
 }
 
-// Differing returns the rows whose records differ between two states. A row may be named twice.
+// Differing returns the rows whose records differ between two states, perhaps with duplicates.
 func Differing(ctx context.Context, a, b state.Tree) (rows []string, err error) {
 	add := func(record []byte) error {
 		if record == nil {
@@ -166,7 +165,7 @@ func Differing(ctx context.Context, a, b state.Tree) (rows []string, err error) 
 		rows = append(rows, alt.row)
 		return err
 	}
-	err = state.DiffWithin(ctx, a, b, below(cellPrefix), func(_, was, is []byte) error {
+	err = state.DiffWithin(ctx, a, b, prefixSpan(cellPrefix), func(_, was, is []byte) error {
 		if is == nil {
 			is = was
 		}
@@ -175,28 +174,28 @@ func Differing(ctx context.Context, a, b state.Tree) (rows []string, err error) 
 	if err != nil {
 		return nil, err
 	}
-	err = state.DiffWithin(ctx, a, b, below(hidePrefix), func(k, _, _ []byte) error {
+	err = state.DiffWithin(ctx, a, b, prefixSpan(hidePrefix), func(k, _, _ []byte) error {
 		first, _, err := b.Get(ctx, binary.BigEndian.AppendUint32(append([]byte(cellPrefix), k[len(hidePrefix):]...), 0))
 		if err != nil {
 			return err
 		}
-		return add(first) // if b has none, the records of cells differ as well
+		return add(first) // if b has none, the cell records differ too
 	})
 	return rows, err
 }
 
-// Standing is what a branch knows of a transaction that waits, or has waited somewhere.
+// Status is the state on a branch of a transaction that waits, or has waited on some branch.
 type Standing struct {
 	cellmerge.Decision
-	// IsAbsent says that the rows have nothing of it.
+	// IsAbsent is set if the transaction is not in effect.
 	IsAbsent bool
-	// EndsByEdit says that whoever writes the cell in its way gives it up.
+	// EndsByEdit is set if a write to the blocking cell gives the transaction up.
 	EndsByEdit bool
-	// Row and Field are the cell in its way; both are empty if there is none.
+	// Row and Field identify the blocking cell. Both are empty if there is none.
 	Row, Field string
 }
 
-// Waits says whether somebody has to decide about the transaction.
+// Waits reports whether the transaction awaits a decision.
 func (s Standing) Waits() bool { return s.IsAbsent && s.Said != cellmerge.GivenUp }
 
 func waitKey(tx cellmerge.Tx) []byte {
@@ -214,7 +213,7 @@ func (s Standing) encode() []byte {
 	return object.AppendText(object.AppendBytes(object.AppendUint(b, flags), []byte(s.Row)), s.Field)
 }
 
-// Standings returns the standings that a state records.
+// Statuses returns all transaction statuses that a state records.
 func Standings(ctx context.Context, tree state.Tree) (map[cellmerge.Tx]Standing, error) {
 	out := map[cellmerge.Tx]Standing{}
 	return out, each(ctx, tree, waitPrefix, func(k, record []byte) error {

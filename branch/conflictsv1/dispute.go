@@ -1,32 +1,23 @@
-// Package conflictsv1 keeps the records of cells that merges leave in dispute, and of what somebody has
-// decided about them. They lie in the state beside the rows that they are about.
+// Package conflictsv1 stores the open conflicts of edition 1, and is frozen: validators must reproduce its
+// records exactly. Edition 0 has no such records, and later editions use package conflicts.
 //
-// A cell is in open dispute while two sides have changed it and nobody has decided. The state
-// has a record of each, under
+// A cell is in dispute if two sides have changed it and no user has decided between them. The state then has
+// a record with the key and value
 //
-//	KindSystem, "open", the SHA-256 of [key, field]
-//
-// with the value
-//
+//	KindSystem, "open", SHA-256 of [key, field]
 //	[key, field, [[head, batch, index], ...]]
 //
-// of the row's state key, the field, empty for the row as a whole, and the transactions that
-// were left out there: each with the head whose merge it came by, zeros if it came by none. The cell's value
-// does not take those heads into account. Any later edit of the cell removes the record, and so does giving
-// the transactions up.
+// key is the row's state key, and field is empty for the whole row. The list has the transactions that were
+// left out, each with the head of the merge that brought it, or zeros. The cell's value does not reflect
+// those heads. Editing the cell, or giving the transactions up, removes the record.
 //
-// A decision is a change, even if it keeps the old value. So a record of it stays, under
+// A decision is a change even if it keeps the old value, so it leaves a record of its own:
 //
-//	KindSystem, "said", the SHA-256 of [key, field]
-//
-// with the value
-//
+//	KindSystem, "said", SHA-256 of [key, field]
 //	[key, field, [[dispute, batch, index], ...]]
 //
-// where a dispute is the SHA-256 of the record that was removed, with the last transaction that it was about.
-// A merge takes over those of its source.
-//
-// The package refuses to know blocks, and what a merge compares. Edition 0 has no such records.
+// dispute is the SHA-256 of the removed record, and batch and index name its last transaction. A merge adopts
+// the decisions of its source.
 package conflictsv1
 
 import (
@@ -54,45 +45,44 @@ func (c Cell) Compare(other Cell) int {
 
 // Dispute is a cell in open dispute.
 type Dispute struct {
-	Key   []byte // of the row
+	Key   []byte // state key of the row
 	Field string // empty for the row as a whole
 	Left  []LeftOut
 }
 
-// LeftOut is a transaction that a dispute is about.
+// LeftOut is a transaction that was excluded because of a dispute.
 type LeftOut struct {
-	Head  object.Hash // whose merge it came by; zero if it came by none
+	Head  object.Hash // source head of the merge that brought it, or zero
 	Batch object.Hash
 	Index uint64
 }
 
-// Compare orders transactions by the heads that they came by, and their place in a batch.
+// Compare orders transactions by head, batch and index.
 func (l LeftOut) Compare(other LeftOut) int {
 	return cmp.Or(bytes.Compare(l.Head[:], other.Head[:]), bytes.Compare(l.Batch[:], other.Batch[:]), cmp.Compare(l.Index, other.Index))
 }
 
-// At is a transaction that is left out at a cell.
+// CellTx is a transaction with a cell at which it was left out.
 type At struct {
 	Cell
 	LeftOut
 }
 
-// Compare orders them by their cells.
+// Compare orders by cell, and then by transaction.
 func (a At) Compare(other At) int {
 	return cmp.Or(a.Cell.Compare(other.Cell), a.LeftOut.Compare(other.LeftOut))
 }
 
-// MaxLeftOut bounds the transactions that a record names: a cell that nobody decides in as many
-// merges is in dispute with all of them anyway.
+// MaxLeftOut bounds the transactions in the record of a dispute. Further ones are not recorded.
 const MaxLeftOut = 512
 
-// maxSaid bounds the disputes that a record of decisions names.
-const maxSaid = 64
+// maxDecisions bounds the disputes in a record of decisions.
+const maxDecisions = 64
 
 // Cell returns the cell that the dispute is about.
 func (d *Dispute) Cell() Cell { return Cell{string(d.Key), d.Field} }
 
-// AddHeads adds the heads that the cell does not take into account to a set.
+// AddHeads adds the heads that the cell's value does not reflect to a set.
 func (d *Dispute) AddHeads(to map[object.Hash]bool) {
 	for _, left := range d.Left {
 		to[left.Head] = true
@@ -100,8 +90,8 @@ func (d *Dispute) AddHeads(to map[object.Hash]bool) {
 }
 
 const (
-	openPrefix = string(byte(key.KindSystem)) + "open"
-	saidPrefix = string(byte(key.KindSystem)) + "said"
+	openPrefix     = string(byte(key.KindSystem)) + "open"
+	decisionPrefix = string(byte(key.KindSystem)) + "said"
 )
 
 // stateKey returns the key of the cell's record of a kind.
@@ -154,8 +144,8 @@ func decode(data []byte) (Dispute, error) {
 	return d, nil
 }
 
-// behind returns the first key after all those with a prefix.
-func behind(prefix string) []byte {
+// prefixEnd returns the first key after all keys with the given prefix.
+func prefixEnd(prefix string) []byte {
 	last := len(prefix) - 1
 	return append([]byte(prefix[:last]), prefix[last]+1)
 }
@@ -163,7 +153,7 @@ func behind(prefix string) []byte {
 // List returns the cells that are in open dispute in a state, in the order of their rows and fields.
 func List(ctx context.Context, tree state.Tree) ([]Dispute, error) {
 	var out []Dispute
-	err := tree.Range(ctx, []byte(openPrefix), behind(openPrefix), func(_, value []byte) error {
+	err := tree.Range(ctx, []byte(openPrefix), prefixEnd(openPrefix), func(_, value []byte) error {
 		d, err := decode(value)
 		out = append(out, d)
 		return err
@@ -174,8 +164,8 @@ func List(ctx context.Context, tree state.Tree) ([]Dispute, error) {
 
 // Removal returns the edits that take all records out of a state, in the order of keys.
 func Removal(ctx context.Context, tree state.Tree) (edits []state.Edit, err error) {
-	for _, prefix := range []string{openPrefix, saidPrefix} {
-		err := tree.Range(ctx, []byte(prefix), behind(prefix), func(k, _ []byte) error {
+	for _, prefix := range []string{openPrefix, decisionPrefix} {
+		err := tree.Range(ctx, []byte(prefix), prefixEnd(prefix), func(k, _ []byte) error {
 			edits = append(edits, state.Edit{Key: bytes.Clone(k), Delete: true})
 			return nil
 		})
@@ -186,15 +176,15 @@ func Removal(ctx context.Context, tree state.Tree) (edits []state.Edit, err erro
 	return edits, nil
 }
 
-// said is a record of decisions.
-type said struct {
+// decisionRecord lists the decided disputes of a cell.
+type decisionRecord struct {
 	cell Cell
-	// disputes are those decided, ascending: each with its hash for a head, and the last transaction that it
-	// was about.
+	// disputes is ascending. Head is the hash of a dispute's record, and Batch and Index name its last
+	// transaction.
 	disputes []LeftOut
 }
 
-func (s *said) encode() []byte {
+func (s *decisionRecord) encode() []byte {
 	b := object.AppendArray(s.cell.append(object.AppendArray(nil, 3)), len(s.disputes))
 	for _, d := range s.disputes {
 		b = d.append(b)
@@ -202,10 +192,10 @@ func (s *said) encode() []byte {
 	return b
 }
 
-func decodeSaid(data []byte) (said, error) {
+func decodeDecisions(data []byte) (decisionRecord, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(3)
-	s := said{cell: readCell(r)}
+	s := decisionRecord{cell: readCell(r)}
 	for n := r.Array(len(data)); n > 0 && r.Err() == nil; n-- {
 		s.disputes = append(s.disputes, readLeftOut(r))
 	}
@@ -215,20 +205,20 @@ func decodeSaid(data []byte) (said, error) {
 	return s, nil
 }
 
-// Known is what some states record about the disputes of one cell.
+// CellRecords holds the records of one cell, combined over several states.
 type Known struct {
-	Said []LeftOut // the disputes that have been decided, ascending, each with its hash for a head
-	Open []LeftOut // what it is in open dispute about
+	Said []LeftOut // decided disputes, ascending; Head is the hash of the dispute's record
+	Open []LeftOut // transactions in open disputes
 }
 
-// Look returns what some states record about a cell, together.
+// Lookup returns the combined records of c in the given states.
 func Look(ctx context.Context, c Cell, trees ...state.Tree) (Known, error) {
 	var k Known
 	for _, tree := range trees {
-		data, ok, err := tree.Get(ctx, c.stateKey(saidPrefix))
+		data, ok, err := tree.Get(ctx, c.stateKey(decisionPrefix))
 		if err == nil && ok {
-			var s said
-			s, err = decodeSaid(data)
+			var s decisionRecord
+			s, err = decodeDecisions(data)
 			k.Said = append(k.Said, s.disputes...)
 		}
 		if err != nil {
@@ -248,20 +238,20 @@ func Look(ctx context.Context, c Cell, trees ...state.Tree) (Known, error) {
 	return k, nil
 }
 
-// HasMore says whether this has decisions that the other one lacks.
+// HasMore reports whether k has decisions that than lacks.
 func (k Known) HasMore(than Known) bool {
 	return slices.ContainsFunc(k.Said, func(d LeftOut) bool { return !slices.Contains(than.Said, d) })
 }
 
-// SaidSince returns the cells about which a state records other decisions than an earlier one.
+// DecidedSince returns the cells whose decisions in tree differ from those in earlier.
 func SaidSince(ctx context.Context, earlier, tree state.Tree) ([]Cell, error) {
 	var out []Cell
-	within := state.Span{From: []byte(saidPrefix), To: behind(saidPrefix)}
+	within := state.Span{From: []byte(decisionPrefix), To: prefixEnd(decisionPrefix)}
 	err := state.DiffWithin(ctx, earlier, tree, within, func(_, _, now []byte) error {
 		if now == nil {
 			return nil
 		}
-		s, err := decodeSaid(now)
+		s, err := decodeDecisions(now)
 		out = append(out, s.cell)
 		return err
 	})

@@ -17,14 +17,14 @@ func FuzzDispute(f *testing.F) {
 	} {
 		f.Add(d.encode())
 	}
-	for _, s := range []said{{Cell{"a", "v"}, []LeftOut{{Head: object.Hash{1}}, {Batch: object.Hash{2}, Index: 1}}}, {Cell{"a", ""}, []LeftOut{{}}}} {
+	for _, s := range []decisionRecord{{Cell{"a", "v"}, []LeftOut{{Head: object.Hash{1}}, {Batch: object.Hash{2}, Index: 1}}}, {Cell{"a", ""}, []LeftOut{{}}}} {
 		f.Add(s.encode())
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if d, err := decode(data); err == nil && !bytes.Equal(d.encode(), data) {
 			t.Fatalf("%x is read as %+v, which is %x", data, d, d.encode())
 		}
-		if s, err := decodeSaid(data); err == nil && !bytes.Equal(s.encode(), data) {
+		if s, err := decodeDecisions(data); err == nil && !bytes.Equal(s.encode(), data) {
 			t.Fatalf("%x is read as %+v, which is %x", data, s, s.encode())
 		}
 	})

@@ -12,7 +12,8 @@ import (
 // namedRows is how many rows an error names.
 const namedRows = 5
 
-// Rows names the rows for which transactions are excluded, each with the reason.
+// DescribeRows names, for an error message, the rows at which transactions are excluded, each with the
+// reason.
 func Rows(excluded []object.Exclusion) string {
 	var all []string
 	for i := range excluded {

@@ -8,29 +8,29 @@ import (
 	"aergo/table/execution"
 )
 
-// Declarer says what transactions access.
+// Declarer lists the accesses of transactions.
 type Declarer interface {
 	Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access))
 }
 
-// Undecided tells which transactions decide open disputes, though they may change nothing.
+// DecisionFinder finds the transactions that decide open disputes, and so matter even if they change no row.
 type Undecided struct {
 	declarer Declarer
-	book     *Book
+	disputes *Book
 }
 
-// NewUndecided returns the open disputes of a state.
+// NewDecisionFinder returns a DecisionFinder for the open disputes of a state.
 func NewUndecided(ctx context.Context, declarer Declarer, tree state.Tree) (*Undecided, error) {
 	book, err := Open(ctx, tree)
-	return &Undecided{declarer: declarer, book: book}, err
+	return &Undecided{declarer: declarer, disputes: book}, err
 }
 
-// Decides says whether a transaction edits a cell that is in dispute, also by what it holds already.
-// After that it is in dispute no more.
+// Decides reports whether tx writes a disputed cell, even with its current value. The cell then counts as
+// decided for later calls.
 func (u *Undecided) Decides(tx *object.Transaction, dict any) bool {
-	before := u.book.Count()
+	before := u.disputes.Count()
 	if before > 0 {
-		u.declarer.Declare(tx, dict, nil, func(a execution.Access) { u.book.Touch(a.Key, a.Part, a.Field, a.Mode) })
+		u.declarer.Declare(tx, dict, nil, func(a execution.Access) { u.disputes.Touch(a.Key, a.Part, a.Field, a.Mode) })
 	}
-	return u.book.Count() < before
+	return u.disputes.Count() < before
 }

@@ -1,7 +1,5 @@
-// Package contention counts, for each node of a block's tree, at which rows its transactions wait for each
-// other.
-//
-// It goes by what transactions declare, and refuses to run them or to know how they are read.
+// Package contention finds, for each node of a block's transaction tree, the rows at which its transactions
+// conflict and so wait for each other. It works from declared accesses, and executes nothing.
 package contention
 
 import (
@@ -11,24 +9,24 @@ import (
 	"aergo/table/execution"
 )
 
-// ErrClaim says that a tree is not that of the transactions.
+// ErrClaim means that a tree does not belong to the given transactions.
 var ErrClaim = errors.New("a cut claims what nobody declares")
 
-// Stage is consecutive transactions that may run side by side, with the rows that they declare.
+// Stage is a group of consecutive transactions that are scheduled together, with the rows that they declare.
 type Stage struct {
 	Transactions []Transaction
 	Rows         []Row
-	// Claimed returns the row that a claim of the tree names, and false if it names none.
+	// Claimed returns the row that a claim of the tree names, and whether there is one.
 	Claimed func(name dtt.Unit) (row uint32, ok bool)
 }
 
-// Transaction is what one transaction declares.
+// Transaction is the declaration of one transaction.
 type Transaction struct {
-	Accesses []Access // those of one row stand together, and among them those of one unit
+	Accesses []Access // grouped by row, and within a row by unit
 	IsAlone  bool
 }
 
-// Access is how a transaction touches a unit.
+// Access is a unit with the mode in which a transaction touches it.
 type Access struct {
 	Unit
 	Mode execution.Mode
@@ -44,38 +42,37 @@ type Unit struct {
 // Row is a row of a stage.
 type Row struct {
 	Key         []byte
-	IsContended bool // several transactions touch it, and one of them changes it
+	IsContended bool // several transactions touch the row, and at least one changes it
 }
 
-// HotRow is a row at which transactions of a block meet: one of them changes it, or a field
-// of it, that another one touches, and the two do not commute.
+// HotRow is a row at which transactions of a block conflict: their accesses to it do not commute.
 type HotRow struct {
 	Key []byte // the state key; nil for the whole state, which transactions that run alone touch
-	// Fields are the names of the fields that they meet at, ascending; none if it is the row
-	// as a whole, or whether it is there. They are MaxFields at the most.
+	// Fields are the first MaxFields conflicting fields, ascending. It is empty if the conflict is on the
+	// whole row or its existence.
 	Fields []string
 }
 
-// HotCount is how many of some transactions meet others at a row.
+// HotCount is the number of a node's transactions that conflict with others at a row.
 type HotCount struct {
-	Row          int // index in Hotness.Rows
+	Row          int // index in Report.Rows
 	Transactions int
 }
 
-// Hotness tells what the transactions of a block wait for.
+// Report describes the conflicts among the transactions of a block.
 type Hotness struct {
-	Meeting int // transactions that meet any other
+	Meeting int // number of transactions with any conflict
 	Rows    []HotRow
-	Counts  [][]HotCount  // of each node of the tree in depth-first order, most first
-	Claims  map[int][]int // the rows that each cut claims, by the number of its node
+	Counts  [][]HotCount  // per node of the tree in depth-first order; highest count first
+	Claims  map[int][]int // rows that each cut claims, by node number
 }
 
-// Bounds of what is kept.
+// Limits on the size of a Report.
 const (
-	MaxFields = 8  // of a HotRow
-	RootRows  = 16 // that are kept for the whole block
-	// hotStageRows is how many rows of each stage count for the block. A row that is beyond
-	// them in some stage is counted too low there.
+	MaxFields = 8  // fields per HotRow
+	RootRows  = 16 // rows for the whole block
+	// hotStageRows is the number of rows per stage that count towards the block's totals. A row that misses
+	// this limit in some stage is undercounted.
 	hotStageRows = 256
 	// hotRowsMax bounds the rows of all nodes together: with many nodes, each keeps fewer than requested.
 	hotRowsMax = 1 << 18

@@ -10,71 +10,71 @@ import (
 	"aergo/table/execution"
 )
 
-// Counter counts, for one stage after another, where transactions meet.
+// Counter builds a Report, one stage at a time.
 type Counter struct {
-	found Hotness
-	stage *Stage
-	nodes []dtt.Node
-	top   int
-	from  int // transactions of the stages before
-	next  int // the first node that has not been counted
+	report Hotness
+	stage  *Stage
+	nodes  []dtt.Node
+	top    int
+	from   int // number of transactions in earlier stages
+	next   int // first node that has not been counted
 
-	ids    map[string]int // index in Rows by key; that of the whole state is ""
-	totals map[int]int    // of the root, by index in Rows
+	ids    map[string]int // index in Report.Rows by key; "" is the whole state
+	totals map[int]int    // counts for the root, by index in Report.Rows
 
-	// Of the stage: the rows at which each transaction meets others, by their places in it. The
-	// whole state has the place behind the last row.
+	// Transaction i of the stage conflicts at the rows slots[ends[i]:ends[i+1]], which are indices in
+	// Stage.Rows. The index after the last row stands for the whole state.
 	slots   []uint32
 	ends    []uint32
 	numbers map[Unit]dtt.Unit
-	units   []meeting  // by number of the unit
-	reach   []dtt.Unit // what each transaction touches of those, and the ends
+	units   []unitUsage // by unit number
+	touched []dtt.Unit  // transaction i touches the units touched[upTo[i]:upTo[i+1]]
 	upTo    []uint32
-	count   []int // by slot, of the node that is being counted
+	count   []int // by slot, for the node being counted
 	named   map[uint32]int
 }
 
-// meeting is what the transactions of a stage do to a unit.
-type meeting struct {
+// unitUsage summarizes the accesses of a stage to one unit.
+type unitUsage struct {
 	Unit
 	transactions         int
 	read, delta, written bool
 }
 
-// contested says whether two of them do not commute.
-func (m meeting) contested() bool {
+// contested reports whether two of the accesses do not commute.
+func (m unitUsage) contested() bool {
 	return m.transactions > 1 && (m.written || m.read && m.delta)
 }
 
-// NewCounter returns a counter for the transactions of a tree, which keeps top rows for each node.
+// NewCounter returns a counter for the transactions of tree that keeps the top rows of each node.
 func NewCounter(tree dtt.Tree, top int) *Counter {
 	h := &Counter{numbers: map[Unit]dtt.Unit{}, ids: map[string]int{}, totals: map[int]int{}, named: map[uint32]int{}}
-	h.found.Claims = map[int][]int{}
+	h.report.Claims = map[int][]int{}
 	if tree.Len() > 0 {
 		h.nodes = make([]dtt.Node, 0, tree.Nodes())
-		h.walk(tree.Root())
+		h.collectNodes(tree.Root())
 	}
-	h.found.Counts = make([][]HotCount, len(h.nodes))
+	h.report.Counts = make([][]HotCount, len(h.nodes))
 	h.top = max(1, min(top, hotRowsMax/max(len(h.nodes), 1)))
 	return h
 }
 
-func (h *Counter) walk(n dtt.Node) {
+func (h *Counter) collectNodes(n dtt.Node) {
 	h.nodes = append(h.nodes, n)
 	for child := range n.Children() {
-		h.walk(child)
+		h.collectNodes(child)
 	}
 }
 
-// Add counts the next stage. It fails if a node of the tree but its root goes on behind the stage, or with
+// Add counts the next stage. It fails if a node other than the root extends beyond the stage, or with
 // ErrClaim.
 func (h *Counter) Add(s *Stage) error {
 	if len(s.Transactions) == 0 {
 		return nil
 	}
 	h.stage = s
-	h.meet()
-	h.gather()
+	h.summarizeUnits()
+	h.findConflicts()
 	h.count = append(h.count[:0], make([]int, len(s.Rows)+1)...)
 	clear(h.named)
 	to := h.from + len(s.Transactions)
@@ -84,35 +84,35 @@ func (h *Counter) Add(s *Stage) error {
 	for ; h.next < len(h.nodes) && h.nodes[h.next].First() < to; h.next++ {
 		n := h.nodes[h.next]
 		if n.Kind() == dtt.Cut {
-			if err := h.claims(n); err != nil {
+			if err := h.recordClaims(n); err != nil {
 				return err
 			}
 		}
 		if h.next == 0 {
-			continue // by totals
+			continue // the root is counted in totals
 		}
 		if n.First()+n.Len() > to {
 			return fmt.Errorf("transactions %d to %d cross a stage", n.First(), n.First()+n.Len()-1)
 		}
-		h.found.Counts[h.next] = h.hottest(n.First(), n.First()+n.Len(), h.top)
+		h.report.Counts[h.next] = h.hottest(n.First(), n.First()+n.Len(), h.top)
 	}
 	h.nameFields()
 	h.from = to
 	return nil
 }
 
-// meet finds what the transactions of the stage do to each unit that could be contested.
-func (h *Counter) meet() {
+// summarizeUnits fills h.units and h.touched for the contended rows of the stage.
+func (h *Counter) summarizeUnits() {
 	s := h.stage
 	h.units = h.units[:0]
 	clear(h.numbers)
-	h.reach, h.upTo = h.reach[:0], append(h.upTo[:0], 0)
+	h.touched, h.upTo = h.touched[:0], append(h.upTo[:0], 0)
 	for i := range s.Transactions {
 		run := s.Transactions[i].Accesses
 		for len(run) > 0 {
-			// What one transaction does to one unit stands together.
+			// A transaction's accesses to one unit are adjacent.
 			r, same := run[0], 1
-			var does meeting
+			var does unitUsage
 			for ; ; same++ {
 				mode := run[same-1].Mode
 				does.read = does.read || mode == execution.Read
@@ -129,27 +129,27 @@ func (h *Counter) meet() {
 			u, ok := h.numbers[r.Unit]
 			if !ok {
 				u = dtt.Unit(len(h.units))
-				h.numbers[r.Unit], h.units = u, append(h.units, meeting{Unit: r.Unit})
+				h.numbers[r.Unit], h.units = u, append(h.units, unitUsage{Unit: r.Unit})
 			}
 			m := &h.units[u]
 			m.transactions++
 			m.read, m.delta = m.read || does.read, m.delta || does.delta
-			// Both by one transaction are a write.
+			// A read and a delta by the same transaction amount to a write.
 			m.written = m.written || does.written || does.read && does.delta
-			h.reach = append(h.reach, u)
+			h.touched = append(h.touched, u)
 		}
-		h.upTo = append(h.upTo, uint32(len(h.reach)))
+		h.upTo = append(h.upTo, uint32(len(h.touched)))
 	}
 }
 
-// gather finds the rows at which each transaction of the stage meets others.
-func (h *Counter) gather() {
+// findConflicts fills h.slots and h.ends.
+func (h *Counter) findConflicts() {
 	s := h.stage
 	hasAlone := slices.ContainsFunc(s.Transactions, func(t Transaction) bool { return t.IsAlone })
 	h.slots, h.ends = h.slots[:0], append(h.ends[:0], 0)
 	for i := range s.Transactions {
 		from := len(h.slots)
-		for _, u := range h.reach[h.upTo[i]:h.upTo[i+1]] {
+		for _, u := range h.touched[h.upTo[i]:h.upTo[i+1]] {
 			slot := h.units[u].Row
 			if n := len(h.slots); h.units[u].contested() && (n == from || h.slots[n-1] != slot) {
 				h.slots = append(h.slots, slot)
@@ -159,13 +159,13 @@ func (h *Counter) gather() {
 			h.slots = append(h.slots, uint32(len(s.Rows)))
 		}
 		if len(h.slots) > from || hasAlone && len(s.Transactions) > 1 {
-			h.found.Meeting++
+			h.report.Meeting++
 		}
 		h.ends = append(h.ends, uint32(len(h.slots)))
 	}
 }
 
-// hottest returns the rows at which most of some transactions of the stage meet others.
+// hottest returns the top rows at which the block's transactions in [from, to) conflict.
 func (h *Counter) hottest(from, to, top int) []HotCount {
 	var seen []uint32
 	for _, slot := range h.slots[h.ends[from-h.from]:h.ends[to-h.from]] {
@@ -178,15 +178,15 @@ func (h *Counter) hottest(from, to, top int) []HotCount {
 	out := make([]HotCount, 0, min(len(seen), top))
 	for i, slot := range seen {
 		if i < top {
-			out = append(out, HotCount{Row: h.row(slot), Transactions: h.count[slot]})
+			out = append(out, HotCount{Row: h.rowIndex(slot), Transactions: h.count[slot]})
 		}
 		h.count[slot] = 0
 	}
 	return out
 }
 
-// row returns the index of a slot's row in Rows.
-func (h *Counter) row(slot uint32) int {
+// rowIndex returns the index of a slot's row in Report.Rows, adding the row if necessary.
+func (h *Counter) rowIndex(slot uint32) int {
 	if id, ok := h.named[slot]; ok {
 		return id
 	}
@@ -196,41 +196,41 @@ func (h *Counter) row(slot uint32) int {
 	}
 	id, ok := h.ids[string(k)]
 	if !ok {
-		id = len(h.found.Rows)
+		id = len(h.report.Rows)
 		h.ids[string(k)] = id
-		h.found.Rows = append(h.found.Rows, HotRow{Key: slices.Clone(k)})
+		h.report.Rows = append(h.report.Rows, HotRow{Key: slices.Clone(k)})
 	}
 	h.named[slot] = id
 	return id
 }
 
-// claims notes the rows that a cut claims.
-func (h *Counter) claims(n dtt.Node) error {
+// recordClaims records the rows that the cut n claims.
+func (h *Counter) recordClaims(n dtt.Node) error {
 	for _, c := range n.Claims() {
 		slot, ok := h.stage.Claimed(c.Unit)
 		if !ok {
 			return ErrClaim
 		}
-		if row := h.row(slot); !slices.Contains(h.found.Claims[h.next], row) {
-			h.found.Claims[h.next] = append(h.found.Claims[h.next], row)
+		if row := h.rowIndex(slot); !slices.Contains(h.report.Claims[h.next], row) {
+			h.report.Claims[h.next] = append(h.report.Claims[h.next], row)
 		}
 	}
 	return nil
 }
 
-// nameFields adds, to the rows of the stage, the fields that are contested.
+// nameFields adds the stage's conflicting fields to the reported rows.
 func (h *Counter) nameFields() {
 	for _, m := range h.units {
 		id, ok := h.named[m.Row]
 		if !ok || m.Part != execution.PartField || !m.contested() {
 			continue
 		}
-		// Behind a byte below a space is a sub-unit: see execution.Access.
+		// A control character begins the name of a sub-unit; see execution.Access.
 		name := m.Field
 		if end := strings.IndexFunc(name, func(r rune) bool { return r < ' ' }); end >= 0 {
 			name = name[:end]
 		}
-		row := &h.found.Rows[id]
+		row := &h.report.Rows[id]
 		if at, has := slices.BinarySearch(row.Fields, name); !has {
 			row.Fields = slices.Insert(row.Fields, at, name)
 			row.Fields = row.Fields[:min(len(row.Fields), MaxFields)]
@@ -238,10 +238,10 @@ func (h *Counter) nameFields() {
 	}
 }
 
-// Result returns what has been found.
+// Result returns the report for all stages that were added.
 func (h *Counter) Result() *Hotness {
 	if len(h.nodes) == 0 {
-		return &h.found
+		return &h.report
 	}
 	var total []HotCount
 	for row, n := range h.totals {
@@ -250,6 +250,6 @@ func (h *Counter) Result() *Hotness {
 	slices.SortFunc(total, func(a, b HotCount) int {
 		return cmp.Or(cmp.Compare(b.Transactions, a.Transactions), cmp.Compare(a.Row, b.Row))
 	})
-	h.found.Counts[0] = total[:min(len(total), RootRows)]
-	return &h.found
+	h.report.Counts[0] = total[:min(len(total), RootRows)]
+	return &h.report
 }

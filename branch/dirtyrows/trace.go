@@ -2,46 +2,47 @@ package dirtyrows
 
 import "bytes"
 
-// Trace records the rows that transactions have read and written. Given the same reads, they write the same.
-// A nil *Trace notes nothing.
+// Trace records the rows that transactions have read and written. Transactions are deterministic, so if the
+// same reads hold elsewhere, the writes can be copied. A nil *Trace records nothing.
 type Trace struct {
-	rows   map[string]traced
+	rows   map[string]tracedRow
 	opaque bool
 }
 
-type traced struct {
-	found, left Row
-	written     bool
+type tracedRow struct {
+	before, after Row
+	written       bool
 }
 
-// Read notes what a row is. Only the first time counts.
+// Read records the value of a row, unless an earlier read has.
 func (t *Trace) Read(k []byte, r Row) {
 	if t == nil {
 		return
 	}
 	if t.rows == nil {
-		t.rows = map[string]traced{}
+		t.rows = map[string]tracedRow{}
 	}
 	if _, known := t.rows[string(k)]; !known {
-		t.rows[string(k)] = traced{found: r}
+		t.rows[string(k)] = tracedRow{before: r}
 	}
 }
 
-// Write notes what becomes of a row that has been read.
+// Write records the new value of a row that has been read.
 func (t *Trace) Write(k []byte, r Row) {
 	if t != nil {
-		t.rows[string(k)] = traced{found: t.rows[string(k)].found, left: r, written: true}
+		t.rows[string(k)] = tracedRow{before: t.rows[string(k)].before, after: r, written: true}
 	}
 }
 
-// Obscure notes that the transactions depend on more than single rows.
+// Invalidate records that the transactions depend on more than single rows, so that they cannot be replayed.
 func (t *Trace) Obscure() {
 	if t != nil {
 		t.opaque = true
 	}
 }
 
-// Replay sets the rows that were left, if get gives all rows as they were found, and says whether it has.
+// Replay calls set for each written row if get returns the recorded value for each row that was read, and
+// reports whether it did.
 func (t *Trace) Replay(get func(k []byte) (Row, error), set func(k string, r Row)) (bool, error) {
 	if t == nil || t.opaque {
 		return false, nil
@@ -49,14 +50,14 @@ func (t *Trace) Replay(get func(k []byte) (Row, error), set func(k string, r Row
 
 	for k, was := range t.rows {
 		now, err := get([]byte(k))
-		if err != nil || now.Exists != was.found.Exists || !bytes.Equal(now.Data, was.found.Data) {
+		if err != nil || now.Exists != was.before.Exists || !bytes.Equal(now.Data, was.before.Data) {
 			return false, err
 		}
 	}
 
 	for k, was := range t.rows {
 		if was.written {
-			set(k, was.left)
+			set(k, was.after)
 		}
 	}
 	return true, nil

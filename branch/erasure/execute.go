@@ -5,16 +5,15 @@ import (
 	"aergo/repo/object"
 )
 
-// A block that was made with a value that has been erased since executes as if the text of the erasure had
-// been typed instead. So its state is the one in the place of that in its header; the cost of its
-// transactions, and the hashes of what was in their way, may be others. Where more differs, the signature on
-// the erasure vouches for the block, if it is that of an administrator of this repository or of one that it
-// was cloned from.
+// A block that was made with a value that has since been erased executes as if the erasure's text had been
+// entered instead. Its state is then the replacement of the root in its header, and the costs of its
+// transactions and the hashes of conflicting values may differ. If more differs, the erasure's signature
+// vouches for the block, provided that the signer administers this repository or one that it was cloned from.
 
-// Source returns the present erasures of a repository. The nil Source has none.
+// Source returns the current erasures of a repository. A nil Source has none.
 type Source func() *Set
 
-// Now returns the present erasures.
+// Now returns the current erasures.
 func (s Source) Now() *Set {
 	if s == nil {
 		return nil
@@ -22,8 +21,8 @@ func (s Source) Now() *Set {
 	return s()
 }
 
-// Vouches says whether an erasure vouches for a block that cannot be executed, in the repository of a
-// Directory.
+// Vouches reports whether an administrator of d, or of an upstream Directory, has signed an erasure that
+// affects block.
 func (s Source) Vouches(d *directory.Directory, block object.Hash) bool {
 	t := s.Now().Of(block)
 	for ; t != nil && d != nil; d = d.Upstream {
@@ -34,8 +33,8 @@ func (s Source) Vouches(d *directory.Directory, block object.Hash) bool {
 	return false
 }
 
-// Allow copies into got the hashes of conflicting values that want records, if the block was made with a
-// value that has been erased and the bodies are otherwise alike. It says whether the block was.
+// Allow reports whether an erasure affects block. If so, it copies the hashes of conflicting values from want
+// to got, since execution can no longer reproduce them.
 func (s Source) Allow(block object.Hash, want, got *object.Body) bool {
 	if s.Now().Of(block) == nil {
 		return false

@@ -1,19 +1,17 @@
-// Package erasure has the signed records by which values are erased from a history.
+// Package erasure defines the signed records that erase values from a history.
 //
-// Objects are named by the hash of their bytes, so a value cannot be taken out of one. Another object,
-// without the value, is stored in its place. A record says which objects are replaced by which, and names the
-// blocks that cannot be executed again, since they were made with the value. It is stored in the extensions
-// of a signed tag, whose message is the reason, and travels with it. The bytes are, in the items of package
-// object,
+// Objects are named by the hash of their bytes, so a value cannot be removed from one. Instead, an object
+// without the value is stored in its place. A Record lists these replacements, and the blocks that can no
+// longer be executed exactly because they were made with the value. It is stored in the extensions of a
+// signed tag, whose message is the reason. In the notation of package object, its encoding is
 //
 //	[1, [[table, key, field, hash, empty], ...], [[hash, hash], ...], [[hash, hash], ...], [hash, ...]]
 //
-// the values, by the encoded key of the row, the name of the field in rows, the SHA-256 of the encoded value,
-// and 1 if nothing stands in its place, as the column holds no text, else 0; states and chunks or access
-// lists with what is in their places; the blocks. They are cut into pieces of at most 64 KiB, which are the
-// extensions 1, 2, and so on.
+// After the version come the erased values (see Value; empty is 0 or 1), the replaced states, the replaced
+// chunks and access lists, and the blocks. The bytes are cut into pieces of at most 64 KiB, which become the
+// extensions 1, 2 and so on.
 //
-// The package refuses to know who may erase what: see package erase.
+// Package ops/erase decides who may erase, and computes the replacements.
 package erasure
 
 import (
@@ -27,27 +25,27 @@ import (
 // Prefix begins the names of the tags that hold records.
 const Prefix = "erased-"
 
-// Value is a value that was erased.
+// Value identifies an erased value. Hash is the SHA-256 of its encoding.
 type Value struct {
 	Table string
-	Key   string // encoded
-	Field string // as rows name it
+	Key   string // encoded key of the row
+	Field string // name of the field in the row
 	Hash  object.Hash
-	Empty bool // nothing stands in its place, not even the reason
+	Empty bool // the column holds no text, so the value is removed rather than replaced
 }
 
-// Replaced is an object and the one in its place.
+// Replacement names an object and the object that is stored in its place.
 type Replaced struct{ Object, By object.Hash }
 
-// Record says what was erased.
+// Record describes an erasure.
 type Record struct {
 	Values []Value
-	States []Replaced    // roots
-	Chunks []Replaced    // and access lists, in whose place is NoLists
-	Blocks []object.Hash // that are not executed again
+	States []Replaced    // state roots
+	Chunks []Replaced    // chunks, and access lists, which NoLists replaces
+	Blocks []object.Hash // blocks that were made with the values
 }
 
-// NoLists returns the name and the bytes of the record that is in the place of erased access lists.
+// NoLists returns the hash and the encoding of the record that replaces erased access lists.
 func NoLists() (object.Hash, []byte) {
 	data := (&object.Access{}).Encode()
 	return object.Sum(data), data
@@ -91,7 +89,7 @@ func (r *Record) Extensions() []object.Extension {
 	return out
 }
 
-// Of returns the record that a tag holds, nil if it is another tag.
+// Of returns the record in a tag, or nil if the tag is not an erasure.
 func Of(t *object.Tag) (*Record, error) {
 	if !strings.HasPrefix(t.Name, Prefix) || len(t.Extensions) == 0 {
 		return nil, nil
@@ -133,16 +131,16 @@ func Of(t *object.Tag) (*Record, error) {
 	return out, nil
 }
 
-// Split divides a record into some that fit into a tag each.
+// Split divides a record into records that each fit into a tag.
 func (r *Record) Split() []Record {
 	var out []Record
 	for rest := *r; ; {
 		var one Record
-		room := MaxEntries
-		one.Values, rest.Values = take(rest.Values, &room)
-		one.States, rest.States = take(rest.States, &room)
-		one.Chunks, rest.Chunks = take(rest.Chunks, &room)
-		one.Blocks, rest.Blocks = take(rest.Blocks, &room)
+		capacity := MaxEntries
+		one.Values, rest.Values = takeUpTo(rest.Values, &capacity)
+		one.States, rest.States = takeUpTo(rest.States, &capacity)
+		one.Chunks, rest.Chunks = takeUpTo(rest.Chunks, &capacity)
+		one.Blocks, rest.Blocks = takeUpTo(rest.Blocks, &capacity)
 		out = append(out, one)
 		if rest.isEmpty() {
 			return out
@@ -150,7 +148,7 @@ func (r *Record) Split() []Record {
 	}
 }
 
-// Join puts together what Split has divided.
+// Join is the inverse of Split: it combines the erasures with the same signer, time and reason.
 func Join(all []Signed) []Signed {
 	var out []Signed
 	for _, e := range all {
@@ -175,8 +173,8 @@ func (r *Record) isEmpty() bool {
 	return len(r.Values)+len(r.States)+len(r.Chunks)+len(r.Blocks) == 0
 }
 
-func take[T any](list []T, room *int) (some, rest []T) {
-	n := min(len(list), *room)
-	*room -= n
+func takeUpTo[T any](list []T, capacity *int) (some, rest []T) {
+	n := min(len(list), *capacity)
+	*capacity -= n
 	return list[:n], list[n:]
 }

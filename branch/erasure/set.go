@@ -9,14 +9,14 @@ import (
 	"aergo/repo/object"
 )
 
-// Signed is the tag of an erasure with its record.
+// SignedRecord is an erasure's tag with its decoded record.
 type Signed struct {
-	ID object.Hash // of the tag's record
+	ID object.Hash // hash of the tag
 	*object.Tag
 	Record *Record
 }
 
-// Sort brings erasures into the order in which they count: where two replace one object, the later one does.
+// Sort sorts erasures by time. If two replace the same object, the later one wins.
 func Sort(all []Signed) {
 	slices.SortFunc(all, func(a, b Signed) int {
 		return cmp.Or(cmp.Compare(a.TimeMillis, b.TimeMillis), cmp.Compare(a.Name, b.Name))
@@ -26,16 +26,16 @@ func Sort(all []Signed) {
 // Text returns the text that replaces a value that was erased for a reason.
 func Text(reason string) string { return "erased: " + reason }
 
-// Set is the combined effect of some erasures. The nil Set has none.
+// Set is the combined effect of several erasures. A nil *Set is empty.
 type Set struct {
 	tags     map[object.Hash]bool
 	replaced map[object.Hash]object.Hash
-	blocks   map[object.Hash]*object.Tag // by which each cannot be executed as it was
+	blocks   map[object.Hash]*object.Tag // affected blocks, each with its erasure
 	texts    map[string]bool
 	newest   uint64
 }
 
-// With returns the set with further erasures, which are later than those in it.
+// With returns a set that also has the given erasures, which must be later than those of s.
 func (s *Set) With(more ...Signed) *Set {
 	if len(more) == 0 {
 		return s
@@ -72,7 +72,7 @@ func (s *Set) Replaced() map[object.Hash]object.Hash {
 	return s.replaced
 }
 
-// InPlaceOf returns the object that is stored in the place of another one, which is h itself for most.
+// InPlaceOf returns the replacement of the object h, or h itself if it has none.
 func (s *Set) InPlaceOf(h object.Hash) object.Hash {
 	if s != nil {
 		if by, ok := s.replaced[h]; ok {
@@ -91,10 +91,10 @@ func (s *Set) After(now uint64) uint64 {
 	return max(now, s.newest+1)
 }
 
-// Holds says whether the set has the erasure whose tag's record is id.
+// Contains reports whether the set has the erasure whose tag has the hash id.
 func (s *Set) Holds(id object.Hash) bool { return s != nil && s.tags[id] }
 
-// Of returns the tag of the erasure that keeps a block from being executed as it was, nil for other blocks.
+// Of returns the tag of the erasure that affects block, or nil.
 func (s *Set) Of(block object.Hash) *object.Tag {
 	if s == nil {
 		return nil
@@ -102,10 +102,10 @@ func (s *Set) Of(block object.Hash) *object.Tag {
 	return s.blocks[block]
 }
 
-// IsText says whether a text stands in the place of an erased value.
+// IsText reports whether text is the replacement text of an erasure in the set.
 func (s *Set) IsText(text string) bool { return s != nil && s.texts[text] }
 
-// Sum returns a hash that differs for sets of other erasures.
+// Sum returns a fingerprint of the set that does not depend on the order of its erasures.
 func (s *Set) Sum() object.Hash {
 	var sum object.Hash
 	if s != nil {

@@ -1,20 +1,17 @@
-// Package founding has the records by which a branch gets its merge logic.
+// Package founding encodes the records that give a branch its merge logic. It neither compiles nor runs the
+// logic.
 //
-// The merge logic of a branch is fixed by the branch's first block, its founding block, and lies in its state
-// under
-//
-//	KindSystem, "merge", the branch's id
-//
-// The founding block takes no transaction. Its header has the extension ExtensionFounding:
+// The merge logic is fixed by the branch's first block, the founding block, which has no transactions. Its
+// header has the extension object.ExtensionFounding:
 //
 //	[name, nonce, logic, source]
 //
-// of which the first two, with the block's parent and the Directory, make the branch's id: so nobody else can
-// found the branch, nor anybody a second time. The row is the array [logic, source]. No transaction reaches
-// it. From edition 1 on, both arrays have one item more if the source is in another language than the first
-// one: the language's number.
+// The branch's ID is derived from name, nonce, the block's parent and the Directory, so a branch can be
+// founded only once. The block stores the row [logic, source], which no transaction can reach, under the key
 //
-// The package refuses to compile or run merge logic, and to know blocks.
+//	KindSystem, "merge", branch ID
+//
+// From edition 1 on, both arrays end with the number of the source's language, unless that is 0.
 package founding
 
 import (
@@ -24,20 +21,20 @@ import (
 	"aergo/repo/state/key"
 )
 
-// MaxSourceBytes is the length of the longest source of a merge logic.
+// MaxSourceBytes is the maximum size of the source of merge logic.
 const MaxSourceBytes = 48 << 10
 
-// MaxNameBytes is the length of the longest name of one.
+// MaxNameBytes is the maximum length of its name.
 const MaxNameBytes = 128
 
-// Logic is what decides the conflicts of merges into a branch.
+// Logic is the source of a program that decides the conflicts of merges into a branch.
 type Logic struct {
-	Name     string // under which it was chosen
+	Name     string // name by which the user chose it
 	Source   []byte
-	Language uint64 // that the source is in, as branch.Ledger.Logics knows it
+	Language uint64 // interpreted by branch.Ledger.Logics
 }
 
-// Hash returns what headers name it by.
+// Hash returns the hash by which headers refer to the logic.
 func (m Logic) Hash() object.Hash { return object.Sum(m.Source) }
 
 // Key returns the state key of a branch's merge logic.
@@ -78,8 +75,7 @@ func readLogic(r *object.Reader, items int) Logic {
 	return m
 }
 
-// Record is what a founding block says about its branch. With the block's parent and the Directory, Name
-// and Nonce make the branch's id: see object.BranchID.
+// Record is the content of a founding block's extension. Name and Nonce are inputs of object.BranchID.
 type Record struct {
 	Name  string
 	Nonce uint64

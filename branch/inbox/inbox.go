@@ -1,8 +1,5 @@
-// Package inbox keeps the batches that were submitted to a branch and accepted, durably, until a block holds
-// them.
-//
-// It refuses to decide what is accepted and when it is sealed (package mempool), or what a batch does
-// (package branch).
+// Package inbox durably stores the batches that were submitted to a branch and accepted, until a block holds
+// them. Package ops/mempool decides which batches are accepted, and when they are sealed.
 package inbox
 
 import (
@@ -20,17 +17,14 @@ import (
 	"aergo/repo/object"
 )
 
-// Inbox keeps the signed batches that were accepted for one branch and that no block holds
-// yet, whole, with the receipts that were given for them, and for a while what became of each.
-// It is kept in frames as a journal's files are, in a folder of its own; the highest number is
-// the current file. The records of a frame are
+// Inbox stores the accepted batches of one branch that are in no block yet, with their receipts, and the
+// outcomes of recent batches. It is a wal.Log whose frames hold these records:
 //
-//	[0, batch, its seal, [chunk...], receipt, its seal]                 accepted
-//	[1, receipt, its seal, block?, height, runs, exclusions, refusal]   settled
+//	[0, batch, signature, [chunk...], receipt, signature]                 accepted
+//	[1, receipt, signature, block?, height, runs, exclusions, refusal]    outcome
 //
-// A batch is decided by the blocks of its branch, not by what the inbox says of it: that a
-// settled record is lost loses nothing. The other way round, what is accepted is in the inbox,
-// durably, before anybody is told.
+// The branch's blocks are the authority on outcomes, so losing an outcome record is harmless. An accepted
+// batch, however, must be durable here before its receipt is sent.
 type Inbox struct {
 	fs     billy.Filesystem
 	folder string
@@ -38,17 +32,15 @@ type Inbox struct {
 }
 
 const (
-	recordAccepted, recordSettled = 0, 1
+	recordAccepted, recordOutcome = 0, 1
 
 	inboxVersion = 1
 
-	// keptSettled is how many batches are remembered after they are settled, and
-	// keptSettledBytes how much of them.
-	keptSettled      = 1 << 10
-	keptSettledBytes = 4 << 20
-	// inboxTurnBytes is the size at which a file is rewritten, without what is settled
-	// and forgotten.
-	inboxTurnBytes = 8 << 20
+	// maxOutcomes and maxOutcomeBytes bound the outcomes that are remembered.
+	maxOutcomes     = 1 << 10
+	maxOutcomeBytes = 4 << 20
+	// compactBytes is the smallest size at which a file is compacted.
+	compactBytes = 8 << 20
 )
 
 // New returns the inbox in a folder, which need not exist.
@@ -56,42 +48,44 @@ func New(fs billy.Filesystem, folder string) *Inbox {
 	return &Inbox{fs: fs, folder: folder, files: wal.NewLog(fs, folder)}
 }
 
-// Settled is what became of a batch that was accepted.
+// Outcome is the final result of an accepted batch.
 type Settled struct {
 	Receipt branch.PoolReceipt
-	Block   object.Hash // that decided; zero if none ever will
+	Block   object.Hash // block that decided the batch; zero if it was refused
 	Height  uint64
-	// Runs and Excluded are the verdicts in that block, if they are not those of the receipt.
+	// Runs and Excluded are the verdicts in that block, if they differ from the receipt's.
 	Runs     []object.Run
 	Excluded []object.Exclusion
-	Refusal  string // why no block will hold it
+	Refusal  string // why no block will hold the batch
 }
 
-// Changed says whether the receipt's promise was not kept.
+// Changed reports whether the outcome differs from the receipt.
 func (s *Settled) Changed() bool { return s.Block.IsZero() || len(s.Runs) > 0 }
 
-// Contents is what an inbox holds.
+// Contents is the decoded state of an inbox.
 type Contents struct {
-	Open    []*branch.Accepted // in the order in which they were accepted
-	Settled []Settled          // the last ones, oldest first
+	Open    []*branch.Accepted // in order of acceptance
+	Settled []Settled          // recent outcomes, oldest first
 
 	OpenBytes    int
-	settledBytes int
-	place        wal.Place
-	known        map[object.Hash]mentioned // by batch
+	outcomeBytes int
+	position     wal.Place
+	known        map[object.Hash]receiptRef // by batch
 }
 
-// mentioned is a batch that is open or settled, or both: what was taken back may come again.
-type mentioned struct {
+// receiptRef counts the occurrences of a batch in Open and Settled. It can be in both, since a batch may be
+// submitted again.
+type receiptRef struct {
 	times int
 	last  *branch.PoolReceipt
 }
 
-// Receipt returns the last receipt that was given for a batch, nil if none is remembered.
+// Receipt returns the last receipt for a batch, or nil if none is remembered.
 func (c *Contents) Receipt(batch object.Hash) *branch.PoolReceipt { return c.known[batch].last }
 
-// mention counts a batch once more, or fewer times.
-func (c *Contents) mention(batch object.Hash, times int, last *branch.PoolReceipt) {
+// addRef adds times, which may be negative, to the count of a batch, and updates its receipt unless last is
+// nil.
+func (c *Contents) addRef(batch object.Hash, times int, last *branch.PoolReceipt) {
 	m := c.known[batch]
 	if m.times += times; m.times == 0 {
 		delete(c.known, batch)
@@ -101,7 +95,7 @@ func (c *Contents) mention(batch object.Hash, times int, last *branch.PoolReceip
 		m.last = last
 	}
 	if c.known == nil {
-		c.known = map[object.Hash]mentioned{}
+		c.known = map[object.Hash]receiptRef{}
 	}
 	c.known[batch] = m
 }
@@ -119,55 +113,53 @@ func (b *Inbox) Load() (*Contents, error) {
 			return nil, fmt.Errorf("%s: %w", b.files.Name(n), err)
 		}
 	}
-	if err := check(c.place); err != nil {
+	if err := check(c.position); err != nil {
 		return nil, err
 	}
 	return c, nil
 }
 
-// Mend repairs an inbox whose Load fails with wal.ErrDamaged, as far as it can be read. It returns nil if
-// the inbox is not damaged.
+// Repair salvages the readable part of an inbox whose Load fails with wal.ErrDamaged. It returns nil if the
+// inbox is not damaged.
 func (b *Inbox) Mend() (*wal.Mended, error) {
 	_, err := b.Load()
 	return b.files.Mend(err, func(n uint64, data []byte) error { _, err := parseInbox(n, data); return err })
 }
 
-// TornBytes returns how many bytes at the end of the current file are no frames: something that
-// was being accepted when it was interrupted, if anything.
+// TornBytes returns the length of the current file's torn tail, which an interrupted write leaves.
 func (b *Inbox) TornBytes(c *Contents) (int64, error) {
-	if c.place.File == 0 {
+	if c.position.File == 0 {
 		return 0, nil
 	}
-	info, err := b.fs.Stat(b.files.Name(c.place.File))
+	info, err := b.fs.Stat(b.files.Name(c.position.File))
 	if err != nil {
 		return 0, err
 	}
-	return max(info.Size()-c.place.LengthBytes, 0), nil
+	return max(info.Size()-c.position.LengthBytes, 0), nil
 }
 
-// parseInbox reads the content of a file up to its end or a torn tail.
+// parseInbox decodes a file up to its end or a torn tail.
 func parseInbox(file uint64, data []byte) (*Contents, error) {
 	c := &Contents{}
-	length, err := wal.Take(data, c.take)
+	length, err := wal.Take(data, c.applyFrame)
 	if err != nil {
 		return nil, err
 	}
-	c.place = wal.Place{File: file, LengthBytes: length}
+	c.position = wal.Place{File: file, LengthBytes: length}
 	return c, nil
 }
 
-// Current says whether contents are still what the files say: another process may have
-// written since they were loaded.
+// IsCurrent reports whether c is still up to date. Another process may have written since it was loaded.
 func (b *Inbox) Current(c *Contents) (bool, error) {
-	if c.place.File == 0 {
+	if c.position.File == 0 {
 		n, err := b.files.Current()
 		return n == 0, err
 	}
-	info, err := b.fs.Stat(b.files.Name(c.place.File))
-	if err != nil || info.Size() != c.place.LengthBytes {
+	info, err := b.fs.Stat(b.files.Name(c.position.File))
+	if err != nil || info.Size() != c.position.LengthBytes {
 		return false, ignoreMissing(err)
 	}
-	_, err = b.fs.Stat(b.files.Name(c.place.File + 1))
+	_, err = b.fs.Stat(b.files.Name(c.position.File + 1))
 	return err != nil, ignoreMissing(err)
 }
 
@@ -178,8 +170,7 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// Accept adds batches, durably: all of them or, after an error, none. Nothing but the caller,
-// who holds the intake's lock, writes here.
+// Accept adds batches, durably and atomically. The caller must hold the intake's lock.
 func (b *Inbox) Accept(c *Contents, batches []*branch.Accepted) error {
 	records := make([][]byte, len(batches))
 	for i, a := range batches {
@@ -194,43 +185,43 @@ func (b *Inbox) Accept(c *Contents, batches []*branch.Accepted) error {
 	return nil
 }
 
-// Settle notes what became of batches.
-func (b *Inbox) Settle(c *Contents, settled []Settled) error {
-	records := make([][]byte, len(settled))
-	for i := range settled {
-		records[i] = settledRecord(&settled[i])
+// RecordOutcomes records the outcomes of batches, and compacts the file if it has grown large.
+func (b *Inbox) Settle(c *Contents, outcomes []Settled) error {
+	records := make([][]byte, len(outcomes))
+	for i := range outcomes {
+		records[i] = outcomeRecord(&outcomes[i])
 	}
 	if err := b.write(c, records); err != nil {
 		return err
 	}
-	c.settle(settled)
-	if c.place.LengthBytes < int64(max(inboxTurnBytes, 2*(c.OpenBytes+c.settledBytes))) {
+	c.applyOutcomes(outcomes)
+	if c.position.LengthBytes < int64(max(compactBytes, 2*(c.OpenBytes+c.outcomeBytes))) {
 		return nil
 	}
 	return b.Condense(c)
 }
 
-// Condense begins a new file with what still counts. There has to be one.
+// Compact rewrites the inbox into a new file with only the contents c. A file must already exist.
 func (b *Inbox) Condense(c *Contents) error {
 	var data []byte
 	for i := range c.Settled {
-		data = appendRecords(data, settledRecord(&c.Settled[i]))
+		data = appendRecords(data, outcomeRecord(&c.Settled[i]))
 	}
 	for _, a := range c.Open {
 		data = appendRecords(data, acceptedRecord(a))
 	}
-	place, err := b.files.Append(c.place, true, data)
+	pos, err := b.files.Append(c.position, true, data)
 	if err != nil {
 		return err
 	}
-	c.place = place
+	c.position = pos
 	files, err := b.files.Files()
 	if err != nil {
 		return err
 	}
 	for _, n := range files {
-		if n < place.File {
-			_ = b.files.Remove(n) // the next turn tries again
+		if n < pos.File {
+			_ = b.files.Remove(n) // the next compaction tries again
 		}
 	}
 	return nil
@@ -242,18 +233,18 @@ func (b *Inbox) write(c *Contents, records [][]byte) error {
 	if len(frame) > wal.MaxBytes {
 		return fmt.Errorf("inbox: %d records of %d bytes at once are more than it takes", len(records), len(frame))
 	}
-	if c.place.File == 0 {
-		return b.begin(c, frame)
+	if c.position.File == 0 {
+		return b.createFirstFile(c, frame)
 	}
-	place, err := b.files.Append(c.place, false, frame)
+	pos, err := b.files.Append(c.position, false, frame)
 	if err == nil {
-		c.place = place
+		c.position = pos
 	}
 	return err
 }
 
-// begin makes the first file. If that fails nothing of it stays.
-func (b *Inbox) begin(c *Contents, frame []byte) error {
+// createFirstFile creates the first file. If it fails, it leaves no file behind.
+func (b *Inbox) createFirstFile(c *Contents, frame []byte) error {
 	above := path.Dir(b.folder)
 	if err := b.fs.MkdirAll(above, 0o755); err != nil {
 		return err
@@ -261,14 +252,14 @@ func (b *Inbox) begin(c *Contents, frame []byte) error {
 	if err := durable.Folder(b.fs, path.Dir(above)); err != nil {
 		return err
 	}
-	place, err := b.files.Begin(frame)
+	pos, err := b.files.Begin(frame)
 	if err != nil {
 		if n, _ := b.files.Current(); n > 0 {
 			_ = b.fs.Remove(b.files.Name(n))
 		}
 		return err
 	}
-	c.place = place
+	c.position = pos
 	return nil
 }
 
@@ -291,8 +282,8 @@ func acceptedRecord(a *branch.Accepted) []byte {
 	return object.AppendBytes(f, a.Receipt.Seal[:])
 }
 
-func settledRecord(s *Settled) []byte {
-	f := wal.Record(8, recordSettled)
+func outcomeRecord(s *Settled) []byte {
+	f := wal.Record(8, recordOutcome)
 	f = object.AppendBytes(f, s.Receipt.Record)
 	f = object.AppendBytes(f, s.Receipt.Seal[:])
 	f = object.AppendBytes(f, nonZero(s.Block))
@@ -309,8 +300,8 @@ func nonZero(h object.Hash) []byte {
 	return h[:]
 }
 
-// take applies one frame.
-func (c *Contents) take(payload []byte) error {
+// applyFrame applies the records of one frame.
+func (c *Contents) applyFrame(payload []byte) error {
 	if err := wal.CheckVersion(payload, inboxVersion); err != nil {
 		return err
 	}
@@ -319,18 +310,18 @@ func (c *Contents) take(payload []byte) error {
 	if r.Err() == nil && n == 0 {
 		r.Fail("frame without records")
 	}
-	var settled []Settled // the last ones; all at once is faster
+	var outcomes []Settled // consecutive outcomes, which are faster to apply together
 	for ; n > 0 && r.Err() == nil; n-- {
 		elements := r.Array(8)
-		kind := r.UintMax(recordSettled)
+		kind := r.UintMax(recordOutcome)
 		switch {
 		case r.Err() != nil:
 		case kind == recordAccepted && elements == 6:
-			c.settle(settled)
-			settled = nil
-			c.takeAccepted(r)
-		case kind == recordSettled && elements == 8:
-			settled = append(settled, readSettled(r))
+			c.applyOutcomes(outcomes)
+			outcomes = nil
+			c.applyAccepted(r)
+		case kind == recordOutcome && elements == 8:
+			outcomes = append(outcomes, readOutcome(r))
 		default:
 			r.Fail("record %d of %d elements", kind, elements)
 		}
@@ -338,11 +329,11 @@ func (c *Contents) take(payload []byte) error {
 	if err := r.End(); err != nil {
 		return err
 	}
-	c.settle(settled)
+	c.applyOutcomes(outcomes)
 	return nil
 }
 
-func (c *Contents) takeAccepted(r *object.Reader) {
+func (c *Contents) applyAccepted(r *object.Reader) {
 	record, seal := r.Bytes(object.MaxSizeBytes), r.Bytes(object.SealSize)
 	var data [][]byte
 	for n := r.Array(object.MaxChunks); n > 0 && r.Err() == nil; n-- {
@@ -364,7 +355,7 @@ func (c *Contents) takeAccepted(r *object.Reader) {
 	c.accept(a)
 }
 
-func readSettled(r *object.Reader) Settled {
+func readOutcome(r *object.Reader) Settled {
 	s := Settled{Receipt: readReceipt(r)}
 	if block := r.Bytes(object.HashSize); len(block) > 0 && r.Err() == nil {
 		h, err := object.HashFromBytes(block)
@@ -394,11 +385,11 @@ func readReceipt(r *object.Reader) branch.PoolReceipt {
 func (c *Contents) accept(a *branch.Accepted) {
 	c.Open = append(c.Open, a)
 	c.OpenBytes += a.SizeBytes()
-	c.mention(a.Batch.ID, 1, &a.Receipt)
+	c.addRef(a.Batch.ID, 1, &a.Receipt)
 }
 
-// settle moves batches from those that are open to those that are settled.
-func (c *Contents) settle(all []Settled) {
+// applyOutcomes moves batches from Open to Settled.
+func (c *Contents) applyOutcomes(all []Settled) {
 	if len(all) == 0 {
 		return
 	}
@@ -406,25 +397,25 @@ func (c *Contents) settle(all []Settled) {
 	for i := range all {
 		gone[all[i].Receipt.Batch] = true
 	}
-	var open []*branch.Accepted // a new list: callers may still hold the old one
+	var open []*branch.Accepted // a new slice, since callers may still hold the old one
 	for _, a := range c.Open {
 		if !gone[a.Batch.ID] {
 			open = append(open, a)
 			continue
 		}
 		c.OpenBytes -= a.SizeBytes()
-		c.mention(a.Batch.ID, -1, nil)
+		c.addRef(a.Batch.ID, -1, nil)
 	}
 	c.Open = open
 	for _, s := range all {
 		c.Settled = append(c.Settled, s)
-		c.settledBytes += len(settledRecord(&s))
-		c.mention(s.Receipt.Batch, 1, &s.Receipt)
+		c.outcomeBytes += len(outcomeRecord(&s))
+		c.addRef(s.Receipt.Batch, 1, &s.Receipt)
 	}
-	for len(c.Settled) > keptSettled || c.settledBytes > keptSettledBytes && len(c.Settled) > 1 {
-		c.settledBytes -= len(settledRecord(&c.Settled[0]))
-		c.mention(c.Settled[0].Receipt.Batch, -1, nil)
-		c.Settled[0] = Settled{} // its place stays in memory for as long as that of others
+	for len(c.Settled) > maxOutcomes || c.outcomeBytes > maxOutcomeBytes && len(c.Settled) > 1 {
+		c.outcomeBytes -= len(outcomeRecord(&c.Settled[0]))
+		c.addRef(c.Settled[0].Receipt.Batch, -1, nil)
+		c.Settled[0] = Settled{} // release its memory; the array stays alive
 		c.Settled = c.Settled[1:]
 	}
 }

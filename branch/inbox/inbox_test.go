@@ -30,8 +30,8 @@ func sameInbox(a, b *Contents) bool {
 	return slices.EqualFunc(a.Open, b.Open, func(x, y *branch.Accepted) bool {
 		return bytes.Equal(acceptedRecord(x), acceptedRecord(y))
 	}) && slices.EqualFunc(a.Settled, b.Settled, func(x, y Settled) bool {
-		return bytes.Equal(settledRecord(&x), settledRecord(&y))
-	}) && a.OpenBytes == b.OpenBytes && a.settledBytes == b.settledBytes
+		return bytes.Equal(outcomeRecord(&x), outcomeRecord(&y))
+	}) && a.OpenBytes == b.OpenBytes && a.outcomeBytes == b.outcomeBytes
 }
 
 // someSubmissions are a few small batches with receipts.
@@ -129,19 +129,19 @@ func TestInboxesOfManyProcesses(t *testing.T) {
 func TestInboxesForgetWhatIsSettled(t *testing.T) {
 	all := someSubmissions(t, 1)
 	c := &Contents{}
-	for i := range keptSettled + 10 {
+	for i := range maxOutcomes + 10 {
 		s := Settled{Receipt: all[0].Receipt, Height: uint64(i), Block: object.Hash{1}}
-		c.settle([]Settled{s})
+		c.applyOutcomes([]Settled{s})
 	}
-	if len(c.Settled) != keptSettled || c.Settled[0].Height != 10 {
+	if len(c.Settled) != maxOutcomes || c.Settled[0].Height != 10 {
 		t.Errorf("%d are kept, from %d on", len(c.Settled), c.Settled[0].Height)
 	}
 	sum := 0
 	for i := range c.Settled {
-		sum += len(settledRecord(&c.Settled[i]))
+		sum += len(outcomeRecord(&c.Settled[i]))
 	}
-	if sum != c.settledBytes {
-		t.Errorf("%d bytes are kept, counted %d", sum, c.settledBytes)
+	if sum != c.outcomeBytes {
+		t.Errorf("%d bytes are kept, counted %d", sum, c.outcomeBytes)
 	}
 }
 
@@ -165,7 +165,7 @@ func TestInboxesKnowReceipts(t *testing.T) {
 			for _, a := range c.Open[:random.IntN(len(c.Open)+1)] {
 				settled = append(settled, Settled{Receipt: a.Receipt})
 			}
-			c.settle(settled)
+			c.applyOutcomes(settled)
 		}
 		id := batch()
 		var want *object.PoolReceipt
@@ -184,7 +184,7 @@ func TestInboxesKnowReceipts(t *testing.T) {
 			t.Fatalf("after %d steps the receipt of %s is %v, not %v", n, id.Short(), got, want)
 		}
 	}
-	if len(c.Settled) != keptSettled {
+	if len(c.Settled) != maxOutcomes {
 		t.Errorf("%d are kept: nothing was forgotten", len(c.Settled))
 	}
 }
@@ -199,19 +199,19 @@ func TestDamagedInboxesAreReported(t *testing.T) {
 	c := inboxOf(t, b)
 	must.Do(t, b.Accept(c, all[:1]))
 	must.Do(t, b.Settle(c, []Settled{{Receipt: all[0].Receipt, Block: object.Hash{5}, Height: 3}}))
-	last := c.place.LengthBytes
+	last := c.position.LengthBytes
 	must.Do(t, b.Accept(c, all[1:]))
 	name := b.files.Name(1)
 	data, err := util.ReadFile(fs, name)
 	must.Do(t, err)
 	for n := last; n < int64(len(data)); n += 7 {
 		must.Do(t, util.WriteFile(fs, name, data[:n], 0o644))
-		b.files.NoteDurable(1, c.place.LengthBytes)
+		b.files.NoteDurable(1, c.position.LengthBytes)
 		if _, err := b.Load(); !errors.Is(err, wal.ErrDamaged) {
 			t.Fatalf("cut at byte %d, after it was durable: %v", n, err)
 		}
 		b.files.NoteDurable(1, last)
-		if torn := inboxOf(t, b); len(torn.Open) != 0 || len(torn.Settled) != 1 || torn.place.LengthBytes != last {
+		if torn := inboxOf(t, b); len(torn.Open) != 0 || len(torn.Settled) != 1 || torn.position.LengthBytes != last {
 			t.Fatalf("cut at byte %d it holds %+v", n, torn)
 		}
 	}
@@ -276,9 +276,9 @@ func FuzzInbox(f *testing.F) {
 	for _, a := range all {
 		payload = append(payload, acceptedRecord(a)...)
 	}
-	payload = append(payload, settledRecord(&Settled{Receipt: all[1].Receipt, Block: object.Hash{5}, Height: 3, Runs: []object.Run{{Count: 1}}})...)
+	payload = append(payload, outcomeRecord(&Settled{Receipt: all[1].Receipt, Block: object.Hash{5}, Height: 3, Runs: []object.Run{{Count: 1}}})...)
 	f.Add(payload)
-	f.Add(append(object.AppendArray(nil, 1), settledRecord(&Settled{Receipt: all[0].Receipt, Refusal: "late"})...))
+	f.Add(append(object.AppendArray(nil, 1), outcomeRecord(&Settled{Receipt: all[0].Receipt, Refusal: "late"})...))
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		c, err := parseInbox(1, wal.Append(nil, payload))
 		if err != nil {

@@ -6,7 +6,7 @@ import (
 	"aergo/branch/wal"
 )
 
-// At returns what the journal held at a place.
+// At returns the contents that the journal had at position p.
 func (j *Journal) At(p wal.Place) (Contents, error) {
 	if p.File == 0 {
 		return Contents{}, nil
@@ -25,8 +25,8 @@ func (j *Journal) At(p wal.Place) (Contents, error) {
 	return c, nil
 }
 
-// Check reads a file as Load does, and says how many bytes at its end are no frames: an
-// update that was interrupted, if anything.
+// Check reads a file as Load does, and also returns the length of its torn tail, which an interrupted update
+// leaves.
 func (j *Journal) Check(file uint64) (c Contents, tornBytes int64, err error) {
 	check := j.Wholeness()
 	data, err := j.Read(file)
@@ -44,8 +44,8 @@ func (j *Journal) Check(file uint64) (c Contents, tornBytes int64, err error) {
 	return c, int64(len(data)) - c.Place.LengthBytes, nil
 }
 
-// Mend repairs a pool whose Load fails with wal.ErrDamaged, as far as it can be read. It returns nil if
-// the pool is not damaged.
+// Repair salvages the readable part of a journal whose Load fails with wal.ErrDamaged. It returns nil if the
+// journal is not damaged.
 func (j *Journal) Mend() (*wal.Mended, error) {
 	_, err := j.Load()
 	return j.Log.Mend(err, func(n uint64, data []byte) error { _, err := parse(n, data); return err })

@@ -1,7 +1,5 @@
-// Package journal keeps the pool of a branch, its pending transactions, in files that are only appended to,
-// so that a change costs what it adds and every earlier state can be returned to.
-//
-// It refuses to execute anything: what is pending, and what has come of it, is for package branch to say.
+// Package journal stores the pending transactions of a branch in append-only files. An update costs only what
+// it adds, and earlier versions can be restored. Executing the transactions is left to package branch.
 package journal
 
 import (
@@ -17,32 +15,25 @@ import (
 	"aergo/repo/object"
 )
 
-// Journal keeps the pool of one branch in files of its own folder. The highest number is
-// the current file. A file is a run of frames: length (4 bytes, big-endian), CRC-32C of
-// the payload (4 bytes), payload. A frame is one change of the pool, and a file begins in
-// one piece, so that a change is there as a whole or not at all. The payload is a
-// canonical array of records, each an array that begins with what it is:
+// Journal stores the pool of one branch, a branch.PendingBatch, in a wal.Log. Each frame is one atomic
+// update. Its payload is a canonical array of records, each an array that begins with its kind:
 //
-//	[0, base hash]                            the file begins, on that head
-//	[1, [name...], [transaction bytes...]]    names join the open chunk's dictionary, transactions follow
-//	[2, chunk hash, count]                    a chunk in the store; the open chunk is empty again
-//	[3, count, state, tree, runs, receipts]   the first count transactions, executed on base
-//	[4, base hash]                            what is pending moves to another head
-//	[5, batch, block]                         everything so far is in that block
-//	[6]                                       chunks name long values; since version 2
-//	[7, key, directory]                       who signs the calls among them; since version 2
-//	[8, count, state, tree, runs, receipts]   as 3, if they make their block opaque; from edition 2 on
-//	[9, time, timed]                          when they run, and whether a call has asked; from edition 2 on
+//	[0, base hash]                            start of the file, on that head
+//	[1, [name...], [transaction bytes...]]    names and transactions added to the open chunk
+//	[2, chunk hash, count]                    a chunk was stored; the open chunk is empty again
+//	[3, count, state, tree, runs, receipts]   result of the first count transactions on base
+//	[4, base hash]                            the transactions move to another head
+//	[5, batch, block]                         all transactions so far are in that block
+//	[6]                                       chunks refer to long values; since version 2
+//	[7, key, directory]                       the key that must sign the calls; since version 2
+//	[8, count, state, tree, runs, receipts]   like 3, for an opaque block; from edition 2 on
+//	[9, time, timed]                          block time, and whether a call read it; from edition 2 on
 //
-// From edition 2 on, records 3 and 8 end with one more element if calls among the transactions have access
-// lists.
+// From edition 2 on, records 3 and 8 have one more element if calls among the transactions have access lists.
 //
-// A frame with records that version 1 does not have begins with the record [23, version], in pools as in
-// inboxes. One of a later version than is known is no damage, and is not read.
-//
-// A torn tail is a write that never succeeded and is ignored; it is cut off by the next.
-// A frame that cannot be read is damage if another one is behind it, or if it is known to
-// have been durable: see package wal.
+// A frame with records that version 1 lacks begins with the record [23, version]. A frame of an unknown
+// version is reported as object.ErrLater, not as damage. Package wal describes how torn tails are told from
+// damage.
 type Journal struct{ wal.Log }
 
 const (
@@ -51,9 +42,9 @@ const (
 
 	poolVersion = 2
 
-	doneElements = 6 // of a record without access lists
+	doneElements = 6 // in a result record without access lists
 
-	maxRecords = object.MaxChunks + 8 // of a frame
+	maxRecords = object.MaxChunks + 8 // per frame
 )
 
 // New returns the journal in a folder, which need not exist.
@@ -61,13 +52,13 @@ func New(fs billy.Filesystem, folder string) *Journal {
 	return &Journal{wal.NewLog(fs, folder)}
 }
 
-// Sealed is the block that a journal's transactions went into.
+// Commit identifies the batch and the block into which a journal's transactions were committed.
 type Sealed struct{ Batch, Block object.Hash }
 
-// Contents is what a journal holds.
+// Contents is the decoded state of a journal.
 type Contents struct {
 	Pending *branch.Pending // nil if there is no file
-	Sealed  *Sealed         // the last thing it says, if that is where its transactions went
+	Sealed  *Sealed         // set if the last record says that the transactions were committed
 	Place   wal.Place
 }
 
@@ -90,10 +81,10 @@ func (j *Journal) Load() (Contents, error) {
 	return c, nil
 }
 
-// parse reads the content of a file up to its end or a torn tail.
+// parse decodes a file up to its end or a torn tail.
 func parse(file uint64, data []byte) (Contents, error) {
 	c := Contents{}
-	length, err := wal.Take(data, c.take)
+	length, err := wal.Take(data, c.applyFrame)
 	if err != nil {
 		return Contents{}, err
 	}
@@ -101,8 +92,8 @@ func parse(file uint64, data []byte) (Contents, error) {
 	return c, nil
 }
 
-// take applies one frame.
-func (c *Contents) take(payload []byte) error {
+// applyFrame applies the records of one frame.
+func (c *Contents) applyFrame(payload []byte) error {
 	if err := wal.CheckVersion(payload, poolVersion); err != nil {
 		return err
 	}
@@ -118,13 +109,13 @@ func (c *Contents) take(payload []byte) error {
 		n--
 	}
 	for ; n > 0 && r.Err() == nil; n-- {
-		c.record(r)
+		c.applyRecord(r)
 	}
 	return r.End()
 }
 
-// record applies one record of a frame.
-func (c *Contents) record(r *object.Reader) {
+// applyRecord applies the next record of a frame.
+func (c *Contents) applyRecord(r *object.Reader) {
 	n := r.Array(8)
 	kind := r.UintMax(recordTime)
 	if r.Err() == nil && (kind == recordStart) != (c.Pending == nil) {
@@ -143,15 +134,15 @@ func (c *Contents) record(r *object.Reader) {
 	case recordStart:
 		c.Pending = &branch.Pending{Base: r.Hash(), Open: object.NewChunkBuilder()}
 	case recordAdd:
-		takeAdd(r, p)
+		readAdd(r, p)
 	case recordChunk:
 		p.Closed = append(p.Closed, object.ChunkRef{Hash: r.Hash(), Count: r.UintMax(object.MaxSizeBytes)})
 		p.Open.Reset()
 	case recordDone, recordDoneOpaque:
-		takeDone(r, p)
+		readResult(r, p)
 		p.Done.IsOpaque = kind == recordDoneOpaque
 		if hasLists {
-			takeLists(r, &p.Done)
+			readLists(r, &p.Done)
 		}
 	case recordMove:
 		p.Base, p.Done = r.Hash(), branch.Done{}
@@ -166,7 +157,7 @@ func (c *Contents) record(r *object.Reader) {
 	}
 }
 
-func takeAdd(r *object.Reader, p *branch.Pending) {
+func readAdd(r *object.Reader, p *branch.Pending) {
 	for n := r.Array(object.MaxChunkNames); n > 0 && r.Err() == nil; n-- {
 		names := len(p.Open.Names())
 		if p.Open.Name(r.Text(object.MaxNameBytes)) != names {
@@ -180,7 +171,7 @@ func takeAdd(r *object.Reader, p *branch.Pending) {
 	}
 }
 
-func takeDone(r *object.Reader, p *branch.Pending) {
+func readResult(r *object.Reader, p *branch.Pending) {
 	d := branch.Done{Count: r.Uint(), State: r.Hash()}
 	tree, err := dtt.Decode(r.Bytes(wal.MaxBytes))
 	if r.Err() == nil && err != nil {
@@ -206,7 +197,7 @@ func takeDone(r *object.Reader, p *branch.Pending) {
 	p.Done = d
 }
 
-func takeLists(r *object.Reader, d *branch.Done) {
+func readLists(r *object.Reader, d *branch.Done) {
 	lists, err := object.DecodeAccess(r.Bytes(object.MaxAccessBytes))
 	switch {
 	case r.Err() != nil:

@@ -10,8 +10,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Update writes what changed in the pool since it was loaded as c, durably, and returns
-// the new place. Nothing but the caller, who holds the repository's lock, writes here.
+// Update durably appends the difference between c, the loaded contents, and p, and returns the new position.
+// The caller must hold the repository's lock.
 func (j *Journal) Update(c Contents, p *branch.Pending) (wal.Place, error) {
 	var records [][]byte
 	before := c.Pending
@@ -22,7 +22,8 @@ func (j *Journal) Update(c Contents, p *branch.Pending) (wal.Place, error) {
 		before = &branch.Pending{Base: p.Base, Open: object.NewChunkBuilder()}
 	}
 	done := before.Done
-	// What was done at another time is kept only if the pool still has it.
+	// A move record discards the stored result. That is also needed if the time has changed, unless p has
+	// kept the result.
 	if before.Base != p.Base || before.TimeMillis != p.TimeMillis && done.Count > 0 && (before.IsTimed || p.Done.Count != done.Count) {
 		records = append(records, object.AppendHash(wal.Record(2, recordMove), p.Base))
 		done = branch.Done{}
@@ -49,7 +50,7 @@ func (j *Journal) Update(c Contents, p *branch.Pending) (wal.Place, error) {
 	return j.write(c.Place, fresh, records)
 }
 
-// extends says whether p is what before was, or begins with it.
+// extends reports whether p equals before or only adds to it.
 func extends(p *branch.Pending, before *branch.Pending) bool {
 	n := len(before.Closed)
 	if n > len(p.Closed) || !slices.Equal(p.Closed[:n], before.Closed) || before.Values && !p.Values || before.Calls != nil && p.Calls == nil {
@@ -60,13 +61,13 @@ func extends(p *branch.Pending, before *branch.Pending) bool {
 		len(p.Open.Names()) >= len(names) && slices.Equal(p.Open.Names()[:len(names)], names)
 }
 
-// write appends records as one frame. What was executed is only kept to save time: it is
-// left out where the frame would become too large with it.
+// write appends records as one frame. A result record is only a cache, and is omitted if it would make the
+// frame too large.
 func (j *Journal) write(at wal.Place, fresh bool, records [][]byte) (wal.Place, error) {
 	if len(records) == 0 {
 		return j.Append(at, fresh, nil)
 	}
-	if versioned := wal.VersionRecord(poolVersion); slices.ContainsFunc(records, isLater) && !bytes.Equal(records[0], versioned) {
+	if versioned := wal.VersionRecord(poolVersion); slices.ContainsFunc(records, needsVersion2) && !bytes.Equal(records[0], versioned) {
 		records = append([][]byte{versioned}, records...)
 	}
 	sizeBytes := 0
@@ -87,13 +88,13 @@ func (j *Journal) write(at wal.Place, fresh bool, records [][]byte) (wal.Place, 
 	return j.Append(at, fresh, wal.Append(nil, payload))
 }
 
-// isLater says whether the first version of pools had no such record.
-func isLater(record []byte) bool {
+// needsVersion2 reports whether record is unknown to version 1 of the format.
+func needsVersion2(record []byte) bool {
 	return bytes.Equal(record, wal.Record(1, recordValues)) || bytes.HasPrefix(record, wal.Record(3, recordCalls))
 }
 
-// addRecord returns the record of the open transactions and names that before does not
-// have, nil if there are none.
+// addRecord returns the record for the open transactions and names that p has and before lacks, or nil if
+// there are none.
 func addRecord(before, p *branch.Pending) []byte {
 	names, count := before.Open.Names(), before.Open.Count()
 	if len(p.Closed) > len(before.Closed) {
@@ -144,8 +145,8 @@ func doneRecord(d *branch.Done) []byte {
 	return f
 }
 
-// MarkSealed notes that everything in c went into a block. It is written before the
-// branch moves to that block: until it does, the note means nothing.
+// MarkSealed records that all transactions of c went into a block. It is called before the branch moves to
+// the block, and the record has no effect until the branch has moved.
 func (j *Journal) MarkSealed(c Contents, s Sealed) error {
 	if c.Pending == nil || c.Sealed != nil {
 		return nil
@@ -155,8 +156,8 @@ func (j *Journal) MarkSealed(c Contents, s Sealed) error {
 	return err
 }
 
-// Return makes the pool what it was at a place, in a new file: what came since stays in
-// the old one, and can be returned to.
+// Restore starts a new file with the contents that the journal had at position to. Later updates stay in the
+// old file, and can be restored in turn.
 func (j *Journal) Return(to wal.Place) (wal.Place, error) {
 	now, err := j.Current()
 	if err != nil || to.File == 0 && now == 0 {

@@ -1,11 +1,8 @@
-// Package runset calculates with sets of a batch's transactions, as runs that follow each other.
+// Package runset implements set operations on runs, which are ranges of transactions of one batch.
 //
-// A set of runs ascends if each begins where the one before it ends, or later. Every
-// function here takes time in proportion to the runs it is given, however many
-// transactions they stand for. What they return may share memory with what they are given, which is not
-// written to but by Join: most batches have a single run, and there are many.
-//
-// The package refuses to know what verdicts mean, and where runs are kept.
+// Runs are ascending if each begins at or after the end of the one before. The cost of each function depends
+// on the number of runs, not of transactions. To avoid allocating for the many batches with a single run,
+// results may share memory with arguments. Only Join and Extend modify their argument.
 package runset
 
 import (
@@ -30,8 +27,7 @@ func Sorted(runs []object.Run) []object.Run {
 	return out
 }
 
-// Overlap returns a transaction that stands in two of the runs, which are in order of
-// their first.
+// Overlap returns a transaction that is in two of the runs, if any. The runs must be sorted.
 func Overlap(runs []object.Run) (index uint64, found bool) {
 	for i := 1; i < len(runs); i++ {
 		if runs[i].First < End(runs[i-1]) {
@@ -47,7 +43,7 @@ func SubtractSorted(runs, have []object.Run) []object.Run {
 		return slices.Clip(runs)
 	}
 	var out []object.Run
-	next := 0 // the runs of have before it end before what is looked at
+	next := 0 // have[:next] ends before the current run
 	for _, run := range runs {
 		at, end := run.First, End(run)
 		for next < len(have) && End(have[next]) <= at {
@@ -66,10 +62,9 @@ func SubtractSorted(runs, have []object.Run) []object.Run {
 	return out
 }
 
-// Merge returns the union of two sets of runs in canonical form: ascending, and
-// joined where they touch with the same verdict. Earlier ascends, later may be in any
-// order but has no transaction twice. A transaction in both takes the verdict of later: a
-// replay or drop order has changed it.
+// Merge returns the union of two sets of runs in canonical form: ascending, with adjacent runs of equal
+// verdict joined. earlier must be ascending; later may be in any order, but must not overlap itself. A
+// transaction in both gets the verdict of later.
 func Merge(earlier, later []object.Run) []object.Run {
 	if len(earlier) == 0 && len(later) == 1 {
 		return slices.Clip(later)
@@ -78,7 +73,7 @@ func Merge(earlier, later []object.Run) []object.Run {
 	return Join(Sorted(slices.Concat(SubtractSorted(earlier, later), later)))
 }
 
-// Join joins ascending runs where they touch with the same verdict, in place.
+// Join joins adjacent ascending runs with the same verdict, in place.
 func Join(runs []object.Run) []object.Run {
 	out := runs[:0]
 	for _, run := range runs {
@@ -91,7 +86,7 @@ func Join(runs []object.Run) []object.Run {
 	return out
 }
 
-// From returns the ascending runs from the first on that ends after a transaction.
+// From returns the suffix of the ascending runs that end after the transaction index.
 func From(runs []object.Run, index uint64) []object.Run {
 	return runs[sort.Search(len(runs), func(i int) bool { return End(runs[i]) > index }):]
 }
@@ -138,15 +133,14 @@ func Intersect(runs []object.Run, within object.Run) []object.Run {
 	return out
 }
 
-// Clip is Intersect for ascending runs, in time that does not grow with those
-// outside.
+// Clip is Intersect for ascending runs. It skips the runs outside within by binary search.
 func Clip(runs []object.Run, within object.Run) []object.Run {
 	runs = From(runs, within.First)
 	n := sort.Search(len(runs), func(i int) bool { return runs[i].First >= End(within) })
 	return Intersect(runs[:n], within)
 }
 
-// Split cuts ascending runs where those of another list begin and end.
+// Split cuts the ascending runs wherever a run of at begins or ends.
 func Split(runs, at []object.Run) []object.Run {
 	if len(at) == 0 {
 		return runs
@@ -172,7 +166,7 @@ func Count(runs []object.Run) uint64 {
 	return n
 }
 
-// Only returns the runs of one verdict.
+// Only returns the runs with the verdict v.
 func Only(runs []object.Run, v object.Verdict) []object.Run {
 	var out []object.Run
 	for _, run := range runs {

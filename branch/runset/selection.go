@@ -6,7 +6,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Has says whether a transaction is in one of the runs, which may be in any order.
+// Has reports whether a transaction is in one of the runs, which may be in any order.
 func Has(runs []object.Run, index uint64) bool {
 	return slices.ContainsFunc(runs, func(run object.Run) bool { return index >= run.First && index-run.First < run.Count })
 }

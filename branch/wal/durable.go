@@ -12,15 +12,16 @@ import (
 	"aergo/repo/durable"
 )
 
-// durableFile, beside the files, says how far the current one has been made durable.
+// durableFile is the file, next to the numbered ones, that records the durable length of the current file.
 const durableFile = "durable"
 
-// NoteDurable notes that a file is durable up to a length. A failure costs no more than the note.
+// NoteDurable records that file is durable up to the given length. Errors are ignored: without the note,
+// damage may only be mistaken for a torn tail.
 func (l Log) NoteDurable(file uint64, lengthBytes int64) {
 	durable.Note(l.fs, path.Join(l.folder, durableFile), file, lengthBytes)
 }
 
-// durable returns the file that was noted last, and its length; zeros if nothing is known.
+// durable returns the file and length of the last NoteDurable, or zeros.
 func (l Log) durable() (file uint64, lengthBytes int64) {
 	return durable.Noted(l.fs, path.Join(l.folder, durableFile))
 }
@@ -44,7 +45,7 @@ func (l Log) Files() ([]uint64, error) {
 	return files, nil
 }
 
-// create writes a whole file, durably but for its name.
+// create writes and syncs a whole file, but does not sync its folder.
 func create(fs billy.Filesystem, name string, data []byte) error {
 	f, err := fs.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644)
 	if err != nil {
@@ -53,7 +54,7 @@ func create(fs billy.Filesystem, name string, data []byte) error {
 	return errors.Join(write(f, data), f.Close())
 }
 
-// write writes frames to an open file, durably.
+// write writes data to f and syncs it.
 func write(f billy.File, data []byte) error {
 	if _, err := f.Write(data); err != nil {
 		return err

@@ -1,8 +1,11 @@
-// Package wal has the files in which pools and inboxes are kept: runs of frames that are appended, each
-// with its length (4 bytes, big-endian) and the CRC-32C of its payload (4 bytes) before it.
+// Package wal implements the write-ahead logs that hold pending transactions and submitted batches.
 //
-// It refuses to mistake durable data for the torn tail of a failed write: a note beside the files records
-// their durable length.
+// A log is a folder of numbered files. A file is a sequence of frames, each consisting of the payload's
+// length (4 bytes, big-endian), its CRC-32C (4 bytes) and the payload.
+//
+// An unreadable frame at the end is a torn tail, the remains of a write that never succeeded. Readers ignore
+// it, and the next append truncates it. An unreadable frame is damage if another frame follows it, or if it
+// lies within the durable length that a separate file records.
 package wal
 
 import (
@@ -12,7 +15,7 @@ import (
 )
 
 const (
-	// HeadBytes is what a frame has before its payload.
+	// HeadBytes is the size of a frame's header.
 	HeadBytes = 8
 	// MaxBytes bounds a payload.
 	MaxBytes = 64 << 20
@@ -20,8 +23,7 @@ const (
 
 func checksum(data []byte) uint32 { return crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)) }
 
-// Next returns the payload of the first frame, and the size of the whole frame; nil at the end or if it is
-// not whole.
+// Next returns the payload and total size of the first frame in data, or nil if there is no intact frame.
 func Next(data []byte) (payload []byte, size int) {
 	if len(data) < HeadBytes {
 		return nil, 0
@@ -45,10 +47,10 @@ func Append(dst, payload []byte) []byte {
 	return append(dst, payload...)
 }
 
-// Following returns where, behind the first byte, the next whole frame begins; -1 if there is none.
+// FindNextFrame returns the offset of the first intact frame after the first byte of data, or -1.
 func Following(data []byte) int {
 	for i := 1; i < len(data)-HeadBytes; i++ {
-		// A payload begins with an array, which spares most checksums.
+		// Every payload begins with an array, so most offsets need no checksum.
 		if data[i+HeadBytes]&majorArray != majorArray {
 			continue
 		}

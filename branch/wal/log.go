@@ -14,12 +14,11 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrDamaged is wrapped when a journal holds what no writer wrote.
+// ErrDamaged is wrapped when a log is corrupt.
 var ErrDamaged = problem.New("branch.damaged", "damaged pool")
 
-// Log is the numbered files of frames in a folder. The highest number is the current file; the others are
-// what it was before, for going back to. A torn tail is a write that never succeeded, and is cut off by the
-// next.
+// Log is a folder of numbered files of frames. The highest number is the current file; the others are kept
+// for undo.
 type Log struct {
 	fs     billy.Filesystem
 	folder string
@@ -28,7 +27,7 @@ type Log struct {
 // NewLog returns the log in a folder, which need not exist.
 func NewLog(fs billy.Filesystem, folder string) Log { return Log{fs: fs, folder: folder} }
 
-// Place is a point in a journal that can be gone back to. The zero Place is the empty pool.
+// Position is the end of a frame in a log. The zero Position is the empty log.
 type Place struct {
 	File        uint64 `json:"file"`
 	LengthBytes int64  `json:"length"`
@@ -46,7 +45,7 @@ func (l Log) Current() (uint64, error) {
 	return files[len(files)-1], nil
 }
 
-// Read returns what is in a file.
+// Read returns the contents of file n.
 func (l Log) Read(n uint64) ([]byte, error) {
 	f, err := l.fs.Open(l.Name(n))
 	if err != nil {
@@ -56,8 +55,8 @@ func (l Log) Read(n uint64) ([]byte, error) {
 	return io.ReadAll(f)
 }
 
-// Newest returns the number of the newest file and what is in it, 0 if there is none. Others may begin
-// another one meanwhile and remove this.
+// Newest returns the number and contents of the newest file, or 0 if there is none. It retries if another
+// process replaces the file meanwhile.
 func (l Log) Newest() (n uint64, data []byte, err error) {
 	for gone := uint64(0); ; gone = n {
 		if n, err = l.Current(); err != nil || n == 0 {
@@ -69,7 +68,7 @@ func (l Log) Newest() (n uint64, data []byte, err error) {
 	}
 }
 
-// Append writes frames after a place, or into a new file.
+// Append durably writes the frames in data at position at or, if fresh is set, into a new file.
 func (l Log) Append(at Place, fresh bool, data []byte) (Place, error) {
 	if fresh {
 		return l.Begin(data)
@@ -83,7 +82,7 @@ func (l Log) Append(at Place, fresh bool, data []byte) (Place, error) {
 	}
 	defer f.Close()
 	end, err := f.Seek(0, io.SeekEnd)
-	if err == nil && end != at.LengthBytes { // as a rule there is no torn tail
+	if err == nil && end != at.LengthBytes { // truncate a torn tail
 		if err = f.Truncate(at.LengthBytes); err == nil {
 			_, err = f.Seek(at.LengthBytes, io.SeekStart)
 		}
@@ -92,7 +91,7 @@ func (l Log) Append(at Place, fresh bool, data []byte) (Place, error) {
 		return Place{}, err
 	}
 	if err := write(f, data); err != nil {
-		// What got written is a torn tail to every reader; cut it off while we can.
+		// Readers would treat the partial write as a torn tail, but try to remove it now.
 		_ = f.Truncate(at.LengthBytes)
 		return Place{}, err
 	}
@@ -101,11 +100,10 @@ func (l Log) Append(at Place, fresh bool, data []byte) (Place, error) {
 	return at, nil
 }
 
-// KeptFiles is how many files of a pool stay, for undo; older ones go as new ones come.
+// KeptFiles is the number of files that a log keeps for undo.
 const KeptFiles = 16
 
-// Begin makes a new file the current one. It gets its name when it is whole: until then
-// the pool is what it was.
+// Begin atomically creates a new current file with the frames in data.
 func (l Log) Begin(data []byte) (Place, error) {
 	newest, err := l.Current()
 	if err != nil {
@@ -116,15 +114,15 @@ func (l Log) Begin(data []byte) (Place, error) {
 	}
 	at := Place{File: newest + 1, LengthBytes: int64(len(data))}
 	name := l.Name(at.File)
-	if err = create(l.fs, name+beginning, data); err == nil {
-		err = l.fs.Rename(name+beginning, name)
+	if err = create(l.fs, name+tempSuffix, data); err == nil {
+		err = l.fs.Rename(name+tempSuffix, name)
 	}
 	if err != nil {
-		_ = l.fs.Remove(name + beginning)
+		_ = l.fs.Remove(name + tempSuffix)
 		return Place{}, err
 	}
 	if at.File > KeptFiles {
-		_ = l.fs.Remove(l.Name(at.File - KeptFiles)) // gone already, or left to a clean-up
+		_ = l.fs.Remove(l.Name(at.File - KeptFiles)) // already gone, or left for a later clean-up
 	}
 	err = errors.Join(durable.Folder(l.fs, l.folder), durable.Folder(l.fs, path.Dir(l.folder)))
 	if err == nil {
@@ -133,8 +131,8 @@ func (l Log) Begin(data []byte) (Place, error) {
 	return at, err
 }
 
-// beginning is what the name of a file ends with while it is written.
-const beginning = ".new"
+// tempSuffix is the suffix of a file that is still being written.
+const tempSuffix = ".new"
 
 // Remove removes a file that is not the current one.
 func (l Log) Remove(file uint64) error {
@@ -148,8 +146,8 @@ func (l Log) Remove(file uint64) error {
 	return l.fs.Remove(l.Name(file))
 }
 
-// Take gives the frames of a file to a function, up to the end or a torn tail, and returns their length. What
-// a later version wrote is no damage.
+// EachFrame calls take with the payload of each frame, up to the end or a torn tail, and returns the length
+// of these frames. An error from take is reported as ErrDamaged, unless it wraps object.ErrLater.
 func Take(data []byte, take func(payload []byte) error) (lengthBytes int64, err error) {
 	for {
 		rest := data[lengthBytes:]

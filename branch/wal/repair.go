@@ -8,15 +8,15 @@ import (
 	"aergo/repo/durable"
 )
 
-// Mended says what a repair has made of a damaged pool or inbox.
+// RepairReport describes the repair of a damaged log.
 type Mended struct {
-	File      string // that was damaged
-	LostBytes int64  // that could not be read; if there are none, one bit in a frame was set right
-	Kept      string // where the damaged file is, if anything was lost
+	File      string // the damaged file
+	LostBytes int64  // unreadable bytes; 0 if correcting flipped bits was enough
+	Kept      string // new name of the damaged file, if anything was lost
 }
 
-// Mend repairs the current file if fault wraps ErrDamaged. It keeps the readable frames, as far as check
-// accepts them.
+// Repair repairs the current file if fault wraps ErrDamaged, and otherwise returns fault. It keeps the
+// longest prefix of the readable frames that check accepts.
 func (l Log) Mend(fault error, check func(file uint64, data []byte) error) (*Mended, error) {
 	if !errors.Is(fault, ErrDamaged) {
 		return nil, fault
@@ -26,8 +26,8 @@ func (l Log) Mend(fault error, check func(file uint64, data []byte) error) (*Men
 		return nil, err
 	}
 	file, length := l.durable()
-	if file > n { // it is gone as a whole
-		err := create(l.fs, l.Name(file+1), nil) // no operation knows this number
+	if file > n { // the whole file is missing
+		err := create(l.fs, l.Name(file+1), nil) // the operation log has no position in this file
 		l.NoteDurable(file+1, 0)
 		return &Mended{File: l.Name(file), LostBytes: length}, err
 	}
@@ -37,7 +37,7 @@ func (l Log) Mend(fault error, check func(file uint64, data []byte) error) (*Men
 	}
 	out := &Mended{File: l.Name(n)}
 	readable, _, lost := Readable(data)
-	for len(readable) > 0 && check(n, bytes.Join(readable, nil)) != nil { // it builds on what was lost
+	for len(readable) > 0 && check(n, bytes.Join(readable, nil)) != nil { // the last frame depends on a lost one
 		last := len(readable) - 1
 		readable, lost = readable[:last], lost+int64(len(readable[last]))
 	}
@@ -45,7 +45,7 @@ func (l Log) Mend(fault error, check func(file uint64, data []byte) error) (*Men
 	if file == n {
 		lost = max(lost, length-int64(len(sound)))
 	}
-	if out.LostBytes = lost; lost == 0 { // places in the file stay what they are
+	if out.LostBytes = lost; lost == 0 { // positions in the file stay valid
 		return out, durable.Replace(l.fs, l.Name(n), sound, 0o644)
 	}
 	if _, err := l.Begin(sound); err != nil {
@@ -55,8 +55,8 @@ func (l Log) Mend(fault error, check func(file uint64, data []byte) error) (*Men
 	return out, l.fs.Rename(l.Name(n), out.Kept)
 }
 
-// Wholeness notes the log's durable length, and returns a check that fails with ErrDamaged if a later read
-// ends before it. It is called before the read, since others may write meanwhile.
+// TruncationCheck reads the log's durable length, and returns a function that fails with ErrDamaged if a read
+// ends before it. It must be called before the read, since another process may append meanwhile.
 func (l Log) Wholeness() func(read Place) error {
 	file, length := l.durable()
 	return func(read Place) error {

@@ -15,11 +15,11 @@ import (
 	"aergo/table/execution"
 )
 
-func newApart() *apart { return &apart{without: [2]map[object.Hash]bool{{}, {}}} }
+func newCellHistory() *cellHistory { return &cellHistory{without: [2]map[object.Hash]bool{{}, {}}} }
 
 // findDisputes finds the cells that are in open dispute on either side, and the transactions
 // that the target has left out and the source applies.
-func (r *reconciling) findDisputes(ctx context.Context) (err error) {
+func (r *comparison) findDisputes(ctx context.Context) (err error) {
 	if r.open, err = conflictsv1.List(ctx, r.common.state(r.target)); err != nil {
 		return err
 	}
@@ -27,20 +27,20 @@ func (r *reconciling) findDisputes(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	_, alone, err := r.common.blocks(ctx, [2]map[object.Hash]bool{})
+	_, alone, err := r.common.mergeBases(ctx, [2]map[object.Hash]bool{})
 	if err != nil {
 		return err
 	}
-	before, err := r.common.undecidedBefore(ctx, alone)
+	before, err := r.common.edition0Disputes(ctx, alone)
 	if err != nil {
 		return err
 	}
-	theirs = r.called.leaveOut(append(theirs, before...))
+	theirs = r.called.filterOut(append(theirs, before...))
 	r.theirs = theirs
-	r.open = r.called.leaveOut(r.open)
+	r.open = r.called.filterOut(r.open)
 	for side, list := range [][]branch.Dispute{r.open, theirs} {
 		for i := range list {
-			r.with.Watch(list[i].Key)
+			r.reconciler.Watch(list[i].Key)
 			c := r.cell(list[i].Cell())
 			list[i].AddHeads(c.without[side])
 			c.out = append(c.out, list[i].Left...)
@@ -52,12 +52,12 @@ func (r *reconciling) findDisputes(ctx context.Context) (err error) {
 	if err := r.findDecisions(ctx); err != nil {
 		return err
 	}
-	joinCells(r.apart)
+	inheritRowHeads(r.apart)
 	for i := range theirs {
 		d := &theirs[i]
 		c := r.cell(d.Cell())
 		for _, left := range d.Left {
-			known, err := r.common.has(ctx, r.target, c.without[0], left.Head)
+			known, err := r.common.includes(ctx, r.target, c.without[0], left.Head)
 			if err != nil {
 				return err
 			}
@@ -69,20 +69,20 @@ func (r *reconciling) findDisputes(ctx context.Context) (err error) {
 			r.passed = append(r.passed, conflictsv1.At{Cell: d.Cell(), LeftOut: left})
 		}
 	}
-	return r.reconsider(ctx)
+	return r.findRetries(ctx)
 }
 
-// findDecisions finds the cells about which one of the sides has decided a dispute since the common state:
-// that of the cell or, if its row is in dispute, that of the row.
-func (r *reconciling) findDecisions(ctx context.Context) error {
-	rows := map[string][2]map[object.Hash]bool{"": {}} // the empty key stands for all
+// findDecisions finds the cells on which either side has decided a dispute since the common state. For a row
+// in dispute, that is the row's own common state.
+func (r *comparison) findDecisions(ctx context.Context) error {
+	rows := map[string][2]map[object.Hash]bool{"": {}} // the empty key stands for all rows
 	for row, cells := range r.apart {
 		if whole := cells[""]; whole != nil {
 			rows[row] = whole.without
 		}
 	}
 	for row, without := range rows {
-		blocks, _, err := r.common.blocks(ctx, without)
+		blocks, _, err := r.common.mergeBases(ctx, without)
 		if err != nil {
 			return err
 		}
@@ -96,11 +96,11 @@ func (r *reconciling) findDecisions(ctx context.Context) error {
 				if err != nil {
 					return err
 				}
-				r.says = r.says || side.ID == r.source.ID && len(cells) > 0
+				r.sourceDecided = r.sourceDecided || side.ID == r.source.ID && len(cells) > 0
 				for _, c := range cells {
 					if (row == "" || row == c.Key) && !r.called.has(c.Key) {
 						r.cell(c)
-						r.with.Watch([]byte(c.Key))
+						r.reconciler.Watch([]byte(c.Key))
 					}
 				}
 			}
@@ -109,21 +109,21 @@ func (r *reconciling) findDecisions(ctx context.Context) error {
 	return nil
 }
 
-func (r *reconciling) cell(at conflictsv1.Cell) *apart { return cellIn(r.apart, at) }
+func (r *comparison) cell(at conflictsv1.Cell) *cellHistory { return cellIn(r.apart, at) }
 
-// cellIn returns a cell of those by row and field, which may be new.
-func cellIn(rows map[string]map[string]*apart, at conflictsv1.Cell) *apart {
+// cellIn returns the entry of rows for a cell, creating it if necessary.
+func cellIn(rows map[string]map[string]*cellHistory, at conflictsv1.Cell) *cellHistory {
 	if rows[at.Key] == nil {
-		rows[at.Key] = map[string]*apart{}
+		rows[at.Key] = map[string]*cellHistory{}
 	}
 	if rows[at.Key][at.Field] == nil {
-		rows[at.Key][at.Field] = newApart()
+		rows[at.Key][at.Field] = newCellHistory()
 	}
 	return rows[at.Key][at.Field]
 }
 
-// reconsider adds the transactions that the target has left out and the source applies.
-func (r *reconciling) reconsider(ctx context.Context) error {
+// findRetries adds to r.again the transactions that the target has left out and the source has applied.
+func (r *comparison) findRetries(ctx context.Context) error {
 	seen := map[branch.TxID]bool{}
 	for i := range r.open {
 		for _, left := range r.open[i].Left {
@@ -156,10 +156,10 @@ func (r *reconciling) reconsider(ctx context.Context) error {
 	return nil
 }
 
-// watchApart adds the rows that the source has changed since the common states, if there are several:
-// the two sides have merged each other crosswise then, and may have ended apart.
-func (r *reconciling) watchApart(ctx context.Context) error {
-	blocks, _, err := r.common.blocks(ctx, [2]map[object.Hash]bool{})
+// watchCrissCross watches the rows that the source has changed since the merge bases, if there are several.
+// The sides have then merged each other, and may have got different results.
+func (r *comparison) watchCrissCross(ctx context.Context) error {
+	blocks, _, err := r.common.mergeBases(ctx, [2]map[object.Hash]bool{})
 	if err != nil || len(blocks) < 2 {
 		return err
 	}
@@ -170,7 +170,7 @@ func (r *reconciling) watchApart(ctx context.Context) error {
 		}
 		err = state.Diff(ctx, r.common.state(b), r.common.state(r.source), func(k, _, _ []byte) error {
 			if kind := key.Kind(k[0]); (kind == key.KindRow || kind == key.KindSchema) && !r.called.has(string(k)) {
-				r.with.Watch(k)
+				r.reconciler.Watch(k)
 			}
 			return nil
 		})
@@ -181,8 +181,8 @@ func (r *reconciling) watchApart(ctx context.Context) error {
 	return nil
 }
 
-// joinCells sees to it that each cell leaves out what its row does.
-func joinCells(rows map[string]map[string]*apart) {
+// inheritRowHeads adds to each cell the heads that its row leaves out.
+func inheritRowHeads(rows map[string]map[string]*cellHistory) {
 	for _, cells := range rows {
 		for _, c := range cells {
 			if row := cells[""]; row != nil {
@@ -193,22 +193,22 @@ func joinCells(rows map[string]map[string]*apart) {
 	}
 }
 
-// setApart gives the cells that have a history of their own what they are compared with.
-func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []execution.Compared) error {
-	type place struct {
+// setCellBases fills rows[i].Apart with the bases of the cells that have a history of their own.
+func (r *comparison) setCellBases(ctx context.Context, keys [][]byte, rows []execution.Compared) error {
+	type cellRef struct {
 		row   int
 		field string
-		cell  *apart
+		cell  *cellHistory
 	}
-	groups := map[string][]place{}
+	groups := map[string][]cellRef{}
 	for i, k := range keys {
 		for field, c := range r.apart[string(k)] {
 			id := ancestry.NameOf(c.without[0]) + "/" + ancestry.NameOf(c.without[1])
-			groups[id] = append(groups[id], place{i, field, c})
+			groups[id] = append(groups[id], cellRef{i, field, c})
 		}
 	}
 	for _, group := range groups {
-		slices.SortFunc(group, func(a, b place) int { return a.row - b.row })
+		slices.SortFunc(group, func(a, b cellRef) int { return a.row - b.row })
 		var wanted [][]byte
 		at := make([]int, len(group))
 		for i, p := range group {
@@ -217,7 +217,7 @@ func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []execut
 			}
 			at[i] = len(wanted) - 1
 		}
-		base, err := r.common.rows(ctx, wanted, group[0].cell.without)
+		base, err := r.common.baseRows(ctx, wanted, group[0].cell.without)
 		if err != nil {
 			return err
 		}
@@ -226,10 +226,10 @@ func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []execut
 			if row.Apart == nil {
 				row.Apart = map[string]execution.Apart{}
 			}
-			if p.field == "" { // the other fields are compared with the same
+			if p.field == "" { // the other fields use the same base
 				maps.DeleteFunc(row.Apart, func(field string, _ execution.Apart) bool { return cells[field] == nil })
 			}
-			if row.Apart[p.field], err = r.apartFrom(ctx, conflictsv1.Cell{Key: string(keys[p.row]), Field: p.field}, p.cell, b); err != nil {
+			if row.Apart[p.field], err = r.cellBase(ctx, conflictsv1.Cell{Key: string(keys[p.row]), Field: p.field}, p.cell, b); err != nil {
 				return err
 			}
 			for field, clash := range b.Apart {
@@ -242,16 +242,16 @@ func (r *reconciling) setApart(ctx context.Context, keys [][]byte, rows []execut
 	return nil
 }
 
-// apartFrom returns what a cell is compared with, given the row of its common state.
-func (r *reconciling) apartFrom(ctx context.Context, at conflictsv1.Cell, c *apart, base execution.Compared) (out execution.Apart, err error) {
+// cellBase returns the base of a cell, given the row of the cell's common state.
+func (r *comparison) cellBase(ctx context.Context, at conflictsv1.Cell, c *cellHistory, base execution.Compared) (out execution.Apart, err error) {
 	_, clashed := base.Apart[at.Field]
 	out = execution.Apart{Base: base.Base, Clashed: clashed, Open: c.open, Left: len(c.without[0]) > 0}
 	if !c.open {
 		field, heads := at.Field, c.ours
 		if row := r.apart[at.Key][""]; row != nil && len(row.ours) > 0 {
-			field, heads = "", slices.Concat(row.ours, heads) // it is in dispute as a whole
+			field, heads = "", slices.Concat(row.ours, heads) // the whole row is in dispute
 		}
-		if out.Open, err = r.stands(ctx, []byte(at.Key), field, heads); err != nil {
+		if out.Open, err = r.stillHolds(ctx, []byte(at.Key), field, heads); err != nil {
 			return out, err
 		}
 	}
@@ -263,29 +263,29 @@ func (r *reconciling) apartFrom(ctx context.Context, at conflictsv1.Cell, c *apa
 	if err != nil || len(ours.Said)+len(theirs.Said) == 0 {
 		return out, err
 	}
-	blocks, _, err := r.common.blocks(ctx, c.without)
+	blocks, _, err := r.common.mergeBases(ctx, c.without)
 	if err != nil {
 		return out, err
 	}
-	before, err := r.common.known(ctx, at, blocks)
+	before, err := r.common.recordsAt(ctx, at, blocks)
 	c.about = slices.Concat(c.about, theirs.Said, before.Open, ours.Said)
 	if err != nil {
 		return out, err
 	}
-	row, err := r.common.known(ctx, at.Row(), blocks)
+	row, err := r.common.recordsAt(ctx, at.Row(), blocks)
 	out.Decided, out.Kept = theirs.HasMore(before), len(before.Open)+len(row.Open) > 0 && ours.HasMore(before)
 	if err == nil && out.Decided && out.Left {
-		if blocks, _, err = r.common.blocks(ctx, [2]map[object.Hash]bool{}); err == nil {
-			before, err = r.common.known(ctx, at, blocks)
+		if blocks, _, err = r.common.mergeBases(ctx, [2]map[object.Hash]bool{}); err == nil {
+			before, err = r.common.recordsAt(ctx, at, blocks)
 		}
 		out.Known = !theirs.HasMore(before)
 	}
 	return out, err
 }
 
-// stands says whether the target still has in a cell what the source has left out there: then the
-// dispute goes on, and the source's value is no decision of it.
-func (r *reconciling) stands(ctx context.Context, row []byte, field string, heads []object.Hash) (bool, error) {
+// stillHolds reports whether the target's value of a cell equals that of one of heads, which the source has
+// left out. The dispute then continues, and the source's value does not decide it.
+func (r *comparison) stillHolds(ctx context.Context, row []byte, field string, heads []object.Hash) (bool, error) {
 	rows, err := r.common.rowsAt(ctx, r.target, [][]byte{row})
 	if err != nil {
 		return false, err
@@ -305,31 +305,31 @@ func (r *reconciling) stands(ctx context.Context, row []byte, field string, head
 	return false, nil
 }
 
-// keepOut notes what the source leaves out at a cell that the target goes on to dispute: the target does not
-// take that into account by the way of the source.
-func (r *reconciling) keepOut(ctx context.Context, c conflictsv1.Cell, out *branch.Reconciled) error {
+// passUnknownHeads adds to the target's continuing dispute at c the heads that the source has left out there,
+// so that merging the source does not make them count as merged.
+func (r *comparison) passUnknownHeads(ctx context.Context, c conflictsv1.Cell, out *branch.Reconciled) error {
 	for i := range r.theirs {
 		if at := r.theirs[i].Cell(); at != c && at != c.Row() {
 			continue
 		}
 		for _, left := range r.theirs[i].Left {
-			known, err := r.common.has(ctx, r.target, r.cell(c).without[0], left.Head)
+			known, err := r.common.includes(ctx, r.target, r.cell(c).without[0], left.Head)
 			if err != nil {
 				return err
 			}
 			if !known {
-				pass(out, left, []conflictsv1.Cell{c})
+				passDispute(out, left, []conflictsv1.Cell{c})
 			}
 		}
 	}
 	return nil
 }
 
-// leftAt returns what the merge leaves out at a cell: a transaction by its number or, where the source has
-// come to its value without one, what the dispute has been about before. Where neither tells, as after picks
-// and reverts on both sides, the last transaction that the merge brings stands for it, if any on the same
-// row; false says that it brings none.
-func (r *reconciling) leftAt(c conflictsv1.Cell, d execution.Disputed) (branch.LeftOut, bool) {
+// leftAt returns the transaction that the merge leaves out at a cell: the one that d names or, if no
+// transaction produced the source's value, the one from an earlier dispute. If there is neither, as after
+// picks and reverts on both sides, the merge's last transaction stands in, preferably on the same row. The
+// result is false if the merge has no transactions.
+func (r *comparison) leftAt(c conflictsv1.Cell, d execution.Disputed) (branch.LeftOut, bool) {
 	left := branch.LeftOut{Head: r.source.ID}
 	name := func(number int) (branch.LeftOut, bool) {
 		left.Batch, left.Index = r.ids[number].Batch, r.ids[number].Index
@@ -356,9 +356,9 @@ func (r *reconciling) leftAt(c conflictsv1.Cell, d execution.Disputed) (branch.L
 	return left, false
 }
 
-// leftOpen returns the cells in which something is left to decide between what the merge makes of a row and
-// what was left out at a cell of it.
-func (r *reconciling) leftOpen(ctx context.Context, p conflictsv1.At, rowsAfter map[string][]byte) ([]conflictsv1.Cell, error) {
+// remainingCells returns the cells in which the merged row still conflicts with the transaction left out at
+// p.
+func (r *comparison) remainingCells(ctx context.Context, p conflictsv1.At, rowsAfter map[string][]byte) ([]conflictsv1.Cell, error) {
 	if p.Head.IsZero() {
 		return []conflictsv1.Cell{p.Cell}, nil
 	}
@@ -368,25 +368,25 @@ func (r *reconciling) leftOpen(ctx context.Context, p conflictsv1.At, rowsAfter 
 	}
 	at := r.cell(p.Cell)
 	left := slices.DeleteFunc(slices.SortedFunc(slices.Values(at.out), branch.LeftOut.Compare), func(l branch.LeftOut) bool {
-		return l.Head != p.Head || l.Batch.IsZero() || slices.Contains(r.ids, branch.TxID{Batch: l.Batch, Index: l.Index}) // which this merge runs
+		return l.Head != p.Head || l.Batch.IsZero() || slices.Contains(r.ids, branch.TxID{Batch: l.Batch, Index: l.Index}) // this merge runs it
 	})
-	open, err := r.common.wants(ctx, p.Cell, rowsAfter[p.Cell.Key], p.Head, slices.Compact(left), at.without)
+	open, err := r.common.unresolvedCells(ctx, p.Cell, rowsAfter[p.Cell.Key], p.Head, slices.Compact(left), at.without)
 	r.wanted[id] = open
 	return open, err
 }
 
-// settling is what settle has found out.
-type settling struct {
-	*reconciling
-	out   *branch.Reconciled
-	says  bool // the merge says which side is right
-	cells map[conflictsv1.Cell]bool
-	rows  map[string]bool   // of the cells, in dispute between the sides
-	after map[string][]byte // rows as the merge makes them
+// disputeUpdate computes the merge's changes to the dispute records; see updateDisputes.
+type disputeUpdate struct {
+	*comparison
+	out         *branch.Reconciled
+	choosesSide bool // the merge chooses a side
+	cells       map[conflictsv1.Cell]bool
+	rows        map[string]bool   // rows of cells, which are the new disputes
+	after       map[string][]byte // merged rows
 }
 
-// between settles a dispute between the two sides.
-func (s *settling) between(d execution.Disputed) {
+// addNew handles a new dispute between the two sides.
+func (s *disputeUpdate) addNew(d execution.Disputed) {
 	c := conflictsv1.Cell{Key: string(d.Key), Field: d.Field}
 	left, named := s.leftAt(c, d)
 	if !named {
@@ -395,7 +395,7 @@ func (s *settling) between(d execution.Disputed) {
 	s.cells[c], s.rows[c.Key] = true, true
 	p, out := conflictsv1.At{Cell: c, LeftOut: left}, s.out
 	switch {
-	case s.says:
+	case s.choosesSide:
 		out.Decided = append(out.Decided, p)
 	case d.Number < len(s.again) && (d.Number < 0 || len(out.Rulings[s.ids[d.Number]].Effects) == 0): // it is not in the block
 		out.Passed = append(out.Passed, p)
@@ -404,15 +404,15 @@ func (s *settling) between(d execution.Disputed) {
 	}
 }
 
-// ofTarget settles a dispute that the target has had before.
-func (s *settling) ofTarget(ctx context.Context, d *branch.Dispute) error {
+// updateTarget handles an existing dispute of the target.
+func (s *disputeUpdate) updateTarget(ctx context.Context, d *branch.Dispute) error {
 	goesOn := false
 	for _, left := range d.Left {
 		p := conflictsv1.At{Cell: d.Cell(), LeftOut: left}
 		var open []conflictsv1.Cell
-		known, err := s.common.has(ctx, s.source, s.cell(p.Cell).without[1], left.Head)
+		known, err := s.common.includes(ctx, s.source, s.cell(p.Cell).without[1], left.Head)
 		if err == nil && !known {
-			open, err = s.leftOpen(ctx, p, s.after)
+			open, err = s.remainingCells(ctx, p, s.after)
 		}
 		if err != nil {
 			return err
@@ -422,29 +422,29 @@ func (s *settling) ofTarget(ctx context.Context, d *branch.Dispute) error {
 			continue
 		}
 		s.out.Over = append(s.out.Over, p)
-		for c := range s.cells { // it goes on in the fields of a row that is there again
-			if d.Field == "" && !s.says && c.Key == p.Cell.Key && c.Field != "" && !slices.Contains(open, c) {
+		for c := range s.cells { // the dispute moves to the fields of a row that exists again
+			if d.Field == "" && !s.choosesSide && c.Key == p.Cell.Key && c.Field != "" && !slices.Contains(open, c) {
 				open = append(open, c)
 			}
 		}
-		pass(s.out, left, open)
+		passDispute(s.out, left, open)
 	}
 	if !goesOn {
 		return nil
 	}
-	return s.keepOut(ctx, d.Cell(), s.out)
+	return s.passUnknownHeads(ctx, d.Cell(), s.out)
 }
 
-// ofSource settles a dispute that comes with the source.
-func (s *settling) ofSource(ctx context.Context, p conflictsv1.At) error {
+// updateSource handles a dispute that comes with the source.
+func (s *disputeUpdate) updateSource(ctx context.Context, p conflictsv1.At) error {
 	between := s.cells[p.Cell] || s.cells[p.Cell.Row()] || p.Cell.Field == "" && s.rows[p.Cell.Key]
-	if between && s.says {
+	if between && s.choosesSide {
 		return nil
 	}
 	open, err := []conflictsv1.Cell{p.Cell}, error(nil)
 	if !between {
-		open, err = s.leftOpen(ctx, p, s.after)
+		open, err = s.remainingCells(ctx, p, s.after)
 	}
-	pass(s.out, p.LeftOut, open)
+	passDispute(s.out, p.LeftOut, open)
 	return err
 }

@@ -10,21 +10,20 @@ import (
 	"aergo/table/execution"
 )
 
-// A call of a contract says what is to be done, and not what is to come of it: so a merge runs it again on
-// the rows that are there, and compares neither those nor what else the source has done to them. The
-// transactions run in the order of the source, each by what its author saw. A transaction on several rows
-// stays whole: what it changes beside such a row is not compared either.
+// A contract call names a function, not a result. So a merge runs it again on the target's rows, and does not
+// compare the rows that calls may change. The transactions on these rows run in the source's order, by their
+// preconditions. A transaction on several rows stays atomic: if one of its rows is not compared, none is.
 
-// broughtTx is a transaction that a merge brings.
-type broughtTx struct {
+// incomingTx is a transaction that a merge brings.
+type incomingTx struct {
 	span  *branch.Span
 	index uint64
 	tx    *object.Transaction
 	dict  any
-	apart bool // it is on rows that calls change, or is one
+	apart bool // it is a call, or touches a row that calls change
 }
 
-// calledRows are the rows that calls may change: by their keys, or by how keys begin.
+// calledRows is the set of rows that calls may change, as keys and key prefixes.
 type calledRows struct {
 	keys  map[string]bool
 	below []string
@@ -34,31 +33,31 @@ func (c *calledRows) has(k string) bool {
 	return c.keys[k] || slices.ContainsFunc(c.below, func(prefix string) bool { return strings.HasPrefix(k, prefix) })
 }
 
-// leaveOut returns the disputes about other rows.
-func (c *calledRows) leaveOut(list []branch.Dispute) []branch.Dispute {
+// filterOut returns the disputes that are not on these rows.
+func (c *calledRows) filterOut(list []branch.Dispute) []branch.Dispute {
 	if len(c.keys)+len(c.below) == 0 {
 		return list
 	}
 	return slices.DeleteFunc(list, func(d branch.Dispute) bool { return c.has(string(d.Key)) })
 }
 
-// gather reads the transactions that the merge brings, and finds those that are not compared.
-func (r *reconciling) gather(ctx context.Context, spans []branch.Span) error {
+// readIncoming reads the merge's transactions, and finds those that are not compared.
+func (r *comparison) readIncoming(ctx context.Context, spans []branch.Span) error {
 	calls := false
 	isAgain := func(s branch.Span) bool { return s.Again }
 	spans = slices.DeleteFunc(slices.Clone(spans), isAgain)
-	r.brought = make([]broughtTx, 0, min(branch.CountOf(spans), branch.StageTransactions))
+	r.incoming = make([]incomingTx, 0, min(branch.CountOf(spans), branch.StageTransactions))
 	err := branch.EachMerged(ctx, r.Chain, r.Runtime, spans, func(s *branch.Span, index uint64, tx *object.Transaction, dict any) {
 		calls = calls || tx.Kind == object.TransactionCall
-		r.brought = append(r.brought, broughtTx{span: s, index: index, tx: tx, dict: dict})
+		r.incoming = append(r.incoming, incomingTx{span: s, index: index, tx: tx, dict: dict})
 	})
 	if err != nil || !calls {
 		return err
 	}
 	r.called.keys = map[string]bool{}
 	touches := branch.DeclarerOver(ctx, r.Runtime, r.common.state(r.target), r.Directory)
-	for i := range r.brought {
-		t := &r.brought[i]
+	for i := range r.incoming {
+		t := &r.incoming[i]
 		if t.apart = t.tx.Kind == object.TransactionCall; !t.apart {
 			continue
 		}
@@ -78,8 +77,8 @@ func (r *reconciling) gather(ctx context.Context, spans []branch.Span) error {
 	r.called.below = slices.Compact(r.called.below)
 	for again := true; again; {
 		again = false
-		for i := range r.brought {
-			if t := &r.brought[i]; !t.apart && r.isOnCalled(t) {
+		for i := range r.incoming {
+			if t := &r.incoming[i]; !t.apart && r.spreadCalled(t) {
 				t.apart, again = true, true
 			}
 		}
@@ -87,8 +86,8 @@ func (r *reconciling) gather(ctx context.Context, spans []branch.Span) error {
 	return nil
 }
 
-// isOnCalled says whether a transaction changes a row that calls change. Then its other rows are like that.
-func (r *reconciling) isOnCalled(t *broughtTx) bool {
+// spreadCalled reports whether t changes a row in r.called, and if so adds its other rows.
+func (r *comparison) spreadCalled(t *incomingTx) bool {
 	var keys []string
 	on := false
 	r.Runtime.Declare(t.tx, t.dict, nil, func(a execution.Access) {

@@ -18,39 +18,39 @@ import (
 	"aergo/table/roweffect"
 )
 
-// common finds the rows that the two sides of a merge have in common.
-type common struct {
+// baseFinder finds the common state of the two sides of a merge, and caches its walks.
+type baseFinder struct {
 	*branch.Ledger
-	nodes          state.NodeReader // of states
+	nodes          state.NodeReader // reads states
 	target, source branch.Block
-	found          map[string]walked // by what the walk left out
-	ancestors      map[string]bool   // by side, head and what is left out
+	found          map[string]walkResult // by the heads of the walk and those that it left out
+	ancestors      map[string]bool       // results of includes
 	disputes       map[object.Hash][]branch.Dispute
 }
 
-// walked is what a walk has found.
-type walked struct {
+// walkResult is the result of ancestry.Common.
+type walkResult struct {
 	common []ancestry.Block
-	alone  map[object.Hash]ancestry.Block // what the source has and the target has not
+	alone  map[object.Hash]ancestry.Block // blocks that only the source has
 }
 
-func newCommon(l *branch.Ledger, nodes state.NodeReader, target, source branch.Block) *common {
-	return &common{Ledger: l, nodes: nodes, target: target, source: source, found: map[string]walked{}, ancestors: map[string]bool{}, disputes: map[object.Hash][]branch.Dispute{}}
+func newBaseFinder(l *branch.Ledger, nodes state.NodeReader, target, source branch.Block) *baseFinder {
+	return &baseFinder{Ledger: l, nodes: nodes, target: target, source: source, found: map[string]walkResult{}, ancestors: map[string]bool{}, disputes: map[object.Hash][]branch.Dispute{}}
 }
 
 // state returns the state after a block.
-func (c *common) state(b branch.Block) state.Tree { return state.New(c.nodes, b.Header.State) }
+func (c *baseFinder) state(b branch.Block) state.Tree { return state.New(c.nodes, b.Header.State) }
 
 // rowsAt returns rows as they are after a block, nil for none.
-func (c *common) rowsAt(ctx context.Context, b branch.Block, keys [][]byte) ([][]byte, error) {
+func (c *baseFinder) rowsAt(ctx context.Context, b branch.Block, keys [][]byte) ([][]byte, error) {
 	return c.state(b).GetAll(ctx, keys, c.Workers.Workers())
 }
 
-// expectedRows returns the source's rows, nil for none. They are expected to be what its transactions make
-// of the common state. So most of the source's nodes can be made, which costs less than to read them from
-// the store: what has their hash is what they hold.
-func (c *common) expectedRows(ctx context.Context, keys, expected [][]byte) ([][]byte, error) {
-	base, err := c.single(ctx)
+// expectedRows returns the source's rows, nil for absent ones. It first applies the expected values to the
+// common state in memory. That usually reproduces most of the source's nodes, which is cheaper than reading
+// them, and safe since nodes are found by hash.
+func (c *baseFinder) expectedRows(ctx context.Context, keys, expected [][]byte) ([][]byte, error) {
+	base, err := c.singleBase(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -59,15 +59,15 @@ func (c *common) expectedRows(ctx context.Context, keys, expected [][]byte) ([][
 		for i, k := range keys {
 			edits[i] = state.Edit{Key: k, Value: expected[i], Delete: expected[i] == nil}
 		}
-		// Should it fail, as where a row would be too long, more is read.
+		// If this fails, for instance on a row that is too long, the nodes are read instead.
 		_, _ = c.state(*base).Update(ctx, cache.Through(state.NewOverlay(nil)), edits, c.Workers.Workers())
 	}
 	return c.rowsAt(ctx, c.source, keys)
 }
 
-// single returns the common block of the two sides, nil if there are several, or none.
-func (c *common) single(ctx context.Context) (*branch.Block, error) {
-	blocks, _, err := c.blocks(ctx, [2]map[object.Hash]bool{})
+// singleBase returns the merge base, or nil if there is not exactly one.
+func (c *baseFinder) singleBase(ctx context.Context) (*branch.Block, error) {
+	blocks, _, err := c.mergeBases(ctx, [2]map[object.Hash]bool{})
 	if err != nil || len(blocks) != 1 {
 		return nil, err
 	}
@@ -75,11 +75,11 @@ func (c *common) single(ctx context.Context) (*branch.Block, error) {
 	return &b, err
 }
 
-// changes returns a walk over the rows below a prefix that the target has changed since the common state.
-// Where there are several it finds none.
-func (c *common) changes(ctx context.Context) func(prefix []byte, fn func(before, now []byte) error) error {
+// changes returns an iterator over the rows under a prefix that the target has changed since the merge base.
+// It yields nothing unless there is exactly one base.
+func (c *baseFinder) changes(ctx context.Context) func(prefix []byte, fn func(before, now []byte) error) error {
 	return func(prefix []byte, fn func(before, now []byte) error) error {
-		base, err := c.single(ctx)
+		base, err := c.singleBase(ctx)
 		if err != nil || base == nil {
 			return err
 		}
@@ -88,14 +88,14 @@ func (c *common) changes(ctx context.Context) func(prefix []byte, fn func(before
 	}
 }
 
-// blocks returns the common blocks of the two sides, whose values leave out the heads given, and
-// what the source has alone.
-func (c *common) blocks(ctx context.Context, without [2]map[object.Hash]bool) ([]ancestry.Block, map[object.Hash]ancestry.Block, error) {
+// mergeBases returns the merge bases when each side ignores the given absorbed heads, and the blocks that
+// only the source has.
+func (c *baseFinder) mergeBases(ctx context.Context, without [2]map[object.Hash]bool) ([]ancestry.Block, map[object.Hash]ancestry.Block, error) {
 	return c.walk(ctx, ancestry.Head{Block: c.target.Node(), Without: without[0]}, ancestry.Head{Block: c.source.Node(), Without: without[1]})
 }
 
-// walk returns the common blocks of two heads, and what the second one has alone.
-func (c *common) walk(ctx context.Context, ours, theirs ancestry.Head) ([]ancestry.Block, map[object.Hash]ancestry.Block, error) {
+// walk is a cached ancestry.Common.
+func (c *baseFinder) walk(ctx context.Context, ours, theirs ancestry.Head) ([]ancestry.Block, map[object.Hash]ancestry.Block, error) {
 	id := ours.ID.String() + ancestry.NameOf(ours.Without) + "/" + theirs.ID.String() + ancestry.NameOf(theirs.Without)
 	w, known := c.found[id]
 	if !known {
@@ -108,11 +108,11 @@ func (c *common) walk(ctx context.Context, ours, theirs ancestry.Head) ([]ancest
 	return w.common, w.alone, nil
 }
 
-// wants returns the cells in which a head that one of the sides has left out at a cell would still change a
-// row, nil for none, or has decided otherwise. What it is compared with is what either side has in common
-// with it. If that is about a row, and both have it, it is about fields of it. What the transactions left out
-// have added to a number counts also where the row has come to the same number.
-func (c *common) wants(ctx context.Context, cell conflictsv1.Cell, row []byte, head object.Hash, left []branch.LeftOut, without [2]map[object.Hash]bool) ([]conflictsv1.Cell, error) {
+// unresolvedCells returns the cells in which head, which a side has left out at cell, would still change row
+// (nil if absent), or has decided otherwise. The base is what either side has in common with head. A dispute
+// on a whole row that both have becomes disputes on its fields. Additions by the transactions in left count
+// even if the row has reached the same number by itself.
+func (c *baseFinder) unresolvedCells(ctx context.Context, cell conflictsv1.Cell, row []byte, head object.Hash, left []branch.LeftOut, without [2]map[object.Hash]bool) ([]conflictsv1.Cell, error) {
 	b, err := c.Chain.Block(ctx, head)
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func (c *common) wants(ctx context.Context, cell conflictsv1.Cell, row []byte, h
 	}
 	changed = slices.Concat(changed, clashes, sums)
 	if cell.Field == "" && len(changed) == 0 && (row == nil) != (then[0] == nil) {
-		if open, err := c.decided(ctx, cell, b, row, both); !open || err != nil {
+		if open, err := c.decidedOtherwise(ctx, cell, b, row, both); !open || err != nil {
 			return nil, err
 		}
 		return []conflictsv1.Cell{cell}, nil
@@ -150,7 +150,7 @@ func (c *common) wants(ctx context.Context, cell conflictsv1.Cell, row []byte, h
 		return []conflictsv1.Cell{cell}, nil
 	case cell.Field != "":
 		if !slices.Contains(changed, cell.Field) {
-			if open, err := c.decided(ctx, cell, b, row, both); !open || err != nil {
+			if open, err := c.decidedOtherwise(ctx, cell, b, row, both); !open || err != nil {
 				return nil, err
 			}
 		}
@@ -163,9 +163,9 @@ func (c *common) wants(ctx context.Context, cell conflictsv1.Cell, row []byte, h
 	return cells, nil
 }
 
-// missingSums returns the fields in which a row has by itself what transactions that were left out have made
-// by adding.
-func (c *common) missingSums(ctx context.Context, left []branch.LeftOut, key []byte, row execution.Compared) ([]string, error) {
+// missingSums returns the fields in which the row has the same value as the additions in left would give, but
+// without them.
+func (c *baseFinder) missingSums(ctx context.Context, left []branch.LeftOut, key []byte, row execution.Compared) ([]string, error) {
 	with := newReconciler(c.Runtime)
 	for _, l := range left {
 		batch, err := c.Batch(ctx, l.Batch)
@@ -183,14 +183,14 @@ func (c *common) missingSums(ctx context.Context, left []branch.LeftOut, key []b
 	return with.MissingSums(key, row), nil
 }
 
-// decided says whether somebody has decided a dispute about a field between some blocks and a later one, and
-// otherwise than a row has it.
-func (c *common) decided(ctx context.Context, cell conflictsv1.Cell, b branch.Block, row []byte, before []ancestry.Block) (bool, error) {
+// decidedOtherwise reports whether a dispute on cell was decided after the blocks before and up to b, for
+// another value than row has.
+func (c *baseFinder) decidedOtherwise(ctx context.Context, cell conflictsv1.Cell, b branch.Block, row []byte, before []ancestry.Block) (bool, error) {
 	then, err := conflictsv1.Look(ctx, cell, c.state(b))
 	if err != nil || len(then.Said) == 0 {
 		return false, err
 	}
-	known, err := c.known(ctx, cell, before)
+	known, err := c.recordsAt(ctx, cell, before)
 	if err != nil || !then.HasMore(known) {
 		return false, err
 	}
@@ -198,8 +198,8 @@ func (c *common) decided(ctx context.Context, cell conflictsv1.Cell, b branch.Bl
 	return !same, err
 }
 
-// known returns what some blocks record about a cell, together.
-func (c *common) known(ctx context.Context, cell conflictsv1.Cell, blocks []ancestry.Block) (conflictsv1.Known, error) {
+// recordsAt returns the combined records of cell in the given blocks.
+func (c *baseFinder) recordsAt(ctx context.Context, cell conflictsv1.Cell, blocks []ancestry.Block) (conflictsv1.Known, error) {
 	trees := make([]state.Tree, len(blocks))
 	for i := range blocks {
 		b, err := c.Chain.Block(ctx, blocks[i].ID)
@@ -211,8 +211,8 @@ func (c *common) known(ctx context.Context, cell conflictsv1.Cell, blocks []ance
 	return conflictsv1.Look(ctx, cell, trees...)
 }
 
-// sharedWith returns the newest blocks that a cell has taken into account both at a head and on either side.
-func (c *common) sharedWith(ctx context.Context, cell conflictsv1.Cell, head branch.Block, without [2]map[object.Hash]bool) ([]ancestry.Block, error) {
+// sharedWith returns the newest blocks that cell reflects both at head and on either side.
+func (c *baseFinder) sharedWith(ctx context.Context, cell conflictsv1.Cell, head branch.Block, without [2]map[object.Hash]bool) ([]ancestry.Block, error) {
 	theirs, err := c.headAt(ctx, head, cell)
 	if err != nil {
 		return nil, err
@@ -228,8 +228,8 @@ func (c *common) sharedWith(ctx context.Context, cell conflictsv1.Cell, head bra
 	return ancestry.Newest(ctx, c.Chain.Node, all)
 }
 
-// headAt returns a block as the head of what a cell has taken into account there.
-func (c *common) headAt(ctx context.Context, b branch.Block, cell conflictsv1.Cell) (ancestry.Head, error) {
+// headAt returns b as a head for walks that ignore the merges left out at cell.
+func (c *baseFinder) headAt(ctx context.Context, b branch.Block, cell conflictsv1.Cell) (ancestry.Head, error) {
 	head := ancestry.Head{Block: b.Node(), Without: map[object.Hash]bool{}}
 	list, err := c.disputesAt(ctx, b)
 	for i := range list {
@@ -241,7 +241,7 @@ func (c *common) headAt(ctx context.Context, b branch.Block, cell conflictsv1.Ce
 }
 
 // disputesAt returns the cells that are in open dispute after a block.
-func (c *common) disputesAt(ctx context.Context, b branch.Block) (list []branch.Dispute, err error) {
+func (c *baseFinder) disputesAt(ctx context.Context, b branch.Block) (list []branch.Dispute, err error) {
 	list, known := c.disputes[b.ID]
 	if !known {
 		list, err = c.Disputes(ctx, b)
@@ -250,14 +250,14 @@ func (c *common) disputesAt(ctx context.Context, b branch.Block) (list []branch.
 	return list, err
 }
 
-// bases says on what the source has done its transactions, by the blocks that their authors saw. What is not
-// in it is of BasisOther.
-func (c *common) bases(ctx context.Context) (map[object.Hash]execution.Basis, error) {
-	base, err := c.single(ctx)
+// authorBases classifies the blocks with which the source's batches may be marked, by their relation to the
+// merge base. Blocks that are not in the result are execution.BasisOther.
+func (c *baseFinder) authorBases(ctx context.Context) (map[object.Hash]execution.Basis, error) {
+	base, err := c.singleBase(ctx)
 	if err != nil || base == nil {
 		return nil, err
 	}
-	_, alone, err := c.blocks(ctx, [2]map[object.Hash]bool{})
+	_, alone, err := c.mergeBases(ctx, [2]map[object.Hash]bool{})
 	if err != nil {
 		return nil, err
 	}
@@ -268,7 +268,7 @@ func (c *common) bases(ctx context.Context) (map[object.Hash]execution.Basis, er
 			out[b.ID] = execution.BasisCommon
 		}
 	}
-	// Where the source has given another verdict than the common block, the two have met in some row.
+	// If the source has changed a verdict of the merge base, the two have conflicted in some row.
 	met := false
 	err = branch.Decided(ctx, c.Chain.Account(*base), c.Chain.Account(c.source), func(_ uint64, _ object.Hash, ours, theirs []object.Run) error {
 		for _, run := range ours {
@@ -287,23 +287,23 @@ func (c *common) bases(ctx context.Context) (map[object.Hash]execution.Basis, er
 	return out, err
 }
 
-// rows returns the rows of the common state, with the cells on which several common blocks
-// disagree apart. The sides' values leave out the heads given.
-func (c *common) rows(ctx context.Context, keys [][]byte, without [2]map[object.Hash]bool) ([]execution.Compared, error) {
-	blocks, _, err := c.blocks(ctx, without)
+// baseRows returns rows of the common state, when each side ignores the given absorbed heads. Cells on which
+// several bases disagree are listed in Apart.
+func (c *baseFinder) baseRows(ctx context.Context, keys [][]byte, without [2]map[object.Hash]bool) ([]execution.Compared, error) {
+	blocks, _, err := c.mergeBases(ctx, without)
 	if err != nil {
 		return nil, err
 	}
 	return c.rowsOf(ctx, keys, blocks, 0)
 }
 
-// deepestBase is how often common blocks that disagree are compared with what they have in
-// common themselves. Beyond it they count as disagreeing.
+// deepestBase bounds the recursion in which disagreeing merge bases are compared with their own bases. Beyond
+// it they count as conflicting.
 const deepestBase = 8
 
-// rowsOf returns the rows of blocks merged with each other: what one of them has changed since
-// what they have in common counts, and what several have changed differently is a clash.
-func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Block, depth int) ([]execution.Compared, error) {
+// rowsOf returns the rows of blocks merged with each other. A change by one of them since their own base
+// counts, and different changes by several are a conflict.
+func (c *baseFinder) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Block, depth int) ([]execution.Compared, error) {
 	out := make([]execution.Compared, len(keys))
 	if len(keys) == 0 {
 		return out, nil
@@ -333,9 +333,9 @@ func (c *common) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Bl
 }
 
 // join merges the rows of one more common block into those of the others.
-func (c *common) join(ctx context.Context, keys [][]byte, out []execution.Compared, rows [][]byte, pair [2]branch.Block, depth int) error {
+func (c *baseFinder) join(ctx context.Context, keys [][]byte, out []execution.Compared, rows [][]byte, pair [2]branch.Block, depth int) error {
 	first, next := pair[0], pair[1]
-	differ := map[string][]int{} // by what they have in common
+	differ := map[string][]int{} // row indices, grouped by their bases
 	before := map[string][]ancestry.Block{}
 	for i := range rows {
 		if bytes.Equal(out[i].Base, rows[i]) && (out[i].Base == nil) == (rows[i] == nil) {
@@ -344,7 +344,7 @@ func (c *common) join(ctx context.Context, keys [][]byte, out []execution.Compar
 		var common []ancestry.Block
 		if depth < deepestBase {
 			var err error
-			if common, err = c.between(ctx, conflictsv1.Cell{Key: string(keys[i])}, first, next); err != nil {
+			if common, err = c.cellBases(ctx, conflictsv1.Cell{Key: string(keys[i])}, first, next); err != nil {
 				return err
 			}
 		}
@@ -355,12 +355,12 @@ func (c *common) join(ctx context.Context, keys [][]byte, out []execution.Compar
 		id := string(ids)
 		differ[id], before[id] = append(differ[id], i), common
 	}
-	for id, places := range differ {
-		older, err := c.rowsOf(ctx, chosen(keys, places), before[id], depth+1)
+	for id, indices := range differ {
+		older, err := c.rowsOf(ctx, keysAt(keys, indices), before[id], depth+1)
 		if err != nil {
 			return err
 		}
-		for n, i := range places {
+		for n, i := range indices {
 			from, err := c.withFields(ctx, keys[i], older[n].Base, first, next, depth)
 			if err != nil {
 				return err
@@ -372,9 +372,9 @@ func (c *common) join(ctx context.Context, keys [][]byte, out []execution.Compar
 	return nil
 }
 
-// withFields returns a row that two blocks have in common with the fields that have a history of their own
-// there.
-func (c *common) withFields(ctx context.Context, row, base []byte, first, next branch.Block, depth int) ([]byte, error) {
+// withFields returns base, a row that first and next have in common, with each disputed field taken from that
+// field's own base.
+func (c *baseFinder) withFields(ctx context.Context, row, base []byte, first, next branch.Block, depth int) ([]byte, error) {
 	for _, b := range []branch.Block{first, next} {
 		list, err := c.disputesAt(ctx, b)
 		if err != nil {
@@ -385,7 +385,7 @@ func (c *common) withFields(ctx context.Context, row, base []byte, first, next b
 			if cell.Key != string(row) || cell.Field == "" || base == nil || depth >= deepestBase {
 				continue
 			}
-			blocks, err := c.between(ctx, cell, first, next)
+			blocks, err := c.cellBases(ctx, cell, first, next)
 			if err != nil {
 				return nil, err
 			}
@@ -401,8 +401,8 @@ func (c *common) withFields(ctx context.Context, row, base []byte, first, next b
 	return base, nil
 }
 
-// between returns the newest blocks that a cell has taken into account both in one block and in another.
-func (c *common) between(ctx context.Context, cell conflictsv1.Cell, a, b branch.Block) ([]ancestry.Block, error) {
+// cellBases returns the newest blocks that cell reflects in both a and b.
+func (c *baseFinder) cellBases(ctx context.Context, cell conflictsv1.Cell, a, b branch.Block) ([]ancestry.Block, error) {
 	ours, err := c.headAt(ctx, a, cell)
 	if err != nil {
 		return nil, err
@@ -415,9 +415,9 @@ func (c *common) between(ctx context.Context, cell conflictsv1.Cell, a, b branch
 	return blocks, err
 }
 
-// has says whether the value of a cell on one side of the merge takes a head into account, given what
-// it leaves out. No head is part of everything.
-func (c *common) has(ctx context.Context, side branch.Block, without map[object.Hash]bool, head object.Hash) (bool, error) {
+// includes reports whether head is an ancestor of side when the absorbed heads in without are ignored. The
+// zero head is included in everything.
+func (c *baseFinder) includes(ctx context.Context, side branch.Block, without map[object.Hash]bool, head object.Hash) (bool, error) {
 	if head.IsZero() {
 		return true, nil
 	}

@@ -11,16 +11,16 @@ import (
 	"aergo/repo/object"
 )
 
-// ComparedWith returns the blocks, ascending, whose states a merge of source into target reads beside
-// those of the two: what they have in common, and what disputes are about that are open.
+// ComparedWith returns the IDs, ascending, of the other blocks whose states a merge of source into target
+// reads: the merge bases, and the heads and bases of open disputes.
 func ComparedWith(ctx context.Context, chain branch.Chain, target, source branch.Block) ([]object.Hash, error) {
 	l := &branch.Ledger{Chain: chain}
-	c := newCommon(l, l.Objects, target, source)
+	c := newBaseFinder(l, l.Objects, target, source)
 	out := map[object.Hash]bool{}
-	if _, _, err := c.blocks(ctx, [2]map[object.Hash]bool{}); err != nil {
+	if _, _, err := c.mergeBases(ctx, [2]map[object.Hash]bool{}); err != nil {
 		return nil, err
 	}
-	rows := map[string]map[string]*apart{}
+	rows := map[string]map[string]*cellHistory{}
 	for side, at := range []branch.Block{target, source} {
 		list, err := l.Disputes(ctx, at)
 		if err != nil {
@@ -31,11 +31,11 @@ func ComparedWith(ctx context.Context, chain branch.Chain, target, source branch
 			list[i].AddHeads(out)
 		}
 	}
-	joinCells(rows)
+	inheritRowHeads(rows)
 	for row, cells := range rows {
 		for field, cell := range cells {
 			id := conflictsv1.Cell{Key: row, Field: field}
-			if _, _, err := c.blocks(ctx, cell.without); err != nil {
+			if _, _, err := c.mergeBases(ctx, cell.without); err != nil {
 				return nil, err
 			}
 			heads := maps.Clone(cell.without[0])
@@ -50,7 +50,7 @@ func ComparedWith(ctx context.Context, chain branch.Chain, target, source branch
 				}
 				both, err := c.sharedWith(ctx, id, at, cell.without)
 				if err == nil {
-					err = c.gather(ctx, both, out, 0)
+					err = c.addBases(ctx, both, out, 0)
 				}
 				if err != nil {
 					return nil, err
@@ -59,7 +59,7 @@ func ComparedWith(ctx context.Context, chain branch.Chain, target, source branch
 		}
 	}
 	for _, w := range slices.Collect(maps.Values(c.found)) {
-		if err := c.gather(ctx, w.common, out, 0); err != nil {
+		if err := c.addBases(ctx, w.common, out, 0); err != nil {
 			return nil, err
 		}
 	}
@@ -69,8 +69,8 @@ func ComparedWith(ctx context.Context, chain branch.Chain, target, source branch
 	return ancestry.Sorted(out), nil
 }
 
-// gather adds common blocks and, where there are several, what those have in common.
-func (c *common) gather(ctx context.Context, blocks []ancestry.Block, to map[object.Hash]bool, depth int) error {
+// addBases adds blocks to a set and, if there are several, their own bases recursively.
+func (c *baseFinder) addBases(ctx context.Context, blocks []ancestry.Block, to map[object.Hash]bool, depth int) error {
 	var first branch.Block
 	for i, at := range blocks {
 		to[at.ID] = true
@@ -82,7 +82,7 @@ func (c *common) gather(ctx context.Context, blocks []ancestry.Block, to map[obj
 			first = b
 			continue
 		}
-		rows := []conflictsv1.Cell{{}} // one that is in no dispute, and those that are
+		rows := []conflictsv1.Cell{{}} // a cell without a dispute, and then those with one
 		for _, b := range []branch.Block{first, b} {
 			list, err := c.disputesAt(ctx, b)
 			if err != nil {
@@ -93,9 +93,9 @@ func (c *common) gather(ctx context.Context, blocks []ancestry.Block, to map[obj
 			}
 		}
 		for _, row := range rows {
-			before, err := c.between(ctx, row, first, b)
+			before, err := c.cellBases(ctx, row, first, b)
 			if err == nil {
-				err = c.gather(ctx, before, to, depth+1)
+				err = c.addBases(ctx, before, to, depth+1)
 			}
 			if err != nil {
 				return err

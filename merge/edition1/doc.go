@@ -1,15 +1,12 @@
-// Package edition1 compares the two sides of a merge as blocks of edition 1 do: cell by cell with what the
-// sides have in common, and by what the source's operations on rows mean.
+// Package edition1 computes the merges of edition 1, and is frozen. It compares both sides with their common
+// state cell by cell, guided by the source's operations.
 //
-// The package is frozen. A validator executes a block's merge again, and has to reach exactly the verdicts
-// and roots that its producer signed. So any change in the results, even a bug fix, invalidates blocks in
-// people's repositories, and makes two releases refuse each other's merges. New behaviour belongs in a later
-// edition. The blocks in testdata/editions and testdata/releases hold the package to what it has done.
+// A validator executes a block's merge again, and has to reach exactly the verdicts and roots that the
+// producer signed. So any change in the results, even a bug fix, invalidates blocks in people's repositories,
+// and makes two releases reject each other's merges. New behaviour belongs in a later edition. The blocks in
+// testdata/editions and testdata/releases pin the results.
 //
-// Merger is the way in. It finds the common state (common.go), the cells that have a history of their own
-// (apart.go) and the rows that calls change (called.go), and gives the rows to package
-// table/reconcile, which knows no blocks and decides the cells.
-//
-// The package refuses to choose which transactions a merge takes (package merge), to run them (package
-// branch), and to know how schemas are written (package table).
+// Merger is the entry point. It finds the common state (common.go), the cells that need a base of their own
+// (apart.go) and the rows that calls change (called.go). It then passes the rows to package table/reconcile,
+// which decides the cells. Package merge chooses the transactions, and package branch runs them.
 package edition1

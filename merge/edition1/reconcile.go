@@ -16,38 +16,38 @@ import (
 	"aergo/table/reconcile"
 )
 
-// A merge compares its two sides cell by cell with what they have in common, before any of the
-// source's transactions runs: see Reconciler. What is common is the merge base, but for
-// cells in open dispute, whose value does not take into account what was merged there: these
-// have a base of their own, found by a walk that does not follow those merges.
+// A merge compares its two sides with their common state cell by cell, before any of the source's
+// transactions runs (see reconcile.Reconciler). The common state is the merge base, except for cells in open
+// dispute. Their values do not reflect the merges that were left out there, so each has a base of its own,
+// found by a walk that does not follow those merges.
 
-// reconciling is a comparison under way.
-type reconciling struct {
+// comparison is the state of one call of Reconcile.
+type comparison struct {
 	*branch.Ledger
 	target, source branch.Block
-	with           *reconcile.Reconciler
-	ids            []branch.TxID  // by number
-	spans          []*branch.Span // that they are in, by number
+	reconciler     *reconcile.Reconciler
+	ids            []branch.TxID  // by transaction number
+	spans          []*branch.Span // span of each transaction, by number
 	again          []branch.Span
-	brought        []broughtTx                  // by the merge
-	called         calledRows                   // that calls of contracts change
-	open           []branch.Dispute             // of the target
-	theirs         []branch.Dispute             // of the source
-	passed         []conflictsv1.At             // of the source's disputes, what the target gets to know
-	apart          map[string]map[string]*apart // by row and field
-	common         *common
-	wanted         map[conflictsv1.At][]conflictsv1.Cell // by a cell and a head that was left out there, what is left to decide
-	says           bool                                  // the source has decided disputes since the common state
+	incoming       []incomingTx
+	called         calledRows
+	open           []branch.Dispute                   // of the target
+	theirs         []branch.Dispute                   // of the source
+	passed         []conflictsv1.At                   // disputes of the source that are new to the target
+	apart          map[string]map[string]*cellHistory // by row and field
+	common         *baseFinder
+	wanted         map[conflictsv1.At][]conflictsv1.Cell // cache of remainingCells, by cell and head
+	sourceDecided  bool                                  // the source has decided disputes since the common state
 }
 
-// apart is a cell with a history of its own.
-type apart struct {
-	without [2]map[object.Hash]bool // heads that the target's and the source's value leave out
-	open    bool                    // in dispute on the source, with what the target does not know
-	ours    []object.Hash           // heads of the target that the source has left out there
-	left    []branch.LeftOut        // what is in open dispute there on the target
-	out     []branch.LeftOut        // what is so on either side
-	about   []branch.LeftOut        // what else disputes there have been about, as the target knows
+// cellHistory describes a cell that needs a base of its own.
+type cellHistory struct {
+	without [2]map[object.Hash]bool // heads that the target's and the source's value do not reflect
+	open    bool                    // in dispute on the source with a head that the target lacks
+	ours    []object.Hash           // heads of the target that the source has left out
+	left    []branch.LeftOut        // in open dispute on the target
+	out     []branch.LeftOut        // in open dispute on either side
+	about   []branch.LeftOut        // transactions of other disputes on the cell
 }
 
 // Merger compares the two sides of merges of edition 1.
@@ -56,30 +56,30 @@ type Merger struct{}
 // Reconcile implements branch.Merger.
 func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (*branch.Reconciled, error) {
 	nodes, target, source, mode, spans, resolving := m.Nodes, m.Target, m.Source, m.Mode, m.Spans, m.Resolving
-	r := &reconciling{
-		Ledger: l, target: target, source: source, with: newReconciler(l.RuntimeOf(1)),
-		apart: map[string]map[string]*apart{}, common: newCommon(l, nodes, target, source), wanted: map[conflictsv1.At][]conflictsv1.Cell{},
+	r := &comparison{
+		Ledger: l, target: target, source: source, reconciler: newReconciler(l.RuntimeOf(1)),
+		apart: map[string]map[string]*cellHistory{}, common: newBaseFinder(l, nodes, target, source), wanted: map[conflictsv1.At][]conflictsv1.Cell{},
 	}
-	blocks, alone, err := r.common.blocks(ctx, [2]map[object.Hash]bool{})
+	blocks, alone, err := r.common.mergeBases(ctx, [2]map[object.Hash]bool{})
 	if err != nil {
 		return nil, err
 	}
 	if err := l.CheckForeign(ctx, blocks, alone); err != nil {
 		return nil, err
 	}
-	if err := r.gather(ctx, spans); err != nil {
+	if err := r.readIncoming(ctx, spans); err != nil {
 		return nil, err
 	}
 	if err := r.findDisputes(ctx); err != nil {
 		return nil, err
 	}
-	bases, err := r.common.bases(ctx)
+	bases, err := r.common.authorBases(ctx)
 	if err != nil {
 		return nil, err
 	}
-	r.ids, r.spans = make([]branch.TxID, 0, len(r.brought)), make([]*branch.Span, 0, len(r.brought))
-	r.with.Expect(len(r.brought))
-	tell := func(s *branch.Span, index uint64, tx *object.Transaction, dict any) {
+	r.ids, r.spans = make([]branch.TxID, 0, len(r.incoming)), make([]*branch.Span, 0, len(r.incoming))
+	r.reconciler.Expect(len(r.incoming))
+	addTx := func(s *branch.Span, index uint64, tx *object.Transaction, dict any) {
 		r.ids, r.spans = append(r.ids, branch.TxID{Batch: s.Batch.ID, Index: index}), append(r.spans, s)
 		basis, known := bases[s.Batch.Mark.Block]
 		switch {
@@ -88,20 +88,20 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 		case s.Partly || !known:
 			basis = execution.BasisOther
 		}
-		r.with.Add(tx, dict, basis, s.Batch.ByMerge())
+		r.reconciler.Add(tx, dict, basis, s.Batch.ByMerge())
 	}
-	if err := branch.EachMerged(ctx, l.Chain, l.Runtime, r.again, tell); err != nil {
+	if err := branch.EachMerged(ctx, l.Chain, l.Runtime, r.again, addTx); err != nil {
 		return nil, err
 	}
-	for i := range r.brought {
-		t := &r.brought[i]
+	for i := range r.incoming {
+		t := &r.incoming[i]
 		if t.apart {
-			tell(t.span, t.index, &object.Transaction{Kind: object.TransactionCall}, nil) // it runs by itself
+			addTx(t.span, t.index, &object.Transaction{Kind: object.TransactionCall}, nil) // it runs by its preconditions
 		} else {
-			tell(t.span, t.index, t.tx, t.dict)
+			addTx(t.span, t.index, t.tx, t.dict)
 		}
 	}
-	out, err := r.decide(ctx, mode, spans, resolving)
+	out, err := r.compareRows(ctx, mode, spans, resolving)
 	if err != nil {
 		return nil, err
 	}
@@ -116,32 +116,32 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 	return out, nil
 }
 
-// decide compares the rows that need it.
-func (r *reconciling) decide(ctx context.Context, mode object.Mode, spans []branch.Span, resolving *branch.Resolving) (*branch.Reconciled, error) {
-	if err := r.watchApart(ctx); err != nil {
+// compareRows compares the rows that need it, and returns the result.
+func (r *comparison) compareRows(ctx context.Context, mode object.Mode, spans []branch.Span, resolving *branch.Resolving) (*branch.Reconciled, error) {
+	if err := r.watchCrissCross(ctx); err != nil {
 		return nil, err
 	}
-	keys := r.with.Keys()
+	keys := r.reconciler.Keys()
 	ours, err := r.common.rowsAt(ctx, r.target, keys)
 	if err != nil {
 		return nil, err
 	}
-	sole, err := r.isSole(ctx, spans)
+	sole, err := r.bringsAll(ctx, spans)
 	if err != nil {
 		return nil, err
 	}
-	doubtful := r.with.Doubt(ours, sole)
-	base, err := r.common.rows(ctx, chosen(keys, doubtful), [2]map[object.Hash]bool{})
+	doubtful := r.reconciler.Doubt(ours, sole)
+	base, err := r.common.baseRows(ctx, keysAt(keys, doubtful), [2]map[object.Hash]bool{})
 	if err != nil {
 		return nil, err
 	}
-	questioned, expected := r.with.Question(base)
-	theirs, err := r.common.expectedRows(ctx, chosen(keys, questioned), expected)
+	questioned, expected := r.reconciler.Question(base)
+	theirs, err := r.common.expectedRows(ctx, keysAt(keys, questioned), expected)
 	if err != nil {
 		return nil, err
 	}
-	contested := r.with.Contest(theirs)
-	compared := chosen(keys, contested)
+	contested := r.reconciler.Contest(theirs)
+	compared := keysAt(keys, contested)
 	rows := make([]execution.Compared, len(contested))
 	for i, row := range contested {
 		at, _ := slices.BinarySearch(doubtful, row)
@@ -149,19 +149,19 @@ func (r *reconciling) decide(ctx context.Context, mode object.Mode, spans []bran
 		at, _ = slices.BinarySearch(questioned, row)
 		rows[i].Ours, rows[i].Theirs, rows[i].Changes = ours[row], theirs[at], r.common.changes(ctx)
 	}
-	if err := r.setApart(ctx, compared, rows); err != nil {
+	if err := r.setCellBases(ctx, compared, rows); err != nil {
 		return nil, err
 	}
-	ask, err := r.asking(ctx, resolving, compared)
+	ask, err := r.resolverFunc(ctx, resolving, compared)
 	if err != nil {
 		return nil, err
 	}
-	rulings, disputes, err := r.with.Decide(rows, ask)
+	rulings, disputes, err := r.reconciler.Decide(rows, ask)
 	if err != nil {
 		return nil, err
 	}
 	out := &branch.Reconciled{
-		Carried: r.with.Carried(mode == object.ModeTheirs), Source: r.source,
+		Carried: r.reconciler.Carried(mode == object.ModeTheirs), Source: r.source,
 		Rulings: map[branch.TxID]*execution.Ruling{}, Disputes: map[branch.TxID][]conflictsv1.Cell{}, Said: map[conflictsv1.Cell][]branch.LeftOut{},
 	}
 	for i, ruling := range rulings {
@@ -178,13 +178,13 @@ func (r *reconciling) decide(ctx context.Context, mode object.Mode, spans []bran
 			out.Kept = append(out.Kept, object.Selection{Batch: r.again[i].Batch.ID, First: r.again[i].First, Count: 1})
 		}
 	}
-	return out, r.settle(ctx, keys, ours, mode == object.ModeOurs || mode == object.ModeTheirs, disputes, out)
+	return out, r.updateDisputes(ctx, keys, ours, mode == object.ModeOurs || mode == object.ModeTheirs, disputes, out)
 }
 
-// isSole says whether all that the source has decided since the common state is in the spans: the target
-// has decided none of it by other ways, such as picks.
-func (r *reconciling) isSole(ctx context.Context, spans []branch.Span) (bool, error) {
-	base, err := r.common.single(ctx)
+// bringsAll reports whether spans has all transactions that the source has decided since the merge base, so
+// that the target got none by another way, such as a pick.
+func (r *comparison) bringsAll(ctx context.Context, spans []branch.Span) (bool, error) {
+	base, err := r.common.singleBase(ctx)
 	if err != nil || base == nil {
 		return false, err
 	}
@@ -201,17 +201,17 @@ func (r *reconciling) isSole(ctx context.Context, spans []branch.Span) (bool, er
 	return brought == since, err
 }
 
-// chosen returns the keys at some places.
-func chosen(keys [][]byte, places []int) [][]byte {
-	out := make([][]byte, len(places))
-	for i, at := range places {
+// keysAt returns the keys with the given indices.
+func keysAt(keys [][]byte, indices []int) [][]byte {
+	out := make([][]byte, len(indices))
+	for i, at := range indices {
 		out[i] = keys[at]
 	}
 	return out
 }
 
-// asking returns how the target's merge logic is asked, nil if it has none.
-func (r *reconciling) asking(ctx context.Context, resolving *branch.Resolving, rows [][]byte) (func(int, *execution.Conflict) (execution.Resolution, bool, error), error) {
+// resolverFunc returns the function that asks the target's merge logic, or nil if it has none.
+func (r *comparison) resolverFunc(ctx context.Context, resolving *branch.Resolving, rows [][]byte) (func(int, *execution.Conflict) (execution.Resolution, bool, error), error) {
 	if resolving == nil {
 		return nil, nil
 	}
@@ -248,49 +248,49 @@ func (r *reconciling) asking(ctx context.Context, resolving *branch.Resolving, r
 	}, nil
 }
 
-// settle finds what the merge makes of disputes. Those between the two sides stay open, unless the merge says
-// which side is right. The target's others are over where it now takes into account what they are about, and
-// those of the source go on there, as far as anything is left to decide.
-func (r *reconciling) settle(ctx context.Context, keys, ours [][]byte, says bool, disputes []execution.Disputed, out *branch.Reconciled) error {
+// updateDisputes computes the merge's changes to the dispute records. New disputes between the sides stay
+// open, unless the merge chooses a side. A dispute of the target ends if the target now reflects its
+// transactions. The source's disputes pass to the target, as far as anything is left to decide.
+func (r *comparison) updateDisputes(ctx context.Context, keys, ours [][]byte, choosesSide bool, disputes []execution.Disputed, out *branch.Reconciled) error {
 	after, err := r.rowsAfter(keys, ours, out)
 	if err != nil {
 		return err
 	}
-	s := settling{r, out, says, map[conflictsv1.Cell]bool{}, map[string]bool{}, after}
+	s := disputeUpdate{r, out, choosesSide, map[conflictsv1.Cell]bool{}, map[string]bool{}, after}
 	for _, d := range disputes {
-		s.between(d)
+		s.addNew(d)
 	}
 	for i := range r.open {
 		d := &r.open[i]
 		if s.cells[d.Cell()] || r.status(keys, d.Cell()) == execution.CellDisputed {
 			continue
 		}
-		if err := s.ofTarget(ctx, d); err != nil {
+		if err := s.updateTarget(ctx, d); err != nil {
 			return err
 		}
 	}
 	for _, p := range r.passed {
-		if err := s.ofSource(ctx, p); err != nil {
+		if err := s.updateSource(ctx, p); err != nil {
 			return err
 		}
 	}
 	slices.SortFunc(out.Decided, conflictsv1.At.Compare)
 	slices.SortFunc(out.Passed, conflictsv1.At.Compare)
-	out.Decides = r.says || len(out.Decided)+len(out.Over) > 0 || slices.ContainsFunc(out.Passed, func(p conflictsv1.At) bool {
+	out.Decides = r.sourceDecided || len(out.Decided)+len(out.Over) > 0 || slices.ContainsFunc(out.Passed, func(p conflictsv1.At) bool {
 		return !slices.ContainsFunc(r.open, func(d branch.Dispute) bool { return d.Cell() == p.Cell })
 	})
-	return r.takeOver(ctx, keys, out)
+	return r.adoptDecisions(ctx, keys, out)
 }
 
-// pass notes that a dispute goes on in some cells.
-func pass(out *branch.Reconciled, left branch.LeftOut, cells []conflictsv1.Cell) {
+// passDispute records that a dispute continues in the given cells.
+func passDispute(out *branch.Reconciled, left branch.LeftOut, cells []conflictsv1.Cell) {
 	for _, c := range cells {
 		out.Passed = append(out.Passed, conflictsv1.At{Cell: c, LeftOut: left})
 	}
 }
 
-// rowsAfter returns what the merge makes of the rows that disputes are about, nil for none.
-func (r *reconciling) rowsAfter(keys, ours [][]byte, out *branch.Reconciled) (map[string][]byte, error) {
+// rowsAfter returns the merged values of the rows with disputes, nil for absent ones.
+func (r *comparison) rowsAfter(keys, ours [][]byte, out *branch.Reconciled) (map[string][]byte, error) {
 	rows := map[string][]byte{}
 	for i, k := range keys {
 		if r.apart[string(k)] != nil {
@@ -324,8 +324,8 @@ func (r *reconciling) rowsAfter(keys, ours [][]byte, out *branch.Reconciled) (ma
 	return rows, nil
 }
 
-// takeOver finds the decisions of the source that the target takes into account from now on.
-func (r *reconciling) takeOver(ctx context.Context, keys [][]byte, out *branch.Reconciled) error {
+// adoptDecisions finds the source's decisions that the target adopts.
+func (r *comparison) adoptDecisions(ctx context.Context, keys [][]byte, out *branch.Reconciled) error {
 	for row, cells := range r.apart {
 		for field := range cells {
 			c := conflictsv1.Cell{Key: row, Field: field}
@@ -348,12 +348,12 @@ func (r *reconciling) takeOver(ctx context.Context, keys [][]byte, out *branch.R
 	return nil
 }
 
-func (r *reconciling) status(keys [][]byte, c conflictsv1.Cell) execution.CellStatus {
+func (r *comparison) status(keys [][]byte, c conflictsv1.Cell) execution.CellStatus {
 	row, _ := slices.BinarySearchFunc(keys, []byte(c.Key), bytes.Compare)
-	return r.with.Status(row, c.Field)
+	return r.reconciler.Status(row, c.Field)
 }
 
-// newReconciler returns a Reconciler for one merge, whose transactions a runtime reads.
+// newReconciler returns a Reconciler for one merge, which decodes transactions with runtime.
 func newReconciler(runtime branch.Runtime) *reconcile.Reconciler {
 	return reconcile.New(runtime, table.RuntimeOf(1))
 }

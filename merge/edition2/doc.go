@@ -1,4 +1,5 @@
-// Package edition2 computes the merges and replays of edition 2, whose rules docs/law.md specifies.
+// Package edition2 computes the merges and replays of edition 2, and is frozen. docs/law.md specifies the
+// rules.
 //
 // Package table/cellmerge merges single rows and knows nothing of blocks. This package finds the transactions
 // that a merge brings, answers cellmerge's questions about history, and converts the merged rows into the

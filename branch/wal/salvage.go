@@ -7,15 +7,15 @@ import (
 	"aergo/internal/bitrot"
 )
 
-// Readable returns the frames that can be read in a damaged file. It corrects frames with one flipped bit,
-// and counts them. lostBytes is the rest.
+// Salvage returns the readable frames of a damaged file. bits counts the frames in which it has corrected a
+// flipped bit, and lostBytes the bytes that it has skipped.
 func Readable(data []byte) (frames [][]byte, bits int, lostBytes int64) {
 	for len(data) > 0 {
 		if payload, size := Next(data); payload != nil {
 			frames, data = append(frames, data[:size]), data[size:]
 			continue
 		}
-		if frame := mend(data); frame != nil {
+		if frame := fixBitFlip(data); frame != nil {
 			bits++
 			frames, data = append(frames, frame), data[len(frame):]
 			continue
@@ -30,8 +30,9 @@ func Readable(data []byte) (frames [][]byte, bits int, lostBytes int64) {
 	return frames, bits, lostBytes
 }
 
-// mend returns the first frame with one bit changed so that its checksum fits, nil if there is no such bit.
-func mend(data []byte) []byte {
+// fixBitFlip returns the first frame of data with one bit flipped so that its checksum matches, or nil if
+// there is no such bit.
+func fixBitFlip(data []byte) []byte {
 	if len(data) <= HeadBytes {
 		return nil
 	}

@@ -11,20 +11,21 @@ import (
 	"aergo/table/execution"
 )
 
-// Book keeps the disputes of a state up to date while transactions run. It is used by one goroutine.
+// Set holds the disputes of a state in memory, and keeps them up to date while transactions run. It is not
+// safe for concurrent use.
 type Book struct {
-	open    map[Cell]*Dispute
-	rows    map[string]int // how many of them each row has
-	changed map[Cell]bool
-	said    map[Cell][]LeftOut // decisions to record
+	open      map[Cell]*Dispute
+	rows      map[string]int // number of disputes per row
+	changed   map[Cell]bool
+	decisions map[Cell][]LeftOut // decisions to record
 }
 
-// NewBook returns the book of a state without disputes.
+// NewSet returns a Set without disputes.
 func NewBook() *Book {
-	return &Book{open: map[Cell]*Dispute{}, rows: map[string]int{}, changed: map[Cell]bool{}, said: map[Cell][]LeftOut{}}
+	return &Book{open: map[Cell]*Dispute{}, rows: map[string]int{}, changed: map[Cell]bool{}, decisions: map[Cell][]LeftOut{}}
 }
 
-// Open returns the book of a state.
+// Open loads the disputes of a state.
 func Open(ctx context.Context, tree state.Tree) (*Book, error) {
 	list, err := List(ctx, tree)
 	k := NewBook()
@@ -52,11 +53,10 @@ func (k *Book) Add(c Cell, left LeftOut) {
 	}
 }
 
-// Settle notes that a dispute is over, as far as it is about the transactions that over names, without a
-// decision.
+// Remove removes the transactions for which over is true from the dispute at c, without recording a decision.
 func (k *Book) Settle(c Cell, over func(LeftOut) bool) { k.remove(c, over) }
 
-// remove says whether the cell was in open dispute and is so no more.
+// remove implements Remove, and reports whether that closed the dispute.
 func (k *Book) remove(c Cell, over func(LeftOut) bool) bool {
 	d := k.open[c]
 	if d == nil {
@@ -75,29 +75,29 @@ func (k *Book) remove(c Cell, over func(LeftOut) bool) bool {
 	return true
 }
 
-// decide notes that somebody has decided a dispute, as far as it is about the transactions that over names.
+// decide is like Remove, but records a decision if that closes the dispute.
 func (k *Book) decide(c Cell, over func(LeftOut) bool) {
 	d := k.open[c]
 	if d == nil {
 		return
 	}
-	said := d.Left[len(d.Left)-1]
-	said.Head = object.Sum(d.encode())
+	decision := d.Left[len(d.Left)-1]
+	decision.Head = object.Sum(d.encode())
 	if k.remove(c, over) {
-		k.said[c] = []LeftOut{said}
+		k.decisions[c] = []LeftOut{decision}
 	}
 }
 
 func everything(LeftOut) bool { return true }
 
-// Rule notes that a merge decides what it would otherwise leave out at a cell.
+// DecideByMerge records that a merge decides the cell c, at which it would otherwise leave out a transaction.
 func (k *Book) Rule(c Cell, left LeftOut) {
 	k.Add(c, left)
 	k.decideAll(c)
 }
 
-// decideAll notes that somebody has decided what a cell is to be; a row with all its cells. A decision that a
-// row exists has seen its cells, but does not decide their values.
+// decideAll records a decision on c and, if c is a whole row, on all its cells. If the row's existence was in
+// dispute, the disputes of its cells are removed without a decision on their values.
 func (k *Book) decideAll(c Cell) {
 	end := k.decide
 	if k.open[c] != nil {
@@ -111,28 +111,28 @@ func (k *Book) decideAll(c Cell) {
 	}
 }
 
-// Said notes that disputes about a cell have been decided elsewhere.
+// AdoptDecisions records decisions on c that were made on another branch.
 func (k *Book) Said(c Cell, disputes []LeftOut) {
-	k.said[c] = disputes[:min(len(disputes), maxSaid)]
+	k.decisions[c] = disputes[:min(len(disputes), maxDecisions)]
 }
 
-// Replay notes an access to a row by a transaction that was left out before and is done now: that decides
-// about its cells, also where its own side has taken it back since.
+// Replay records an access of tx, a transaction that was left out and is now applied. That decides its cells,
+// even if its own branch has since taken it back.
 func (k *Book) Replay(row []byte, part execution.Part, field string, mode execution.Mode, tx LeftOut) {
 	whole := part == execution.PartRow && mode == execution.Write
 	if !whole && (part != execution.PartField || mode == execution.Read) {
 		return
 	}
 	if unit := strings.IndexFunc(field, func(r rune) bool { return r < ' ' }); unit >= 0 {
-		field = field[:unit] // an element of it
+		field = field[:unit] // strip the sub-unit
 	}
-	if c := (Cell{string(row), field}); k.said[c] == nil {
-		k.said[c] = []LeftOut{tx}
+	if c := (Cell{string(row), field}); k.decisions[c] == nil {
+		k.decisions[c] = []LeftOut{tx}
 	}
 }
 
-// Touch notes that a transaction which means what it says has an access to a row: an edit of a cell in
-// dispute is a decision. Where it is in dispute whether there is the row, an edit decides about all of it.
+// Touch records an access of a user's edit. Writing a disputed cell decides it. If the row's existence is in
+// dispute, any change decides the whole row.
 func (k *Book) Touch(row []byte, part execution.Part, field string, mode execution.Mode) {
 	if mode == execution.Read || k.rows[string(row)] == 0 {
 		return
@@ -140,8 +140,8 @@ func (k *Book) Touch(row []byte, part execution.Part, field string, mode executi
 	c := Cell{Key: string(row)}
 	switch whole := part == execution.PartRow && mode == execution.Write; {
 	case whole, k.open[c] != nil:
-		k.decideAll(c) // that there is the row, as it is, or none
-	case part == execution.PartField && mode == execution.Write: // to add does not say which value is right
+		k.decideAll(c) // the row stays as the edit leaves it
+	case part == execution.PartField && mode == execution.Write: // an addition does not say which value is right
 		k.decide(Cell{c.Key, field}, everything)
 	}
 }
@@ -163,12 +163,12 @@ func (k *Book) Edits() []state.Edit {
 			edits = append(edits, state.Edit{Key: c.stateKey(openPrefix), Delete: true})
 		}
 	}
-	for c, disputes := range k.said {
-		s := said{c, disputes}
-		edits = append(edits, state.Edit{Key: c.stateKey(saidPrefix), Value: s.encode()})
+	for c, disputes := range k.decisions {
+		s := decisionRecord{c, disputes}
+		edits = append(edits, state.Edit{Key: c.stateKey(decisionPrefix), Value: s.encode()})
 	}
 	clear(k.changed)
-	clear(k.said)
+	clear(k.decisions)
 	slices.SortFunc(edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
 	return edits
 }

@@ -10,14 +10,14 @@ import (
 	"aergo/repo/object"
 )
 
-// Blocks of edition 0 keep no record of what their merges left open, and none of what somebody has decided by
-// a merge or a drop. So what such a merge has left out on a source counts as open, unless the cell has been
-// edited since: nobody's value is overwritten in silence because two versions of aergo have worked on a
+// Blocks of edition 0 record neither the conflicts that their merges left open, nor decisions by a merge or a
+// drop. So a transaction that such a merge has excluded on the source counts as open, unless the cell has
+// been edited since. That way no value is silently overwritten because two versions of aergo have worked on a
 // branch.
 
-// undecidedBefore returns the disputes that merges of edition 0 have left open among the blocks that a
-// source has alone.
-func (c *common) undecidedBefore(ctx context.Context, alone map[object.Hash]ancestry.Block) ([]branch.Dispute, error) {
+// edition0Disputes returns the disputes that merges of edition 0 have left open in the blocks that only the
+// source has.
+func (c *baseFinder) edition0Disputes(ctx context.Context, alone map[object.Hash]ancestry.Block) ([]branch.Dispute, error) {
 	var out []branch.Dispute
 	for id, at := range alone {
 		if at.Absorbed.IsZero() {
@@ -61,8 +61,8 @@ func (c *common) undecidedBefore(ctx context.Context, alone map[object.Hash]ance
 	return out, nil
 }
 
-// sameCell says whether a block holds in a cell what a row does, nil for none.
-func (c *common) sameCell(ctx context.Context, b branch.Block, row, key []byte, field string) (bool, error) {
+// sameCell reports whether a cell has the same value at b as in row, which is nil if absent.
+func (c *baseFinder) sameCell(ctx context.Context, b branch.Block, row, key []byte, field string) (bool, error) {
 	rows, err := c.rowsAt(ctx, b, [][]byte{key})
 	if err != nil {
 		return false, err

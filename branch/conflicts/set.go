@@ -12,18 +12,18 @@ import (
 	"aergo/table/execution"
 )
 
-// Book is all that is open in a state, and keeps it up to date while transactions run. It is used by one
-// goroutine, but many may ask Watches while nothing changes it.
+// Set holds the conflict records of a state in memory, and keeps them up to date while transactions run. It
+// is not safe for concurrent use, except for calls of Watches while nothing modifies it.
 type Book struct {
-	rows      map[string]cellmerge.Row // with open cells; Fields only if the row is hidden
-	standings map[cellmerge.Tx]Standing
-	ending    map[string][]cellmerge.Tx // by row, those that an edit gives up, as the book was opened
+	rows     map[string]cellmerge.Row // rows with open cells; Fields is set only for hidden rows
+	statuses map[cellmerge.Tx]Standing
+	ending   map[string][]cellmerge.Tx // by row, the transactions that an edit gives up; fixed by Open
 
-	stored  map[string][]state.Edit // the records of rows that have changed since, as the state has them
+	stored  map[string][]state.Edit // for each modified row, its records in the state
 	changed map[cellmerge.Tx]bool
 }
 
-// Open returns the book of a state.
+// Open loads the conflict records of a state.
 func Open(ctx context.Context, tree state.Tree) (*Book, error) {
 	k := &Book{rows: map[string]cellmerge.Row{}, ending: map[string][]cellmerge.Tx{}, stored: map[string][]state.Edit{}, changed: map[cellmerge.Tx]bool{}}
 	err := each(ctx, tree, cellPrefix, func(_, record []byte) error {
@@ -42,8 +42,8 @@ func Open(ctx context.Context, tree state.Tree) (*Book, error) {
 	if err != nil {
 		return nil, err
 	}
-	k.standings, err = Standings(ctx, tree)
-	for tx, s := range k.standings {
+	k.statuses, err = Standings(ctx, tree)
+	for tx, s := range k.statuses {
 		if s.Waits() && s.EndsByEdit {
 			k.ending[s.Row] = append(k.ending[s.Row], tx)
 		}
@@ -57,18 +57,18 @@ func (k *Book) Rows() []string { return slices.Sorted(maps.Keys(k.rows)) }
 // Row returns the open cells of a row, and its fields if it is hidden.
 func (k *Book) Row(row string) cellmerge.Row { return k.rows[row] }
 
-// Standing returns the standing of a transaction, the zero value if it has never waited.
-func (k *Book) Standing(tx cellmerge.Tx) Standing { return k.standings[tx] }
+// Status returns the status of tx, or the zero value if it has never waited.
+func (k *Book) Standing(tx cellmerge.Tx) Standing { return k.statuses[tx] }
 
-// IsWatching says whether Watches is true of any row.
+// IsWatching reports whether Watches is true for any row.
 func (k *Book) IsWatching() bool { return len(k.rows)+len(k.ending) > 0 }
 
-// Watches says whether the book has to be told of effects on a row.
+// Watches reports whether effects on row must be passed to ApplyEdit or ApplyCall.
 func (k *Book) Watches(row []byte) bool {
 	return k.rows[string(row)].Open != nil || k.ending[string(row)] != nil
 }
 
-// SetRow notes what is open in a row from now on.
+// SetRow replaces the open cells of a row.
 func (k *Book) SetRow(row string, r cellmerge.Row) {
 	if _, known := k.stored[row]; !known {
 		k.stored[row] = Records(row, k.rows[row])
@@ -81,30 +81,30 @@ func (k *Book) SetRow(row string, r cellmerge.Row) {
 	}
 }
 
-// SetStanding notes the standing of a transaction. Only one that waits has a cell in its way.
+// SetStatus sets the status of tx. The blocking cell is kept only if tx waits.
 func (k *Book) SetStanding(tx cellmerge.Tx, s Standing) {
 	if !s.Waits() {
 		s = Standing{Decision: s.Decision, IsAbsent: s.IsAbsent}
 	}
-	if k.standings[tx] != s {
-		k.standings[tx], k.changed[tx] = s, true
+	if k.statuses[tx] != s {
+		k.statuses[tx], k.changed[tx] = s, true
 	}
 }
 
-// Decide notes what somebody says about a transaction, if the rows have nothing of it.
-func (k *Book) Decide(tx cellmerge.Tx, said cellmerge.Said) {
-	if s := k.standings[tx]; s.IsAbsent && (s.Waits() || said == cellmerge.Done) {
-		k.SetStanding(tx, Standing{Decision: s.Next(said), IsAbsent: said == cellmerge.GivenUp})
+// Decide records a decision on tx, if tx is not in effect.
+func (k *Book) Decide(tx cellmerge.Tx, kind cellmerge.Said) {
+	if s := k.statuses[tx]; s.IsAbsent && (s.Waits() || kind == cellmerge.Done) {
+		k.SetStanding(tx, Standing{Decision: s.Next(kind), IsAbsent: kind == cellmerge.GivenUp})
 	}
 }
 
-// Edit notes the effect of somebody's edit, and says whether that decides anything.
+// ApplyEdit updates the records for an effect of a user's edit, and reports whether that resolves a conflict.
 func (k *Book) Edit(e *execution.Effect) (decides bool) {
 	row := string(e.Key)
 	for _, tx := range k.ending[row] {
-		field := k.standings[tx].Field
+		field := k.statuses[tx].Field
 		writes := func(f execution.FieldEffect) bool { return f.Name == field && f.Kind <= execution.FieldUnset }
-		if k.standings[tx].Waits() && (field == cellmerge.Existence || e.Kind != execution.EffectFields || slices.ContainsFunc(e.Fields, writes)) {
+		if k.statuses[tx].Waits() && (field == cellmerge.Existence || e.Kind != execution.EffectFields || slices.ContainsFunc(e.Fields, writes)) {
 			k.Decide(tx, cellmerge.GivenUp)
 			decides = true
 		}
@@ -116,15 +116,15 @@ func (k *Book) Edit(e *execution.Effect) (decides bool) {
 	return decides
 }
 
-// Call notes the effect of a call of a contract, which decides nothing: the caller has not seen the listed
-// values.
+// ApplyCall updates the records for an effect of a contract call. A call resolves nothing, since it has not
+// seen the listed values.
 func (k *Book) Call(e *execution.Effect) {
 	if open := k.rows[string(e.Key)].Open; open != nil {
 		k.SetRow(string(e.Key), cellmerge.Row{Open: cellmerge.Called(open, e)})
 	}
 }
 
-// Edits returns what has changed in the state since the last call, in the order of keys.
+// Edits returns the changes to the records since the last call, in key order.
 func (k *Book) Edits() []state.Edit {
 	var edits []state.Edit
 	for row, was := range k.stored {
@@ -143,7 +143,7 @@ func (k *Book) Edits() []state.Edit {
 		}
 	}
 	for tx := range k.changed {
-		if s := k.standings[tx]; s == (Standing{}) {
+		if s := k.statuses[tx]; s == (Standing{}) {
 			edits = append(edits, state.Edit{Key: waitKey(tx), Delete: true})
 		} else {
 			edits = append(edits, state.Edit{Key: waitKey(tx), Value: s.encode()})
@@ -155,9 +155,8 @@ func (k *Book) Edits() []state.Edit {
 	return edits
 }
 
-// Disputes returns what is left to decide in a state, in the order of rows and fields: each cell with the
-// transactions whose values it does not show, or that wait because of it. Those that edition 1 has recorded
-// are among them.
+// Disputes returns the open conflicts of a state, including those of edition 1, sorted by row and field. Each
+// cell comes with the transactions whose values it lists but does not show, or that wait because of it.
 func Disputes(ctx context.Context, tree state.Tree) ([]conflictsv1.Dispute, error) {
 	out, err := conflictsv1.List(ctx, tree)
 	if err != nil {
@@ -180,7 +179,7 @@ func Disputes(ctx context.Context, tree state.Tree) ([]conflictsv1.Dispute, erro
 			}
 		}
 	}
-	for tx, s := range k.standings {
+	for tx, s := range k.statuses {
 		if s.Waits() && s.Row != "" {
 			add(s.Row, s.Field, tx)
 		}

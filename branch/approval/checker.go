@@ -11,20 +11,21 @@ import (
 	"aergo/repo/object"
 )
 
-// A block states the id of its branch, and any block can be the parent of one with another id. So the rule
-// has two halves. A block with a protected id is approved, and goes on from one that was (Block). And the
-// branch stands on such a block (Head). Together they leave no way in for what has not been approved.
+// A block names its own branch ID, and any block can be the parent of a block with another ID. So protection
+// takes two checks. CheckBlock ensures that a block with a protected ID is approved and follows a block that
+// was. CheckHead ensures that the branch points to such a block. Together they keep out all unapproved
+// changes.
 
-// Judge holds blocks and branches to the protections of Directories. Its errors wrap chain.FaultProtected or
-// chain.FaultUnapproved, or say what could not be read.
+// Checker checks blocks and branches against the protection rules of Directories. Its errors wrap
+// chain.FaultProtected or chain.FaultUnapproved, unless an object could not be read.
 type Judge struct {
 	chain.Chain
 	Directories *directory.Set
 	Keys        *key.Cache
 }
 
-// Block checks a block if the Directory that it cites protects its branch. It executes nothing: whether the
-// block takes what its merge brings, and comes to the state that it names, is checked as for any other.
+// CheckBlock checks b if cited, the Directory that it cites, protects its branch. It executes nothing:
+// ordinary validation checks the block's transactions and state.
 func (j Judge) Block(ctx context.Context, b chain.Block, cited *directory.Directory) error {
 	rule := cited.ProtectionOf(b.Branch)
 	if rule == nil {
@@ -38,7 +39,7 @@ func (j Judge) Block(ctx context.Context, b chain.Block, cited *directory.Direct
 	if err != nil {
 		return err
 	}
-	if err := j.keeps(ctx, parent, cited, rule); err != nil {
+	if err := j.checkUnderRule(ctx, parent, cited, rule); err != nil {
 		return err
 	}
 
@@ -50,11 +51,11 @@ func (j Judge) Block(ctx context.Context, b chain.Block, cited *directory.Direct
 	if isEmpty && b.Header.State == parent.Header.State && b.Header.Account == parent.Header.Account {
 		return nil
 	}
-	return j.merge(ctx, b, body, cited, rule)
+	return j.checkMerge(ctx, b, body, cited, rule)
 }
 
-// merge checks that a block is one approved merge and nothing else.
-func (j Judge) merge(ctx context.Context, b chain.Block, body *object.Body, cited *directory.Directory, rule *directory.Protection) error {
+// checkMerge checks that b consists of exactly one approved merge.
+func (j Judge) checkMerge(ctx context.Context, b chain.Block, body *object.Body, cited *directory.Directory, rule *directory.Protection) error {
 	isBeside := func(e object.Entry) bool { return e.Order == 0 }
 	if len(body.Orders) != 1 || b.Absorbed.IsZero() || slices.ContainsFunc(body.Entries, isBeside) {
 		return fmt.Errorf("%w: branch %s takes nothing but approved merges", chain.FaultUnapproved, rule.Branch)
@@ -96,8 +97,8 @@ func (j Judge) merge(ctx context.Context, b chain.Block, body *object.Body, cite
 	return nil
 }
 
-// Head checks the head of a branch that a Directory protects. id is that of the branch with the rule's name,
-// zero if there is none. The head has passed Block.
+// CheckHead checks the head of a branch that d protects by rule. id is the ID of the branch that has the
+// rule's name, or zero if there is none. The head must have passed CheckBlock.
 func (j Judge) Head(ctx context.Context, d *directory.Directory, rule *directory.Protection, id, head object.Hash) error {
 	if id != rule.ID {
 		return fmt.Errorf("%w: the protected branch %s is gone, or another one has its name", chain.FaultProtected, rule.Branch)
@@ -107,11 +108,11 @@ func (j Judge) Head(ctx context.Context, d *directory.Directory, rule *directory
 	if err != nil {
 		return err
 	}
-	return j.keeps(ctx, b, d, rule)
+	return j.checkUnderRule(ctx, b, d, rule)
 }
 
-// keeps checks that a block is the one at which a rule of d began, or was made under that rule.
-func (j Judge) keeps(ctx context.Context, b chain.Block, d *directory.Directory, rule *directory.Protection) error {
+// checkUnderRule checks that b is the block at which rule took effect, or was made under it.
+func (j Judge) checkUnderRule(ctx context.Context, b chain.Block, d *directory.Directory, rule *directory.Protection) error {
 	if b.ID == rule.Head {
 		return nil
 	}
@@ -126,8 +127,8 @@ func (j Judge) keeps(ctx context.Context, b chain.Block, d *directory.Directory,
 	return nil
 }
 
-// Shown is Head for a branch that a repository has shown after its Directory d, which may have changed in
-// between. It passes branches that d does not protect.
+// CheckAdvertised is CheckHead for a branch that a remote has advertised after its Directory d, which may
+// have changed in between. It accepts branches that d does not protect.
 func (j Judge) Shown(ctx context.Context, d *directory.Directory, name string, id, head object.Hash) error {
 	at := slices.IndexFunc(d.Protections(), func(p *directory.Protection) bool { return p.Branch == name })
 	if at < 0 {

@@ -1,6 +1,5 @@
-// Package dirtyrows keeps rows that have changed since a state, and shows them on top of it.
-//
-// The package refuses to know transactions, and what rows hold.
+// Package dirtyrows holds changed rows in memory, and iterates over a state tree with them laid on top. It
+// treats rows as opaque bytes.
 package dirtyrows
 
 import (
@@ -17,7 +16,7 @@ import (
 	"aergo/table/execution"
 )
 
-// Row is a row, or that there is none.
+// Row is the value of a row, which may be absent.
 type Row struct {
 	Data   []byte
 	Exists bool
@@ -29,10 +28,11 @@ type Entry struct {
 	Row
 }
 
-// Changes gives changed rows in the order of a walk that begins at some key.
+// Changes returns an iterator over changed rows, from the key and in the direction of a Seek.
 type Changes func(execution.Seek) iter.Seq[Entry]
 
-// From yields the elements of sorted that a walk reaches. It calls rowOf only for those.
+// From iterates over sorted from the key and in the direction of at. It calls rowOf only for the elements
+// that it yields.
 func From[E any](at execution.Seek, sorted []E, keyOf func(E) []byte, rowOf func(E) Row) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		i, _ := slices.BinarySearchFunc(sorted, at.Key, func(e E, k []byte) int { return bytes.Compare(keyOf(e), k) })
@@ -48,37 +48,38 @@ func From[E any](at execution.Seek, sorted []E, keyOf func(E) []byte, rowOf func
 	}
 }
 
-// among is From for entries.
-func among(at execution.Seek, sorted []Entry) iter.Seq[Entry] {
+// fromEntries is From for a slice of entries.
+func fromEntries(at execution.Seek, sorted []Entry) iter.Seq[Entry] {
 	return From(at, sorted, func(e Entry) []byte { return e.Key }, func(e Entry) Row { return e.Row })
 }
 
-// Over calls fn for the rows of a tree whose keys begin with a prefix, as they are with the changed ones,
-// which ascend, on top.
+// Scan calls fn for the rows of tree whose keys begin with prefix, with the ascending changes in own laid on
+// top.
 func Over(ctx context.Context, own []Entry, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	return OverEach(ctx, func(at execution.Seek) iter.Seq[Entry] { return among(at, own) }, tree, prefix, fn)
+	return OverEach(ctx, func(at execution.Seek) iter.Seq[Entry] { return fromEntries(at, own) }, tree, prefix, fn)
 }
 
-// OverEach is like Over, but reads changed rows only as far as fn gets. fn may return a *execution.Seek, once.
+// ScanLazy is like Scan, but reads only the changed rows that the scan reaches. fn may return a
+// *execution.Seek, once, to restart the scan elsewhere.
 func OverEach(ctx context.Context, own Changes, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	c := tree.Cursor(ctx)
-	err := walk{c, prefix, false}.from(prefix, own(execution.Seek{Key: prefix}), fn)
+	err := walk{c, prefix, false}.scanFrom(prefix, own(execution.Seek{Key: prefix}), fn)
 	if seek, ok := errors.AsType[*execution.Seek](err); ok {
-		return walk{c, prefix, seek.Back}.from(seek.Key, own(*seek), fn)
+		return walk{c, prefix, seek.Back}.scanFrom(seek.Key, own(*seek), fn)
 	}
 	return err
 }
 
-// walk is a way through the rows of a tree whose keys begin with a prefix.
+// walk is a cursor over the rows of a tree whose keys begin with a prefix.
 type walk struct {
 	*state.Cursor
 	prefix []byte
 	isBack bool
 }
 
-// from calls fn for the rows from a key on, or for those below it, with changed ones in the same order on
-// top.
-func (w walk) from(start []byte, own iter.Seq[Entry], fn func(k, row []byte) (bool, error)) error {
+// scanFrom calls fn for the rows from start onwards or, if w.isBack, for those before start. own has the
+// changed rows in the same order.
+func (w walk) scanFrom(start []byte, own iter.Seq[Entry], fn func(k, row []byte) (bool, error)) error {
 	more, step, before := w.Seek(start), w.Next, -1
 	if w.isBack {
 		more, step, before = w.Prev(), w.Prev, 1
@@ -113,11 +114,11 @@ func (w walk) from(start []byte, own iter.Seq[Entry], fn func(k, row []byte) (bo
 	return w.Err()
 }
 
-// Rows are rows by their keys. A nil *Rows has none, and a copy costs next to nothing. It must not be shared
-// while it is changed.
+// Rows is an ordered map of changed rows, with cheap copies. Get and Below treat a nil *Rows as empty. It
+// must not be read while it is modified.
 type Rows struct{ rows btree.Map[string, Row] }
 
-// Set notes a row.
+// Set records the new value of a row.
 func (c *Rows) Set(k string, r Row) { c.rows.Set(k, r) }
 
 // Get returns a row, and whether it has changed.
@@ -128,10 +129,10 @@ func (c *Rows) Get(k string) (Row, bool) {
 	return c.rows.Get(k)
 }
 
-// Copy returns the rows as they are now.
+// Copy returns a snapshot of the rows.
 func (c *Rows) Copy() *Rows { return &Rows{*c.rows.Copy()} }
 
-// Below returns the rows whose keys begin with a prefix, ascending, with those of above in their place.
+// Below returns the rows whose keys begin with prefix, ascending. Rows in above take precedence.
 func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
 	var out []Entry
 	for k, r := range above {
@@ -154,7 +155,8 @@ func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
 	return out
 }
 
-// Each gives the rows whose keys begin with a prefix, with those of above in their place, which ascend.
+// Each returns the Changes for the rows whose keys begin with prefix. The ascending rows in above take
+// precedence.
 func (c *Rows) Each(prefix []byte, above []Entry) Changes {
 	return func(at execution.Seek) iter.Seq[Entry] {
 		along, before := c.rows.Ascend, -1
@@ -163,7 +165,7 @@ func (c *Rows) Each(prefix []byte, above []Entry) Changes {
 		}
 
 		return func(yield func(Entry) bool) {
-			above, goesOn := slices.Collect(among(at, above)), true
+			above, goesOn := slices.Collect(fromEntries(at, above)), true
 			along(string(at.Key), func(k string, r Row) bool {
 				if at.Back && k == string(at.Key) {
 					return true
@@ -187,7 +189,7 @@ func (c *Rows) Each(prefix []byte, above []Entry) Changes {
 	}
 }
 
-// Edits returns the edits that lead to the rows, ascending.
+// Edits returns the rows as state edits, in key order.
 func (c *Rows) Edits() []state.Edit {
 	edits := make([]state.Edit, 0, c.rows.Len())
 	c.rows.Scan(func(k string, r Row) bool {
