@@ -20,8 +20,7 @@ import (
 	"aergo/repo/oplog"
 )
 
-// asked are the options of somebody who comes to an open repository with a lock of their own,
-// as every command does.
+// asked returns the options of a caller that brings its own lock, as every command does.
 func asked(o repo.Options, folder, who string) repo.Options {
 	o.Identity, o.Who = who, who
 	o.Lock = lock.NewFile(filepath.Join(folder, "lock"), who)
@@ -87,8 +86,8 @@ func TestCallersActInTheirOwnNames(t *testing.T) {
 	must.Do(t, err)
 }
 
-// TestOpenRepositorySeesWhatOthersDo changes everything that a repository has from another
-// process, while one stays open: each time a caller comes, it is there.
+// TestOpenRepositorySeesWhatOthersDo changes each part of a repository from another process, and checks that
+// every new handle of the open repository sees the change.
 func TestOpenRepositorySeesWhatOthersDo(t *testing.T) {
 	folder := t.TempDir()
 	fs := osfs.New(folder, osfs.WithBoundOS())
@@ -146,7 +145,7 @@ func TestOpenRepositorySeesWhatOthersDo(t *testing.T) {
 	must.Do(t, err)
 }
 
-// portraitOf is what a repository says of itself.
+// portraitOf summarizes the state of a repository, for comparisons.
 func portraitOf(t *testing.T, r *repo.Repo) string {
 	t.Helper()
 	ctx := t.Context()
@@ -177,8 +176,8 @@ func portraitOf(t *testing.T, r *repo.Repo) string {
 	return out
 }
 
-// TestReplacedRepositoryIsNoticed puts another repository, and then none, in the place of
-// one that is open.
+// TestReplacedRepositoryIsNoticed replaces the folder of an open repository with another repository, and then
+// removes it.
 func TestReplacedRepositoryIsNoticed(t *testing.T) {
 	folder := t.TempDir()
 	fs := osfs.New(folder, osfs.WithBoundOS())
@@ -205,8 +204,8 @@ func TestReplacedRepositoryIsNoticed(t *testing.T) {
 	}
 }
 
-// TestCallersTakeBackWhatWasStopped leaves the intent of a process that was killed: the next
-// caller of an open repository takes it back, as one that opens it does.
+// TestCallersTakeBackWhatWasStopped leaves behind the intent of a killed process. As must roll it back, as
+// Open does.
 func TestCallersTakeBackWhatWasStopped(t *testing.T) {
 	folder := t.TempDir()
 	fs := osfs.New(folder, osfs.WithBoundOS())

@@ -7,8 +7,9 @@ import (
 	"aergo/repo/object"
 )
 
-// AuthorName returns the name under which an identity writes: its own, unless its key belongs to a person for
-// whom a host keeps a key, too. That person has one name, whatever each of their machines calls them.
+// AuthorName returns the name to record for an identity. That is the identity's own name, unless its key
+// belongs to a person for whom a host also holds a key. Such a person has a single name, whatever each of
+// their machines calls them.
 func AuthorName(d *directory.Directory, who object.Identity) string {
 	p, known := d.Person(d.Bearer(who.Key).Name)
 	isKept := func(k directory.KeyRecord) bool { return k.Kept }

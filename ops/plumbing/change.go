@@ -17,9 +17,9 @@ import (
 	"aergo/repo/store"
 )
 
-// Change is an operation while it is prepared. Readers see nothing of it before apply, which
-// commits objects first, and then the refs that lead to them, in an order in which stopping
-// anywhere leaves the repository as it was before or after.
+// A Change collects the edits of one operation: new objects, ref moves, pool edits and a new configuration.
+// Readers see none of them until Update applies the change, which is atomic even across a crash. See
+// Change.apply for the order of the writes.
 type Change struct {
 	Repo   *Repository
 	Ledger *branch.Ledger
@@ -32,75 +32,75 @@ type Change struct {
 	Pools    []PoolEdit
 	Config   *Config
 
-	Delegated bool // the delegates have agreed on the change
-	Proposing bool // package proposal makes it, so that it may move ProposalsBranch
+	Delegated bool // the network's delegates have agreed on the change
+	Proposing bool // the change comes from package proposal, and may move ProposalsBranch
 
-	// Discards promises that the transactions of dropped blocks are neither made pending nor signed again.
+	// Discards declares that the transactions of dropped blocks are neither made pending nor signed again.
 	Discards bool
 	// Force allows the change to drop published blocks.
 	Force bool
 
-	undone    []rewind // of an undo, in place of the moves in Branches
-	committed bool     // the objects of Writer are in the store
+	undone    []rewind // set by Undo; checked instead of the moves in Branches
+	committed bool     // Writer has committed its objects to the store
 }
 
-// RefEdit moves a ref from one record to another. The zero record stands for none: it creates or deletes
-// the ref.
+// A RefEdit replaces the record of a ref. A zero Old creates the ref, and a zero New deletes it.
 type RefEdit[T any] struct{ Old, New T }
 
-// PoolEdit changes the pool of a branch: it gets new transactions, is emptied, or returns to an earlier
-// state.
+// A PoolEdit changes the pool of a branch, which holds its pending transactions. It adds transactions,
+// empties the pool, or restores an earlier state.
 type PoolEdit struct {
-	Branch  ref.Name
-	From    journal.Contents
-	Pending *branch.Pending // the new pool; nil to empty it
-	Sealed  *journal.Sealed // the commit that empties the pool, if it is one
-	place   *wal.Place      // the earlier state that an undo returns to
+	Branch   ref.Name
+	From     journal.Contents
+	Pending  *branch.Pending // the new pool; nil to empty it
+	Sealed   *journal.Sealed // set if a commit empties the pool
+	position *wal.Place      // the earlier journal position that an undo restores
 }
 
-// Update runs an operation under the lock, and records it by the verb. fn prepares the change; if fn or
-// Update fails, nothing has changed.
-func (r *Repository) Update(ctx context.Context, verb string, fn func(c *Change) error) error {
+// Update takes the repository lock, calls fn to prepare a change, and applies it. The change is recorded in
+// the operation log under the name op, such as "commit". If Update fails, nothing has changed.
+func (r *Repository) Update(ctx context.Context, op string, fn func(c *Change) error) error {
 	unlock, err := r.Acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	return r.commitChange(ctx, changeLock, verb, fn)
+	return r.commitChange(ctx, changeLock, op, fn)
 }
 
-// UpdateLocked is Update for a caller who holds the lock.
-func (r *Repository) UpdateLocked(ctx context.Context, verb string, fn func(c *Change) error) error {
-	return r.commitChange(ctx, "", verb, fn)
+// UpdateLocked is like Update, but the caller holds the lock.
+func (r *Repository) UpdateLocked(ctx context.Context, op string, fn func(c *Change) error) error {
+	return r.commitChange(ctx, "", op, fn)
 }
 
-// commitChange makes a change atomically, and then calls Changed of the options that opened the repository.
-func (r *Repository) commitChange(ctx context.Context, releases, verb string, fn func(c *Change) error) error {
+// commitChange prepares and applies a change, and then calls the opener's Options.Changed. For releases, see
+// transactionalFS.Whole.
+func (r *Repository) commitChange(ctx context.Context, releases, op string, fn func(c *Change) error) error {
 	c := &Change{Repo: r}
-	err := r.whole(ctx, releases, func() error { return c.run(ctx, verb, fn) })
-	if changed := r.opener.Opts.Changed; changed != nil && err == nil && !c.empty() && r.Lower == nil {
+	err := r.atomically(ctx, releases, func() error { return c.run(ctx, op, fn) })
+	if changed := r.opener.Opts.Changed; changed != nil && err == nil && !c.isEmpty() && r.Lower == nil {
 		changed()
 	}
 	return err
 }
 
-func (c *Change) run(ctx context.Context, verb string, fn func(c *Change) error) (err error) {
+func (c *Change) run(ctx context.Context, op string, fn func(c *Change) error) (err error) {
 	r := c.Repo
 	if err := r.Recover(ctx); err != nil {
 		return err
 	}
-	if err := r.RefreshConfig(); err != nil { // another process may have changed it while this one waited
+	if err := r.RefreshConfig(); err != nil { // another process may have changed it before we got the lock
 		return err
 	}
 	defer func() { err = errors.Join(err, c.rollback()) }()
 	if err := fn(c); err != nil {
 		return err
 	}
-	return c.apply(ctx, verb)
+	return c.apply(ctx, op)
 }
 
-// Begin returns the ledger and a writer of objects, which commits with the change. Later calls return the
-// same ones.
+// Begin returns the ledger and an object writer that is committed with the change. Repeated calls return the
+// same values.
 func (c *Change) Begin(ctx context.Context) (*branch.Ledger, store.Writer, error) {
 	if c.Writer != nil {
 		return c.Ledger, c.Writer, nil
@@ -120,8 +120,8 @@ func (c *Change) Begin(ctx context.Context) (*branch.Ledger, store.Writer, error
 	return l, w, nil
 }
 
-// OnCurrentBranch begins a change that adds a block to the branch that is checked out, and returns the
-// branch and its head.
+// OnCurrentBranch calls Begin for a change that adds a block to the checked-out branch. It returns that
+// branch and its head block.
 func (c *Change) OnCurrentBranch(ctx context.Context) (ref.Branch, branch.Block, error) {
 	if err := c.Repo.MayExecute(); err != nil {
 		return ref.Branch{}, branch.Block{}, err
@@ -137,7 +137,7 @@ func (c *Change) OnCurrentBranch(ctx context.Context) (ref.Branch, branch.Block,
 	return b, head, err
 }
 
-// rollback removes objects that were written and not committed.
+// rollback discards the objects that were written but not committed.
 func (c *Change) rollback() error {
 	if c.Writer == nil {
 		return nil
@@ -164,12 +164,12 @@ func (c *Change) SetRemote(old, new ref.RemoteBranch) {
 	c.remotes = append(c.remotes, RefEdit[ref.RemoteBranch]{old, new})
 }
 
-func (c *Change) empty() bool {
+func (c *Change) isEmpty() bool {
 	return len(c.Branches)+len(c.tags)+len(c.remotes)+len(c.Pools) == 0 && c.head == nil && c.Config == nil
 }
 
-// MovePending moves the pending transactions of a branch, given as contents, to the pool of another name as
-// part of the change. It overwrites what a deleted branch of that name has left there.
+// MovePending moves the contents of branch from's pool to the pool of branch to, as part of the change. It
+// overwrites any pool that a deleted branch of the same name has left behind.
 func (c *Change) MovePending(from ref.Name, contents journal.Contents, to ref.Name) error {
 	stale, err := c.Repo.PendingJournal(to).Load()
 	if err != nil {
@@ -180,26 +180,34 @@ func (c *Change) MovePending(from ref.Name, contents journal.Contents, to ref.Na
 	return nil
 }
 
-// apply makes the change, durably and as a whole. If it fails or is stopped, everything
-// stays as it was.
-func (c *Change) apply(ctx context.Context, verb string) error {
+// apply checks the change against the repository's rules and makes it durable. It writes in four steps:
+//
+//   - the objects, which no ref points to yet;
+//   - the intent, which lists the old and new value of everything that is about to change;
+//   - the pools, the configuration and the refs;
+//   - the entry in the operation log, which is the commit point.
+//
+// A crash before the intent leaves only unreachable objects. A crash between the intent and the log entry
+// leaves an intent whose number is above the log's last, and Recover restores the old values from it. Either
+// way the repository is as it was before the change.
+func (c *Change) apply(ctx context.Context, op string) error {
 	r := c.Repo
-	if err := c.mayApply(); err != nil {
+	if err := c.checkDelegated(); err != nil {
 		return err
 	}
-	if err := c.keepProtections(ctx, verb); err != nil {
+	if err := c.checkProtections(ctx, op); err != nil {
 		return err
 	}
-	if err := c.keepMergeLogic(ctx, verb); err != nil {
+	if err := c.checkMergeLogic(ctx, op); err != nil {
 		return err
 	}
-	if err := c.keepQuota(verb); err != nil {
+	if err := c.checkQuota(op); err != nil {
 		return err
 	}
-	if err := c.keepEdition(ctx); err != nil {
+	if err := c.enforceEdition(ctx); err != nil {
 		return err
 	}
-	drops, err := c.checkPublished(ctx, verb)
+	drops, err := c.checkPublished(ctx, op)
 	if err != nil {
 		return err
 	}
@@ -209,13 +217,13 @@ func (c *Change) apply(ctx context.Context, verb string) error {
 		}
 		c.committed = true
 	}
-	if c.empty() {
+	if c.isEmpty() {
 		return nil
 	}
 	if err := c.raiseVersion(ctx); err != nil {
 		return err
 	}
-	entry, err := c.entry(ctx, verb)
+	entry, err := c.newLogEntry(ctx, op)
 	if err != nil {
 		return err
 	}
@@ -224,17 +232,17 @@ func (c *Change) apply(ctx context.Context, verb string) error {
 	}
 	if drops {
 		// A reader may have published the blocks since the first check. From now on readers wait.
-		_, err = c.checkPublished(ctx, verb)
+		_, err = c.checkPublished(ctx, op)
 	}
 	if err == nil {
-		err = c.perform(ctx, entry)
+		err = c.writeFiles(ctx, entry)
 	}
 	if err == nil {
 		_, err = r.Log.Append(ctx, *entry)
 	}
 	if err != nil {
-		if undoErr := r.rollBack(ctx, entry); undoErr != nil {
-			// The intent stays, so that the next operation rolls back the rest.
+		if undoErr := r.undoIntent(ctx, entry); undoErr != nil {
+			// Leave the intent in place, so that the next operation finishes the rollback.
 			return errors.Join(err, undoErr)
 		}
 		r.clearIntent()
@@ -250,11 +258,11 @@ func (c *Change) apply(ctx context.Context, verb string) error {
 	return nil
 }
 
-// mayApply fails with ErrDelegated if only the delegates of the repository may make the change: one of its
-// branches, tags or Directory, or of the heads that the delegates have accepted. Every change of an overlay
-// is allowed.
-func (c *Change) mayApply() error {
-	if err := c.keepsErasures(); err != nil {
+// checkDelegated fails with ErrDelegated if the repository is run by delegates and the change needs their
+// agreement: it touches a branch, a tag, the Directory or the heads under NetworkRemote. Overlays are exempt.
+// In any repository, it fails with ErrErasure if the change deletes an erasure tag.
+func (c *Change) checkDelegated() error {
+	if err := c.checkErasureTags(); err != nil {
 		return err
 	}
 	now := c.Repo.Config()
@@ -268,45 +276,46 @@ func (c *Change) mayApply() error {
 	return nil
 }
 
-// entry describes the change for the operation log. The states of pools after the change are not
-// known yet: applyPools adds them.
-func (c *Change) entry(ctx context.Context, verb string) (*oplog.Entry, error) {
+// newLogEntry describes the change for the operation log. The new positions of the pools are not known yet;
+// applyPools fills them in.
+func (c *Change) newLogEntry(ctx context.Context, op string) (*oplog.Entry, error) {
 	r := c.Repo
 	last, err := r.Log.Last(ctx)
 	if err := Ignore(err, oplog.ErrNotFound); err != nil {
 		return nil, err
 	}
-	entry := &oplog.Entry{N: last.N + 1, Time: r.Opts.Clock().UTC(), Who: r.Opts.Who, Verb: verb, Args: r.Opts.Args, Daemon: r.Opts.Daemon}
+	entry := &oplog.Entry{N: last.N + 1, Time: r.Opts.Clock().UTC(), Who: r.Opts.Who, Verb: op, Args: r.Opts.Args, Daemon: r.Opts.Daemon}
 	if first := r.firstOperation.Load(); first != 0 && first < entry.N {
 		entry.First = first
 		entry.Command = r.Opts.Command
 	}
 	for _, e := range c.Branches {
-		record(&entry.Refs, "branches/"+string(cmp.Or(e.Old.Name, e.New.Name)), e.Old, e.New)
+		appendChange(&entry.Refs, "branches/"+string(cmp.Or(e.Old.Name, e.New.Name)), e.Old, e.New)
 	}
 	for _, e := range c.tags {
-		record(&entry.Refs, "tags/"+string(cmp.Or(e.Old.Name, e.New.Name)), e.Old, e.New)
+		appendChange(&entry.Refs, "tags/"+string(cmp.Or(e.Old.Name, e.New.Name)), e.Old, e.New)
 	}
 	for _, e := range c.remotes {
 		name := path.Join("remotes", string(cmp.Or(e.Old.Remote, e.New.Remote)), string(cmp.Or(e.Old.Name, e.New.Name)))
-		record(&entry.Refs, name, e.Old, e.New)
+		appendChange(&entry.Refs, name, e.Old, e.New)
 	}
 	if c.head != nil {
-		record(&entry.Refs, "HEAD", c.head.Old, c.head.New)
+		appendChange(&entry.Refs, "HEAD", c.head.Old, c.head.New)
 	}
 	if c.Config != nil {
 		entry.Refs = append(entry.Refs, oplog.Change{Name: ConfigFile, Before: encode(r.Config()), After: encode(*c.Config)})
 	}
 	for _, p := range c.Pools {
-		record(&entry.Pools, string(p.Branch), p.From.Place, p.From.Place)
+		appendChange(&entry.Pools, string(p.Branch), p.From.Place, p.From.Place)
 	}
 	return entry, nil
 }
 
-// perform changes the files, in an order in which readers see the change happen at once:
-// pools that get new transactions, the configuration, then refs, then pools that a commit has emptied.
-func (c *Change) perform(ctx context.Context, entry *oplog.Entry) error {
-	// The mark that a commit has sealed a pool has no effect until the branch moves.
+// writeFiles writes the pools, the configuration and the refs. Pools that gain transactions are written
+// before the refs move, and pools that a commit empties afterwards, so that a reader finds every transaction
+// either pending or committed.
+func (c *Change) writeFiles(ctx context.Context, entry *oplog.Entry) error {
+	// Marking a pool as sealed has no effect until the branch moves; see LoadPending.
 	for i := range c.Pools {
 		if p := &c.Pools[i]; p.Sealed != nil {
 			if err := c.Repo.PendingJournal(p.Branch).MarkSealed(p.From, *p.Sealed); err != nil {
@@ -317,7 +326,7 @@ func (c *Change) perform(ctx context.Context, entry *oplog.Entry) error {
 	if err := c.applyPools(entry, false); err != nil {
 		return err
 	}
-	// The boundary of a shallow clone is written before refs lead to the blocks that it bounds.
+	// A shallow clone's boundary must be on disk before a ref points to the blocks above it.
 	if c.Config != nil {
 		if err := WriteConfig(c.Repo.FS, *c.Config); err != nil {
 			return err
@@ -329,8 +338,8 @@ func (c *Change) perform(ctx context.Context, entry *oplog.Entry) error {
 	return c.applyPools(entry, true)
 }
 
-// applyPools changes the pools that a commit has sealed, or the others, and notes their new states in the
-// entry.
+// applyPools applies either the pool edits that have Sealed set or all the others, and records the new
+// journal positions in entry.
 func (c *Change) applyPools(entry *oplog.Entry, sealed bool) error {
 	for i := range c.Pools {
 		p := &c.Pools[i]
@@ -347,31 +356,31 @@ func (c *Change) applyPools(entry *oplog.Entry, sealed bool) error {
 }
 
 func (c *Change) applyPool(p *PoolEdit) (wal.Place, error) {
-	kept := c.Repo.PendingJournal(p.Branch)
+	j := c.Repo.PendingJournal(p.Branch)
 	switch {
-	case p.place != nil:
-		return kept.Return(*p.place)
+	case p.position != nil:
+		return j.Return(*p.position)
 	case p.Pending == nil:
-		return kept.Return(wal.Place{})
+		return j.Return(wal.Place{})
 	}
-	return kept.Update(p.From, p.Pending)
+	return j.Update(p.From, p.Pending)
 }
 
-// applyRefs moves refs: branches and tags first, what is checked out last.
+// applyRefs writes the refs, HEAD last.
 func (c *Change) applyRefs(ctx context.Context) error {
 	refs := c.Repo.Refs
 	for _, e := range c.Branches {
-		if err := move(ctx, e, refs.SetBranch, refs.DeleteBranch); err != nil {
+		if err := applyRefEdit(ctx, e, refs.SetBranch, refs.DeleteBranch); err != nil {
 			return err
 		}
 	}
 	for _, e := range c.tags {
-		if err := move(ctx, e, refs.SetTag, refs.DeleteTag); err != nil {
+		if err := applyRefEdit(ctx, e, refs.SetTag, refs.DeleteTag); err != nil {
 			return err
 		}
 	}
 	for _, e := range c.remotes {
-		if err := move(ctx, e, refs.SetRemoteBranch, refs.DeleteRemoteBranch); err != nil {
+		if err := applyRefEdit(ctx, e, refs.SetRemoteBranch, refs.DeleteRemoteBranch); err != nil {
 			return err
 		}
 	}
@@ -381,8 +390,8 @@ func (c *Change) applyRefs(ctx context.Context) error {
 	return nil
 }
 
-// move sets a ref, or deletes it if the new record is zero.
-func move[T comparable](ctx context.Context, e RefEdit[T], set func(context.Context, T, T) error, remove func(context.Context, T) error) error {
+// applyRefEdit sets a ref, or deletes it if the new record is zero.
+func applyRefEdit[T comparable](ctx context.Context, e RefEdit[T], set func(context.Context, T, T) error, remove func(context.Context, T) error) error {
 	var none T
 	if e.New == none {
 		return remove(ctx, e.Old)
@@ -390,12 +399,12 @@ func move[T comparable](ctx context.Context, e RefEdit[T], set func(context.Cont
 	return set(ctx, e.Old, e.New)
 }
 
-// record adds a value before and after the change to a list; the zero value stands for none.
-func record[T comparable](to *[]oplog.Change, name string, before, after T) {
+// appendChange appends an old and a new value to a log entry's list. A zero value is recorded as absent.
+func appendChange[T comparable](to *[]oplog.Change, name string, before, after T) {
 	*to = append(*to, oplog.Change{Name: name, Before: encodeState(before), After: encodeState(after)})
 }
 
-// encodeState is encode that returns nil for the zero value.
+// encodeState is like encode, but returns nil for the zero value.
 func encodeState[T comparable](v T) json.RawMessage {
 	var none T
 	if v == none {

@@ -20,65 +20,63 @@ import (
 	"aergo/repo/ref"
 )
 
-// FormatVersion is the newest version of a repository's folder that this program reads, that of edition 2.
-// A repository of a later one is refused.
+// FormatVersion is the newest version of the repository folder that this program can read. Edition 2 requires
+// it.
 const FormatVersion = 4
 
 const (
-	// firstVersion is the version of a folder all of whose blocks are of edition 0. aergo 0.1 reads
-	// no other.
+	// firstVersion folders contain only blocks of edition 0. It is the only version that aergo 0.1 reads.
 	firstVersion = 1
-	// editionVersion is the version of a folder with blocks of later editions, or with packs of version 2.
+	// editionVersion folders may contain blocks of edition 1, and packs of version 2.
 	editionVersion = 2
-	// valuesVersion is the version of a folder of edition 1 whose long values are kept in volumes.
+	// valuesVersion folders are of edition 1 and store long values in volumes.
 	valuesVersion = 3
 )
 
-// ConfigFile is the file of the repository's Config, as JSON.
+// ConfigFile holds the repository's Config as JSON.
 const ConfigFile = "config.json"
 
-// Config are the settings of a repository: its Directory, its owner, its remotes, and what it lacks.
+// Config holds the settings of a repository.
 type Config struct {
 	Version   int                 `json:"version"`
-	Directory object.Hash         `json:"directory"`               // genesis of its Directory
-	Head      object.Hash         `json:"directory_head,omitzero"` // newest block of its Directory; zero is the genesis
+	Directory object.Hash         `json:"directory"`               // first block of the Directory
+	Head      object.Hash         `json:"directory_head,omitzero"` // newest block of the Directory; zero means the first
 	Owner     string              `json:"owner"`                   // name of the owner's key in the keyring
 	Remotes   map[ref.Name]string `json:"remotes,omitempty"`
-	Partial   *Partial            `json:"partial,omitempty"` // nil for a clone that lacks nothing
-	Network   bool                `json:"network,omitempty"` // whether several delegates run it
+	Partial   *Partial            `json:"partial,omitempty"` // nil unless this is a partial clone
+	Network   bool                `json:"network,omitempty"` // the repository is run by delegates
 
-	// Shared says that several people write the repository's files themselves, with no daemon to check them
-	// first.
+	// Shared is set if several people write to the repository's files directly, with no daemon to check their
+	// changes.
 	Shared bool `json:"shared,omitempty"`
 
-	// Edition is the edition that the repository began with or was upgraded to. It is 0 for the editions that
-	// need no upgrade, up to directory.AutomaticEdition.
+	// Edition is the edition that the repository was created with or upgraded to. It is 0 up to
+	// directory.AutomaticEdition, since those editions need no explicit upgrade.
 	Edition uint64 `json:"edition,omitempty"`
 
-	// Files says which files a fetch brings: all if it is empty, none if it is NoFiles, or those that match a
-	// pattern.
+	// Files selects the file contents that a fetch downloads: "" for all, NoFiles for none, or a pattern.
 	Files string `json:"files,omitempty"`
 
-	// Volumes are the places that each hold a copy of the file contents: see package blobstore. Without any,
-	// the contents are in the repository's own folder.
+	// Volumes lists the locations that each hold a copy of the file contents; see package blobstore. If it is
+	// empty, the contents are in the repository folder.
 	Volumes []string `json:"volumes,omitempty"`
 
-	// Values says where long values of tables are kept: beside the rows if it is empty, or InVolumes. Only
-	// folders from version 3 on have it.
+	// Values selects where long values are stored: "" for the packs, or InVolumes. It requires folder version
+	// 3.
 	Values string `json:"values,omitempty"`
 
-	others map[string]json.RawMessage // fields that a later version has set, kept as they are
-	stamp  durable.Stamp              // tells whether the file has changed since it was read
+	unknownFields map[string]json.RawMessage // fields written by a later version of aergo, preserved on rewrite
+	stamp         durable.Stamp              // detects whether the file has changed since it was read
 }
 
-// NoFiles as Config.Files means that files are fetched only on request.
+// NoFiles is the value of Config.Files with which file contents are fetched only on request.
 const NoFiles = "none"
 
-// InVolumes as Config.Values makes garbage collection move long values to the volumes.
+// InVolumes is the value of Config.Values with which garbage collection moves long values to the volumes.
 const InVolumes = "volumes"
 
-// FitVersion sets the lowest version that the edition and the place of long values allow, in a folder that
-// may have blocks of edition 1.
+// FitVersion sets Version to the lowest that Edition and Values allow. It assumes that the folder may contain
+// blocks of edition 1.
 func (c *Config) FitVersion() {
 	switch {
 	case editions.Of(c.Edition).NeedsUpgrade:
@@ -90,7 +88,8 @@ func (c *Config) FitVersion() {
 	}
 }
 
-// raiseEdition sets a later edition and the version that it needs, unless the edition is an automatic one.
+// raiseEdition raises Edition, and Version with it. It never lowers the edition, and ignores the automatic
+// editions.
 func (c *Config) raiseEdition(edition uint64) {
 	if edition > max(c.Edition, directory.AutomaticEdition) {
 		c.Edition = edition
@@ -102,10 +101,10 @@ func (c *Config) raiseEdition(edition uint64) {
 func (c Config) MarshalJSON() ([]byte, error) {
 	type known Config
 	data, err := json.Marshal(known(c))
-	if err != nil || len(c.others) == 0 {
+	if err != nil || len(c.unknownFields) == 0 {
 		return data, err
 	}
-	others, err := json.Marshal(c.others)
+	others, err := json.Marshal(c.unknownFields)
 	return append(append(data[:len(data)-1], ','), others[1:]...), err
 }
 
@@ -115,12 +114,12 @@ func (c *Config) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, (*known)(c)); err != nil {
 		return err
 	}
-	if err := json.Unmarshal(data, &c.others); err != nil {
+	if err := json.Unmarshal(data, &c.unknownFields); err != nil {
 		return err
 	}
 	for field := range reflect.TypeFor[known]().Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		delete(c.others, name)
+		delete(c.unknownFields, name)
 	}
 	return nil
 }
@@ -133,14 +132,14 @@ func (c Config) DirectoryHead() object.Hash {
 	return c.Head
 }
 
-// Config returns the configuration as it was read or written last. The caller must not change its map.
-func (r *Repository) Config() Config { return *r.settings.Load() }
+// Config returns the configuration as it was last read or written. The caller must not modify its map.
+func (r *Repository) Config() Config { return *r.config.Load() }
 
-// SetConfig makes this caller use a configuration from now on. It writes no file.
-func (r *Repository) SetConfig(c Config) { r.settings.Store(&c) }
+// SetConfig replaces the configuration of this handle, in memory only.
+func (r *Repository) SetConfig(c Config) { r.config.Store(&c) }
 
-// RefreshConfig reads the configuration again if the file has changed: another process may have changed
-// the Directory, the owner's key, or the boundary of a shallow clone.
+// RefreshConfig reloads the configuration if the file has changed. Another process may have changed the
+// Directory, the owner's key or the boundary of a shallow clone.
 func (r *Repository) RefreshConfig() error {
 	if r.Config().stamp.Holds(r.FS, ConfigFile) {
 		return nil
@@ -153,10 +152,10 @@ func (r *Repository) RefreshConfig() error {
 	return nil
 }
 
-// lostConfigHint is for a repository that has lost its configuration.
 const lostConfigHint = "aergo fsck --repair takes it from the operation log or, with --from BACKUP, from a backup"
 
-// ReadConfig reads and checks the configuration in a repository's folder; ErrNoRepository if there is none.
+// ReadConfig reads and validates the configuration in a repository folder. It fails with ErrNoRepository if
+// there is none.
 func ReadConfig(fs billy.Filesystem) (Config, error) {
 	stamp := durable.StampOf(fs, ConfigFile)
 	data, err := ReadFile(fs, ConfigFile, 1<<20)
@@ -191,7 +190,7 @@ func ReadConfig(fs billy.Filesystem) (Config, error) {
 	return c, nil
 }
 
-// WriteConfig replaces the configuration file, durably and as a whole.
+// WriteConfig replaces the configuration file atomically and durably.
 func WriteConfig(fs billy.Filesystem, c Config) error {
 	data, err := json.MarshalIndent(c, "", "  ")
 	if err != nil {
@@ -200,8 +199,8 @@ func WriteConfig(fs billy.Filesystem, c Config) error {
 	return durable.Replace(fs, ConfigFile, append(data, '\n'), 0o644)
 }
 
-// FreshConfig reads the configuration file again, since another process may have changed it, and returns
-// a copy that the caller may change.
+// FreshConfig reloads the configuration, and returns a copy whose fields and Remotes map the caller may
+// modify.
 func (r *Repository) FreshConfig() (Config, error) {
 	c, err := ReadConfig(r.FS)
 	if err != nil {

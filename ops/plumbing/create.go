@@ -14,28 +14,28 @@ import (
 	"aergo/repo/store"
 )
 
-// Init makes a new repository in fs: a Directory owned by the identity, and the branch
-// master with an empty root block.
+// Init creates an empty repository in fs. It has a Directory owned by opts.Identity, and DefaultBranch with
+// an empty root block.
 func Init(ctx context.Context, fs billy.Filesystem, opts Options) (*Repository, error) {
-	return Create(ctx, fs, opts, firstCreation{})
+	return Create(ctx, fs, opts, emptyInitializer{})
 }
 
-// DefaultBranch is the branch that a new repository begins with.
+// DefaultBranch is the first branch of a new repository.
 const DefaultBranch ref.Name = "master"
 
-// Creation writes the first contents of a repository: an empty ledger, a clone or a replica.
+// An Initializer writes the initial contents of a repository: an empty ledger, a clone or a replica.
 type Creation interface {
 	// Genesis writes the first block of the Directory.
 	Genesis(ctx context.Context, r *Repository, w store.Writer, owner branch.Signer) (branch.Block, error)
-	// Fill writes the first objects, commits them, and sets the first refs.
+	// Fill writes the other objects, commits w, and sets the refs.
 	Fill(ctx context.Context, r *Repository, w store.Writer, l *branch.Ledger, owner branch.Signer) error
 	// Abandon cleans up the folder after a failure.
 	Abandon(fs billy.Filesystem) error
 }
 
-// Create makes a repository's folder. The configuration is written last: until then there
-// is no repository.
-func Create(ctx context.Context, fs billy.Filesystem, opts Options, creation Creation) (_ *Repository, err error) {
+// Create creates a repository in fs. It writes the configuration last, so an interrupted Create leaves no
+// repository.
+func Create(ctx context.Context, fs billy.Filesystem, opts Options, initializer Creation) (_ *Repository, err error) {
 	if err := CheckUnused(fs); err != nil {
 		return nil, err
 	}
@@ -50,16 +50,16 @@ func Create(ctx context.Context, fs billy.Filesystem, opts Options, creation Cre
 	defer unlock()
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, r.Close(), creation.Abandon(fs))
+			err = errors.Join(err, r.Close(), initializer.Abandon(fs))
 		}
 	}()
-	if err := r.whole(ctx, changeLock, func() error { return r.create(ctx, creation) }); err != nil {
+	if err := r.atomically(ctx, changeLock, func() error { return r.create(ctx, initializer) }); err != nil {
 		return nil, err
 	}
 	return r, nil
 }
 
-func (r *Repository) create(ctx context.Context, creation Creation) error {
+func (r *Repository) create(ctx context.Context, initializer Creation) error {
 	if err := CheckUnused(r.FS); err != nil { // again, now under the lock
 		return err
 	}
@@ -76,7 +76,7 @@ func (r *Repository) create(ctx context.Context, creation Creation) error {
 		return err
 	}
 	defer w.Rollback()
-	block, err := creation.Genesis(ctx, r, w, owner)
+	block, err := initializer.Genesis(ctx, r, w, owner)
 	if err != nil {
 		return err
 	}
@@ -88,12 +88,12 @@ func (r *Repository) create(ctx context.Context, creation Creation) error {
 		return err
 	}
 	l := r.NewLedger(disk, dir)
-	if editions.Of(l.Edition).NamedInHeader { // aergo 0.1 will not read the blocks either
+	if editions.Of(l.Edition).NamedInHeader { // aergo 0.1 cannot read these blocks, so the packs may use the newer format too
 		c.FitVersion()
 		r.SetConfig(c)
 		store.InColumns(w)
 	}
-	if err := creation.Fill(ctx, r, w, l, owner); err != nil {
+	if err := initializer.Fill(ctx, r, w, l, owner); err != nil {
 		return err
 	}
 	if err := r.FitConfig(ctx, l.Chain); err != nil {
@@ -102,28 +102,28 @@ func (r *Repository) create(ctx context.Context, creation Creation) error {
 	if err := WriteConfig(r.FS, r.Config()); err != nil {
 		return err
 	}
-	r.loaded.Store(l) // Ledger replaces it if the blocks have brought another edition
+	r.ledger.Store(l) // Ledger replaces it if Fill has raised the edition
 	return nil
 }
 
-// firstCreation is the Creation of a repository with an empty ledger.
-type firstCreation struct{}
+// emptyInitializer is the Initializer that Init uses.
+type emptyInitializer struct{}
 
-func (firstCreation) Genesis(_ context.Context, r *Repository, w store.Writer, owner branch.Signer) (branch.Block, error) {
+func (emptyInitializer) Genesis(_ context.Context, r *Repository, w store.Writer, owner branch.Signer) (branch.Block, error) {
 	nonce, err := r.Nonce()
 	if err != nil {
 		return branch.Block{}, err
 	}
 	c := r.Config()
-	c.raiseEdition(r.firstEdition()) // a copy begins with that of its blocks instead
+	c.raiseEdition(r.initialEdition()) // a clone takes the edition of its blocks instead
 	r.SetConfig(c)
 	return branch.PutGenesis(w, owner, nonce, r.Now(), nil)
 }
 
-func (firstCreation) Fill(ctx context.Context, r *Repository, w store.Writer, l *branch.Ledger, owner branch.Signer) error {
+func (emptyInitializer) Fill(ctx context.Context, r *Repository, w store.Writer, l *branch.Ledger, owner branch.Signer) error {
 	nonce := r.Now()
-	// A root block is not known before its branch's id, nor the id before the block:
-	// the id of a branch that begins with a block of its own covers the zero hash.
+	// A branch ID normally covers the root block. Here the root block contains the ID, so the ID covers the
+	// zero hash instead.
 	id := object.BranchID(l.Directory.Genesis, object.Hash{}, string(DefaultBranch), nonce)
 	root, err := l.PutRoot(ctx, w, id, r.Now(), owner)
 	if err != nil {
@@ -132,7 +132,7 @@ func (firstCreation) Fill(ctx context.Context, r *Repository, w store.Writer, l 
 	if err := w.Commit(ctx); err != nil {
 		return err
 	}
-	// An Init that was stopped may have set the refs already.
+	// An interrupted Init may already have set the refs.
 	before, err := r.Refs.Branch(ctx, DefaultBranch)
 	if err = Ignore(err, ref.ErrNotFound); err != nil {
 		return err
@@ -148,5 +148,5 @@ func (firstCreation) Fill(ctx context.Context, r *Repository, w store.Writer, l 
 	return r.Refs.SetHead(ctx, h, ref.Head{Branch: DefaultBranch})
 }
 
-// Abandon leaves the files to the next Init: without a configuration they are no repository.
-func (firstCreation) Abandon(billy.Filesystem) error { return nil }
+// Abandon leaves the files for the next Init to reuse: without a configuration they are not a repository.
+func (emptyInitializer) Abandon(billy.Filesystem) error { return nil }

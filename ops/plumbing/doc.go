@@ -1,5 +1,11 @@
-// Package plumbing opens a repository for the packages above it: its folder, configuration and lock, its refs
-// and objects. It resolves revisions, and applies changes, which are atomic, recorded and can be undone.
+// Package plumbing provides the open Repository on which all operations build: its folder, configuration,
+// lock, refs and objects.
 //
-// It refuses to know why a change is made: the verbs of edit, remote and the others decide that.
+// Every operation that moves a ref or changes pending transactions goes through [Repository.Update]. It
+// prepares a [Change], which is checked, applied atomically and recorded in the operation log, from where
+// [Repository.Undo] can take it back. Readers take no lock, and use [Repository.ReadConsistent] if they read
+// several refs. [Repository.Resolve] turns a revision such as master~2 into a block.
+//
+// The package enforces the rules that hold for all changes, but implements no commands. Those are in packages
+// edit, remote and their neighbors.
 package plumbing

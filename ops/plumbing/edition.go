@@ -12,30 +12,31 @@ import (
 	"aergo/repo/store"
 )
 
-// A repository has an edition, by which its new blocks are made and executed. No ref leads to a block of a
-// later one, but for the step from 0 to 1, which a repository takes by itself. Config.Edition says which it
-// is; in a network the Directory does, and the configuration follows.
+// An edition is a version of the rules by which blocks are made and executed. Each repository has a current
+// edition, and no ref may point to a block of a later one. The exception is the step from 0 to 1, which
+// happens automatically. Config.Edition records the current edition. In a network the Directory decides it,
+// and the configuration only mirrors that.
 
-// NewEdition is the edition that new repositories begin with, unless Options ask for another one, and to
-// which others are upgraded. See branch.Edition.
+// NewEdition is the default edition of new repositories, and the target of an upgrade. See branch.Edition.
 const NewEdition = branch.Edition
 
-// firstEdition returns the edition that a new repository begins with.
-func (r *Repository) firstEdition() uint64 {
+// initialEdition returns the edition for a new repository.
+func (r *Repository) initialEdition() uint64 {
 	if r.Opts.Edition != nil {
 		return *r.Opts.Edition
 	}
 	return NewEdition
 }
 
-// AutomaticEdition returns the edition to which a repository moves without an upgrade.
+// AutomaticEdition returns the highest edition that the repository adopts without an upgrade.
 func (r *Repository) AutomaticEdition() uint64 {
-	return min(r.firstEdition(), directory.AutomaticEdition)
+	return min(r.initialEdition(), directory.AutomaticEdition)
 }
 
-// chosen returns the edition that was chosen for the repository under a Directory, and 0 if none was. A
-// network goes by its Directory alone, so that all nodes agree, also about blocks that are not final yet.
-func (r *Repository) chosen(d *directory.Directory) uint64 {
+// explicitEdition returns the edition that the repository was created with or upgraded to, or 0 if that is an
+// automatic one. A network uses d and ignores the configuration, so that all nodes agree, even about blocks
+// that are not final yet.
+func (r *Repository) explicitEdition(d *directory.Directory) uint64 {
 	edition := r.Config().Edition
 	if d.Network() != nil {
 		edition = min(d.Edition(), NewEdition)
@@ -46,12 +47,14 @@ func (r *Repository) chosen(d *directory.Directory) uint64 {
 	return edition
 }
 
-// edition returns the edition by which new blocks are made under a Directory: the chosen one, or else the
-// automatic one, if the delegates of a network know it. In a clone the networks of all repositories above it
-// count, too, since they are to accept blocks that are pushed to them. later has newer blocks of those
-// Directories, by genesis, since the ones above a clone are frozen when it is made.
-func (r *Repository) edition(d *directory.Directory, later map[object.Hash]*directory.Directory) uint64 {
-	if chosen := r.chosen(d); chosen != 0 {
+// editionFor returns the edition of new blocks under Directory d. That is the explicit edition, if any.
+// Otherwise it is the automatic edition, lowered to what the delegates support in this repository and in
+// every repository upstream of it, since they must accept the blocks that are pushed to them.
+//
+// A clone's upstream Directories are frozen when it is made. later, which may be nil, supplies newer versions
+// of them, keyed by genesis.
+func (r *Repository) editionFor(d *directory.Directory, later map[object.Hash]*directory.Directory) uint64 {
+	if chosen := r.explicitEdition(d); chosen != 0 {
 		return chosen
 	}
 	newest := r.AutomaticEdition()
@@ -65,15 +68,15 @@ func (r *Repository) edition(d *directory.Directory, later map[object.Hash]*dire
 	return newest
 }
 
-// isOfEdition says whether a ledger is of the edition that the repository has now.
-func (r *Repository) isOfEdition(l *branch.Ledger) bool {
-	chosen := r.chosen(l.Directory)
+// hasCurrentEdition reports whether l matches the repository's current edition.
+func (r *Repository) hasCurrentEdition(l *branch.Ledger) bool {
+	chosen := r.explicitEdition(l.Directory)
 	return l.Edition == chosen || chosen == 0 && !editions.Of(l.Edition).NeedsUpgrade
 }
 
-// cited returns the newest blocks of Directories that the heads of branches name, here and of remotes, by
-// their geneses. It skips what cannot be read: the code that needs it will report that.
-func (r *Repository) cited(ctx context.Context, objects store.Reader) map[object.Hash]*directory.Directory {
+// citedDirectories returns the newest version of each Directory that a local or remote-tracking head cites,
+// keyed by genesis. It skips unreadable blocks, leaving the error to the code that needs them.
+func (r *Repository) citedDirectories(ctx context.Context, objects store.Reader) map[object.Hash]*directory.Directory {
 	out := map[object.Hash]*directory.Directory{}
 	heads, _ := r.BranchHeads(ctx)
 	for _, head := range heads {
@@ -91,15 +94,15 @@ func (r *Repository) cited(ctx context.Context, objects store.Reader) map[object
 	return out
 }
 
-// Outdated describes a repository of an earlier edition than NewEdition.
+// Outdated describes a repository whose edition is older than NewEdition.
 type Outdated struct {
 	Edition uint64
-	Network bool     // its delegates vote on the edition
+	Network bool     // an upgrade needs the votes of the delegates
 	Missing []string // candidates whose votes are missing
-	Clone   bool     // it has a remote, which must be upgraded first to accept pushes
+	Clone   bool     // the repository has a remote, which must be upgraded first to accept pushes
 }
 
-// Outdated returns nil if the repository is of the newest edition.
+// Outdated describes the repository's edition, or returns nil if that is the newest.
 func (r *Repository) Outdated(ctx context.Context) (*Outdated, error) {
 	if err := r.RefreshConfig(); err != nil { // another process may have upgraded it, or voted
 		return nil, err
@@ -114,16 +117,16 @@ func (r *Repository) Outdated(ctx context.Context) (*Outdated, error) {
 	}
 	d, err := r.Directories.At(ctx, chain.Objects, c.DirectoryHead())
 	switch {
-	case err != nil || r.chosen(d) == NewEdition:
+	case err != nil || r.explicitEdition(d) == NewEdition:
 		return nil, err
 	case d.Network() != nil:
-		return &Outdated{Edition: r.edition(d, nil), Network: true, Missing: d.NotReadyFor(NewEdition)}, nil
+		return &Outdated{Edition: r.editionFor(d, nil), Network: true, Missing: d.NotReadyFor(NewEdition)}, nil
 	}
 	return &Outdated{Edition: max(c.Edition, r.AutomaticEdition()), Clone: d.Upstream != nil && len(c.Remotes) > 0}, nil
 }
 
-// CheckEditions fails with branch.ErrUpgrade if one of the blocks is of a later edition than the repository
-// takes. It skips blocks that cannot be read: the code that needs them will report that.
+// CheckEditions fails with branch.ErrUpgrade if any of the blocks has a later edition than the repository
+// accepts. It skips unreadable blocks, leaving the error to the code that needs them.
 func (r *Repository) CheckEditions(ctx context.Context, from object.Getter, blocks ...object.Hash) error {
 	if r.Config().Edition == NewEdition && r.Lower == nil {
 		return nil
@@ -135,12 +138,12 @@ func (r *Repository) CheckEditions(ctx context.Context, from object.Getter, bloc
 	return checkEditions(ctx, from, l.Directory, l.Edition, blocks)
 }
 
-// checkEditions is CheckEditions for a repository with a Directory and an edition.
+// checkEditions implements CheckEditions for a repository with Directory d and edition own.
 func checkEditions(ctx context.Context, from object.Getter, d *directory.Directory, own uint64, blocks []object.Hash) error {
 	if own == NewEdition {
 		return nil
 	}
-	edition, id := newestOf(ctx, from, blocks)
+	edition, id := newestEdition(ctx, from, blocks)
 	if edition <= max(own, directory.AutomaticEdition) {
 		return nil
 	}
@@ -155,9 +158,9 @@ func checkEditions(ctx context.Context, from object.Getter, d *directory.Directo
 	return err
 }
 
-// newestOf returns the latest edition among the blocks that can be read, and the first block that has it.
-// Editions only rise along a branch, so looking at heads is enough.
-func newestOf(ctx context.Context, from object.Getter, blocks []object.Hash) (newest uint64, first object.Hash) {
+// newestEdition returns the latest edition among the readable blocks, and the first block that has it.
+// Editions never decrease along a branch, so callers need to pass only heads.
+func newestEdition(ctx context.Context, from object.Getter, blocks []object.Hash) (newest uint64, first object.Hash) {
 	for _, id := range blocks {
 		if id.IsZero() {
 			continue
@@ -177,10 +180,10 @@ func newestOf(ctx context.Context, from object.Getter, blocks []object.Hash) (ne
 	return newest, first
 }
 
-// keepEdition refuses a change after which a ref would lead to a block of a later edition than the
-// repository's. Changes that delegates have agreed on are not refused: there the configuration follows.
-func (c *Change) keepEdition(ctx context.Context) error {
-	r, heads := c.Repo, c.heads()
+// enforceEdition rejects a change that points a ref to a block of a later edition than the repository's. If
+// the delegates have agreed on the change, it raises the configured edition instead.
+func (c *Change) enforceEdition(ctx context.Context) error {
+	r, heads := c.Repo, c.newHeads()
 	now, next := r.Config(), r.Config()
 	if c.Config != nil {
 		next = *c.Config
@@ -196,7 +199,7 @@ func (c *Change) keepEdition(ctx context.Context) error {
 		chain.Objects = r.Reader(c.Writer)
 	}
 	if !c.Delegated {
-		if newest, _ := newestOf(ctx, chain.Objects, heads); !editions.Of(newest).NeedsUpgrade {
+		if newest, _ := newestEdition(ctx, chain.Objects, heads); !editions.Of(newest).NeedsUpgrade {
 			return nil
 		}
 	}
@@ -207,9 +210,9 @@ func (c *Change) keepEdition(ctx context.Context) error {
 	case d.Network() == nil:
 		return checkEditions(ctx, chain.Objects, d, max(next.Edition, r.AutomaticEdition()), heads)
 	case !c.Delegated || r.Lower != nil:
-		return checkEditions(ctx, chain.Objects, d, r.edition(d, nil), heads)
+		return checkEditions(ctx, chain.Objects, d, r.editionFor(d, nil), heads)
 	}
-	if next.raiseEdition(r.chosen(d)); next.Edition != now.Edition {
+	if next.raiseEdition(r.explicitEdition(d)); next.Edition != now.Edition {
 		c.Config = &next
 	}
 	return nil

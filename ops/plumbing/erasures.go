@@ -14,11 +14,11 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrErasure says that the tag of an erasure cannot be deleted: the history does not verify without it.
+// ErrErasure is returned for an attempt to delete an erasure tag. The history does not verify without it.
 var ErrErasure = problem.New("repo.erasure", "an erasure is final")
 
-// Erasures returns the erasures of this repository, nil for none. An overlay has those of the repository
-// below.
+// Erasures returns the repository's erasures, or nil if it has none. An overlay uses the erasures of its
+// base.
 func (r *Repository) Erasures() *erasure.Set {
 	if r.Lower != nil {
 		return r.Lower.Erasures()
@@ -26,7 +26,7 @@ func (r *Repository) Erasures() *erasure.Set {
 	return r.erased.Load()
 }
 
-// SetErasures makes the store follow a set of erasures.
+// SetErasures makes the store serve the replacement of each object that s erases.
 func (r *Repository) SetErasures(s *erasure.Set) {
 	if r.Store == nil {
 		return
@@ -38,7 +38,7 @@ func (r *Repository) SetErasures(s *erasure.Set) {
 	}
 }
 
-// LoadErasures reads the tags of erasures again, and makes the store follow them.
+// LoadErasures rereads the erasure tags and passes them to SetErasures.
 func (r *Repository) LoadErasures(ctx context.Context) error {
 	all, err := ReadErasures(ctx, r)
 	if err != nil {
@@ -49,7 +49,8 @@ func (r *Repository) LoadErasures(ctx context.Context) error {
 	return nil
 }
 
-// erasureTags returns the records of the tags that are named as erasures, as far as their refs can be read.
+// erasureTags returns the tag objects of all tags whose names have the erasure prefix. It skips unreadable
+// refs.
 func (r *Repository) erasureTags(ctx context.Context) (records []object.Hash, err error) {
 	names, err := durable.Names(r.FS, path.Join(RefsFolder, "tags"))
 	if err != nil {
@@ -66,8 +67,8 @@ func (r *Repository) erasureTags(ctx context.Context) (records []object.Hash, er
 	return records, ctx.Err()
 }
 
-// ReadErasures returns the erasures of a repository in the order in which they count. It skips those that
-// cannot be read, which fsck reports.
+// ReadErasures returns the erasures of r in the order in which they apply. It skips unreadable erasures,
+// which fsck reports.
 func ReadErasures(ctx context.Context, r *Repository) ([]erasure.Signed, error) {
 	records, err := r.erasureTags(ctx)
 	if err != nil || len(records) == 0 {
@@ -84,11 +85,11 @@ func ReadErasures(ctx context.Context, r *Repository) ([]erasure.Signed, error) 
 	return all, ctx.Err()
 }
 
-// ErasedMeanwhile says whether another process has erased something, and loads that erasure.
+// RefreshErasures reloads the erasures if another process has added one, and reports whether it did so.
 func (r *Repository) ErasedMeanwhile(ctx context.Context) bool {
-	r.opening.Lock()
+	r.storeMu.Lock()
 	opened := r.Store != nil
-	r.opening.Unlock()
+	r.storeMu.Unlock()
 	if !opened || r.Lower != nil {
 		return false
 	}
@@ -103,7 +104,7 @@ func (r *Repository) ErasedMeanwhile(ctx context.Context) bool {
 	return false
 }
 
-// ReadErasure reads the record of a tag. The result's Record is nil if the tag is not an erasure.
+// ReadErasure reads a tag object. The result's Record is nil if the tag is not an erasure.
 func ReadErasure(ctx context.Context, objects object.Getter, id object.Hash) (erasure.Signed, error) {
 	data, err := objects.Get(ctx, id)
 	if err != nil {
@@ -117,13 +118,13 @@ func ReadErasure(ctx context.Context, objects object.Getter, id object.Hash) (er
 	return erasure.Signed{ID: id, Tag: t, Record: e}, err
 }
 
-// keepsErasures fails with ErrErasure if the change deletes the tag of an erasure.
-func (c *Change) keepsErasures() error {
+// checkErasureTags fails with ErrErasure if the change deletes an erasure tag.
+func (c *Change) checkErasureTags() error {
 	for _, e := range c.tags {
 		if e.New.Name != "" || !strings.HasPrefix(string(e.Old.Name), erasure.Prefix) {
 			continue
 		}
-		if _, err := c.Repo.Chain(); err != nil { // which reads the erasures
+		if _, err := c.Repo.Chain(); err != nil { // opening the store loads the erasures
 			return err
 		}
 		if c.Repo.Erasures().Holds(e.Old.Object) {

@@ -11,35 +11,36 @@ import (
 	"aergo/repo/ref"
 )
 
-// Files and folders in a repository's folder, beside ConfigFile and IntentFile.
+// The files and folders of a repository. See also ConfigFile, IntentFile and UnexecutedFile.
 const (
 	// PacksFolder holds the objects.
 	PacksFolder = "packs"
 	// ContentsFolder holds the contents of files: see package blobstore.
 	ContentsFolder = "contents"
-	// VolumesFolder says which folders at other places belong to this repository alone: see package blobstore.
+	// VolumesFolder records which external folders belong exclusively to this repository: see package
+	// blobstore.
 	VolumesFolder = "volumes"
-	// RefsFolder holds branches, tags, the branches of remotes, and HEAD.
+	// RefsFolder holds branches, tags, remote-tracking branches and HEAD.
 	RefsFolder = "refs"
-	// PoolsFolder has a folder for each branch with the transactions that wait for a commit.
+	// PoolsFolder has a folder for each branch with its pending transactions.
 	PoolsFolder = "pools"
-	// DraftsFolder has a file for each person and branch with what is typed into sheets, and not committed.
+	// DraftsFolder has a file for each person and branch with their uncommitted edits in sheets.
 	DraftsFolder = "drafts"
-	// InboxesFolder has a folder for each branch with the batches that were accepted and are in no
-	// block yet. It is made when the first batch is accepted.
+	// InboxesFolder has a folder for each branch with the accepted batches that are not in a block yet. It is
+	// created on first use.
 	InboxesFolder = "inboxes"
 	// PublishedFolder has an empty file for each branch head that has left the repository: see Publish.
 	PublishedFolder = "published"
-	// NetworkFolder holds the files of a network's node.
+	// NetworkFolder holds the state of this node of a network.
 	NetworkFolder = "network"
 	// OperationsFile is the operation log.
 	OperationsFile = "oplog"
-	// OperationsNote says which operation is the newest.
+	// OperationsNote records the newest operation in the log.
 	OperationsNote = OperationsFile + oplog.NoteEnding
 )
 
-// RefFile returns the file of a ref, within the repository's folder, by the ref's name in the operation log:
-// HEAD, branches/NAME, tags/NAME or remotes/REMOTE/NAME. The two differ if NAME has a slash.
+// RefFile returns the path of a ref's file, relative to the repository folder. recorded is the ref's name in
+// the operation log: HEAD, branches/NAME, tags/NAME or remotes/REMOTE/NAME. Slashes in NAME are escaped.
 func RefFile(recorded string) string {
 	folders := 1
 	if strings.HasPrefix(recorded, "remotes/") {
@@ -50,13 +51,13 @@ func RefFile(recorded string) string {
 	return path.Join(RefsFolder, path.Join(parts...))
 }
 
-// HasRefName says whether a file or folder is named after a branch or a tag. People choose those names, so
-// that an ending such as .tmp means nothing there.
+// HasRefName reports whether a file or folder is named after a branch or tag. Users choose those names, so a
+// suffix such as .tmp has no special meaning there.
 func HasRefName(file string) bool {
 	return strings.HasPrefix(file, RefsFolder+"/") || path.Dir(file) == PoolsFolder || path.Dir(file) == InboxesFolder
 }
 
-// ReadFile reads a file, but not more than its first maxBytes.
+// ReadFile reads up to maxBytes of a file, and ignores the rest.
 func ReadFile(fs billy.Filesystem, name string, maxBytes int64) ([]byte, error) {
 	f, err := fs.Open(name)
 	if err != nil {

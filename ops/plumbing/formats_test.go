@@ -25,15 +25,15 @@ import (
 
 func crc(s string) uint32 { return crc32.Checksum([]byte(s), crc32.MakeTable(crc32.Castagnoli)) }
 
-// laterFrame is a frame of a pool or an inbox as version 2 begins it.
+// laterFrame is a pool or inbox frame with the header of version 2.
 func laterFrame() string {
 	payload := string(object.AppendUint(object.AppendUint(object.AppendArray(object.AppendArray(nil, 1), 2), 23), 3))
 	head := binary.BigEndian.AppendUint32(nil, uint32(len(payload)))
 	return string(binary.BigEndian.AppendUint32(head, crc(payload))) + payload
 }
 
-// Every file of a repository that a later version has written is said to be that, not to be
-// damaged, and stays as it is.
+// A file that a later version has written is reported as too new rather than as damaged, and is left
+// untouched.
 func TestLaterFormatsAreNoDamage(t *testing.T) {
 	const entry = `{"version":2,"n":9,"refs":[{"name":"branches/master","mode":"new"}]}`
 	const branchFile = "refs/branches/master"
@@ -102,7 +102,7 @@ func useAll(t *testing.T, folder billy.Filesystem, opts repo.Options) error {
 	return err
 }
 
-// Settings that this version does not know stay, whatever it writes.
+// Unknown settings survive every rewrite of the configuration.
 func TestUnknownSettingsStay(t *testing.T) {
 	folder := faultfs.New()
 	opts := repotest.Options(t)

@@ -12,12 +12,12 @@ import (
 	"aergo/repo/ref"
 )
 
-// NetworkRemote is the name of the remote whose branches are, in a repository that delegates run, the heads
-// that the delegates have accepted and that are not final yet. The repository's own branches are final.
+// NetworkRemote is a pseudo-remote in repositories that delegates run. Its branches point to the heads that
+// the delegates have accepted, which may not be final yet. The local branches point to final blocks.
 const NetworkRemote ref.Name = "network"
 
-// Tip returns the block on which the next block of a branch is made: the branch's head or, in a repository
-// that delegates run, the newest block that they have accepted.
+// Tip returns the parent for the next block of b. That is b's head or, if delegates run the repository, the
+// newest block that they have accepted.
 func (r *Repository) Tip(ctx context.Context, l *branch.Ledger, b ref.Branch) (branch.Block, error) {
 	final, err := l.Block(ctx, b.Head)
 	if err != nil || !r.Config().Network {
@@ -28,7 +28,7 @@ func (r *Repository) Tip(ctx context.Context, l *branch.Ledger, b ref.Branch) (b
 		return final, err
 	}
 	accepted, err := l.Block(ctx, seen.Head)
-	if err != nil || accepted.Height < final.Height { // the two refs are just being moved, one after the other
+	if err != nil || accepted.Height < final.Height { // the two refs are being moved, one after the other
 		return final, err
 	}
 	if edition, err := branch.EditionOf(accepted); err != nil || edition > max(l.Edition, directory.AutomaticEdition) {
@@ -37,9 +37,8 @@ func (r *Repository) Tip(ctx context.Context, l *branch.Ledger, b ref.Branch) (b
 	return accepted, nil
 }
 
-// ShowAccepted moves branches of NetworkRemote to the heads that the delegates have accepted. A node sets
-// them again when it starts, and nobody undoes them by hand, so there is no entry in the operation log, and a
-// crash may leave the old heads.
+// SetAcceptedHeads moves the branches of NetworkRemote. It bypasses the operation log, and a crash may leave
+// the old heads: a node sets them again when it starts, and they are never undone.
 func (r *Repository) ShowAccepted(ctx context.Context, edits []RefEdit[ref.RemoteBranch]) error {
 	if len(edits) == 0 {
 		return nil
@@ -51,7 +50,7 @@ func (r *Repository) ShowAccepted(ctx context.Context, edits []RefEdit[ref.Remot
 	defer unlock()
 	return r.Together(ctx, func() error {
 		for _, e := range edits {
-			if err := move(ctx, e, r.Refs.ShowRemoteBranch, r.Refs.DeleteRemoteBranch); err != nil {
+			if err := applyRefEdit(ctx, e, r.Refs.ShowRemoteBranch, r.Refs.DeleteRemoteBranch); err != nil {
 				return err
 			}
 		}
@@ -76,7 +75,7 @@ func (r *Repository) CurrentBranch(ctx context.Context) (ref.Branch, error) {
 	return b, err
 }
 
-// PreviousHead returns the branch or tag that was checked out before the present one.
+// PreviousHead returns the branch or tag that was checked out before the current one.
 func (r *Repository) PreviousHead(ctx context.Context) (ref.Name, error) {
 	for entry, err := range r.Log.List(ctx) {
 		if err != nil {
@@ -93,7 +92,7 @@ func (r *Repository) PreviousHead(ctx context.Context) (ref.Name, error) {
 	return "", fmt.Errorf("%w: nothing else was checked out before", ErrNoRevision)
 }
 
-// CheckedOut returns the head of the branch, or the block of the tag, that is checked out.
+// CheckedOut returns the block that HEAD points to.
 func (r *Repository) CheckedOut(ctx context.Context) (object.Hash, error) {
 	var at object.Hash
 	err := r.Steady(ctx, func() error {
@@ -106,7 +105,7 @@ func (r *Repository) CheckedOut(ctx context.Context) (object.Hash, error) {
 	return at, err
 }
 
-// headOf returns the newest block of a branch, or the block of a tag.
+// headOf returns the block of the branch or tag that h names.
 func (r *Repository) headOf(ctx context.Context, h ref.Head) (object.Hash, error) {
 	if h.Tag != "" {
 		t, err := r.Refs.Tag(ctx, h.Tag)
@@ -116,8 +115,8 @@ func (r *Repository) headOf(ctx context.Context, h ref.Head) (object.Hash, error
 	return b.Head, err
 }
 
-// BranchHeads returns the heads of all branches, the repository's own and then those of remotes. With an
-// error it returns those that can be read.
+// BranchHeads returns the heads of the local branches, followed by those of the remote-tracking branches. If
+// it fails, it still returns the heads that it could read.
 func (r *Repository) BranchHeads(ctx context.Context) (heads []object.Hash, err error) {
 	own, err := r.Refs.Branches(ctx)
 	for _, b := range own {
@@ -130,14 +129,14 @@ func (r *Repository) BranchHeads(ctx context.Context) (heads []object.Hash, err 
 	return heads, cmp.Or(err, failed)
 }
 
-// Present is what is checked out, read at one point in time.
+// CheckoutState is a consistent snapshot of HEAD, its branch and the branch's pending transactions.
 type Present struct {
 	Head    ref.Head
 	Branch  ref.Branch      // zero if a tag is checked out
-	Pending *branch.Pending // on the branch; nil if there are none
+	Pending *branch.Pending // nil if no transactions are pending
 }
 
-// Present returns what is checked out.
+// CheckoutState returns a snapshot of the current checkout.
 func (r *Repository) Present(ctx context.Context) (Present, error) {
 	var p Present
 	err := r.Steady(ctx, func() (err error) {
@@ -155,7 +154,7 @@ func (r *Repository) Present(ctx context.Context) (Present, error) {
 	return p, err
 }
 
-// IsAncestor says whether block is head or one of its ancestors.
+// IsAncestor reports whether block is head or an ancestor of head.
 func (r *Repository) IsAncestor(ctx context.Context, block, head object.Hash) (bool, error) {
 	if block == head {
 		return true, nil

@@ -16,19 +16,18 @@ import (
 	"aergo/repo/ref"
 )
 
-// IntentFile holds the intent of the operation that is being made: a write-ahead log of one entry.
+// IntentFile is a write-ahead log with a single entry.
 //
-// An operation changes several files, and must change all of them or none. So it first
-// writes the entry that it will append to the operation log: eight hex digits, the CRC-32C of
-// the rest, a space, and the entry as JSON. The operation has happened once its entry is in the
-// log. An intent without an entry in the log belongs to an operation that was stopped; the next
-// operation rolls it back.
+// An operation changes several files, and must change all or none. So it first writes here the entry that it
+// will later append to the operation log. The format is the CRC-32C of the JSON as eight hex digits, a space,
+// and the entry as JSON. The operation is committed once its entry is in the log. An intent that is missing
+// from the log belongs to an interrupted operation, which the next operation rolls back.
 const IntentFile = "intent"
 
-// maxIntentBytes bounds the size of an intent, which is a line of the log.
+// maxIntentBytes limits the size of an intent to that of a log line.
 const maxIntentBytes = oplog.LineMaxBytes
 
-// writeIntent writes the intent, durably.
+// writeIntent writes entry to IntentFile and syncs it.
 func (r *Repository) writeIntent(entry *oplog.Entry) error {
 	text, err := json.Marshal(entry)
 	if err != nil {
@@ -56,8 +55,8 @@ func checksum(text []byte) string {
 	return fmt.Sprintf("%08x", crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli)))
 }
 
-// clearIntent empties the file. That need not be durable, since the log has the entry or the changes have
-// been rolled back.
+// clearIntent truncates IntentFile. It needs no sync and ignores errors: either the log has the entry, or the
+// change has been rolled back and a second rollback is harmless.
 func (r *Repository) clearIntent() {
 	if f, err := r.FS.OpenFile(IntentFile, os.O_RDWR, 0); err == nil {
 		_ = f.Truncate(0)
@@ -65,9 +64,9 @@ func (r *Repository) clearIntent() {
 	}
 }
 
-// interrupted returns the operation that has an intent and no entry in the log, nil if there
-// is none.
-func (r *Repository) interrupted(ctx context.Context) (*oplog.Entry, error) {
+// unfinishedOperation returns the intent if it is not in the log yet, and nil otherwise. The operation is
+// either still running or was interrupted.
+func (r *Repository) unfinishedOperation(ctx context.Context) (*oplog.Entry, error) {
 	info, err := r.FS.Stat(IntentFile)
 	if err != nil || info.Size() == 0 {
 		return nil, Ignore(err, os.ErrNotExist)
@@ -79,7 +78,7 @@ func (r *Repository) interrupted(ctx context.Context) (*oplog.Entry, error) {
 	sum, text, _ := strings.Cut(string(data), " ")
 	var entry oplog.Entry
 	if sum != checksum([]byte(text)) {
-		return nil, nil // it was not written whole, so nothing had been changed yet
+		return nil, nil // a torn write, so the operation had not changed anything yet
 	}
 	if err := oplog.CheckVersion([]byte(text)); err != nil {
 		return nil, fmt.Errorf("%s: %w", IntentFile, err)
@@ -94,13 +93,13 @@ func (r *Repository) interrupted(ctx context.Context) (*oplog.Entry, error) {
 	return &entry, nil
 }
 
-// Recover rolls back an operation that was stopped, if there is one. The caller holds the lock.
+// Recover rolls back an interrupted operation, if there is one. The caller must hold the lock.
 func (r *Repository) Recover(ctx context.Context) error {
-	entry, err := r.interrupted(ctx)
+	entry, err := r.unfinishedOperation(ctx)
 	if err != nil || entry == nil {
 		return err
 	}
-	if err := r.rollBack(ctx, entry); err != nil {
+	if err := r.undoIntent(ctx, entry); err != nil {
 		return fmt.Errorf("take back %s, which was stopped: %w", entry.Verb, err)
 	}
 	r.abandoned.Store(0)
@@ -108,8 +107,8 @@ func (r *Repository) Recover(ctx context.Context) error {
 	return nil
 }
 
-// rollBack restores all refs and pools that an operation may have changed.
-func (r *Repository) rollBack(ctx context.Context, entry *oplog.Entry) error {
+// undoIntent restores every ref and pool that entry lists, whether or not it has been changed yet.
+func (r *Repository) undoIntent(ctx context.Context, entry *oplog.Entry) error {
 	ctx = context.WithoutCancel(ctx)
 	var errs []error
 	for _, ch := range entry.Refs {
@@ -125,8 +124,8 @@ func (r *Repository) rollBack(ctx context.Context, entry *oplog.Entry) error {
 	return errors.Join(errs...)
 }
 
-// SetRecorded sets a ref, or the configuration, to its state before a change, whatever it is now. The caller
-// holds the lock.
+// RestoreRef sets a ref, or the configuration, to ch.Before, regardless of its current value. The caller must
+// hold the lock.
 func (r *Repository) SetRecorded(ctx context.Context, ch oplog.Change) error {
 	refs := r.Refs
 	switch kind, _, _ := strings.Cut(ch.Name, "/"); kind {
@@ -154,7 +153,7 @@ func (r *Repository) SetRecorded(ctx context.Context, ch oplog.Change) error {
 	return fmt.Errorf("%w: unknown kind of ref", oplog.ErrDamaged)
 }
 
-// restore sets a ref to its record before a change, if the change has been made.
+// restore implements RestoreRef for one kind of ref. It writes nothing if the ref already has the old value.
 func restore[T comparable](ctx context.Context, ch oplog.Change,
 	set func(context.Context, T, T) error, remove func(context.Context, T) error, get func(T) (T, error)) error {
 	before, after, err := decodeChange[T](ch)
@@ -165,7 +164,7 @@ func restore[T comparable](ctx context.Context, ch oplog.Change,
 	if err = Ignore(err, ref.ErrNotFound); err != nil || now == before {
 		return err
 	}
-	return move(ctx, RefEdit[T]{now, before}, set, remove)
+	return applyRefEdit(ctx, RefEdit[T]{now, before}, set, remove)
 }
 
 func (r *Repository) restorePool(ch oplog.Change) error {

@@ -18,7 +18,7 @@ import (
 	"aergo/table"
 )
 
-// Store has the objects of a repository. It is a *store.Disk, which documents the methods, or is built on
+// Store holds the objects of a repository. It is a *store.Disk, which documents the methods, or a wrapper of
 // one.
 type Store interface {
 	store.Store
@@ -32,8 +32,8 @@ type Store interface {
 	Repair(ctx context.Context) (store.Repaired, error)
 }
 
-// OpenStore opens the object store when it is first needed, which for many commands is never. The caller
-// holds opening, or is the only user of the repository.
+// OpenStore opens the object store on first use; many commands never need it. The caller must hold r.storeMu
+// or be the only user of the repository.
 func (r *Repository) OpenStore() (Store, error) {
 	if r.Store != nil {
 		return r.Store, nil
@@ -46,7 +46,7 @@ func (r *Repository) OpenStore() (Store, error) {
 		return nil, err
 	}
 	opts := r.packs
-	opts.Named = r.namesIn
+	opts.Named = r.findTailReference
 	opts.Columns = r.Config().Version >= editionVersion
 	disk, err := r.opener.Opts.Objects(r.opener, packs, opts)
 	if err != nil {
@@ -56,8 +56,7 @@ func (r *Repository) OpenStore() (Store, error) {
 	return disk, r.LoadErasures(context.Background())
 }
 
-// Object returns the bytes of an object, whose hash has been checked; ErrNoObject if it is not here. The
-// caller must not change them.
+// Object returns the verified bytes of an object, or fails with ErrNoObject. The caller must not modify them.
 func (r *Repository) Object(ctx context.Context, h object.Hash) ([]byte, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -70,10 +69,10 @@ func (r *Repository) Object(ctx context.Context, h object.Hash) ([]byte, error) 
 	return data, err
 }
 
-// Chain returns the blocks of the repository for reading. Unlike Ledger it does not load the Directory.
+// Chain returns read access to the blocks. Unlike Ledger, it does not load the Directory.
 func (r *Repository) Chain() (branch.Chain, error) {
-	r.opening.Lock()
-	defer r.opening.Unlock()
+	r.storeMu.Lock()
+	defer r.storeMu.Unlock()
 	disk, err := r.OpenStore()
 	if err != nil {
 		return branch.Chain{}, err
@@ -81,13 +80,13 @@ func (r *Repository) Chain() (branch.Chain, error) {
 	return branch.Chain{Objects: r.Reader(disk)}, nil
 }
 
-// Ledger returns the blocks of the repository, with all that executing them takes, under its newest
-// Directory.
+// Ledger returns a ledger that reads, executes and makes blocks under the repository's newest Directory and
+// current edition. The result is cached until either changes.
 func (r *Repository) Ledger(ctx context.Context) (*branch.Ledger, error) {
-	r.opening.Lock()
-	defer r.opening.Unlock()
+	r.storeMu.Lock()
+	defer r.storeMu.Unlock()
 	head := r.Config().DirectoryHead()
-	if l := r.Loaded(); l != nil && l.Directory.ID == head && r.isOfEdition(l) {
+	if l := r.Loaded(); l != nil && l.Directory.ID == head && r.hasCurrentEdition(l) {
 		return l, nil
 	}
 	disk, err := r.OpenStore()
@@ -98,21 +97,21 @@ func (r *Repository) Ledger(ctx context.Context) (*branch.Ledger, error) {
 	if err != nil {
 		return nil, err
 	}
-	edition := r.edition(dir, nil)
+	edition := r.editionFor(dir, nil)
 	if dir.Upstream != nil && edition < r.AutomaticEdition() {
-		edition = r.edition(dir, r.cited(ctx, disk))
+		edition = r.editionFor(dir, r.citedDirectories(ctx, disk))
 	}
 	l := r.newLedger(disk, dir, edition)
-	r.loaded.Store(l)
+	r.ledger.Store(l)
 	return l, nil
 }
 
-// Loaded returns the ledger that this caller has used last, nil if it has used none.
-func (r *Repository) Loaded() *branch.Ledger { return r.loaded.Load() }
+// Loaded returns the cached result of Ledger, or nil if there is none.
+func (r *Repository) Loaded() *branch.Ledger { return r.ledger.Load() }
 
-// NewLedger returns a ledger that reads from a store and makes blocks under a Directory.
+// NewLedger returns a ledger that reads from disk and makes blocks under dir.
 func (r *Repository) NewLedger(disk store.Store, dir *directory.Directory) *branch.Ledger {
-	return r.newLedger(disk, dir, r.edition(dir, nil))
+	return r.newLedger(disk, dir, r.editionFor(dir, nil))
 }
 
 func (r *Repository) newLedger(disk store.Store, dir *directory.Directory, edition uint64) *branch.Ledger {
@@ -127,18 +126,16 @@ func (r *Repository) newLedger(disk store.Store, dir *directory.Directory, editi
 	return l
 }
 
-// networkCacheBytes bounds the nodes of states and accounts that a node of a network keeps from
-// one block to the next.
+// networkCacheBytes limits the cache of tree nodes that a member of a network reuses from block to block.
 const networkCacheBytes = 64 << 20
 
-// runtimes are those of the editions, one for all blocks of each.
+// runtimes holds one runtime per edition, shared by all its blocks.
 type runtimes struct {
 	first  *table.Runtime
 	second *vm.Runtime
 	newest *vm.Runtime
 }
 
-// runtimeOf returns the runtime of an edition.
 func (r *Repository) runtimeOf(edition uint64) branch.Runtime {
 	all := Shared(r, func(*Repository) *runtimes { return &runtimes{table.RuntimeOf(0), vm.Of(1), vm.New()} })
 	switch edition {
@@ -150,7 +147,7 @@ func (r *Repository) runtimeOf(edition uint64) branch.Runtime {
 	return all.newest
 }
 
-// compileLogic compiles the merge logic that a branch names.
+// compileLogic compiles a branch's merge logic.
 func compileLogic(m branch.MergeLogic) (branch.Logic, error) {
 	resolver, err := sql.CompileIn(m.Language, m.Source)
 	if err != nil {
@@ -171,8 +168,9 @@ func (r *Repository) Signer(ctx context.Context, name string) (branch.Signer, er
 	return branch.Signer{Identity: object.Identity{Key: priv.Public(), Name: name}, Private: priv}, nil
 }
 
-// Sealer loads the key that signs the blocks made here on branches: the delegate's or, if the caller lacks
-// that, the caller's own, provided that the Directory lets it seal. Otherwise the error is that of Delegate.
+// Sealer loads the key that signs new blocks on branches. It prefers the key that Delegate returns. Outside a
+// network it falls back to the caller's own key, if the Directory allows that key to seal blocks. If neither
+// is usable, it returns the error of Delegate.
 func (r *Repository) Sealer(ctx context.Context, l *branch.Ledger) (branch.Signer, error) {
 	s, err := r.Delegate(ctx, l)
 	if l.Directory.Network() != nil || !errors.Is(err, key.ErrNoKey) && !errors.Is(err, ErrNotPermitted) {
@@ -186,18 +184,18 @@ func (r *Repository) Sealer(ctx context.Context, l *branch.Ledger) (branch.Signe
 	return s, err
 }
 
-// Delegate loads the key that may seal every block here, those of the Directory included: that of the
-// Directory's owner or, in a network, that of a candidate.
+// Delegate loads the key that may seal any block, including blocks of the Directory: the owner's key or, in a
+// network, a candidate's.
 func (r *Repository) Delegate(ctx context.Context, l *branch.Ledger) (branch.Signer, error) {
 	if err := r.MayExecute(); err != nil {
 		return branch.Signer{}, err
 	}
-	r.opening.Lock()
+	r.storeMu.Lock()
 	name := r.Config().Owner
-	r.opening.Unlock()
+	r.storeMu.Unlock()
 	s, err := r.Signer(ctx, name)
 	if errors.Is(err, key.ErrNoKey) && r.Lower != nil {
-		s, err = r.Lower.Signer(ctx, name) // a delegate signs the blocks that others ask for, too
+		s, err = r.Lower.Signer(ctx, name) // a delegate also signs blocks on behalf of other callers
 	}
 	if err != nil {
 		return branch.Signer{}, fmt.Errorf("owner's key: %w", err)

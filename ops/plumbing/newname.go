@@ -12,8 +12,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// CheckNewName checks the name of a new branch or tag. Beyond the rules of ref.ParseName, it must not look
-// like a branch of a remote, and all delegates of a network must understand it.
+// CheckNewName validates the name of a new branch or tag. In addition to the rules of ref.ParseName, the name
+// must not look like a remote-tracking branch, and all delegates of a network must support it.
 func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
 	if err := name.Check(); err != nil {
 		return err
@@ -27,7 +27,7 @@ func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
 	if !slash {
 		return nil
 	}
-	remotes, err := r.Refs.Remotes(ctx) // those that have pushed to this folder, too
+	remotes, err := r.Refs.Remotes(ctx) // includes repositories that have pushed here
 	if err != nil {
 		return err
 	}
@@ -41,6 +41,6 @@ func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
 	return err
 }
 
-// KnowsSlashes says whether everybody who runs the repository understands names with a slash. The edition of
-// a network shows which version its delegates have.
+// SupportsSlashes reports whether every node that runs the repository supports ref names with a slash. It
+// infers the delegates' version from the network's edition.
 func KnowsSlashes(l *branch.Ledger) bool { return editions.Of(l.Directory.Edition()).SlashInNames }

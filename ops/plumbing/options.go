@@ -17,48 +17,46 @@ import (
 	"aergo/repo/store"
 )
 
-// Options are the identity, the clock, the locks and the callbacks with which a caller opens a repository.
+// Options configure one handle of a repository: the caller's identity, clock, locks and callbacks.
 type Options struct {
 	// Keys holds the identities that can sign.
 	Keys *key.Keyring
-	// Identity names the identity that signs unless a request names another one.
+	// Identity is the name of the default signer.
 	Identity string
-	// Clock tells the time; nil is the system's.
+	// Clock returns the current time. The default is time.Now.
 	Clock func() time.Time
-	// Random is the source of nonces; nil is the system's.
+	// Random is the source of nonces. The default is crypto/rand.
 	Random io.Reader
-	// Workers is the number of processors to use; 0 is all.
+	// Workers is the number of processors to use. The default is all.
 	Workers int
-	// Lock makes changes by several processes wait for each other; nil is a lock within
-	// this process.
+	// Lock serializes changes across processes. The default locks only within this process.
 	Lock lock.Lock
-	// MempoolLock makes processes that accept submissions wait for each other; nil is a lock
-	// within this process. It must not be the same as Lock.
+	// MempoolLock serializes the acceptance of submissions across processes. The default locks only within
+	// this process. It must differ from Lock.
 	MempoolLock lock.Lock
 	// Waiting is called once when another process holds the lock, with a description of that
 	// process.
 	Waiting func(holder string)
-	// Note is called with each line that the user should see; nil drops them.
+	// Note, if not nil, is called with each line that the user should see.
 	Note func(line string)
-	// Changed is called after each operation, by any caller, that has changed refs, pending transactions or
-	// the Directory. Only the options that opened the repository count. It must not block, and may be nil.
+	// Changed, if not nil, is called after each operation that changed refs, pending transactions or the
+	// Directory, through any handle. It must not block. As ignores it.
 	Changed func()
-	// Room is asked before the repository grows, with the number of bytes that are not in its folder yet, and
-	// refuses with an error that wraps ErrQuota. Only the options that opened the repository count. It may be
-	// nil.
+	// Room, if not nil, enforces a quota. It is called before the repository grows, with the number of bytes
+	// that are not in its folder yet, and refuses with an error that wraps ErrQuota. As ignores it.
 	Room func(moreBytes int64) error
-	// Progress is called now and then during long work; it may be nil.
+	// Progress, if not nil, is called periodically during long operations.
 	Progress func(Progress)
-	// DerivedPath is a folder of the operating system for data that can be derived
-	// again, such as indexes; empty for none. It is opened when it is first needed.
+	// DerivedPath is an optional operating system folder for data that can be rebuilt, such as indexes. It is
+	// opened on first use.
 	DerivedPath string
-	// OpenPath opens another repository on this machine, by the path of its folder or of
-	// the folder that it serves. The caller closes it. If it is nil, no path can be opened.
+	// OpenPath opens another repository on this machine, given its folder or its working folder. The caller
+	// closes the result. If OpenPath is nil, paths cannot be opened.
 	OpenPath func(ctx context.Context, path string) (*Repository, error)
-	// Dial opens a repository elsewhere, by an address with a scheme, such as
-	// aergo://host:port/name. The caller closes it. If it is nil, no address can be opened.
+	// Dial connects to a repository by URL, such as aergo://host:port/name. The caller closes the result. If
+	// Dial is nil, URLs cannot be opened.
 	Dial func(ctx context.Context, address string) (exchange.Remote, error)
-	// Edition is the one that Init begins with, and caps automatic upgrades; nil is NewEdition.
+	// Edition is the edition that Init uses, and the limit for automatic upgrades. The default is NewEdition.
 	Edition *uint64
 	// Who and Args describe the command in the operation log.
 	Who  string
@@ -68,17 +66,17 @@ type Options struct {
 	Command string
 	// Daemon marks the changes as the work of a daemon, which Undo refuses to take back.
 	Daemon bool
-	// Packs configures the object store; its zero value is good for most.
+	// Packs configures the object store. The zero value suits most uses.
 	Packs store.Options
-	// Objects opens the store of objects on the folder of packs. nil is store.Open, which does not find long
-	// values in volumes.
+	// Objects opens the object store in the packs folder. The default is store.Open, which cannot read long
+	// values from volumes.
 	Objects func(r *Repository, packs billy.Filesystem, opts store.Options) (Store, error)
-	// Limits are those of Limits that differ from the defaults.
+	// Limits overrides the default limits.
 	Limits Limits
 }
 
-// packsCacheBytes is for frames that will soon be read again. Code that reads trees repeatedly has a
-// state.Cache.
+// packsCacheBytes is the default size of the store's frame cache. It can be small, because code that reads
+// trees repeatedly has a state.Cache.
 const packsCacheBytes = 32 << 20
 
 // packsFrameBytes makes tables 2 % smaller than the default of package store does. Reading scattered rows
@@ -122,28 +120,28 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Limits bound the memory and the work that others can cost a repository. A field that is 0 has its
-// default, which is good for all but tests.
+// Limits bound the memory and work that other parties can impose on a repository. A zero field selects the
+// default; only tests need other values.
 type Limits struct {
-	// RelayedBytes bounds the batches that other nodes have accepted and that are kept in memory.
+	// RelayedBytes limits the memory for batches that other nodes have accepted.
 	RelayedBytes int
-	// PoolBytes bounds the batches that are accepted for a branch and in no block yet.
+	// PoolBytes limits the accepted batches of one branch that are not in a block yet.
 	PoolBytes int
-	// Together bounds the submissions that share one write.
+	// Together limits the number of submissions that share one write.
 	Together int
-	// TurnBlocks is how many blocks a delegate may add to one branch in one turn. All delegates refuse
-	// more, so they have to agree on it: consensus/directorytree/FORMAT.md names the number.
+	// TurnBlocks is the number of blocks that a delegate may add to one branch in one turn. Delegates reject
+	// more, so they must all use the same value; see consensus/directorytree/FORMAT.md.
 	TurnBlocks int
-	// HeldTrees is how many of the delegates' newest trees are safe from garbage collection.
+	// HeldTrees is the number of the delegates' most recent trees that garbage collection retains.
 	HeldTrees int
-	// SandboxUses is how often the sandbox of a delegate moves to another tree before it is rebuilt, since
-	// its operation log, which nobody reads, grows.
+	// SandboxUses is the number of trees for which a delegate reuses its sandbox. It is then rebuilt, because
+	// its operation log keeps growing.
 	SandboxUses int
-	// IndexedBlocks is how many blocks enter the transaction index in one write.
+	// IndexedBlocks is the number of blocks that are added to the transaction index in one write.
 	IndexedBlocks int
-	// FinalityBytes bounds the proof that a block is final: a larger one could not be read back.
+	// FinalityBytes limits the size of a finality proof. A larger proof could not be read back.
 	FinalityBytes int
-	// Patience is how long a reader that cannot get the lock waits for an operation in progress.
+	// Patience is the longest that a reader waits for an operation in progress.
 	Patience time.Duration
 }
 

@@ -12,24 +12,26 @@ import (
 	"aergo/repo/ref"
 )
 
-// lower is the repository below an overlay.
-type lower struct {
+// overlayBase is the repository on top of which an overlay was made.
+type overlayBase struct {
 	*Repository
 	// Heads returns the heads of the overlay's branches, without reading its refs.
 	Heads func(ctx context.Context, l *branch.Ledger) ([]DatedBlock, error)
 }
 
-// DatedBlock names a block and the time at which it was made.
+// A DatedBlock is the ID and timestamp of a block.
 type DatedBlock struct {
 	ID         object.Hash
 	TimeMillis uint64
 }
 
-// Overlay returns a repository that has its refs, its configuration and its operation log in fs, a folder
-// without branches, and shares objects, caches and workers with this one. heads returns the heads of the
-// overlay's branches. The overlay need not be closed.
+// Overlay returns a scratch repository that shares objects, caches and workers with r, but has its own refs,
+// configuration and operation log in fs. Delegates use overlays to try out changes that are not final.
+//
+// fs must contain no branches. heads returns the heads of the overlay's branches. The overlay need not be
+// closed.
 func (r *Repository) Overlay(ctx context.Context, fs billy.Filesystem, heads func(context.Context, *branch.Ledger) ([]DatedBlock, error)) (*Repository, error) {
-	if _, err := r.Ledger(ctx); err != nil { // opens the store that both share
+	if _, err := r.Ledger(ctx); err != nil { // opens the store, which the overlay shares
 		return nil, err
 	}
 	refsFS, err := fs.Chroot(RefsFolder)
@@ -38,7 +40,7 @@ func (r *Repository) Overlay(ctx context.Context, fs billy.Filesystem, heads fun
 	}
 	out := &Repository{Opts: r.Opts, borrowed: true, shared: &shared{
 		FS: fs, Refs: ref.NewObserved(refsFS), Log: oplog.New(fs, OperationsFile), Workers: r.Workers, packs: r.packs,
-		Directories: r.Directories, keys: r.keys, Store: r.Store, Lower: &lower{r, heads},
+		Directories: r.Directories, keys: r.keys, Store: r.Store, Lower: &overlayBase{r, heads},
 	}}
 	out.opener = out
 	out.nodeCache.Store(r.nodeCache.Load())

@@ -16,41 +16,39 @@ import (
 )
 
 var (
-	// ErrBeyond says that a block lies beyond the boundary of a shallow clone.
+	// ErrBeyond means that a block lies beyond the boundary of a shallow clone.
 	ErrBeyond = problem.New("repo.beyond", "beyond the depth of this clone")
-	// ErrOtherTable says that a filtered clone has no rows of this table.
+	// ErrOtherTable means that a filtered clone does not include a table.
 	ErrOtherTable = problem.New("repo.other-table", "not among the tables of this clone")
-	// ErrLeftOut says that a filtered clone lacks an object from which blocks were made, such as a
-	// transaction.
+	// ErrLeftOut means that a filtered clone omits an input of a block, such as a transaction.
 	ErrLeftOut = problem.New("repo.left-out", "left out by the filter of this clone")
-	// ErrFiltered says that a filtered clone executes no transactions and makes no blocks, since that
-	// takes all tables.
+	// ErrFiltered means that a filtered clone cannot execute transactions or make blocks, which needs all
+	// tables.
 	ErrFiltered = problem.New("repo.filtered", "a filtered clone cannot make changes")
-	// ErrDepth says that a depth is 0.
+	// ErrDepth means that a depth of 0 was requested.
 	ErrDepth = problem.New("repo.depth", "a depth is 1 or more")
-	// ErrRemotePartial says that the remote is a partial clone and lacks objects that are needed.
+	// ErrRemotePartial means that the remote is a partial clone and lacks required objects.
 	ErrRemotePartial = problem.New("repo.remote-partial", "the other side is a partial clone")
 )
 
-// Partial says which part of a history a clone has. The headers of all blocks are always
-// there, down to the roots.
+// Partial describes the part of the history that a partial clone has. Every clone has the headers of all
+// blocks.
 //
-// A shallow clone has whole blocks from its heads back to a boundary, a set of blocks of
-// which it has the header, the state and the account. They are where execution begins again;
-// before them there are headers only.
+// A shallow clone has complete blocks from its heads back to a boundary. For each boundary block it has the
+// header, the state and the verdict tree, which is enough to execute later blocks. For earlier blocks it has
+// only headers.
 //
-// A filtered clone has the rows of some tables only: of each state the nodes that prove
-// those, and of each batch the record without its transactions. It can execute nothing.
+// A filtered clone has only the state nodes that prove the rows of some tables, and batch records without
+// their transactions. It cannot execute anything.
 type Partial struct {
-	Boundary []object.Hash `json:"boundary"` // ascending
-	Tables   []string      `json:"tables"`   // ascending; none for all
+	Boundary []object.Hash `json:"boundary"` // sorted
+	Tables   []string      `json:"tables"`   // sorted; empty means all tables
 }
 
-// maxBoundary bounds the blocks of a boundary: each branch and each absorbed head may need
-// one.
+// maxBoundary limits the number of boundary blocks. Each branch and each merged head may need one.
 const maxBoundary = 1 << 13
 
-// check fails with ErrFormat for a value that no clone can have written.
+// check validates a Partial that was read from the configuration.
 func (p *Partial) check() error {
 	if p == nil {
 		return nil
@@ -66,7 +64,7 @@ func (p *Partial) check() error {
 	return CheckTables(p.Tables)
 }
 
-// CheckTables checks the names of a filter, which ascend.
+// CheckTables checks that the table names of a filter are valid, sorted and unique.
 func CheckTables(tables []string) error {
 	for i, name := range tables {
 		if err := rowkey.CheckTable(name); err != nil {
@@ -79,8 +77,8 @@ func CheckTables(tables []string) error {
 	return nil
 }
 
-// Rows returns the keys of the state that a filtered clone has: all but the rows of other
-// tables. It is nil for a clone of all tables.
+// Rows returns the key ranges that a filtered clone has, which are everything except the rows of other
+// tables. It returns nil if the clone is not filtered.
 func (p *Partial) Rows() []state.Span {
 	if p == nil || len(p.Tables) == 0 {
 		return nil
@@ -104,7 +102,7 @@ func (p *Partial) BoundarySet() map[object.Hash]bool {
 	return out
 }
 
-// Boundary returns the blocks at which a walk over the history ends, nil if the clone has all of it.
+// Boundary returns the blocks at which history walks must stop, or nil if the clone is not shallow.
 func (r *Repository) Boundary() map[object.Hash]bool {
 	if boundary := r.Lacking().BoundarySet(); len(boundary) > 0 {
 		return boundary
@@ -112,7 +110,7 @@ func (r *Repository) Boundary() map[object.Hash]bool {
 	return nil
 }
 
-// With returns p with another boundary, nil if the clone then lacks nothing.
+// With returns a copy of p with another boundary, or nil if the clone is then complete.
 func (p *Partial) With(boundary map[object.Hash]bool) (*Partial, error) {
 	next := Partial{Boundary: slices.SortedFunc(maps.Keys(boundary), object.Hash.Compare)}
 	if p != nil {
@@ -127,14 +125,14 @@ func (p *Partial) With(boundary map[object.Hash]bool) (*Partial, error) {
 	return &next, nil
 }
 
-// Lacking returns the part of the history to which this clone is restricted, nil if it has all of it. The
-// caller must not change the result.
-func (r *Repository) Lacking() *Partial { return r.settings.Load().Partial }
+// Partial returns the restrictions of a partial clone, or nil for a complete repository. The caller must not
+// modify the result.
+func (r *Repository) Lacking() *Partial { return r.config.Load().Partial }
 
-// IsFiltered says whether this clone has the rows of some tables only.
+// IsFiltered reports whether the repository is a filtered clone.
 func (r *Repository) IsFiltered() bool { return r.Lacking().Rows() != nil }
 
-// MayExecute fails with ErrFiltered in a filtered clone.
+// CheckCanExecute fails with ErrFiltered in a filtered clone.
 func (r *Repository) MayExecute() error {
 	if r.IsFiltered() {
 		return fmt.Errorf("%w: it has %s only", ErrFiltered, tableList(r.Lacking().Tables))
@@ -149,7 +147,7 @@ func tableList(names []string) string {
 	return fmt.Sprintf("%d tables", len(names))
 }
 
-// MayRead fails with ErrOtherTable for a table whose rows a filtered clone lacks.
+// CheckCanRead fails with ErrOtherTable if the table is excluded by the clone's filter.
 func (r *Repository) MayRead(tableName string) error {
 	p := r.Lacking()
 	if p.Rows() == nil || slices.Contains(p.Tables, tableName) {
@@ -158,13 +156,14 @@ func (r *Repository) MayRead(tableName string) error {
 	return fmt.Errorf("table %q: %w", tableName, ErrOtherTable)
 }
 
-// Reader wraps the repository's objects, so that an object that a partial clone lacks is not reported as
-// damage.
+// Reader wraps objects so that an object missing from a partial clone is reported as ErrBeyond or ErrLeftOut
+// rather than as damage.
 func (r *Repository) Reader(objects store.Reader) store.Reader {
 	return partialReader{objects, r}
 }
 
-// partialReader explains why an object is missing.
+// partialReader is the result of Repository.Reader. It also retries a read if another process has just erased
+// the object.
 type partialReader struct {
 	store.Reader
 	repo *Repository
@@ -206,7 +205,7 @@ func (p partialReader) explain(h object.Hash, err error) error {
 	return &lackingError{h, ErrBeyond}
 }
 
-// partialWriter is a writer of a partial clone. It explains why an object is missing, as its readers do.
+// partialWriter reports missing objects in the same way as partialReader.
 type partialWriter struct {
 	store.Writer
 	reader partialReader
@@ -226,7 +225,7 @@ func (p partialWriter) PutPacked(kind object.Kind, h object.Hash, packed []byte,
 	return store.ErrRefused
 }
 
-// lackingError says that a partial clone lacks an object, and why.
+// A lackingError reports an object that a partial clone does not have, and the reason.
 type lackingError struct {
 	hash object.Hash
 	why  error
@@ -235,7 +234,7 @@ type lackingError struct {
 func (e *lackingError) Error() string   { return fmt.Sprintf("object %s: %v", e.hash.Short(), e.why) }
 func (e *lackingError) Unwrap() []error { return []error{e.why, store.ErrNotFound} }
 
-// IsLacking says whether an error is about data that a partial clone lacks.
+// IsLacking reports whether err is caused by data that a partial clone does not have.
 func IsLacking(err error) bool {
 	return errors.Is(err, ErrBeyond) || errors.Is(err, ErrLeftOut) || errors.Is(err, ErrOtherTable)
 }
@@ -245,7 +244,7 @@ func BeyondError(b branch.Block) error {
 	return fmt.Errorf("block %s at height %d: %w", b.ID.Short(), b.Height, ErrBeyond)
 }
 
-// SetBoundary gives a shallow clone another boundary as part of the change.
+// SetBoundary replaces the boundary of a shallow clone as part of the change.
 func (c *Change) SetBoundary(boundary map[object.Hash]bool) error {
 	if maps.Equal(boundary, c.Repo.Lacking().BoundarySet()) {
 		return nil

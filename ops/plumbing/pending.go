@@ -14,13 +14,13 @@ import (
 	"aergo/repo/ref"
 )
 
-// PendingJournal returns the files of a branch's pool: the transactions that wait for a commit.
+// PendingJournal returns the journal that stores a branch's pool, that is, its pending transactions.
 func (r *Repository) PendingJournal(name ref.Name) *journal.Journal {
 	return journal.New(r.FS, path.Join(PoolsFolder, name.File()))
 }
 
-// LoadPending reads the pool of a branch, as of the branch's head. A pool that a commit has sealed
-// keeps its Sealed only if that commit has moved the branch.
+// LoadPending reads the pool of b. The result has Sealed set only if b contains the commit that sealed the
+// pool.
 func (r *Repository) LoadPending(ctx context.Context, b ref.Branch) (journal.Contents, error) {
 	c, err := r.PendingJournal(b.Name).Load()
 	if err != nil {
@@ -32,14 +32,14 @@ func (r *Repository) LoadPending(ctx context.Context, b ref.Branch) (journal.Con
 			return c, err
 		}
 		if !committed {
-			// The commit stopped before its branch moved: the transactions are pending still.
+			// The commit was interrupted before the branch moved, so the transactions are still pending.
 			c.Sealed = nil
 		}
 	}
 	return c, nil
 }
 
-// PendingIn returns the transactions that wait in a pool, nil if there are none.
+// PendingIn returns the pending transactions in c, or nil if there are none.
 func PendingIn(c journal.Contents) *branch.Pending {
 	if c.Pending == nil || c.Sealed != nil || c.Pending.Count() == 0 {
 		return nil
@@ -47,8 +47,7 @@ func PendingIn(c journal.Contents) *branch.Pending {
 	return c.Pending
 }
 
-// PendingOrNew returns the transactions that wait in a pool, or an empty list of them on the branch's
-// head.
+// PendingOrNew returns the pending transactions in c, or an empty list based on head.
 func PendingOrNew(c journal.Contents, head branch.Block) *branch.Pending {
 	if p := PendingIn(c); p != nil {
 		return p
@@ -56,7 +55,7 @@ func PendingOrNew(c journal.Contents, head branch.Block) *branch.Pending {
 	return branch.NewPending(head)
 }
 
-// ClonePending returns a copy that can be changed while the original stays as it is.
+// ClonePending returns a copy of p that can be modified without affecting p.
 func ClonePending(p *branch.Pending) *branch.Pending {
 	out := *p
 	out.Closed = slices.Clone(p.Closed)
@@ -64,18 +63,18 @@ func ClonePending(p *branch.Pending) *branch.Pending {
 	return &out
 }
 
-// Inbox returns the batches that were accepted for a branch.
+// Inbox returns the store of accepted submissions for a branch.
 func (r *Repository) Inbox(name ref.Name) *inbox.Inbox {
 	return inbox.New(r.FS, InboxFile(name))
 }
 
-// InboxFile is the folder of an inbox.
+// InboxFile returns the folder of a branch's inbox.
 func InboxFile(name ref.Name) string { return path.Join(InboxesFolder, name.File()) }
 
-// PendingBranches returns the names under which pools are stored, those of deleted branches included.
+// PendingBranches returns the branches that have a pool on disk, including deleted branches.
 func (r *Repository) PendingBranches() ([]ref.Name, error) { return r.BranchFolders(PoolsFolder) }
 
-// BranchFolders returns the branches that have a folder of their own in another folder of the repository.
+// BranchFolders returns the branches that have a subfolder in folder.
 func (r *Repository) BranchFolders(folder string) ([]ref.Name, error) {
 	infos, err := durable.List(r.FS, folder)
 	if err != nil {

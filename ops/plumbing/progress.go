@@ -9,15 +9,15 @@ import (
 	"aergo/table/execution"
 )
 
-// Progress says how far long work has come.
+// Progress reports how far a long operation has come.
 type Progress struct {
 	Phase string // "reading", "importing", "verifying", "fetching", "merging"
 	Done  uint64
-	Total uint64 // 0 if it is not known
+	Total uint64 // 0 if unknown
 }
 
-// Counting returns a function that reports one more step of a phase each time it is called. It is for one
-// goroutine.
+// CountProgress returns a function that reports one more step of a phase on each call. That function is not
+// safe for concurrent use.
 func (r *Repository) Counting(phase string, total int) (step func()) {
 	p := Progress{Phase: phase, Total: uint64(total)}
 	return func() {
@@ -26,13 +26,13 @@ func (r *Repository) Counting(phase string, total int) (step func()) {
 	}
 }
 
-// progressEvery is how many transactions run between two reports.
+// progressEvery is the number of transactions between two progress reports.
 const progressEvery = 1 << 10
 
-// WithProgress returns a ledger like l that reports to the caller how many transactions it has run.
+// WithProgress returns a copy of l that reports the number of executed transactions to Options.Progress.
 func (r *Repository) WithProgress(l *branch.Ledger, phase string, total uint64) *branch.Ledger {
 	out := *l
-	all := &counter{report: r.Opts.Progress, phase: phase, total: total}
+	all := &progressCounter{report: r.Opts.Progress, phase: phase, total: total}
 	out.Runtime = &countingRuntime{l.Runtime, all}
 	if l.Runtimes != nil {
 		out.Runtimes = func(edition uint64) branch.Runtime { return &countingRuntime{l.Runtimes(edition), all} }
@@ -43,30 +43,30 @@ func (r *Repository) WithProgress(l *branch.Ledger, phase string, total uint64) 
 // countingRuntime counts the transactions that it runs.
 type countingRuntime struct {
 	branch.Runtime
-	*counter
+	*progressCounter
 }
 
-// counter counts what the runtimes of one task run.
-type counter struct {
+// progressCounter counts the transactions of one task across the runtimes of all editions.
+type progressCounter struct {
 	report func(Progress)
 	phase  string
 	total  uint64
 
 	done atomic.Uint64
-	mu   sync.Mutex // held while reporting, so that reports ascend
+	mu   sync.Mutex // held while reporting, so that the reported counts increase
 	last uint64
 }
 
 // Run implements branch.Runtime.
 func (c *countingRuntime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.Merging, out *execution.Outcome) error {
 	if n := c.done.Add(1); n%progressEvery == 0 {
-		c.tell(n)
+		c.emit(n)
 	}
 	return c.Runtime.Run(tx, dict, view, m, out)
 }
 
-// tell reports progress. Some transactions run more than once, so the count stops at the total.
-func (c *counter) tell(n uint64) {
+// emit reports n as the progress. Some transactions run more than once, so n is capped at the total.
+func (c *progressCounter) emit(n uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n = min(n, c.total); n > c.last {

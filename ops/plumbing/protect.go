@@ -14,18 +14,18 @@ import (
 	"aergo/repo/ref"
 )
 
-// ProposalsBranch has the proposals of a repository. Package proposal alone writes it.
+// ProposalsBranch stores the proposals of a repository. Only package proposal writes to it.
 const ProposalsBranch ref.Name = "aergo.proposals"
 
-// ErrProtected says that a branch accepts only approved proposals.
+// ErrProtected means that a branch accepts only approved proposals.
 var ErrProtected = problem.New("repo.protected", "is protected")
 
-// Protected returns the error for a change that a protected branch does not accept.
+// ProtectedError returns the error for a change that violates a branch's protection.
 func Protected(rule *directory.Protection) error {
 	return fmt.Errorf("branch %s %w: it moves by proposals alone, with %s", rule.Branch, ErrProtected, approval.Demand(rule))
 }
 
-// MayTake fails if a branch accepts transactions only through proposals.
+// CheckUnprotected fails if b is protected or is ProposalsBranch, and so accepts no direct changes.
 func MayTake(d *directory.Directory, b ref.Branch) error {
 	if rule := d.ProtectionOf(b.ID); rule != nil {
 		return Protected(rule)
@@ -40,21 +40,21 @@ func proposalsBranchError() error {
 	return fmt.Errorf("branch %s: %w: only aergo proposals changes it", ProposalsBranch, ErrNotPermitted)
 }
 
-// keepProtections refuses a change after which a protected branch would no longer verify. Every verb passes
-// here, no matter who seals its blocks. Changes that delegates have agreed on were checked by them.
-func (c *Change) keepProtections(ctx context.Context, verb string) error {
+// checkProtections rejects a change after which a protected branch would no longer verify, regardless of the
+// command and of the signer. Changes that delegates have agreed on were already checked by them.
+func (c *Change) checkProtections(ctx context.Context, op string) error {
 	r, moves := c.Repo, false
 	if c.Delegated || !editions.Of(r.Config().Edition).ProtectedBranches && !r.Config().Network {
 		return nil
 	}
 	for _, e := range c.Branches {
-		if cmp.Or(e.Old.Name, e.New.Name) == ProposalsBranch && !c.Proposing && verb != undoVerb {
+		if cmp.Or(e.Old.Name, e.New.Name) == ProposalsBranch && !c.Proposing && op != undoOp {
 			return proposalsBranchError()
 		}
 		moves = moves || e.Old.Name != ""
 	}
-	governs := c.Config != nil && c.Config.DirectoryHead() != r.Config().DirectoryHead()
-	if !moves && !governs {
+	changesDirectory := c.Config != nil && c.Config.DirectoryHead() != r.Config().DirectoryHead()
+	if !moves && !changesDirectory {
 		return nil
 	}
 
@@ -67,11 +67,11 @@ func (c *Change) keepProtections(ctx context.Context, verb string) error {
 		judge.Objects = r.Reader(c.Writer)
 	}
 	for _, e := range c.Branches {
-		if err := checkMove(ctx, judge, l.Directory, e); err != nil {
+		if err := checkProtectedMove(ctx, judge, l.Directory, e); err != nil {
 			return err
 		}
 	}
-	if !governs {
+	if !changesDirectory {
 		return nil
 	}
 
@@ -82,8 +82,9 @@ func (c *Change) keepProtections(ctx context.Context, verb string) error {
 	return r.CheckNewRules(ctx, judge, l.Directory, next.Protections())
 }
 
-// checkMove lets a protected branch advance by one block, if that meets its rule in the newest Directory.
-func checkMove(ctx context.Context, judge approval.Judge, d *directory.Directory, e RefEdit[ref.Branch]) error {
+// checkProtectedMove allows a protected branch to advance only by a single block that satisfies its rule in
+// d, the newest Directory.
+func checkProtectedMove(ctx context.Context, judge approval.Judge, d *directory.Directory, e RefEdit[ref.Branch]) error {
 	rule := d.ProtectionOf(e.Old.ID)
 	if rule == nil || e.Old == e.New {
 		return nil
@@ -105,8 +106,9 @@ func checkMove(ctx context.Context, judge approval.Judge, d *directory.Directory
 	return err
 }
 
-// CheckNewRules fails with directory.ErrBadChange if a branch has moved since somebody signed a rule for it
-// that d does not have yet: it could never move again.
+// CheckNewRules checks the protection rules that d does not have yet. It fails with directory.ErrBadChange if
+// a rule's branch does not exist, or has moved since the rule was signed: such a branch could never move
+// again.
 func (r *Repository) CheckNewRules(ctx context.Context, judge approval.Judge, d *directory.Directory, rules []*directory.Protection) error {
 	for _, rule := range rules {
 		if rule.Equal(d.ProtectionOf(rule.ID)) {

@@ -12,15 +12,15 @@ import (
 	"aergo/repo/ref"
 )
 
-// Remote-tracking branches show only the blocks that this repository has exchanged with a named remote.
-// Others get blocks without leaving such a trace: they clone, fetch, follow a link, or receive a bundle.
-// So before a branch head leaves the repository, it is recorded as a publication: an empty file in
+// Remote-tracking branches show only the blocks that this repository has exchanged with a named remote. Other
+// repositories get blocks without leaving such a trace: they clone, fetch, follow a link, or receive a
+// bundle. So before a branch head leaves the repository, it is recorded as a publication: an empty file in
 // PublishedFolder, named after the branch and the head.
 //
-// Readers take no lock, so recording races with a command that rewinds the branch. The reader writes its
-// file and then checks that no operation has begun (Steady). The writer announces its operation (the intent)
-// and then lists the files. At least one of the two sees the other: either the rewind is refused, or the
-// reader starts again and hands out the new head.
+// Readers take no lock, so recording races with a command that rewinds the branch. The reader writes its file
+// and then checks that no operation has begun (ReadConsistent). The writer announces its operation (the
+// intent) and then lists the files. At least one of the two sees the other: either the rewind is refused, or
+// the reader starts again and hands out the new head.
 
 // publication records that a branch was handed out at a head.
 type publication struct {
@@ -57,8 +57,8 @@ func (r *Repository) publications() ([]publication, error) {
 	return all, Ignore(err, os.ErrNotExist)
 }
 
-// Publish calls read as Steady does, and records that others may have the branches that read returns. From
-// then on their blocks can be dropped only by force.
+// Publish calls read as ReadConsistent does, and records that other repositories may have the branches that
+// read returns. From then on their blocks can be dropped only by force.
 func (r *Repository) Publish(ctx context.Context, read func() ([]ref.Branch, error)) error {
 	return r.editPublications(ctx, func(known []publication) (edit publicationEdit, err error) {
 		// known is older than the heads, so a head only ever replaces the record of an earlier head.
@@ -125,10 +125,10 @@ func (r *Repository) EndPush(ctx context.Context, pushed ref.Branch) {
 
 type publicationEdit struct{ add, remove []publication }
 
-// editPublications calls plan as Steady does, and stores the edit that it returns. It fails only if plan
-// does: storing is best effort, so that a repository on a full or read-only disk can still be cloned.
+// editPublications calls plan as ReadConsistent does, and stores the edit that it returns. Storing is best
+// effort and its errors are ignored, so that a repository on a full or read-only disk can still be cloned.
 func (r *Repository) editPublications(ctx context.Context, plan func(known []publication) (publicationEdit, error)) error {
-	_, isObjectStore := r.FS.(together)
+	_, isObjectStore := r.FS.(transactionalFS)
 	needsLock := false
 	run := func(store bool) error {
 		known, _ := r.publications()
@@ -148,9 +148,9 @@ func (r *Repository) editPublications(ctx context.Context, plan func(known []pub
 
 	// An object store shows no intents, and a write outside the lock would commit the unfinished change of
 	// another goroutine.
-	patient, cancel := context.WithTimeout(ctx, r.Opts.Limits.Patience)
+	limited, cancel := context.WithTimeout(ctx, r.Opts.Limits.Patience)
 	defer cancel()
-	unlock, err := r.Opts.Lock.Acquire(patient, nil)
+	unlock, err := r.Opts.Lock.Acquire(limited, nil)
 	if err != nil {
 		return ctx.Err()
 	}

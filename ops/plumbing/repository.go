@@ -23,20 +23,20 @@ import (
 	"aergo/repo/store"
 )
 
-// Repository is an open repository with the options of one caller. It is safe for concurrent use;
-// changes wait for each other.
+// A Repository is one caller's handle of an open repository. As makes further handles with other options. It
+// is safe for concurrent use; changes are serialized by Options.Lock.
 type Repository struct {
 	Opts     Options
-	borrowed bool // by As or Overlay: closing it leaves the shared parts open
-	settings atomic.Pointer[Config]
-	loaded   atomic.Pointer[branch.Ledger] // with the Directory that the settings name; nil until it is needed
+	borrowed bool // made by As or Overlay, so Close does nothing
+	config   atomic.Pointer[Config]
+	ledger   atomic.Pointer[branch.Ledger] // cached result of Ledger; nil until first use
 
 	firstOperation atomic.Uint64 // the first log entry of Options.Command; 0 until it has written one
 
 	*shared
 }
 
-// shared are the parts of an open repository that all of its callers have in common.
+// shared is the state that all handles of an open repository have in common.
 type shared struct {
 	FS          billy.Filesystem
 	Refs        *ref.Store
@@ -44,25 +44,25 @@ type shared struct {
 	Workers     *dtt.Pool
 	Directories *directory.Set
 
-	opener *Repository // the first caller, with the options that opened the repository
-	values sync.Map    // see Shared: by type
+	opener *Repository // the handle that Open returned
+	values sync.Map    // the values of Shared, keyed by type
 
 	keys      *key.Cache
-	executed  branch.Executed // blocks of forks
+	executed  branch.Executed // blocks of forks that have been executed
 	erased    atomic.Pointer[erasure.Set]
-	abandoned atomic.Uint64               // the operation that was stopped and cannot be taken back, while nothing can be written
-	nodeCache atomic.Pointer[state.Cache] // of states and accounts, if delegates run the repository: its blocks come one after another
+	abandoned atomic.Uint64               // number of an interrupted operation that cannot be rolled back on a read-only disk
+	nodeCache atomic.Pointer[state.Cache] // tree nodes that consecutive blocks reuse; only in a network
 
-	opening sync.Mutex // guards Store, and each caller's ledger while it is loaded
+	storeMu sync.Mutex // guards Store and closed; held while a handle loads its ledger
 	Store   Store
-	closed  bool // by the same mutex
+	closed  bool
 	packs   store.Options
 
-	Lower *lower // the repository below an overlay; nil for one with a folder of its own on disk
+	Lower *overlayBase // nil unless the repository is an overlay
 }
 
-// Open opens the repository whose folder is fs. It reads the configuration only. If an operation was
-// stopped half way, Open first rolls it back.
+// Open opens the repository in fs, and rolls back an interrupted operation if there is one. It reads only the
+// configuration; objects are opened on first use.
 func Open(fs billy.Filesystem, opts Options) (*Repository, error) {
 	c, err := ReadConfig(fs)
 	if err != nil {
@@ -78,14 +78,13 @@ func Open(fs billy.Filesystem, opts Options) (*Repository, error) {
 	return r, nil
 }
 
-// OpenConfigured opens a repository with a configuration that need not be in its folder yet, and recovers
-// nothing.
+// OpenConfigured is like Open, but uses c instead of the configuration file and does no recovery.
 func OpenConfigured(fs billy.Filesystem, opts Options, c Config) (*Repository, error) {
 	refsFS, err := fs.Chroot(RefsFolder)
 	if err != nil {
 		return nil, err
 	}
-	opts = opts.withDefaults().locksOn(fs)
+	opts = opts.withDefaults().withSharedLocks(fs)
 	r := &Repository{Opts: opts, shared: &shared{
 		FS: fs, Refs: ref.NewStore(refsFS), Log: oplog.New(fs, OperationsFile), Workers: dtt.NewPool(opts.Workers), packs: opts.Packs,
 		Directories: directory.NewSet(), keys: key.NewCache(1 << 12),
@@ -95,16 +94,13 @@ func OpenConfigured(fs billy.Filesystem, opts Options, c Config) (*Repository, e
 	return r, nil
 }
 
-// As returns the repository for another caller, with its own options, in no more time than
-// it takes to read the configuration: objects, caches and workers are shared, so Workers
-// and Packs of opts have no effect. Like Open it rolls back an operation that was stopped,
-// and it sees the changes of other processes. It fails with ErrReplaced, or
-// with ErrNoRepository, if the folder no longer holds the repository that was opened; then
-// the caller has to close that one.
+// As returns a handle of the same repository with other options. It is cheap, because objects, caches and
+// workers are shared; opts.Workers and opts.Packs are therefore ignored. Like Open, it rereads the
+// configuration and rolls back an interrupted operation. It fails with ErrReplaced or ErrNoRepository if the
+// folder no longer holds the repository that was opened, in which case the caller must close r.
 //
-// The Lock of opts is shared with nobody: callers that are to wait for each other have
-// locks on one file, or one Lock. Closing the result leaves the repository open; close the
-// repository after all results of As.
+// The new handle does not inherit r's lock. Handles exclude each other only if they have the same
+// Options.Lock, or locks on the same file. Closing the new handle does nothing, and r must outlive it.
 func (r *Repository) As(ctx context.Context, opts Options) (*Repository, error) {
 	c, err := ReadConfig(r.FS)
 	if err != nil {
@@ -120,9 +116,9 @@ func (r *Repository) As(ctx context.Context, opts Options) (*Repository, error) 
 	return out, nil
 }
 
-// WithOptions is As with a configuration that the caller has read, and without a recovery.
+// WithOptions is like As, but uses the configuration c and does no recovery.
 func (r *Repository) WithOptions(opts Options, c Config) *Repository {
-	out := &Repository{Opts: opts.withDefaults().locksOn(r.FS), borrowed: true, shared: r.shared}
+	out := &Repository{Opts: opts.withDefaults().withSharedLocks(r.FS), borrowed: true, shared: r.shared}
 	out.SetConfig(c)
 	return out
 }
@@ -133,20 +129,20 @@ func (r *Repository) Close() error {
 		return nil
 	}
 	var errs []error
-	r.values.Range(func(_, kept any) bool {
-		if c, ok := kept.(io.Closer); ok {
+	r.values.Range(func(_, v any) bool {
+		if c, ok := v.(io.Closer); ok {
 			errs = append(errs, c.Close())
 		}
 		return true
 	})
-	r.opening.Lock()
-	defer r.opening.Unlock()
+	r.storeMu.Lock()
+	defer r.storeMu.Unlock()
 	r.closed = true
 	r.Workers.Close()
 	if r.Store != nil {
 		errs = append(errs, r.Store.Close())
 		r.Store = nil
-		r.loaded.Store(nil)
+		r.ledger.Store(nil)
 	}
 	if c, ok := r.FS.(io.Closer); ok {
 		errs = append(errs, c.Close())
@@ -154,18 +150,18 @@ func (r *Repository) Close() error {
 	return errors.Join(errs...)
 }
 
-// Shared returns the value of type T that belongs to an open repository, whichever of its callers asks. It is
-// created at the first use, from the repository as it was opened first. If it is an io.Closer, it is closed
-// with the repository.
+// Shared returns the single value of type T that all handles of a repository share. On first use it calls
+// create with the handle that Open returned. Concurrent first uses may each call create, and only one result
+// is retained. If that is an io.Closer, it is closed with the repository.
 func Shared[T any](r *Repository, create func(opener *Repository) *T) *T {
-	kept, there := r.values.Load((*T)(nil))
-	if !there {
-		kept, _ = r.values.LoadOrStore((*T)(nil), create(r.opener))
+	v, ok := r.values.Load((*T)(nil))
+	if !ok {
+		v, _ = r.values.LoadOrStore((*T)(nil), create(r.opener))
 	}
-	return kept.(*T)
+	return v.(*T)
 }
 
-// Acquire waits for the lock under which the repository changes, and returns the function that releases it.
+// Acquire waits for the repository lock, and returns the function that releases it.
 func (r *Repository) Acquire(ctx context.Context) (func(), error) {
 	unlock, err := r.Opts.Lock.Acquire(ctx, r.Opts.Waiting)
 	if err == nil {
@@ -180,11 +176,11 @@ func (r *Repository) Nonce() (n [directory.NonceSize]byte, err error) {
 	return n, err
 }
 
-// Now returns the time of the caller's clock in milliseconds since 1970, as blocks have it.
+// Now returns the time of Options.Clock in Unix milliseconds, the unit of block timestamps.
 func (r *Repository) Now() uint64 { return uint64(r.Opts.Clock().UnixMilli()) }
 
-// CheckUnused fails with ErrExists if a folder holds a repository, and with ErrFormat if it holds one that
-// has lost its configuration. The remains of an Init that was stopped do not matter.
+// CheckUnused fails with ErrExists if fs holds a repository, and with ErrFormat if it holds a repository that
+// has lost its configuration. It ignores the leftovers of an interrupted Init.
 func CheckUnused(fs billy.Filesystem) error {
 	_, err := ReadConfig(fs)
 	switch {

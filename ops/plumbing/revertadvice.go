@@ -21,14 +21,14 @@ func exchangeAdvice(exchange string) string {
 // revertAdvice is the hint for a refused rewind: the command that has the same effect on the data, and keeps
 // the history.
 func (g *rewindGuard) revertAdvice(ctx context.Context, w rewind, dropped, own []branch.Block) string {
-	// A command that commits and pulls has brought the work of others too, which the user wants to keep.
+	// A command that commits and pulls has also brought in other people's work, which the user wants to keep.
 	commits := slices.DeleteFunc(slices.Clone(own), func(b branch.Block) bool { return !b.Absorbed.IsZero() })
 	if w.undo && !w.push && len(commits) > 0 {
 		dropped = commits
 	}
 
 	advice := g.revertCommand(ctx, w.from.Name, dropped)
-	if g.verb == "commit" {
+	if g.op == "commit" {
 		return "commit without --amend, or " + advice
 	}
 	return advice

@@ -18,25 +18,32 @@ import (
 )
 
 var (
-	// ErrNoRevision says that a revision names no block.
+	// ErrNoRevision means that a revision does not name a block.
 	ErrNoRevision = problem.New("repo.no-revision", "revision not found")
-	// ErrAmbiguous says that several objects have a hash with this prefix.
+	// ErrAmbiguous means that a hash prefix matches several objects.
 	ErrAmbiguous = problem.New("repo.ambiguous", "prefix is ambiguous")
-	// ErrDetached says that a tag is checked out, which takes no changes.
+	// ErrDetached means that a change needs a branch, but a tag is checked out.
 	ErrDetached = problem.New("repo.detached", "a tag is checked out, which is read-only")
 )
 
-// minPrefix is the length of the shortest hash prefix.
+// minPrefix is the minimum number of hex digits in a hash prefix.
 const minPrefix = 4
 
-// RevisionOrHead returns rev, or HEAD if rev is empty, which readers of rows take for the pending state.
+// RevisionOrHead returns rev, or "HEAD" if rev is empty. Queries take an empty revision to include the
+// pending transactions.
 func RevisionOrHead(rev string) string { return cmp.Or(rev, "HEAD") }
 
-// Resolve finds the block that a revision names: a branch, a tag, remote/branch, HEAD, a
-// unique prefix of 4 or more hex digits of a block's or batch's hash, branch@height, branch@time for the
-// newest block that was made by then, or on that day, @{n} or branch@{n} for the head before the last n
-// operations, each followed by ~n for the n-th parent or ^ for the first. A date alone is one of HEAD. The
-// empty revision is HEAD.
+// Resolve returns the block that a revision names:
+//
+//	master, v1, origin/master  a branch, tag or remote-tracking branch
+//	HEAD, @, ""                the checked-out block
+//	3f2a                       a unique prefix of a block's or batch's hash, 4 digits or more
+//	master@12                  the block at height 12
+//	master@2026-01-31          the newest block made up to that time, or to the end of that day
+//	2026-01-31                 the same for HEAD
+//	master@{2}, @{2}           the head before the last 2 operations that moved the branch
+//
+// Each form may be followed by ~n to go back n parents, or by ^ to go back one.
 func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -60,8 +67,8 @@ func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, err
 	return b, err
 }
 
-// SplitAncestor cuts ~n and ^ off a revision. Several of them add up: master~2~1 is master~3, and so is
-// master~2^.
+// SplitAncestor splits the suffixes ~n and ^ off a revision. They add up: master~2~1 and master~2^ both yield
+// ("master", 3).
 func SplitAncestor(rev string) (base string, back uint64, err error) {
 	at := strings.IndexAny(rev, "~^")
 	if at < 0 {
@@ -88,7 +95,7 @@ func SplitAncestor(rev string) (base string, back uint64, err error) {
 	return rev[:at], back, nil
 }
 
-// resolveBase finds the block that a revision without ~n names.
+// resolveBase resolves a revision without ancestor suffixes.
 func (r *Repository) resolveBase(ctx context.Context, l *branch.Ledger, base string) (object.Hash, error) {
 	if base == "" || base == "HEAD" || base == "@" {
 		return r.CheckedOut(ctx)
@@ -135,7 +142,7 @@ func (r *Repository) resolveBase(ctx context.Context, l *branch.Ledger, base str
 	return id, err
 }
 
-// RemoteBranch returns the branch of a remote, as it was seen last.
+// RemoteBranch returns the remote-tracking branch remote/name.
 func (r *Repository) RemoteBranch(ctx context.Context, remote, name string) (ref.RemoteBranch, error) {
 	rn, err := ref.ParseName(remote)
 	if err != nil {
@@ -148,7 +155,7 @@ func (r *Repository) RemoteBranch(ctx context.Context, remote, name string) (ref
 	return r.Refs.RemoteBranch(ctx, rn, bn)
 }
 
-// resolveHeight finds the block of branch@height.
+// resolveHeight resolves name@height. If height is not a number, it is taken as a time.
 func (r *Repository) resolveHeight(ctx context.Context, l *branch.Ledger, name, height string) (object.Hash, error) {
 	n, err := strconv.ParseUint(height, 10, 64)
 	if err != nil {
@@ -169,7 +176,8 @@ func (r *Repository) resolveHeight(ctx context.Context, l *branch.Ledger, name, 
 	return b.ID, err
 }
 
-// resolveTime finds the newest block up to a revision that was made by a time, or on a day.
+// resolveTime returns the newest block in rev's history that was made up to the time in text. asked is the
+// revision as the user wrote it, for error messages.
 func (r *Repository) resolveTime(ctx context.Context, l *branch.Ledger, asked, rev, text string) (object.Hash, error) {
 	at, ok := dates.Parse(text, r.Opts.Clock())
 	if !ok {
@@ -193,20 +201,20 @@ func (r *Repository) resolveTime(ctx context.Context, l *branch.Ledger, asked, r
 	return b.ID, err
 }
 
-// resolvePrefix finds the block whose hash begins with a prefix, or else the block of the current
-// branch that contains the batch whose hash does.
+// resolvePrefix returns the block whose hash starts with prefix. Failing that, it looks for a batch with that
+// prefix, and returns the block of the current branch that contains it.
 func (r *Repository) resolvePrefix(ctx context.Context, l *branch.Ledger, prefix string) (object.Hash, error) {
 	missing := fmt.Errorf("%q: %w", prefix, ErrNoRevision)
 	if !IsHashPrefix(prefix) {
 		return object.Hash{}, missing
 	}
 	if id, err := object.ParseHash(prefix); err == nil {
-		// A whole hash needs no search.
+		// A full hash needs no search.
 		if info, err := r.Store.Stat(ctx, id); err == nil && info.Kind == object.KindHeader {
 			return id, nil
 		}
 	}
-	id, err := r.byPrefix(ctx, prefix, object.KindHeader)
+	id, err := r.findByPrefix(ctx, prefix, object.KindHeader)
 	if !errors.Is(err, ErrNoRevision) {
 		return id, err
 	}
@@ -214,25 +222,25 @@ func (r *Repository) resolvePrefix(ctx context.Context, l *branch.Ledger, prefix
 	if err != nil {
 		return object.Hash{}, missing
 	}
-	at, err := r.blockOf(ctx, l, batch)
+	at, err := r.findBlockOfBatch(ctx, l, batch)
 	if err != nil {
 		return object.Hash{}, missing
 	}
 	return at.ID, nil
 }
 
-// BatchByPrefix finds the one batch whose hash begins with the prefix.
+// BatchByPrefix returns the only batch whose hash starts with prefix.
 func (r *Repository) BatchByPrefix(ctx context.Context, prefix string) (object.Hash, error) {
-	return r.byPrefix(ctx, prefix, object.KindBatch)
+	return r.findByPrefix(ctx, prefix, object.KindBatch)
 }
 
-// IsHashPrefix says whether s may be the beginning of a hash.
+// IsHashPrefix reports whether s has the form of an abbreviated or full hash.
 func IsHashPrefix(s string) bool {
 	return len(s) >= minPrefix && len(s) <= 2*object.HashSize && strings.Trim(s, "0123456789abcdef") == ""
 }
 
-// byPrefix finds the one object of a kind whose hash begins with the prefix.
-func (r *Repository) byPrefix(ctx context.Context, prefix string, kind object.Kind) (object.Hash, error) {
+// findByPrefix returns the only object of the given kind whose hash starts with prefix.
+func (r *Repository) findByPrefix(ctx context.Context, prefix string, kind object.Kind) (object.Hash, error) {
 	if !IsHashPrefix(prefix) {
 		return object.Hash{}, fmt.Errorf("%q: %w: a %s is named by 4 or more hex digits", prefix, ErrNoRevision, kind)
 	}
@@ -248,8 +256,8 @@ func (r *Repository) byPrefix(ctx context.Context, prefix string, kind object.Ki
 	return found[0], nil
 }
 
-// blockOf returns the newest block that contains a batch, on the chain that is checked out.
-func (r *Repository) blockOf(ctx context.Context, l *branch.Ledger, batch object.Hash) (branch.Block, error) {
+// findBlockOfBatch returns the newest block of the checked-out chain that contains batch.
+func (r *Repository) findBlockOfBatch(ctx context.Context, l *branch.Ledger, batch object.Hash) (branch.Block, error) {
 	at, err := r.CheckedOut(ctx)
 	if err != nil {
 		return branch.Block{}, err
@@ -273,8 +281,8 @@ func (r *Repository) blockOf(ctx context.Context, l *branch.Ledger, batch object
 	return branch.Block{}, fmt.Errorf("batch %s: %w", batch.Short(), ErrNoRevision)
 }
 
-// resolveOperation finds the block of name@{n}: the head of a branch before the last n operations that moved
-// it. No name, and HEAD, are the branch that is checked out.
+// resolveOperation resolves name@{n}, the head of a branch before the last n operations that moved it. An
+// empty name or HEAD means the current branch. operation is the text after "@{".
 func (r *Repository) resolveOperation(ctx context.Context, l *branch.Ledger, name, operation string) (object.Hash, error) {
 	rev := name + "@{" + operation
 	operation, closed := strings.CutSuffix(operation, "}")

@@ -29,13 +29,14 @@ import (
 // same problem, and a dropped delivery is a payment that has left one ledger and is in no other.
 //
 // A block is published if
+//
 //   - a remote-tracking branch or a recorded publication contains it, or another repository made it; or
 //   - it sends, delivers or settles a message, or hands over rows.
 //
 // A block that only local branches and tags contain may be dropped, as long as its transactions cannot be
 // signed a second time: the change discards them, or the new head holds the same batches.
 
-// ErrPublished means that a change would drop a block that others rely on.
+// ErrPublished means that a change would drop a block that other repositories may rely on.
 var ErrPublished = problem.New("repo.published", "it is published")
 
 // rewind is a move of a branch that may drop blocks.
@@ -79,13 +80,13 @@ func (c *Change) CheckPublished(ctx context.Context) error {
 
 // checkPublished fails with ErrPublished if the change drops a published block. It reports whether the change
 // drops any block at all.
-func (c *Change) checkPublished(ctx context.Context, verb string) (drops bool, err error) {
+func (c *Change) checkPublished(ctx context.Context, op string) (drops bool, err error) {
 	r := c.Repo
 	hasOldHead := func(e RefEdit[ref.Branch]) bool { return !e.Old.Head.IsZero() }
 	if c.Force || c.Delegated || r.Lower != nil || len(c.undone) == 0 && !slices.ContainsFunc(c.Branches, hasOldHead) {
 		return false, nil
 	}
-	g, err := c.newRewindGuard(ctx, verb)
+	g, err := c.newRewindGuard(ctx, op)
 	if err != nil {
 		return false, err
 	}
@@ -111,18 +112,18 @@ func (c *Change) checkPublished(ctx context.Context, verb string) (drops bool, e
 type rewindGuard struct {
 	change *Change
 	repo   *Repository
-	verb   string
+	op     string
 	chain  branch.Chain         // reads the objects of the change, too
 	seen   map[object.Hash]bool // heads that were dropped by an earlier rewind of the change
-	heads  []holder             // loaded at the first use
+	heads  []holder             // cached result of holders
 }
 
-func (c *Change) newRewindGuard(ctx context.Context, verb string) (*rewindGuard, error) {
+func (c *Change) newRewindGuard(ctx context.Context, op string) (*rewindGuard, error) {
 	l, err := c.Repo.Ledger(ctx)
 	if err != nil {
 		return nil, err
 	}
-	g := &rewindGuard{change: c, repo: c.Repo, verb: verb, chain: l.Chain, seen: map[object.Hash]bool{}}
+	g := &rewindGuard{change: c, repo: c.Repo, op: op, chain: l.Chain, seen: map[object.Hash]bool{}}
 	if c.Writer != nil && !c.committed {
 		g.chain = branch.Chain{Objects: c.Repo.Reader(c.Writer)}
 	}
@@ -209,7 +210,7 @@ func (g *rewindGuard) blocksSince(ctx context.Context, base, head object.Hash) (
 	return missing, err
 }
 
-// check applies the rule to the blocks that one rewind drops.
+// check fails with ErrPublished if one of the blocks that w drops must stay.
 func (g *rewindGuard) check(ctx context.Context, w rewind, dropped []branch.Block) error {
 	refuse := func(b branch.Block, reason, advice string) error {
 		err := fmt.Errorf("cannot drop block %s from %s: %w: %s", b.ID.Short(), w.from.Name, ErrPublished, reason)
@@ -324,7 +325,8 @@ func (c *Change) IsCommitShared(ctx context.Context, b ref.Branch, batch branch.
 	return other != "", err
 }
 
-// findBatch describes a head that has a batch, and returns "" if there is none. It ignores one local branch.
+// findBatch describes a head that has batch, or returns "" if there is none. It ignores the local branch
+// except.
 func (g *rewindGuard) findBatch(ctx context.Context, except ref.Name, batch branch.Batch) (string, error) {
 	holders, err := g.holders(ctx)
 	if err != nil {
@@ -444,7 +446,8 @@ func (g *rewindGuard) findExchange(ctx context.Context, b branch.Block) (string,
 	return g.describeExchange(ctx, parent.State, b.State)
 }
 
-// describeExchange compares the tables that record messages and handovers in two states.
+// describeExchange compares the tables that record messages and handovers in two states. It describes the
+// first kind of exchange that differs, or returns "".
 func (g *rewindGuard) describeExchange(ctx context.Context, before, after object.Hash) (string, error) {
 	errDiffers := errors.New("the tables differ")
 	for _, t := range [...]struct{ table, description string }{

@@ -16,11 +16,11 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrCannotUndo means that the earlier state cannot be restored, or only by taking back the work of others.
+// ErrCannotUndo means that an earlier state cannot be restored, or only by taking back other people's work.
 var ErrCannotUndo = problem.New("repo.cannot-undo", "cannot be undone")
 
-// undoVerb names an undo in the operation log.
-const undoVerb = "undo"
+// undoOp is the name of an undo in the operation log.
+const undoOp = "undo"
 
 // Operations iterates over the operation log, newest first.
 func (r *Repository) Operations(ctx context.Context) iter.Seq2[oplog.Entry, error] {
@@ -52,7 +52,7 @@ func (r *Repository) CommandOperations(ctx context.Context) ([]oplog.Entry, erro
 // It refuses to take back a push, a published block or the work of a daemon.
 func (r *Repository) Undo(ctx context.Context, req UndoRequest) ([]oplog.Entry, error) {
 	var undone []oplog.Entry
-	err := r.Update(ctx, undoVerb, func(c *Change) (err error) {
+	err := r.Update(ctx, undoOp, func(c *Change) (err error) {
 		if undone, err = r.selectUndone(ctx, req); err != nil {
 			return err
 		}
@@ -62,19 +62,19 @@ func (r *Repository) Undo(ctx context.Context, req UndoRequest) ([]oplog.Entry, 
 		sum := oplog.Combine(undone)
 		for _, ch := range sum.Refs {
 			if err := r.undoRef(c, ch, len(undone) == 1); err != nil {
-				return fmt.Errorf("%s: %s: %w", operationsNamed(undone), ch.Name, err)
+				return fmt.Errorf("%s: %s: %w", describeOperations(undone), ch.Name, err)
 			}
 		}
-		if err := c.keepsErasures(); err != nil {
-			return fmt.Errorf("%s: %w", operationsNamed(undone), err)
+		if err := c.checkErasureTags(); err != nil {
+			return fmt.Errorf("%s: %w", describeOperations(undone), err)
 		}
 		for _, ch := range sum.Pools {
 			if err := r.undoPool(c, ch); err != nil {
-				return fmt.Errorf("%s: pool of %s: %w", operationsNamed(undone), ch.Name, err)
+				return fmt.Errorf("%s: pool of %s: %w", describeOperations(undone), ch.Name, err)
 			}
 		}
 		if r.Config().Network {
-			return nil // mayApply refuses with the better explanation
+			return nil // checkDelegated refuses with a better explanation
 		}
 		return c.checkNoPush(ctx, undone)
 	})
@@ -97,33 +97,33 @@ func (r *Repository) Undo(ctx context.Context, req UndoRequest) ([]oplog.Entry, 
 	return commands, nil
 }
 
-func operationsNamed(undone []oplog.Entry) string {
+func describeOperations(undone []oplog.Entry) string {
 	if first := undone[0]; len(undone) == 1 {
 		return fmt.Sprintf("operation %d (%s)", first.N, first.Verb)
 	}
 	return fmt.Sprintf("operations %d to %d", undone[len(undone)-1].N, undone[0].N)
 }
 
-// undoRef adds the restoring of a ref to the change. If the ref has moved since the operation,
-// compare-and-set fails when the change is applied. alone says that one operation is undone, and not several.
+// undoRef adds the reverse of ch to c. If the ref has moved since, the compare-and-set fails when c is
+// applied. alone is set if only one operation is being undone.
 func (r *Repository) undoRef(c *Change, ch oplog.Change, alone bool) error {
 	switch kind, _, _ := strings.Cut(ch.Name, "/"); kind {
 	case "branches":
-		return swap(ch, c.SetBranch)
+		return reverseChange(ch, c.SetBranch)
 	case "tags":
-		return swap(ch, c.SetTag)
+		return reverseChange(ch, c.SetTag)
 	case "remotes":
-		return swap(ch, c.SetRemote)
+		return reverseChange(ch, c.SetRemote)
 	case "HEAD":
-		return swap(ch, c.SetHead)
+		return reverseChange(ch, c.SetHead)
 	case ConfigFile:
 		return r.undoConfig(c, ch, alone)
 	}
 	return fmt.Errorf("%w: unknown kind of ref", ErrCannotUndo)
 }
 
-// undoConfig adds the restoring of the configuration to the change. An undo moves no long values, so their
-// location stays as it is.
+// undoConfig adds the reverse of a configuration change to c. An undo moves no long values, so the settings
+// for their location are left as they are.
 func (r *Repository) undoConfig(c *Change, ch oplog.Change, alone bool) error {
 	before, after, err := decodeChange[Config](ch)
 	if err != nil {
@@ -144,8 +144,8 @@ func (r *Repository) undoConfig(c *Change, ch oplog.Change, alone bool) error {
 	return nil
 }
 
-// swap sets a ref from its record after an operation to its record before it.
-func swap[T any](ch oplog.Change, set func(old, new T)) error {
+// reverseChange calls set with the old and new records of ch exchanged.
+func reverseChange[T any](ch oplog.Change, set func(old, new T)) error {
 	before, after, err := decodeChange[T](ch)
 	if err == nil {
 		set(after, before)
@@ -153,7 +153,7 @@ func swap[T any](ch oplog.Change, set func(old, new T)) error {
 	return err
 }
 
-// decodeChange returns the records before and after a change, the zero record for none.
+// decodeChange returns the records before and after ch. An absent record is returned as the zero value.
 func decodeChange[T any](ch oplog.Change) (before, after T, err error) {
 	for _, v := range []struct {
 		data json.RawMessage
@@ -190,6 +190,6 @@ func (r *Repository) undoPool(c *Change, ch oplog.Change) error {
 	if err != nil {
 		return err
 	}
-	c.Pools = append(c.Pools, PoolEdit{Branch: name, From: now, place: &before})
+	c.Pools = append(c.Pools, PoolEdit{Branch: name, From: now, position: &before})
 	return nil
 }

@@ -26,8 +26,8 @@ type UndoRequest struct {
 // log and hold whole commands, so an undo returns to a state that the user has seen.
 func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog.Entry, error) {
 	var entries []oplog.Entry
-	commands := map[uint64]bool{} // by their first entries
-	start := ^uint64(0)           // the earliest of those
+	commands := map[uint64]bool{} // keyed by the number of each command's first entry
+	start := ^uint64(0)           // the lowest of those numbers
 	for e, err := range r.Log.List(ctx) {
 		if err != nil {
 			return nil, err
@@ -82,11 +82,11 @@ func keepStagedEdits(entries []oplog.Entry) []oplog.Entry {
 	return entries
 }
 
-// checkNoDaemon refuses to undo the work of a daemon, which has acknowledged that work to others.
+// checkNoDaemon refuses to undo the work of a daemon, which has acknowledged that work to its clients.
 func (r *Repository) checkNoDaemon(entries []oplog.Entry) error {
 	i := slices.IndexFunc(entries, func(e oplog.Entry) bool { return e.Daemon })
 	if i < 0 || r.Config().Network {
-		return nil // in a network, mayApply has the better explanation
+		return nil // in a network, checkDelegated has a better explanation
 	}
 	err := fmt.Errorf("operation %d (%s) %w: a daemon did it", entries[i].N, entries[i].Verb, ErrCannotUndo)
 	return hint.With(err, "aergo revert BLOCK reverses a commit, and aergo restore discards pending changes; aergo log lists the blocks")
@@ -111,7 +111,7 @@ func undoneRewinds(entries []oplog.Entry) ([]rewind, error) {
 				continue
 			}
 			oldest[after.ID] = cmp.Or(before.Head, after.Head)
-			rewinds = append(rewinds, rewind{from: after, undo: true, push: e.Verb == pushVerb})
+			rewinds = append(rewinds, rewind{from: after, undo: true, push: e.Verb == pushOp})
 		}
 	}
 	for i := range rewinds {
@@ -120,16 +120,16 @@ func undoneRewinds(entries []oplog.Entry) ([]rewind, error) {
 	return rewinds, nil
 }
 
-// pushVerb names a push in the operation logs of both sides.
-const pushVerb = "push"
+// pushOp is the name of a push in the operation logs of both sides.
+const pushOp = "push"
 
 // checkNoPush refuses to undo a push, which would change nothing in the other repository.
 func (c *Change) checkNoPush(ctx context.Context, entries []oplog.Entry) error {
-	i := slices.IndexFunc(entries, func(e oplog.Entry) bool { return e.Verb == pushVerb })
+	i := slices.IndexFunc(entries, func(e oplog.Entry) bool { return e.Verb == pushOp })
 	if i < 0 {
 		return nil
 	}
-	g, err := c.newRewindGuard(ctx, undoVerb)
+	g, err := c.newRewindGuard(ctx, undoOp)
 	if err != nil {
 		return err
 	}
@@ -142,10 +142,10 @@ func (c *Change) checkNoPush(ctx context.Context, entries []oplog.Entry) error {
 			pushed = g.findPushed(ctx, ch)
 		}
 	}
-	onlyPush := !slices.ContainsFunc(entries, func(e oplog.Entry) bool { return e.Verb != pushVerb })
+	onlyPush := !slices.ContainsFunc(entries, func(e oplog.Entry) bool { return e.Verb != pushOp })
 	if isIncoming || !onlyPush {
 		// The rule for blocks gives the more exact advice, if it applies.
-		if _, err := c.checkPublished(ctx, undoVerb); err != nil {
+		if _, err := c.checkPublished(ctx, undoOp); err != nil {
 			return err
 		}
 	}

@@ -12,25 +12,25 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrUnexecuted says that blocks which a clone took without executing them are not valid, so that nothing
-// that builds on them counts.
+// ErrUnexecuted means that blocks which a clone accepted without executing them have turned out to be
+// invalid.
 var ErrUnexecuted = problem.New("repo.unexecuted", "the remote that this clone was made from has given it an invalid history")
 
 // UnexecutedFile exists while a clone has blocks that have not been executed here.
 const UnexecutedFile = "unexecuted.json"
 
-// Unexecuted says which blocks a clone has as they came from its remote, and has not executed yet. Their
-// hashes and signatures have been checked; the results of their transactions are taken on trust.
+// Unexecuted lists the blocks that a clone has copied from its remote but not executed yet. Their hashes and
+// signatures have been checked; the results of their transactions are taken on trust.
 type Unexecuted struct {
 	Remote    ref.Name      `json:"remote"`
-	Heads     []object.Hash `json:"heads"`     // with all blocks that they lead to
-	Certified bool          `json:"certified"` // the delegates of a network have signed what the remote has
-	// Unchecked says that the packs are the remote's own files, of which only the objects that were read have
+	Heads     []object.Hash `json:"heads"`     // including their ancestors
+	Certified bool          `json:"certified"` // the delegates of a network have signed the remote's heads
+	// Unchecked is set if the packs are shared with the remote, so that only the objects read so far have
 	// been hashed.
 	Unchecked bool `json:"unchecked,omitempty"`
 }
 
-// Unexecuted returns what this clone has not executed yet, nil for nothing.
+// Unexecuted returns the blocks that the clone has not executed yet, or nil if there are none.
 func (r *Repository) Unexecuted() (*Unexecuted, error) {
 	data, err := ReadFile(r.FS, UnexecutedFile, 64<<20)
 	if errors.Is(err, os.ErrNotExist) {
@@ -46,7 +46,7 @@ func (r *Repository) Unexecuted() (*Unexecuted, error) {
 	return u, nil
 }
 
-// SetUnexecuted records what this clone has not executed yet, durably; nil for nothing.
+// SetUnexecuted durably records the blocks that the clone has not executed yet. nil removes the record.
 func (r *Repository) SetUnexecuted(u *Unexecuted) error {
 	if u == nil {
 		return Ignore(r.FS.Remove(UnexecutedFile), os.ErrNotExist)

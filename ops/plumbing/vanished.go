@@ -16,28 +16,28 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrVanished says that a file is not there any more, though no operation has removed it.
+// ErrVanished means that a file is gone although no operation removed it.
 var ErrVanished = problem.New("repo.vanished", "is missing")
 
-// Vanished is a file that is not there any more, though no operation has removed it.
+// Vanished describes a file that is gone although no operation removed it.
 type Vanished struct {
-	File string   // in the repository's folder
-	Pool ref.Name // if it is the pool of a branch
-	Last uint64   // the number of that pool's newest file
+	File string   // relative to the repository folder
+	Pool ref.Name // the branch, if File is a pool
+	Last uint64   // the number that the pool's newest file should have
 	Err  error
 }
 
-// Vanishing finds files that have vanished, by the operations that have written them.
+// A VanishedFinder finds missing refs and pools by comparing the operation log with the disk.
 type Vanishing struct {
 	repo *Repository
-	seen map[string]bool // what newer operations have changed
+	seen map[string]bool // refs and pools that a newer operation has changed
 }
 
-// NewVanishing returns a Vanishing, which has to see the operations newest first.
+// NewVanishedFinder returns a VanishedFinder. The caller must pass it the operations newest first.
 func NewVanishing(r *Repository) *Vanishing { return &Vanishing{r, map[string]bool{}} }
 
-// See returns the files that an operation left and that are gone now. In a network it ignores branches and
-// tags, which delegates move without the operation log.
+// Find returns the files that entry was the last to write and that are now missing. In a network it ignores
+// branches and tags, which delegates move without the operation log.
 func (v *Vanishing) See(ctx context.Context, entry oplog.Entry) (gone []Vanished, err error) {
 	for _, c := range entry.Refs {
 		kind, name, _ := strings.Cut(c.Name, "/")
@@ -54,7 +54,7 @@ func (v *Vanishing) See(ctx context.Context, entry oplog.Entry) (gone []Vanished
 			_, err = v.repo.Refs.Tag(ctx, ref.Name(name))
 		}
 		if errors.Is(err, ref.ErrNotFound) {
-			gone = append(gone, Vanished{File: RefFile(c.Name), Err: fmt.Errorf("file %w: after operation %d, %s, it named block %s", ErrVanished, entry.N, entry.Verb, blockIn(c.After))})
+			gone = append(gone, Vanished{File: RefFile(c.Name), Err: fmt.Errorf("file %w: after operation %d, %s, it named block %s", ErrVanished, entry.N, entry.Verb, recordedBlock(c.After))})
 		}
 	}
 	for _, c := range entry.Pools {
@@ -78,8 +78,8 @@ func (v *Vanishing) See(ctx context.Context, entry oplog.Entry) (gone []Vanished
 	return gone, nil
 }
 
-// blockIn returns the block that a branch or a tag named, as the operation log has it.
-func blockIn(recorded []byte) string {
+// recordedBlock returns the short hash of the block in a logged branch or tag record, or "?".
+func recordedBlock(recorded []byte) string {
 	var b struct{ Head, Block object.Hash }
 	if json.Unmarshal(recorded, &b) != nil || b.Head.IsZero() && b.Block.IsZero() {
 		return "?"
@@ -87,25 +87,24 @@ func blockIn(recorded []byte) string {
 	return cmp.Or(b.Head, b.Block).Short()
 }
 
-// recentOperations is how many operations CheckVanished looks at. All of them are for fsck.
+// recentOperations is the number of operations that CheckVanished examines. fsck examines all.
 const recentOperations = 64
 
-// CheckVanished fails with ErrVanished if a branch, a tag or pending work that a recent operation left is
-// gone.
+// CheckVanished fails with ErrVanished if a branch, tag or pool that a recent operation wrote is missing.
 func (r *Repository) CheckVanished(ctx context.Context) error {
 	if r.Lower != nil {
 		return nil
 	}
-	// An operation removes files before it is in the log.
+	// A running operation removes files before its entry is in the log.
 	return r.Steady(ctx, func() error { return r.VanishedLately(ctx) })
 }
 
-// VanishedLately is CheckVanished for a caller who holds the lock.
+// CheckVanishedLocked is like CheckVanished, but the caller holds the lock.
 func (r *Repository) VanishedLately(ctx context.Context) error {
 	gone, left := NewVanishing(r), recentOperations
 	for entry, err := range r.Log.List(ctx) {
 		if err != nil {
-			return ctx.Err() // which fsck reports
+			return ctx.Err() // a damaged log is for fsck to report
 		}
 		files, err := gone.See(ctx, entry)
 		if err != nil {

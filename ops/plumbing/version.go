@@ -12,8 +12,9 @@ import (
 	"aergo/repo/store"
 )
 
-// heads returns the blocks to which the change sets refs, and the Directory's if it has a configuration.
-func (c *Change) heads() []object.Hash {
+// newHeads returns the blocks that the change points refs to, and the Directory's head if the change has a
+// configuration. Deleted refs yield zero hashes.
+func (c *Change) newHeads() []object.Hash {
 	var heads []object.Hash
 	for _, e := range c.Branches {
 		heads = append(heads, e.New.Head)
@@ -30,12 +31,12 @@ func (c *Change) heads() []object.Hash {
 	return heads
 }
 
-// raiseVersion raises the version of the repository's folder if the blocks of the change need it.
+// raiseVersion raises the folder version if the change's blocks require it.
 //
-// A program that does not know editions takes a block with an edition for invalid. So the version rises
-// before refs lead to the first such block, no matter who made it: that program then correctly reports that
-// it is too old. No undo lowers it to the first version again. It is no part of the change: stopping after it
-// does no harm. The versions that a chosen edition and long values in volumes need come and go with those.
+// aergo 0.1 predates editions, and would report a block of edition 1 as invalid. So the version is raised
+// before any ref points to such a block, and that program reports instead that it is too old. This write is
+// not part of the change: it is harmless if the change then fails, and undo does not reverse it. The higher
+// versions, for explicit editions and for long values in volumes, follow those settings up and down.
 func (c *Change) raiseVersion(ctx context.Context) error {
 	now := c.Repo.Config()
 	if c.Config != nil && c.Config.Edition != now.Edition {
@@ -43,7 +44,7 @@ func (c *Change) raiseVersion(ctx context.Context) error {
 		return nil
 	}
 	if now.Version < editionVersion {
-		heads := c.heads()
+		heads := c.newHeads()
 		if len(heads) == 0 {
 			return nil
 		}
@@ -72,8 +73,8 @@ func (c *Change) raiseVersion(ctx context.Context) error {
 	return nil
 }
 
-// versionFor returns the version that a folder needs if its refs lead to these heads. Editions only rise
-// along a branch, so looking at the heads is enough.
+// versionFor returns the folder version that refs to these heads require. Editions never decrease along a
+// branch, so checking the heads is enough.
 func versionFor(ctx context.Context, chain branch.Chain, heads []object.Hash) (int, error) {
 	for _, id := range heads {
 		if id.IsZero() {
@@ -93,8 +94,8 @@ func versionFor(ctx context.Context, chain branch.Chain, heads []object.Hash) (i
 	return firstVersion, nil
 }
 
-// FitConfig raises the edition and the version of this caller's configuration to what the Directory and the
-// refs need. It is for a configuration that is new, or older than the refs, and writes no file.
+// FitConfig raises the edition and version in this handle's configuration to what the Directory and the refs
+// require. It is for a configuration that is new or older than the refs, and writes no file.
 func (r *Repository) FitConfig(ctx context.Context, chain branch.Chain) error {
 	heads, err := r.allHeads(ctx)
 	if err != nil {
@@ -110,14 +111,14 @@ func (r *Repository) FitConfig(ctx context.Context, chain branch.Chain) error {
 		return err
 	}
 	c.Version = max(c.Version, needed)
-	newest, _ := newestOf(ctx, chain.Objects, heads)
-	c.raiseEdition(max(newest, editionAbove(d)))
+	newest, _ := newestEdition(ctx, chain.Objects, heads)
+	c.raiseEdition(max(newest, upstreamEdition(d)))
 	r.SetConfig(c)
 	return nil
 }
 
-// editionAbove returns the latest edition of a Directory, of those above it, and of their networks.
-func editionAbove(d *directory.Directory) (edition uint64) {
+// upstreamEdition returns the latest edition that d, its upstream Directories or their networks use.
+func upstreamEdition(d *directory.Directory) (edition uint64) {
 	for ; d != nil; d = d.Upstream {
 		if edition = max(edition, d.MadeBy); d.Network() != nil {
 			edition = max(edition, d.Edition())
@@ -126,7 +127,7 @@ func editionAbove(d *directory.Directory) (edition uint64) {
 	return min(edition, NewEdition)
 }
 
-// allHeads returns the blocks that the refs and the configuration name.
+// allHeads returns the Directory's head and the blocks of all branches, remote-tracking branches and tags.
 func (r *Repository) allHeads(ctx context.Context) ([]object.Hash, error) {
 	heads, err := r.BranchHeads(ctx)
 	if err != nil {

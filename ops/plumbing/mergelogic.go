@@ -9,13 +9,13 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrLogicLost says that moving a branch would take its merge logic away.
+// ErrLogicLost means that moving a branch would remove its merge logic.
 var ErrLogicLost = problem.New("plumbing.logic-lost", "would lose its merge logic")
 
-// keepMergeLogic refuses to move a branch to a block whose state lacks the branch's merge logic, such as one
-// from before the branch was made. Merges avoid such moves themselves, by making a block.
-func (c *Change) keepMergeLogic(ctx context.Context, verb string) error {
-	if c.Delegated || verb == undoVerb || verb == "commit" { // a commit keeps the logic, and an undo restores an earlier head
+// checkMergeLogic rejects moving a branch to a block whose state lacks the branch's merge logic, such as a
+// block from before the branch was created. A merge avoids this by making a block instead of fast-forwarding.
+func (c *Change) checkMergeLogic(ctx context.Context, op string) error {
+	if c.Delegated || op == undoOp || op == "commit" { // a commit keeps the logic, and an undo restores an earlier head
 		return nil
 	}
 	for _, e := range c.Branches {

@@ -15,29 +15,33 @@ import (
 	"aergo/repo/store"
 )
 
-// Undoable is how many of the newest operations can be undone after a garbage collection.
+// MaxUndoable is the number of recent operations that can still be undone after a garbage collection.
 const Undoable = 1000
 
-// namesIn returns what names an object in the tail of the packs: a ref, a pool, an inbox, the intent or an
-// operation that can be undone; empty if nothing does. It reads no objects.
-func (r *Repository) namesIn(ctx context.Context, t *store.Tail) (by string, err error) {
+// findTailReference describes a reference to an object in the unreadable tail of a pack, or returns "" if
+// there is none. The store calls it before truncating a tail: an unreferenced tail is left over from an
+// interrupted append, whereas a referenced tail is damage.
+//
+// It searches the configuration, refs, pools, inboxes, the intent and the operations that can be undone. It
+// reads no objects.
+func (r *Repository) findTailReference(ctx context.Context, t *store.Tail) (by string, err error) {
 	c, err := ReadConfig(r.FS)
 	if err != nil {
-		return "", Ignore(err, ErrNoRepository) // as long as it is being made, nothing counts
+		return "", Ignore(err, ErrNoRepository) // the repository is still being created
 	}
 	if t.MayHold(c.DirectoryHead()) {
 		return ConfigFile, nil
 	}
-	for _, look := range [...]func(context.Context, *store.Tail) (string, error){r.refIn, r.pendingIn, r.operationIn} {
-		if by, err := look(ctx, t); by != "" || err != nil {
+	for _, find := range [...]func(context.Context, *store.Tail) (string, error){r.findTailInRefs, r.findTailInPools, r.findTailInLog} {
+		if by, err := find(ctx, t); by != "" || err != nil {
 			return by, err
 		}
 	}
 	return "", nil
 }
 
-// refIn returns a ref that names an object in the tail.
-func (r *Repository) refIn(ctx context.Context, t *store.Tail) (string, error) {
+// findTailInRefs returns the file of a ref that points into t, or "".
+func (r *Repository) findTailInRefs(ctx context.Context, t *store.Tail) (string, error) {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {
 		return "", err
@@ -68,8 +72,8 @@ func (r *Repository) refIn(ctx context.Context, t *store.Tail) (string, error) {
 	return "", nil
 }
 
-// pendingIn returns a pool or an inbox that names an object in the tail.
-func (r *Repository) pendingIn(_ context.Context, t *store.Tail) (string, error) {
+// findTailInPools returns the folder of a pool or inbox that points into t, or "".
+func (r *Repository) findTailInPools(_ context.Context, t *store.Tail) (string, error) {
 	pools, err := r.PendingBranches()
 	if err != nil {
 		return "", err
@@ -79,7 +83,7 @@ func (r *Repository) pendingIn(_ context.Context, t *store.Tail) (string, error)
 		if err != nil {
 			return "", fmt.Errorf("pool of %s: %w", name, err)
 		}
-		if p := PendingIn(c); p != nil && poolIn(p, t) {
+		if p := PendingIn(c); p != nil && poolRefersTo(p, t) {
 			return path.Join(PoolsFolder, name.File()), nil
 		}
 	}
@@ -101,7 +105,7 @@ func (r *Repository) pendingIn(_ context.Context, t *store.Tail) (string, error)
 	return "", nil
 }
 
-func poolIn(p *branch.Pending, t *store.Tail) bool {
+func poolRefersTo(p *branch.Pending, t *store.Tail) bool {
 	if t.MayHold(p.Base) || p.Done.Count > 0 && t.MayHold(p.Done.State) {
 		return true
 	}
@@ -118,22 +122,22 @@ func poolIn(p *branch.Pending, t *store.Tail) bool {
 	return false
 }
 
-// operationIn returns the intent or an operation that names an object in the tail.
-func (r *Repository) operationIn(ctx context.Context, t *store.Tail) (string, error) {
-	stopped, err := r.interrupted(ctx)
+// findTailInLog describes the intent or a logged operation that points into t, or returns "".
+func (r *Repository) findTailInLog(ctx context.Context, t *store.Tail) (string, error) {
+	stopped, err := r.unfinishedOperation(ctx)
 	if err != nil {
 		return "", err
 	}
-	if stopped != nil && entryIn(stopped, t.MayHold) {
+	if stopped != nil && entryRefersTo(stopped, t.MayHold) {
 		return IntentFile, nil
 	}
-	holds := t.MayHold // of older ones a garbage collection may have removed what they name
+	holds := t.MayHold // for the newest operation only: the objects of older ones may have been collected
 	left := Undoable
 	for entry, err := range r.Log.List(ctx) {
 		if err != nil {
 			return "", err
 		}
-		if entryIn(&entry, holds) {
+		if entryRefersTo(&entry, holds) {
 			return fmt.Sprintf("operation %d", entry.N), nil
 		}
 		holds = t.Holds
@@ -144,8 +148,8 @@ func (r *Repository) operationIn(ctx context.Context, t *store.Tail) (string, er
 	return "", nil
 }
 
-// entryIn says whether an operation names an object for which holds is true.
-func entryIn(entry *oplog.Entry, holds func(object.Hash) bool) bool {
+// entryRefersTo reports whether entry refers to an object that satisfies holds.
+func entryRefersTo(entry *oplog.Entry, holds func(object.Hash) bool) bool {
 	for _, ch := range entry.Refs {
 		for _, state := range [...]json.RawMessage{ch.Before, ch.After} {
 			named, err := NamedByRef(ch.Name, state)
@@ -159,19 +163,19 @@ func entryIn(entry *oplog.Entry, holds func(object.Hash) bool) bool {
 	return false
 }
 
-// RefObjects are the objects that the record of a ref names in the operation log; zero for none.
+// RefObjects are the objects that a ref's record in the operation log points to. Unused fields are zero.
 type RefObjects struct {
 	Head, Block, Object object.Hash
 	Directory           object.Hash `json:"directory_head"`
 }
 
-// All returns those of the objects that are named.
+// All returns the non-zero hashes.
 func (o RefObjects) All() []object.Hash {
 	return slices.DeleteFunc([]object.Hash{o.Head, o.Block, o.Object, o.Directory}, object.Hash.IsZero)
 }
 
-// NamedByRef returns the objects that a branch, a tag, a remote's branch or the configuration named, given
-// its name and its record in the operation log.
+// ObjectsOfRef decodes the objects that a branch, tag, remote-tracking branch or the configuration pointed
+// to, given its name and record in the operation log.
 func NamedByRef(name string, state json.RawMessage) (out RefObjects, err error) {
 	switch kind, _, _ := strings.Cut(name, "/"); kind {
 	case "branches", "tags", "remotes", ConfigFile:

@@ -23,7 +23,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// watched calls a function before files are opened, looked at, renamed or removed, and folders listed.
+// watched calls a hook before each open, stat, rename, removal or listing.
 type watched struct {
 	billy.Filesystem
 	before func(name string) error
@@ -73,7 +73,7 @@ func (w watched) Chroot(name string) (billy.Filesystem, error) {
 	return watched{inside, w.before}, err
 }
 
-// shared is a repository that one changes while another reads.
+// shared is a repository with a concurrent writer and reader.
 type shared struct {
 	t              *testing.T
 	opts           repo.Options
@@ -111,7 +111,7 @@ func newShared(t *testing.T) *shared {
 	return c
 }
 
-// seen is what somebody sees who looks at a repository: the state, the row, the branches.
+// seen is a reader's view of a repository: the state, a row and the branches.
 func (c *shared) seen(r *repo.Repo) [4]string {
 	c.t.Helper()
 	ctx := c.t.Context()
@@ -133,8 +133,8 @@ func (c *shared) seen(r *repo.Repo) [4]string {
 	return [4]string{state, value, strings.Join(names, " "), pending.String()}
 }
 
-// check fails the test if somebody who read while an operation was made has seen what was there neither
-// before nor afterwards.
+// check fails the test if a read that overlapped an operation matches neither the state before it nor the
+// state after it.
 func (c *shared) check(before, seen, after [4]string) {
 	c.t.Helper()
 	for i := range seen {
@@ -144,7 +144,7 @@ func (c *shared) check(before, seen, after [4]string) {
 	}
 }
 
-// severalAtOnce are what several commands do at once, each of which can be made any number of times.
+// severalAtOnce lists repeatable operations that change several files.
 func severalAtOnce(t *testing.T, r *repo.Repo) map[string]func(i int) {
 	put := func(i int) { repotest.Apply(t, r, repotest.PutLine("a", i)) }
 	return map[string]func(i int){
@@ -175,7 +175,7 @@ func currentBranch(t *testing.T, r *repo.Repo) ref.Name {
 	return current
 }
 
-// TestReadersSeeOneTime has others change a repository before each look that a reader takes at its files.
+// TestReadersSeeOneTime changes the repository before each file access of a reader.
 func TestReadersSeeOneTime(t *testing.T) {
 	for name := range severalAtOnce(t, nil) {
 		t.Run(name, func(t *testing.T) {
@@ -201,8 +201,8 @@ func TestReadersSeeOneTime(t *testing.T) {
 	}
 }
 
-// TestReadersWaitForWhatIsHalfWay has somebody begin to read at each step of an operation, which goes on when
-// they wait for it.
+// TestReadersWaitForWhatIsHalfWay starts a reader at each step of an operation, and resumes the operation
+// once the reader waits for it.
 func TestReadersWaitForWhatIsHalfWay(t *testing.T) {
 	const enough = 100 // times that only who waits looks at the intent
 	c := newShared(t)
@@ -243,13 +243,13 @@ func TestReadersWaitForWhatIsHalfWay(t *testing.T) {
 	}
 }
 
-// refusing is a lock that nobody gets.
+// refusing is a lock that can never be acquired.
 type refusing struct{ reason error }
 
 func (l refusing) Acquire(context.Context, func(string)) (func(), error) { return nil, l.reason }
 
-// TestReadingGoesOnWhereNothingCanBeWritten opens a repository in which an operation was stopped, and cannot
-// be taken back.
+// TestReadingGoesOnWhereNothingCanBeWritten opens a repository with an interrupted operation that cannot be
+// rolled back.
 func TestReadingGoesOnWhereNothingCanBeWritten(t *testing.T) {
 	files, opts := faultfs.New(), repotest.Options(t)
 	r := repotest.Init(t, files, opts)
@@ -288,8 +288,7 @@ func TestReadingGoesOnWhereNothingCanBeWritten(t *testing.T) {
 	}
 }
 
-// TestReadersGetOverGarbageCollection has somebody commit and collect garbage before each look that a reader
-// takes at a file.
+// TestReadersGetOverGarbageCollection commits and collects garbage before each file access of a reader.
 func TestReadersGetOverGarbageCollection(t *testing.T) {
 	ctx := t.Context()
 	for name, read := range map[string]func(r *repo.Repo) error{
@@ -355,7 +354,7 @@ func (c *shared) commitAndCollect(ctx context.Context, n int) error {
 	return err
 }
 
-// unlessBusy has the writer do something, unless the reader holds the lock.
+// unlessBusy runs a step of the writer, unless the reader holds the lock.
 func (c *shared) unlessBusy(do func(ctx context.Context) error) {
 	c.t.Helper()
 	ctx, leave := context.WithCancel(c.t.Context())
@@ -367,8 +366,7 @@ func (c *shared) unlessBusy(do func(ctx context.Context) error) {
 	}
 }
 
-// TestVolumesThatAreBeingFilledLackNothing has somebody store a file before each look that a reader takes at
-// two volumes.
+// TestVolumesThatAreBeingFilledLackNothing stores a file before each access of a reader to two volumes.
 func TestVolumesThatAreBeingFilledLackNothing(t *testing.T) {
 	c := newShared(t)
 	must.Do(t, c.writer.AddVolume(t.Context(), t.TempDir()))

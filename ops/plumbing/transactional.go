@@ -1,0 +1,60 @@
+package plumbing
+
+import (
+	"context"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/repo/lock"
+)
+
+// transactionalFS is a file system that several machines share, such as a folder in an object store. It
+// publishes all writes of an operation at once, so a crash leaves nothing to roll back.
+type transactionalFS interface {
+	// Whole calls fn and, if fn succeeds, publishes its writes atomically. If releases names a lock, the same
+	// request releases it.
+	Whole(ctx context.Context, releases string, fn func() error) error
+	// Lock extends a local lock to all machines.
+	Lock(name string, local lock.Lock) lock.Lock
+	// Apart makes the files below path commit independently, under the named lock.
+	Apart(path, lock string)
+	// Passing hints that the files below path are large and rarely read twice.
+	Passing(path string)
+}
+
+// The names of the cross-machine locks that extend Options.Lock and Options.MempoolLock.
+const (
+	changeLock     = "change"
+	submissionLock = "submissions"
+)
+
+// withSharedLocks extends the locks in o to all machines that share fs.
+func (o Options) withSharedLocks(fs billy.Filesystem) Options {
+	if t, ok := fs.(transactionalFS); ok {
+		t.Apart(InboxesFolder, submissionLock) // submissions must not wait for a block
+		t.Passing(ContentsFolder)
+		o.Lock, o.MempoolLock = t.Lock(changeLock, o.Lock), t.Lock(submissionLock, o.MempoolLock)
+	}
+	return o
+}
+
+// IsDurableWhenSynced reports whether syncing a file makes it durable at once. In an object store it becomes
+// durable only when the change is published.
+func (r *Repository) IsDurableWhenSynced() bool {
+	_, transactional := r.FS.(transactionalFS)
+	return !transactional
+}
+
+// Atomically calls fn and, if the file system supports it, publishes its writes as one change. The caller
+// must hold the lock, and must release it afterwards.
+func (r *Repository) Together(ctx context.Context, fn func() error) error {
+	return r.atomically(ctx, changeLock, fn)
+}
+
+// atomically is like Atomically, but releases the named cross-machine lock, or none if releases is empty.
+func (r *Repository) atomically(ctx context.Context, releases string, fn func() error) error {
+	if t, ok := r.FS.(transactionalFS); ok {
+		return t.Whole(ctx, releases, fn)
+	}
+	return fn()
+}
