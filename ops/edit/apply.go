@@ -25,29 +25,30 @@ import (
 	"aergo/table/execution"
 )
 
-// ErrRefused says that a transaction cannot be applied to the present rows.
+// ErrRefused means that a transaction cannot be applied to the current rows.
 var ErrRefused = problem.New("repo.refused", "transaction refused")
 
-// Prepared counts the transactions that Apply or Import has made pending. Commit signs them.
+// Prepared summarizes the transactions that Apply or an import has made pending. Commit signs them.
 type Prepared struct {
 	Branch       ref.Name
 	Transactions uint64 // transactions added by this call
-	Unchanged    uint64 // transactions left out, since they would change nothing
+	Unchanged    uint64 // transactions skipped because they would change nothing
 	Pending      uint64 // all pending transactions of the branch
-	// Grown are the columns that got another type, since a value did not fit the one they had.
+	// Grown lists the columns whose type was widened to fit a value.
 	Grown []Grown
-	// Exceptions are the values that did not fit their columns, and are stored as texts.
+	// Exceptions lists the values that did not fit their columns and were stored as text.
 	Exceptions []table.Exceptions `json:",omitempty"`
-	// Counters says, for each edited counter, whether differences were added or numbers were set.
+	// Counters reports, for each edited counter, whether the edits were added as differences or set as
+	// values.
 	Counters table.Tallies `json:",omitempty"`
 }
 
-// Apply adds pending transactions to the checked out branch. Each element of transactions is one atomic
-// transaction, on top of the ones before it. Either all are added or none; then an *ApplyError names the
-// first one that cannot be applied. An edit of a counter adds its difference: see Counter.
-func Apply(ctx context.Context, r *plumbing.Repository, verb string, transactions [][]table.Spec) (Prepared, error) {
+// Apply adds pending transactions to the checked-out branch, and logs the operation under the name op. Each
+// transaction is atomic and sees the ones before it. If one cannot be applied, none is added, and the error
+// is an *ApplyError. Edits of counters become additions; see CounterWriter.
+func Apply(ctx context.Context, r *plumbing.Repository, op string, transactions [][]table.Spec) (Prepared, error) {
 	var out Prepared
-	err := r.Update(ctx, verb, func(c *plumbing.Change) error {
+	err := r.Update(ctx, op, func(c *plumbing.Change) error {
 		return Prepare(ctx, r, c, &out, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
 			return Author(ctx, c, Base{Ledger: l, Head: head, Pending: p}, transactions, &out)
 		})
@@ -55,16 +56,16 @@ func Apply(ctx context.Context, r *plumbing.Repository, verb string, transaction
 	return out, err
 }
 
-// ApplyError says which transaction of a call cannot be applied, and why.
+// An ApplyError reports which of several transactions could not be applied, and why.
 type ApplyError struct {
-	Index     int               // from 0
+	Index     int               // zero-based
 	Exclusion *object.Exclusion // nil if the transaction is malformed
 	Err       error
 }
 
 func (e *ApplyError) Error() string {
 	if e.Exclusion != nil && e.Exclusion.Reason == object.ReasonRule {
-		if where := placeOf(e.Exclusion); where != "" {
+		if where := describeRow(e.Exclusion); where != "" {
 			return fmt.Sprintf("%s: %v", where, e.Err)
 		}
 	}
@@ -73,7 +74,9 @@ func (e *ApplyError) Error() string {
 
 func (e *ApplyError) Unwrap() error { return e.Err }
 
-// Prepare calls fn with a copy of the checked out branch's pending transactions, and stores the result.
+// UpdatePending calls fn with a copy of the checked-out branch's pending transactions, and adds the extended
+// pool to c. It fills in the counts of out. A large pool is executed and its state stored, so that later
+// commands need not execute it again.
 func Prepare(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *Prepared, fn func(*branch.Ledger, *branch.Pending, branch.Block) error) error {
 	if err := r.MayExecute(); err != nil {
 		return err
@@ -103,7 +106,7 @@ func Prepare(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, ou
 	if p.Count() == before {
 		return nil
 	}
-	if err := checkMixed(ctx, l, p, head); err != nil {
+	if err := checkMixedRules(ctx, l, p, head); err != nil {
 		return err
 	}
 	if p.Count()-p.Done.Count > branch.MaterialiseTransactions || len(p.Closed) > 0 {
@@ -124,23 +127,23 @@ func Prepare(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, ou
 	return nil
 }
 
-// checkMixed refuses, in edition 1, a transaction that changes tables with and without rules. Only executing
-// it shows that, and once it was pending, no row could be read.
-func checkMixed(ctx context.Context, l *branch.Ledger, p *branch.Pending, head branch.Block) error {
+// checkMixedRules refuses, in edition 1, a transaction that changes both a table with rules and a table
+// without. Only execution detects that, and once such a transaction was pending, every read would fail.
+func checkMixedRules(ctx context.Context, l *branch.Ledger, p *branch.Pending, head branch.Block) error {
 	rules := editions.Of(l.Edition)
 	if !rules.TableRules || rules.MixedTransactions || p.Count()-p.Done.Count > branch.MaterialiseTransactions || len(p.Closed) > 0 {
-		return nil // Prepare executes larger pools anyway
+		return nil // UpdatePending executes larger pools anyway
 	}
 
-	// Other errors say nothing: the pool may name objects that this change has not stored yet.
+	// Ignore other errors: the pool may refer to objects that this change has not stored yet.
 	if _, err := l.PendingState(ctx, p, head); errors.Is(err, execution.ErrUndeclared) {
 		return fmt.Errorf("a transaction changes tables with and without rules, which edition 1 cannot execute: %w", branch.ErrUpgrade)
 	}
 	return nil
 }
 
-// Author adds transactions to on.Pending, which must not be nil. It counts those that change nothing, and
-// leaves them out.
+// AddTransactions adds transactions to on.Pending, which must not be nil. It skips transactions that change
+// nothing, and counts them in out.
 func Author(ctx context.Context, c *plumbing.Change, on Base, transactions [][]table.Spec, out *Prepared) error {
 	r, l, p, head := c.Repo, on.Ledger, on.Pending, on.Head
 	if slices.ContainsFunc(transactions, isCall) {
@@ -156,7 +159,7 @@ func Author(ctx context.Context, c *plumbing.Change, on Base, transactions [][]t
 		if err != nil {
 			return err
 		}
-		return a.all(transactions, r.Workers.Workers())
+		return a.addAll(transactions, r.Workers.Workers())
 	}
 
 	_, w, err := c.Begin(ctx)
@@ -173,8 +176,8 @@ func Author(ctx context.Context, c *plumbing.Change, on Base, transactions [][]t
 	if err != nil {
 		return err
 	}
-	a.write.ahead = ahead
-	if err := a.all(transactions, r.Workers.Workers()); err != nil {
+	a.writer.ahead = ahead
+	if err := a.addAll(transactions, r.Workers.Workers()); err != nil {
 		return err
 	}
 	return ahead.Finish()
@@ -182,27 +185,28 @@ func Author(ctx context.Context, c *plumbing.Change, on Base, transactions [][]t
 
 func isCall(specs []table.Spec) bool { return len(specs) == 1 && specs[0].Call != nil }
 
-// specAuthor writes transactions as their tables do, and adds them to pending ones, each on top of the ones
-// before it.
+// specAuthor turns requested operations into pending transactions. Each transaction passes three stages: the
+// Normalizer fits it to its table, the CounterWriter turns edits of counters into additions, and the
+// specWriter encodes it and tries it out.
 type specAuthor struct {
-	speller *Speller
-	counter *Counter
-	write   *specWriter
-	out     *Prepared
+	normalizer *Speller
+	counter    *Counter
+	writer     *specWriter
+	out        *Prepared
 }
 
-// newAuthor returns an author on top of the pending state.
+// newAuthor returns a specAuthor for on, whose pending state is tree.
 func newAuthor(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, out *Prepared) (*specAuthor, error) {
 	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree).In(on.Pending.Next(on.Head))
 	write, err := newSpecWriter(ctx, c, on, tree, overlay)
-	speller := NewSpeller(ctx, on.Ledger.Edition, tree, overlay)
-	speller.exceptions = out.Exceptions
-	return &specAuthor{speller: speller, counter: NewCounter(ctx, speller, tree), out: out, write: write}, err
+	normalizer := NewSpeller(ctx, on.Ledger.Edition, tree, overlay)
+	normalizer.exceptions = out.Exceptions
+	return &specAuthor{normalizer: normalizer, counter: NewCounter(ctx, normalizer, tree), out: out, writer: write}, err
 }
 
-// all adds transactions. It first reads all of their rows, in parallel.
-func (a *specAuthor) all(transactions [][]table.Spec, workers int) error {
-	if err := a.write.overlay.Prefetch(rowKeys(transactions), workers); err != nil {
+// addAll adds the transactions in order, after prefetching their rows in parallel.
+func (a *specAuthor) addAll(transactions [][]table.Spec, workers int) error {
+	if err := a.writer.overlay.Prefetch(rowKeys(transactions), workers); err != nil {
 		return err
 	}
 	for i, specs := range transactions {
@@ -214,9 +218,9 @@ func (a *specAuthor) all(transactions [][]table.Spec, workers int) error {
 	return nil
 }
 
-// add adds a transaction, the i-th that was asked for.
+// add adds one transaction. i is its index in the request, for errors.
 func (a *specAuthor) add(i int, specs []table.Spec) error {
-	before, specs, err := a.speller.Spell(specs)
+	before, specs, err := a.normalizer.Spell(specs)
 	if errors.Is(err, ErrColumns) || errors.Is(err, ErrComma) {
 		return &ApplyError{Index: i, Err: err}
 	}
@@ -224,77 +228,78 @@ func (a *specAuthor) add(i int, specs []table.Spec) error {
 		return err
 	}
 	for _, define := range before {
-		if _, err := a.write.write(i, []table.Spec{define}); err != nil {
+		if _, err := a.writer.write(i, []table.Spec{define}); err != nil {
 			return err
 		}
 	}
-	changed, err := a.counter.Write(specs, func(specs []table.Spec) (bool, error) { return a.write.write(i, specs) })
+	changed, err := a.counter.Write(specs, func(specs []table.Spec) (bool, error) { return a.writer.write(i, specs) })
 	if err == nil && !changed {
 		a.out.Unchanged++
 	}
 	return err
 }
 
-// finish notes which columns have grown, the exceptions, and what counters have got.
+// finish moves the widened columns, the exceptions and the counter tallies to a.out.
 func (a *specAuthor) finish() {
 	a.out.Counters.Join(a.counter.Take())
-	a.out.Grown = append(a.out.Grown, a.speller.grown...)
-	a.speller.grown, a.out.Exceptions = nil, a.speller.exceptions
+	a.out.Grown = append(a.out.Grown, a.normalizer.grown...)
+	a.normalizer.grown, a.out.Exceptions = nil, a.normalizer.exceptions
 }
 
-// specWriter adds transactions to pending ones, each on top of the ones before it.
+// specWriter encodes transactions, runs each on an overlay that holds the effects of the earlier ones, and
+// appends it to the pending list.
 type specWriter struct {
-	ctx       context.Context
-	change    *plumbing.Change
-	ledger    *branch.Ledger
-	pending   *branch.Pending
-	overlay   *branch.Overlay
-	undecided *undecided
-	short     Shortener
+	ctx         context.Context
+	change      *plumbing.Change
+	ledger      *branch.Ledger
+	pending     *branch.Pending
+	overlay     *branch.Overlay
+	conflicts   *openConflicts
+	largeValues Shortener
 
-	ahead   *branch.Ahead // nil for a few transactions
+	ahead   *branch.Ahead // executes closed chunks early; nil for small requests
 	author  *table.Author
-	names   int // in the dictionary
+	names   int // number of names in the chunk when dict was built
 	dict    any
 	payload []byte
 }
 
-// newSpecWriter returns a writer of transactions on a state, of which the overlay has nothing yet.
+// newSpecWriter returns a specWriter for tree. overlay must be an empty overlay of tree.
 func newSpecWriter(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, overlay *branch.Overlay) (*specWriter, error) {
 	l := on.Ledger
-	open, err := newUndecided(ctx, l, tree)
-	return &specWriter{ctx: ctx, change: c, ledger: l, pending: on.Pending, overlay: overlay, undecided: open, short: NewShortener(ctx, c, l.Edition)}, err
+	open, err := loadOpenConflicts(ctx, l, tree)
+	return &specWriter{ctx: ctx, change: c, ledger: l, pending: on.Pending, overlay: overlay, conflicts: open, largeValues: NewShortener(ctx, c, l.Edition)}, err
 }
 
-// write adds a transaction, the i-th that was asked for, unless it would change nothing.
+// write adds one transaction, unless it would change nothing. i is its index in the request, for errors.
 func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) {
 	l, p := w.ledger, w.pending
 	if isCall(specs) {
-		if _, err := w.call(specs[0].Call); err != nil {
+		if _, err := w.addCall(specs[0].Call); err != nil {
 			return false, &ApplyError{Index: i, Err: err}
 		}
 		return true, nil
 	}
-	before, specs := w.undecided.bringBack(specs)
+	before, specs := w.conflicts.restoreHiddenRows(specs)
 	for _, spec := range before {
 		if _, err := w.write(i, []table.Spec{spec}); err != nil {
 			return false, err
 		}
 	}
 	for j := range specs {
-		anew, err := w.short.anew(w.overlay, &specs[j])
+		compaction, err := w.largeValues.compactLists(w.overlay, &specs[j])
 		if err != nil {
 			return false, &ApplyError{Index: i, Err: err}
 		}
-		if anew == nil {
+		if compaction == nil {
 			continue
 		}
-		// It is a transaction of its own, so that what is added merges by itself.
-		if _, err := w.write(i, []table.Spec{*anew}); err != nil {
+		// Rewrite the list in a separate transaction, so that the append or removal still merges on its own.
+		if _, err := w.write(i, []table.Spec{*compaction}); err != nil {
 			return false, err
 		}
 	}
-	if specs, err = w.short.specs(w.overlay, specs); err != nil {
+	if specs, err = w.largeValues.shortenAll(w.overlay, specs); err != nil {
 		return false, &ApplyError{Index: i, Err: err}
 	}
 	if w.author == nil {
@@ -306,14 +311,14 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 	if n := len(p.Open.Names()); w.dict == nil || n != w.names {
 		w.dict, w.names = l.Runtime.Prepare(p.Open.Names()), n
 	}
-	if specs[0].Code == table.Define || specs[0].Table == vm.ContractTable { // which may take an administrator
-		if k, err := w.calls().caller(); err == nil {
+	if specs[0].Code == table.Define || specs[0].Table == vm.ContractTable { // these may require an administrator
+		if k, err := w.callWriter().caller(); err == nil {
 			w.overlay.By(k, l.Directory)
 		}
 	}
 	tx := object.Transaction{Payload: w.payload}
 	changed, excluded, err := w.overlay.Try(&tx, w.dict)
-	if err != nil || excluded != nil { // the author gives the better explanation
+	if err != nil || excluded != nil { // AppendPayload gives a better explanation
 		if _, err := w.author.AppendPayload(nil, w.overlay, specs); err != nil {
 			return false, &ApplyError{Index: i, Err: RefusalOf(NameRow(specs, err))}
 		}
@@ -322,16 +327,16 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 	case err != nil:
 		return false, err
 	case excluded != nil:
-		return false, &ApplyError{Index: i, Exclusion: excluded, Err: refused{Exclusion: excluded}}
-	case !w.undecided.decides(&tx, w.dict, w.overlay.Effects()) && !changed:
+		return false, &ApplyError{Index: i, Exclusion: excluded, Err: refusedError{Exclusion: excluded}}
+	case !w.conflicts.resolve(&tx, w.dict, w.overlay.Effects()) && !changed:
 		return false, nil
 	}
 	p.Open.Add(&tx)
-	return true, w.close()
+	return true, w.closeFullChunk()
 }
 
-// close closes the chunk of what is written if it is long enough.
-func (w *specWriter) close() error {
+// closeFullChunk closes the open chunk of pending transactions if it has reached the target size.
+func (w *specWriter) closeFullChunk() error {
 	if w.pending.Open.SizeBytes() < object.ChunkTargetBytes {
 		return nil
 	}
@@ -346,20 +351,20 @@ func (w *specWriter) close() error {
 	return w.pending.CloseChunk(sw, true)
 }
 
-// call adds a call of a contract.
-func (w *specWriter) call(c *table.Call) (Called, error) {
-	out, err := w.calls().Write(c)
+// addCall adds a call of a contract.
+func (w *specWriter) addCall(c *table.Call) (Called, error) {
+	out, err := w.callWriter().Write(c)
 	if err == nil {
-		err = w.close()
+		err = w.closeFullChunk()
 	}
 	return out, err
 }
 
-func (w *specWriter) calls() *CallWriter {
+func (w *specWriter) callWriter() *CallWriter {
 	return &CallWriter{Ctx: w.ctx, Repo: w.change.Repo, Ledger: w.ledger, Overlay: w.overlay, Pending: w.pending}
 }
 
-// NameRow adds the row's name to an error about a row that is too large.
+// WithRowName adds the table and key to an error about a row that is too large.
 func NameRow(specs []table.Spec, err error) error {
 	if len(specs) != 1 || specs[0].Code == table.Define || !errors.Is(err, table.ErrRowTooLarge) {
 		return err
@@ -367,20 +372,20 @@ func NameRow(specs []table.Spec, err error) error {
 	return fmt.Errorf("table %s, row %s: %w", specs[0].Table, format.FormatKey(specs[0].Key), err)
 }
 
-// RefusalOf wraps errors that are the fault of a transaction in ErrRefused, so that users get one error code
-// for them.
+// WrapRefusal wraps err in ErrRefused if the transaction is at fault, so that users get one error code for
+// all such cases.
 func RefusalOf(err error) error {
-	var why *table.RefusedError
-	if errors.As(err, &why) || errors.Is(err, table.ErrNoRow) || errors.Is(err, table.ErrRowExists) {
+	var refusal *table.RefusedError
+	if errors.As(err, &refusal) || errors.Is(err, table.ErrNoRow) || errors.Is(err, table.ErrRowExists) {
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	return err
 }
 
-// rowKeys returns the state keys of the rows and schemas that transactions use, ascending and each once.
+// rowKeys returns the sorted, distinct state keys of the rows and schemas that the transactions use.
 func rowKeys(transactions [][]table.Spec) [][]byte {
 	keys := make([][]byte, 0, len(transactions)+1)
-	table := "" // of the schema that was added last
+	table := "" // the table whose schema key was added last
 	for _, specs := range transactions {
 		for i := range specs {
 			if k, err := rowkey.Row(specs[i].Table, specs[i].Key...); err == nil {
@@ -398,7 +403,7 @@ func rowKeys(transactions [][]table.Spec) [][]byte {
 	return slices.CompactFunc(keys, bytes.Equal)
 }
 
-// ApplyLines is Apply for operations in the form of JSON lines.
+// ApplyLines is like Apply, but reads the operations as JSON lines.
 func ApplyLines(ctx context.Context, r *plumbing.Repository, in io.Reader) (Prepared, error) {
 	schemas, err := query.SchemasAt(ctx, r, "")
 	if err != nil {

@@ -14,13 +14,13 @@ import (
 )
 
 var (
-	// ErrUnmerged says that a branch has blocks, transactions or submissions that would be lost with it.
+	// ErrUnmerged means that deleting a branch would lose blocks, pending transactions or submissions.
 	ErrUnmerged = problem.New("repo.unmerged", "branch is not merged")
-	// ErrCurrent says that a branch or tag cannot be deleted because it is checked out.
+	// ErrCurrent means that a branch or tag cannot be deleted because it is checked out.
 	ErrCurrent = problem.New("repo.current", "branch is checked out")
 )
 
-// Branches returns all branches by name, and the name of the one that is checked out.
+// Branches returns all branches sorted by name, and the name of the checked-out branch.
 func Branches(ctx context.Context, r *plumbing.Repository) (all []ref.Branch, current ref.Name, err error) {
 	err = r.Steady(ctx, func() error {
 		if all, err = r.Refs.Branches(ctx); err != nil {
@@ -33,8 +33,8 @@ func Branches(ctx context.Context, r *plumbing.Repository) (all []ref.Branch, cu
 	return all, current, err
 }
 
-// CreateBranch makes a branch that starts at a revision, or at the checked out head if that is empty. The
-// cost does not depend on the size of the tables.
+// CreateBranch creates a branch at a revision, or at HEAD if at is empty. The cost does not depend on the
+// size of the tables.
 func CreateBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (ref.Branch, error) {
 	var b ref.Branch
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
@@ -44,8 +44,8 @@ func CreateBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at
 	return b, err
 }
 
-// MayAct fails if the Directory does not let the acting identity change anything. The owner is not checked,
-// so that making a branch does not have to read the Directory.
+// CheckIdentity fails if the Directory forbids the caller's identity to make any change. It skips the check
+// for the owner, so that creating a branch need not read the Directory.
 func MayAct(ctx context.Context, r *plumbing.Repository) error {
 	who := r.Opts.Identity
 	if who == "" || who == r.Config().Owner {
@@ -57,7 +57,7 @@ func MayAct(ctx context.Context, r *plumbing.Repository) error {
 	}
 	s, err := r.Signer(ctx, who)
 	if errors.Is(err, key.ErrNoKey) {
-		return nil // without a key nothing is signed anyway
+		return nil // an identity without a key cannot sign anyway
 	}
 	if err != nil {
 		return err
@@ -79,12 +79,12 @@ func newBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 	return b, err
 }
 
-// DraftBranch returns a new branch without setting its ref.
+// PrepareBranch returns the record of a new branch without storing it.
 func DraftBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (ref.Branch, error) {
-	if err := checkFree(ctx, r, name); err != nil {
+	if err := checkNameFree(ctx, r, name); err != nil {
 		return ref.Branch{}, err
 	}
-	start, parent, err := startOf(ctx, r, at)
+	start, parent, err := resolveStart(ctx, r, at)
 	if err != nil {
 		return ref.Branch{}, err
 	}
@@ -94,8 +94,8 @@ func DraftBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at 
 	return ref.Branch{Name: name, ID: id, Root: start, Head: start, Nonce: nonce, Parent: parent}, nil
 }
 
-// checkFree fails unless a name is valid, and no branch or tag has it.
-func checkFree(ctx context.Context, r *plumbing.Repository, name ref.Name) error {
+// checkNameFree fails if name is invalid or is used by a branch or tag.
+func checkNameFree(ctx context.Context, r *plumbing.Repository, name ref.Name) error {
 	if err := r.CheckNewName(ctx, name); err != nil {
 		return err
 	}
@@ -108,8 +108,9 @@ func checkFree(ctx context.Context, r *plumbing.Repository, name ref.Name) error
 	return nil
 }
 
-// startOf returns the block that a new branch starts at. If that is the checked out head, it reads only refs.
-func startOf(ctx context.Context, r *plumbing.Repository, at string) (start object.Hash, parent ref.Name, err error) {
+// resolveStart returns the first block and the parent branch of a new branch. If at is empty, it reads only
+// refs.
+func resolveStart(ctx context.Context, r *plumbing.Repository, at string) (start object.Hash, parent ref.Name, err error) {
 	if at != "" {
 		b, err := r.Resolve(ctx, at)
 		if err == nil {
@@ -125,8 +126,8 @@ func startOf(ctx context.Context, r *plumbing.Repository, at string) (start obje
 	return start, h.Branch, err
 }
 
-// DeleteBranch deletes a branch. Unless force is set it fails with ErrUnmerged if the branch has blocks that
-// no other branch or tag has, pending transactions, or submissions that wait for a block.
+// DeleteBranch deletes a branch. Unless force is set, it fails with ErrUnmerged if the branch has pending
+// transactions, waiting submissions, or blocks that no other branch or tag contains.
 func DeleteBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, force bool) (ref.Branch, error) {
 	var b ref.Branch
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
@@ -154,7 +155,7 @@ func DeleteBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, fo
 			if n := len(inbox.Open); n > 0 {
 				return fmt.Errorf("branch %s: %w: submissions wait for a block of it (%d)", name, ErrUnmerged, n)
 			}
-			if merged, err := mergedElsewhere(ctx, r, b); err != nil || !merged {
+			if merged, err := isMergedElsewhere(ctx, r, b); err != nil || !merged {
 				if err == nil {
 					err = fmt.Errorf("branch %s: %w: its head %s is on no other branch", name, ErrUnmerged, b.Head.Short())
 				}
@@ -170,8 +171,8 @@ func DeleteBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, fo
 	return b, err
 }
 
-// mergedElsewhere says whether the head of a branch is an ancestor of another branch or a tag.
-func mergedElsewhere(ctx context.Context, r *plumbing.Repository, b ref.Branch) (bool, error) {
+// isMergedElsewhere reports whether another branch or a tag contains the head of b.
+func isMergedElsewhere(ctx context.Context, r *plumbing.Repository, b ref.Branch) (bool, error) {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {
 		return false, err
@@ -197,15 +198,14 @@ func mergedElsewhere(ctx context.Context, r *plumbing.Repository, b ref.Branch) 
 	return false, nil
 }
 
-// Tags returns all tags by name.
+// Tags returns all tags sorted by name.
 func Tags(ctx context.Context, r *plumbing.Repository) ([]ref.Tag, error) { return r.Refs.Tags(ctx) }
 
-// CreateTag makes a tag for the block that a revision names, with a record signed by the repository's usual
-// identity.
+// CreateTag tags the block that a revision names. The tag is signed by the default identity.
 func CreateTag(ctx context.Context, r *plumbing.Repository, name ref.Name, at, message string) (ref.Tag, error) {
 	var t ref.Tag
 	err := r.Update(ctx, "tag", func(c *plumbing.Change) error {
-		if err := checkFree(ctx, r, name); err != nil {
+		if err := checkNameFree(ctx, r, name); err != nil {
 			return err
 		}
 		if err := CheckMessage(message); err != nil {
@@ -274,11 +274,10 @@ type Checkout struct {
 	Carried uint64 // pending transactions that have moved to the new branch
 }
 
-// Previous stands for what was checked out before.
+// Previous is the name that CheckOut takes for the previously checked-out branch or tag.
 const Previous ref.Name = "-"
 
-// CheckOut checks out a branch or, for reading only, a tag; Previous is the one before. Pending transactions
-// stay on their branch.
+// CheckOut checks out a branch, or a tag for reading. Pending transactions stay on their branch.
 func CheckOut(ctx context.Context, r *plumbing.Repository, name ref.Name) (Checkout, error) {
 	var out Checkout
 	err := r.Update(ctx, "checkout", func(c *plumbing.Change) error {
@@ -329,8 +328,8 @@ func CheckOut(ctx context.Context, r *plumbing.Repository, name ref.Name) (Check
 	return out, err
 }
 
-// CheckoutNew makes a branch and checks it out. If it starts at the head of the previous branch, the pending
-// transactions move to the new branch.
+// CheckoutNew creates a branch and checks it out. If it starts at the head of the previous branch, the
+// pending transactions move to the new branch.
 func CheckoutNew(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (Checkout, error) {
 	var out Checkout
 	err := r.Update(ctx, "checkout", func(c *plumbing.Change) error {

@@ -21,7 +21,7 @@ import (
 	"aergo/table/value"
 )
 
-// ErrNoFunction says that there is no such function to call.
+// ErrNoFunction means that the called function does not exist.
 var ErrNoFunction = problem.New("repo.no-function", "no such function")
 
 // Called is the outcome of a call.
@@ -30,73 +30,75 @@ type Called struct {
 	Result []byte // encoded; null if the function returns nothing
 	Events []execution.Event
 	Steps  uint64
-	// IsAnswer says that the function writes nothing, so the call consists of its answer alone.
+	// IsAnswer is set if the function writes nothing, so that only its result matters.
 	IsAnswer bool
-	// Trace is the first MaxTraced steps of a call that was traced. If a traced call is refused there is no
-	// error, and Refusal has the reason.
+	// Trace holds the first MaxTraced steps of a traced call. If a traced call is refused, there is no error,
+	// and Refusal holds the reason.
 	Trace   []vm.Step          `json:",omitempty"`
 	Refusal string             `json:",omitempty"`
 	Changes []query.Difference // in the order in which the rows were first changed
 }
 
-// TryCall runs a call on a state of query.StateNow, and keeps nothing. The error wraps ErrRefused if the
-// contract or a rule refuses it.
+// TryCall runs a call on a snapshot from query.StateNow, and discards its effects. The error wraps ErrRefused
+// if the contract or a rule refuses the call.
 func TryCall(ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte) (Called, error) {
-	w := CallWriter{by: caller, Ctx: ctx, Repo: r, Ledger: s.Ledger, Overlay: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next)}
+	w := CallWriter{callerKey: caller, Ctx: ctx, Repo: r, Ledger: s.Ledger, Overlay: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next)}
 	_, out, err := w.try(c, object.NewChunkBuilder())
 	return out, err
 }
 
-// MaxTraced bounds the steps of a trace.
+// MaxTraced is the maximum number of steps in a trace.
 const MaxTraced = 10_000
 
-// TraceCall is TryCall that also returns the steps of the call, even if it is refused.
+// TraceCall is like TryCall, but also returns the steps of the call, even if it is refused.
 func TraceCall(ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte) (Called, error) {
 	var trace []vm.Step
-	w := CallWriter{by: caller, Ctx: ctx, Repo: r, Ledger: s.Ledger, Overlay: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next)}
-	w.tell = func(step vm.Step) {
+	w := CallWriter{callerKey: caller, Ctx: ctx, Repo: r, Ledger: s.Ledger, Overlay: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next)}
+	w.trace = func(step vm.Step) {
 		if len(trace) < MaxTraced {
 			trace = append(trace, step)
 		}
 	}
 
 	_, out, err := w.try(c, object.NewChunkBuilder())
-	if why := new(refused); errors.As(err, why) {
-		out.Refusal, err = reasonOf(why.Exclusion), nil
+	if refusal := new(refusedError); errors.As(err, refusal) {
+		out.Refusal, err = reasonOf(refusal.Exclusion), nil
 	}
 	out.Trace = trace
 	return out, err
 }
 
-// Call adds a call. The error wraps ErrRefused if the contract or a rule refuses it.
+// Call adds a call of a contract to the script. The error wraps ErrRefused if the contract or a rule refuses
+// it.
 func (s *Script) Call(c *table.Call) (Called, error) {
 	s.setTime()
-	a, err := s.writer()
+	a, err := s.author()
 	if err != nil {
 		return Called{}, err
 	}
 	t := s.top()
-	t.written, t.known = t.written+1, false
-	return a.write.call(c)
+	t.written, t.isCurrent = t.written+1, false
+	return a.writer.addCall(c)
 }
 
-// CallWriter makes transactions of calls, and adds them to pending ones.
+// A CallWriter turns contract calls into pending transactions.
 type CallWriter struct {
 	Ctx     context.Context
 	Repo    *plumbing.Repository
 	Ledger  *branch.Ledger
-	Overlay *branch.Overlay // that the calls see, and change
+	Overlay *branch.Overlay // the state that the calls read and change
 	Pending *branch.Pending
-	As      string // identity that is to sign; empty for the usual one
-	// SignedAt is the time that the calls state, in milliseconds since the Unix epoch; 0 for the present one.
+	As      string // identity that will sign; empty for the default
+	// SignedAt is the time that the calls carry, in Unix milliseconds. 0 means now.
 	SignedAt uint64
 
-	by   *[object.PublicSize]byte // a key that overrides As
-	own  *[object.PublicSize]byte // the key of that identity, once it is loaded
-	tell func(vm.Step)            // nil if nobody wants a trace
+	callerKey *[object.PublicSize]byte // overrides As if not nil
+	signerKey *[object.PublicSize]byte // cached key of As
+	trace     func(vm.Step)            // receives the steps of a trace; may be nil
 }
 
-// Write adds a call to what is pending. The error wraps ErrRefused if the contract or a rule refuses it.
+// Write runs a call and adds it to w.Pending. The error wraps ErrRefused if the contract or a rule refuses
+// it.
 func (w *CallWriter) Write(c *table.Call) (Called, error) {
 	tx, out, err := w.try(c, w.Pending.Open)
 	if err != nil {
@@ -119,28 +121,28 @@ func (w *CallWriter) Write(c *table.Call) (Called, error) {
 	return out, nil
 }
 
-// caller returns the key that is to sign.
+// caller returns the key that will sign the call. All calls in one pool must have the same caller.
 func (w *CallWriter) caller() (k [object.PublicSize]byte, err error) {
-	if w.by != nil {
-		return *w.by, nil
+	if w.callerKey != nil {
+		return *w.callerKey, nil
 	}
-	if w.own == nil {
+	if w.signerKey == nil {
 		signer, err := w.Repo.Signer(w.Ctx, cmp.Or(w.As, w.Repo.Opts.Identity))
 		if err != nil {
 			return k, err
 		}
-		w.own = &signer.Identity.Key
+		w.signerKey = &signer.Identity.Key
 	}
 
-	k = *w.own
+	k = *w.signerKey
 	if w.Pending != nil && w.Pending.Calls != nil && w.Pending.Calls.Key != k {
 		return k, fmt.Errorf("%w, and one commit has one author", branch.ErrCaller)
 	}
 	return k, nil
 }
 
-// signedAt returns the time that calls state: the one at which they run, if the ledger's blocks have one for
-// them.
+// signedAt returns the time that a call carries: w.SignedAt if set, else the time of the next block, else the
+// current time.
 func (w *CallWriter) signedAt() uint64 {
 	if now := cmp.Or(w.SignedAt, w.Overlay.Next().Now); now != 0 {
 		return now
@@ -148,7 +150,7 @@ func (w *CallWriter) signedAt() uint64 {
 	return w.Repo.Now()
 }
 
-// try runs a call on the overlay, and leaves that as it is.
+// try runs a call without changing the overlay, and returns its transaction, encoded with names.
 func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, Called, error) {
 	var out Called
 	runtime, ok := w.Ledger.Runtime.(*vm.Runtime)
@@ -161,33 +163,33 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	}
 	builder := object.NewChunkBuilder()
 	tx, err := runtime.Draft(w.Overlay, c, caller, w.signedAt(), builder)
-	if none := new(lang.Refusal); errors.As(err, &none) {
-		err = fmt.Errorf("%w: %w: %s", ErrRefused, ErrNoFunction, none.Words)
+	if noFunction := new(lang.Refusal); errors.As(err, &noFunction) {
+		err = fmt.Errorf("%w: %w: %s", ErrRefused, ErrNoFunction, noFunction.Words)
 	}
 	if err != nil {
 		return tx, out, err
 	}
-	var did execution.Outcome
+	var outcome execution.Outcome
 	view := w.Overlay.By(caller, w.Ledger.Directory)
-	if err := runtime.Trace(&tx, runtime.Prepare(builder.Names()), view, &did, w.tell); err != nil {
+	if err := runtime.Trace(&tx, runtime.Prepare(builder.Names()), view, &outcome, w.trace); err != nil {
 		return tx, out, err
 	}
-	if err := w.Overlay.Next().CheckClock(); err != nil && did.Timed {
+	if err := w.Overlay.Next().CheckClock(); err != nil && outcome.Timed {
 		return tx, out, err
 	}
-	if did.Exclusion != nil {
-		return tx, out, refusalOf(&did, c.Steps, view.CallSteps())
+	if outcome.Exclusion != nil {
+		return tx, out, refusedCallError(&outcome, c.Steps, view.CallSteps())
 	}
-	out.Result, out.Steps, out.Events = did.Result, did.CostUnits, did.Events
+	out.Result, out.Steps, out.Events = outcome.Result, outcome.CostUnits, outcome.Events
 	reach, err := runtime.Reach(view, &vm.Call{Contract: c.Contract, Function: c.Function})
 	if err != nil {
 		return tx, out, err
 	}
-	out.IsAnswer = reach.OnlyAnswers(&did)
+	out.IsAnswer = reach.OnlyAnswers(&outcome)
 	if out.Result == nil {
 		out.Result = value.AppendNull(nil)
 	}
-	if out.Changes, err = w.changes(&did); err != nil {
+	if out.Changes, err = w.changedRows(&outcome); err != nil {
 		return tx, out, err
 	}
 	if names == table.Namer(builder) {
@@ -197,22 +199,22 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	return tx, out, err
 }
 
-// refusalOf returns the error about a call that is refused. stated is the call's limit of steps and allowed
-// the Directory's; 0 means none.
-func refusalOf(did *execution.Outcome, stated, allowed uint64) error {
-	why := refused{did.Exclusion, did.Place}
-	if allowed != 0 && (stated == 0 || stated >= allowed) && why.Is(ErrSteps) {
-		return hint.With(why, "the Directory allows no more: an administrator types aergo directory limit --call-steps N")
+// refusedCallError returns the error for a refused call. stated is the call's own step limit and allowed is
+// the Directory's; 0 means no limit.
+func refusedCallError(outcome *execution.Outcome, stated, allowed uint64) error {
+	refusal := refusedError{outcome.Exclusion, outcome.Place}
+	if allowed != 0 && (stated == 0 || stated >= allowed) && refusal.Is(ErrSteps) {
+		return hint.With(refusal, "the Directory allows no more: an administrator types aergo directory limit --call-steps N")
 	}
-	return why
+	return refusal
 }
 
-// changes returns the rows of tables that an outcome changes.
-func (w *CallWriter) changes(did *execution.Outcome) ([]query.Difference, error) {
+// changedRows returns the table rows that an outcome changes.
+func (w *CallWriter) changedRows(outcome *execution.Outcome) ([]query.Difference, error) {
 	schemas := query.NewSchemas(w.Ctx, w.Overlay)
 	var out []query.Difference
-	for i := range did.Effects {
-		e := &did.Effects[i]
+	for i := range outcome.Effects {
+		e := &outcome.Effects[i]
 		if kind, _, _, err := rowkey.Split(e.Key); err != nil || kind != rowkey.KindRow {
 			continue
 		}
@@ -220,11 +222,11 @@ func (w *CallWriter) changes(did *execution.Outcome) ([]query.Difference, error)
 		if err != nil {
 			return nil, err
 		}
-		after, stays, err := w.Ledger.Runtime.Apply(before, exists, e)
+		after, existsAfter, err := w.Ledger.Runtime.Apply(before, exists, e)
 		if err != nil {
 			return nil, err
 		}
-		if !stays {
+		if !existsAfter {
 			after = nil
 		}
 		d, err := query.DifferenceOf(schemas, e.Key, before, after)

@@ -15,16 +15,16 @@ import (
 	"aergo/repo/ref"
 )
 
-// CommitRequest has the settings of a commit.
+// CommitRequest holds the options of a commit.
 type CommitRequest struct {
 	Message    string
-	As         string    // identity that signs; empty for the repository's usual one
+	As         string    // identity that signs; empty for the default
 	Author     string    // name of the real author, if that is not the signer; only the signer vouches for it
-	Date       time.Time // time that the author states; zero for now
+	Date       time.Time // author date; zero for now
 	AllowEmpty bool
 }
 
-// TimeMillis returns the time that the author states, or now if the request has none.
+// TimeMillis returns Date in Unix milliseconds, or now if Date is zero.
 func (req CommitRequest) TimeMillis(now uint64) uint64 {
 	if req.Date.IsZero() {
 		return now
@@ -39,18 +39,18 @@ type Committed struct {
 	Height       uint64
 	Batch        object.Hash
 	Transactions uint64
-	// Excluded are the excluded transactions. Only delegates exclude some, since they may have taken others
-	// first.
+	// Excluded lists the transactions that were not applied. That happens only in a network, where the
+	// delegates may have ordered other transactions first.
 	Excluded []exchange.Exclusion
 }
 
-// CommittedAs describes a block of a branch that holds one new batch.
+// CommittedAs returns the Committed for a block that holds one new batch.
 func CommittedAs(name ref.Name, block branch.Block, batch branch.Batch) Committed {
 	return Committed{Branch: name, Block: block.ID, Height: block.Height, Batch: batch.ID, Transactions: batch.Count}
 }
 
-// CheckMessage fails if a batch, an order or a tag cannot hold a message: with plumbing.ErrTooLarge, or with
-// value.ErrSyntax if it is not UTF-8.
+// CheckMessage validates the message of a batch, merge or tag. It fails with plumbing.ErrTooLarge, or with
+// value.ErrSyntax if the message is not UTF-8.
 func CheckMessage(message string) error {
 	if len(message) > object.MaxMessageBytes {
 		return fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
@@ -58,15 +58,15 @@ func CheckMessage(message string) error {
 	return branch.CheckText("message", message, object.MaxMessageBytes)
 }
 
-// Current is the checked out branch with its pending transactions, as a change has read them.
+// Current is the checked-out branch and its pending transactions, as read at the start of a change.
 type Current struct {
 	Branch  ref.Branch
 	Head    branch.Block
-	Pool    journal.Contents // as it is stored
-	Pending *branch.Pending  // nil for none
+	Pool    journal.Contents // the pool as stored
+	Pending *branch.Pending  // nil if no transactions are pending
 }
 
-// ReadCurrent begins a change of the checked out branch or of its pool.
+// ReadCurrent begins a change of the checked-out branch or its pool.
 func ReadCurrent(ctx context.Context, c *plumbing.Change) (on Current, err error) {
 	if on.Branch, on.Head, err = c.OnCurrentBranch(ctx); err != nil {
 		return on, err
@@ -76,7 +76,8 @@ func ReadCurrent(ctx context.Context, c *plumbing.Change) (on Current, err error
 	return on, err
 }
 
-// Commit signs all pending transactions of the checked out branch as one batch, and makes a block of it.
+// Commit signs the pending transactions of the checked-out branch as one batch, and adds a block with that
+// batch.
 func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Committed, error) {
 	var out Committed
 	err := r.Update(ctx, "commit", func(c *plumbing.Change) error {
@@ -96,8 +97,8 @@ func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Com
 	return out, err
 }
 
-// Seal signs on.Pending as one batch, makes a block of it on on.Head, moves the branch there and empties its
-// pool.
+// Seal signs on.Pending as one batch, and makes a block with it on top of on.Head. As part of c, it moves the
+// branch to that block and empties the pool.
 func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (Committed, error) {
 	block, batch, err := commit(ctx, c, on, req)
 	if err != nil {
@@ -113,7 +114,7 @@ func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest
 	return CommittedAs(moved.Name, block, batch), nil
 }
 
-// commit signs on.Pending as one batch, and makes a block of it on on.Head.
+// commit signs on.Pending as one batch, and makes a block with it on top of on.Head. It moves no ref.
 func commit(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest) (branch.Block, branch.Batch, error) {
 	if err := CheckMessage(req.Message); err != nil {
 		return branch.Block{}, branch.Batch{}, err
@@ -130,8 +131,8 @@ func commit(ctx context.Context, c *plumbing.Change, on Current, req CommitReque
 	})
 }
 
-// Signers returns the identity that seals blocks here, and the one that signs batches: as, or the
-// repository's usual one.
+// Signers returns the identity that seals blocks in this repository, and the identity that signs batches. The
+// latter is as, or the default identity if as is empty.
 func Signers(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, as string) (sealer, author branch.Signer, err error) {
 	if sealer, err = r.Sealer(ctx, l); err != nil {
 		return
@@ -139,14 +140,15 @@ func Signers(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, as s
 
 	as = cmp.Or(as, r.Opts.Identity)
 	if author = sealer; as != sealer.Identity.Name {
-		author, err = otherAuthor(ctx, r, l, as)
+		author, err = loadAuthor(ctx, r, l, as)
 	}
 	author.Identity.Name = plumbing.AuthorName(l.Directory, author.Identity)
 	return sealer, author, err
 }
 
-// otherAuthor returns an identity that does not seal here, if the Directory lets it sign batches.
-func otherAuthor(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) (branch.Signer, error) {
+// loadAuthor loads an identity other than the sealer, and checks that the Directory allows it to sign
+// batches.
+func loadAuthor(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) (branch.Signer, error) {
 	author, err := r.Signer(ctx, name)
 	if err != nil {
 		return author, err

@@ -16,7 +16,7 @@ import (
 	"aergo/table/value"
 )
 
-// errStop ends a walk over rows.
+// errStop ends an iteration early.
 var errStop = errors.New("enough")
 
 // eachRow calls fn for every row of the table as it was before the change.
@@ -26,10 +26,10 @@ func (ch *schemaChanger) eachRow(fn func(tuple, row []byte) error) error {
 	return plumbing.Ignore(err, errStop)
 }
 
-// misfits gathers rows that do not fit, to name the first of them.
+// misfits counts the rows that do not fit a schema change, and describes the first few for the error message.
 type misfits struct {
-	count int
-	named []string
+	count    int
+	examples []string
 }
 
 const maxNamedMisfits = 5
@@ -46,37 +46,37 @@ func (m *misfits) add(tuple, enc []byte) {
 	if runes := []rune(text); len(runes) > 40 {
 		text = string(runes[:40]) + "..."
 	}
-	m.named = append(m.named, format.FormatKey(comps)+" has "+text)
+	m.examples = append(m.examples, format.FormatKey(comps)+" has "+text)
 }
 
 func (m *misfits) String() string {
-	if m.count > len(m.named) {
-		return fmt.Sprintf("%s, and %d more", strings.Join(m.named, ", "), m.count-len(m.named))
+	if m.count > len(m.examples) {
+		return fmt.Sprintf("%s, and %d more", strings.Join(m.examples, ", "), m.count-len(m.examples))
 	}
-	return strings.Join(m.named, ", ")
+	return strings.Join(m.examples, ", ")
 }
 
-// convert returns the transactions that convert values to the newly declared types. It fails if a value does
-// not fit. If the table accepted any field before, the remaining fields of its rows become columns too.
-func (ch *schemaChanger) convert() ([][]table.Spec, error) {
+// convertValues returns the transactions that convert values to the newly declared types. It fails if a value
+// does not fit. If the table used to accept any field, the undeclared fields in its rows become columns too.
+func (ch *schemaChanger) convertValues() ([][]table.Spec, error) {
 	if len(ch.retyped) == 0 {
 		return nil, nil
 	}
 	bad := map[string]*misfits{}
-	others := map[string]value.Type{} // fields that no column states
+	others := map[string]value.Type{} // undeclared fields, with their inferred types
 	var out [][]table.Spec
 	err := ch.eachRow(func(tuple, row []byte) error {
 		spec := table.Spec{Code: table.Put, Table: ch.req.Table}
 		for name, enc := range ch.cells(tuple, row) {
 			c, ok := ch.next.For(string(name))
 			if !ok {
-				others[string(name)] = joined(others, string(name), normalize.TypeOf(enc))
+				others[string(name)] = joinType(others, string(name), normalize.TypeOf(enc))
 				continue
 			}
 			if c.Field() != string(name) || !slices.Contains(ch.retyped, c.Name) {
 				continue
 			}
-			now, fits := ch.converted(c, enc)
+			now, fits := ch.convertValue(c, enc)
 			if !fits {
 				if bad[c.Name] == nil {
 					bad[c.Name] = &misfits{}
@@ -111,16 +111,15 @@ func (ch *schemaChanger) convert() ([][]table.Spec, error) {
 	return out, nil
 }
 
-func joined(types map[string]value.Type, name string, t value.Type) value.Type {
+func joinType(types map[string]value.Type, name string, t value.Type) value.Type {
 	if before, ok := types[name]; ok {
 		return before.Join(t)
 	}
 	return t
 }
 
-// converted returns a value as it is to be written in a column, nil if it stays as it is, and false if it
-// does not fit.
-func (ch *schemaChanger) converted(c table.Column, enc []byte) (now []byte, fits bool) {
+// convertValue converts a value for column c. now is nil if the value can stay as it is.
+func (ch *schemaChanger) convertValue(c table.Column, enc []byte) (now []byte, fits bool) {
 	t := c.Type
 	if d := ch.dates[c.Name]; d != nil && !t.Fits(enc) {
 		if iso, ok := d.reading.AppendISO(nil, value.AppendPlain(nil, enc)); ok {
@@ -128,7 +127,7 @@ func (ch *schemaChanger) converted(c table.Column, enc []byte) (now []byte, fits
 		}
 	}
 	if t.Fits(enc) || t == value.TypeText && t.Join(normalize.TypeOf(enc)) == t {
-		return nil, true // a column of texts shows numbers as texts
+		return nil, true // a text column shows numbers as text
 	}
 	if fitted, ok := normalize.Fit(enc, t, 0); ok {
 		return fitted, true
@@ -145,7 +144,7 @@ func (ch *schemaChanger) converted(c table.Column, enc []byte) (now []byte, fits
 	}
 	out, err := value.ParsePlain(nil, t, text)
 	if err != nil && c.Found && !slices.Contains(ch.next.Key, c.Name) {
-		return nil, true // it stays, as an exception
+		return nil, true // the value stays, as an exception
 	}
 	return out, err == nil
 }

@@ -13,16 +13,17 @@ import (
 	"aergo/table/value"
 )
 
-// dateColumn is a column whose values become dates.
+// dateColumn is a column whose values are being converted to dates.
 type dateColumn struct {
 	seen    locale.Dates
 	example []byte // a cell that is not in ISO 8601
 	reading locale.DateReading
 }
 
-// readDates finds out how the columns that become dates write them. It fails with format.ErrDateOrder if
-// neither their cells nor the request say whether the day or the month comes first.
-func (ch *schemaChanger) readDates() error {
+// inferDateLayouts determines how the dates are written in each column that becomes a date column. It fails
+// with format.ErrDateOrder if neither the cells nor the request show whether the day or the month comes
+// first.
+func (ch *schemaChanger) inferDateLayouts() error {
 	stated, ok := locale.ParseOrder(ch.req.DateOrder)
 	if !ok {
 		return fmt.Errorf("%w: %.20q is neither dmy nor mdy", format.ErrDateOrder, ch.req.DateOrder)
@@ -52,14 +53,14 @@ func (ch *schemaChanger) readDates() error {
 	})
 	for _, name := range slices.Sorted(maps.Keys(ch.dates)) {
 		if err == nil {
-			err = ch.settleDates(name, stated)
+			err = ch.chooseDateLayout(name, stated)
 		}
 	}
 	return err
 }
 
-// settleDates decides how a column's cells are read, and says so by one of them.
-func (ch *schemaChanger) settleDates(name string, order locale.Order) error {
+// chooseDateLayout decides how a column's cells are parsed, and adds an example to the result.
+func (ch *schemaChanger) chooseDateLayout(name string, order locale.Order) error {
 	d := ch.dates[name]
 	only := &d.seen.Only
 	if order == locale.NoOrder {
@@ -75,7 +76,7 @@ func (ch *schemaChanger) settleDates(name string, order locale.Order) error {
 	c, _ := ch.next.Column(name)
 	d.reading = d.seen.Reading(c.Type, order)
 
-	if only[locale.NoOrder].N > 0 { // where a wrong order would show
+	if only[locale.NoOrder].N > 0 { // prefer an ambiguous date, which would reveal a wrong order
 		d.example = []byte(only[locale.NoOrder].First.Text)
 	}
 	if iso, ok := d.reading.AppendISO(nil, d.example); ok {
@@ -84,7 +85,7 @@ func (ch *schemaChanger) settleDates(name string, order locale.Order) error {
 	return nil
 }
 
-// cells returns the fields of a row, and as further ones the parts of its key that become dates.
+// cells iterates over the fields of a row, followed by the key components that become dates.
 func (ch *schemaChanger) cells(tuple, row []byte) iter.Seq2[[]byte, []byte] {
 	return func(yield func(field, enc []byte) bool) {
 		for field, enc := range table.Fields(row) {
@@ -104,7 +105,8 @@ func (ch *schemaChanger) cells(tuple, row []byte) iter.Seq2[[]byte, []byte] {
 	}
 }
 
-// dateKey returns a part of a key in ISO 8601 if its column becomes one of dates, and else as it is.
+// dateKey converts a key component to ISO 8601 if its column becomes a date column, and otherwise returns it
+// unchanged.
 func (ch *schemaChanger) dateKey(name string, c rowkey.Component) rowkey.Component {
 	if d := ch.dates[name]; d != nil {
 		if iso, ok := d.reading.AppendISO(nil, []byte(c.String())); ok {

@@ -12,32 +12,32 @@ import (
 	"aergo/table"
 )
 
-// Base is a block with the transactions that are pending on top of it.
+// Base is a block and the transactions that are pending on top of it.
 type Base struct {
 	Ledger  *branch.Ledger
 	Head    branch.Block
-	Pending *branch.Pending // nil for none
+	Pending *branch.Pending // nil if there are none
 }
 
-// Base returns the script's present state, for a draft to build on.
+// Base returns the script's current state, for a draft to build on.
 func (s *Script) Base() Base {
-	s.readOwn()
+	s.readOwnWrites()
 	return Base{Ledger: s.ledger, Head: s.head, Pending: s.top().pending}
 }
 
-// ExpectMore says that many small scripts or steps follow. Each one re-executes the transactions since the
-// state was last stored, so the script stores it more often.
-func (s *Script) ExpectMore() { s.mostUndone = 16 }
+// ExpectMore tunes the script for many small steps. Each step re-executes the transactions since the state
+// was last stored, so the script stores the state more often.
+func (s *Script) ExpectMore() { s.maxReplay = 16 }
 
-// Draft is a script that takes no lock and stores nothing: what it writes stays in memory, and only its
-// caller sees it. It remembers what it was asked for, so that this can be written to another script later.
+// A Draft is a script that takes no lock and stores nothing: its writes stay in memory, and only its caller
+// sees them. It records the requested writes, so that WriteTo can replay them on another script.
 type Draft struct {
 	*Script
 	scratch      *store.Scratch
-	rewriteCount int // including those that were taken back
+	rewriteCount int // including rewrites that were rolled back
 }
 
-// NewDraft returns a draft on a base, which it leaves as it is. ctx bounds all of its work.
+// NewDraft returns a draft on top of on, which it does not modify. ctx applies to all of the draft's work.
 func NewDraft(ctx context.Context, r *plumbing.Repository, on Base) (*Draft, error) {
 	if err := r.MayExecute(); err != nil {
 		return nil, err
@@ -59,26 +59,27 @@ func NewDraft(ctx context.Context, r *plumbing.Repository, on Base) (*Draft, err
 	return &Draft{Script: s, scratch: scratch}, nil
 }
 
-// Mark returns a place to which Return can go back. Only writes after the first mark are remembered. Columns
-// can change right after a mark, even if rows have changed before it.
+// Savepoint returns a savepoint for RollbackTo. Only writes after the first savepoint are recorded. Columns
+// may change right after a savepoint, even if rows changed before it.
 func (d *Draft) Mark() int {
 	t := d.top()
 	if len(d.levels) == 1 || t.hasWrites() {
 		d.Begin()
-		t.author, t.counted = nil, nil // a level below the top is not written to again
+		t.author, t.counted = nil, nil // only the top level is written to
 	}
 	return len(d.levels) - 1
 }
 
-// Return takes back all writes after a mark. The mark stays.
-func (d *Draft) Return(mark int) {
-	d.levels = d.levels[:mark]
+// RollbackTo discards all writes after a savepoint. The savepoint remains valid.
+func (d *Draft) Return(savepoint int) {
+	d.levels = d.levels[:savepoint]
 	d.Begin()
 }
 
-// Forget releases the marks after the given one, and keeps what was written.
-func (d *Draft) Forget(behind int) {
-	for n := len(d.levels); n-1 > behind && len(d.top().schemas) == 0; n-- {
+// ReleaseAfter releases the savepoints after the given one, and keeps their writes. It stops at a savepoint
+// that was followed by a schema change.
+func (d *Draft) Forget(savepoint int) {
+	for n := len(d.levels); n-1 > savepoint && len(d.top().schemas) == 0; n-- {
 		t, below := d.levels[n-1], d.levels[n-2]
 		t.schemas, t.rows = below.schemas, append(below.rows, t.rows...)
 		t.rewrites = append(below.rewrites, t.rewrites...)
@@ -86,24 +87,25 @@ func (d *Draft) Forget(behind int) {
 	}
 }
 
-// IsEmpty says whether nothing is remembered.
+// IsEmpty reports whether the draft has recorded no writes.
 func (d *Draft) IsEmpty() bool {
 	return d.rewriteCount <= maxRewrites && !slices.ContainsFunc(d.levels, (*level).hasWrites)
 }
 
 func (t *level) hasWrites() bool { return len(t.rows)+len(t.schemas)+len(t.rewrites) > 0 }
 
-// isNotOfRows reports whether a transaction changes columns or calls a contract.
-func isNotOfRows(specs []table.Spec) bool { return len(specs[0].Key) == 0 }
+// isSchemaOrCall reports whether a transaction changes columns or calls a contract.
+func isSchemaOrCall(specs []table.Spec) bool { return len(specs[0].Key) == 0 }
 
-// FindsSame reports whether two states agree on the rows that the draft changes or rewrites, and on the
-// columns of their tables. It is false if the draft changes columns, since that depends on all rows.
+// IsUnaffected reports whether two states agree on the rows that the draft changes or rewrites, and on the
+// schemas of their tables. It returns false if the draft changes columns or calls a contract, since those may
+// depend on any row.
 func (d *Draft) FindsSame(before, now query.Snapshot) (bool, error) {
 	if d.rewriteCount > maxRewrites {
 		return false, nil
 	}
 	for _, t := range d.levels {
-		if len(t.schemas) > 0 || slices.ContainsFunc(t.rows, isNotOfRows) {
+		if len(t.schemas) > 0 || slices.ContainsFunc(t.rows, isSchemaOrCall) {
 			return false, nil
 		}
 	}
@@ -117,8 +119,9 @@ func (d *Draft) FindsSame(before, now query.Snapshot) (bool, error) {
 	return slices.EqualFunc(was, is, func(a, b []byte) bool { return (a == nil) == (b == nil) && string(a) == string(b) }), err
 }
 
-// WriteTo writes what is remembered to a script. If asOne, the rows between two changes of columns are one
-// transaction; split says that they were too many for that, and are written as they were asked for.
+// WriteTo replays the recorded writes on s. If asOne is set, the row changes between two schema changes form
+// one transaction. split reports that there were too many for that, and that they were written as requested
+// instead.
 func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	var rows [][]table.Spec
 	flush := func() error {
@@ -152,8 +155,8 @@ func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	return split, err
 }
 
-// writeAsOne writes several transactions as one. Where they are plainly too many it does not try, which would
-// copy all of them.
+// writeAsOne writes several transactions as one. It fails early if there are clearly too many, to avoid
+// copying them all.
 func writeAsOne(s *Script, all [][]table.Spec) error {
 	if len(all) > table.MaxOps {
 		return table.ErrTooManyOps
@@ -161,7 +164,7 @@ func writeAsOne(s *Script, all [][]table.Spec) error {
 	return s.Write(slices.Concat(all...))
 }
 
-// Close returns the transactions of a draft without marks, with their chunks encoded.
+// Close returns the pending transactions of a draft that has no savepoints, and their encoded chunks.
 func (d *Draft) Close() (p *branch.Pending, chunks [][]byte, out Prepared, err error) {
 	t := d.top()
 	if err := t.pending.CloseChunk(d.scratch, true); err != nil {

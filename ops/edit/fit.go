@@ -15,26 +15,28 @@ import (
 	"aergo/table/value"
 )
 
-// ErrComma says that a number for a numeric column has a comma, whose meaning is not guessed.
+// ErrComma means that a number for a numeric column contains a comma, which could separate decimals or
+// thousands.
 var ErrComma = problem.New("repo.comma", "has a comma")
 
-// ErrLayout says that a date for a date column is not in ISO 8601.
+// ErrLayout means that a date for a date column is not in ISO 8601.
 var ErrLayout = problem.New("repo.date-layout", "is not in ISO 8601")
 
-// Grown is a column that has got another type, since a value did not fit the one that was found in the data.
+// Grown describes a column whose inferred type was widened to fit a value.
 type Grown struct {
 	Table, Column string
 	From, To      value.Type
 }
 
-// Grown returns the columns that have got another type.
+// Grown returns the columns that have been widened.
 func (s *Speller) Grown() []Grown { return s.grown }
 
 // Exceptions returns the values that were written as exceptions.
 func (s *Speller) Exceptions() []table.Exceptions { return s.exceptions }
 
-// fit converts a value to its column's form. If it does not fit an inferred type, the column is widened or
-// the value becomes an exception. A value that cannot be converted is returned as it is: the rules refuse it.
+// fit converts a value to its column's type. If the value does not fit an inferred type, the column is
+// widened or the value becomes an exception. Any other misfit is returned unchanged, and is refused when the
+// transaction runs.
 func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte, error) {
 	if spec.Code == table.Append || spec.Code == table.Remove {
 		return enc, nil
@@ -46,11 +48,11 @@ func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte
 		if column.Type.IsNumber() && normalize.HasComma(text) {
 			return nil, fmt.Errorf("column %s of %s holds numbers, and %.40q %w", column.Name, spec.Table, text, ErrComma)
 		}
-		if iso := otherLayout(column, text); len(iso) > 0 {
+		if iso := isoReadings(column, text); len(iso) > 0 {
 			err := fmt.Errorf("column %s of %s holds dates, and %.40q %w", column.Name, spec.Table, text, ErrLayout)
 			return nil, hint.With(err, "write "+strings.Join(iso, " or "))
 		}
-		enc = meant(column.Type, text, enc)
+		enc = parseAs(column.Type, text, enc)
 	}
 
 	fitted, ok := normalize.Fit(enc, column.Type, int(column.Digits))
@@ -63,7 +65,7 @@ func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte
 
 	to := column.Type.Join(normalize.TypeOf(enc))
 	if lenient && column.Type.IsDate() {
-		to = s.dateType(column.Type, enc, to)
+		to = s.widenDateType(column.Type, enc, to)
 	}
 	if lenient && to == value.TypeText {
 		enc, _ = normalize.AsException(enc)
@@ -74,12 +76,13 @@ func (s *Speller) fit(spec *table.Spec, column table.Column, enc []byte) ([]byte
 		return enc, nil
 	}
 	fitted, _ = normalize.Fit(enc, to, int(column.Digits))
-	return fitted, s.grow(spec.Table, column, to)
+	return fitted, s.widen(spec.Table, column, to)
 }
 
-// otherLayout returns what a text for a column of dates may mean, in ISO 8601, if it is a date in another
-// layout. As an exception it would look like the others in a file, and be missing from every comparison.
-func otherLayout(column table.Column, text []byte) (iso []string) {
+// isoReadings returns the possible ISO 8601 readings of text, if it is a date in another layout and column
+// holds dates. Callers refuse such a text: as an exception it would look like a date in a file, yet match no
+// date comparison.
+func isoReadings(column table.Column, text []byte) (iso []string) {
 	if !column.Type.IsDate() || column.Declared {
 		return nil
 	}
@@ -100,8 +103,9 @@ func otherLayout(column table.Column, text []byte) (iso []string) {
 	return slices.Compact(iso)
 }
 
-// meant returns the number or bool that a text says in a column of such values, and else the text's encoding.
-func meant(t value.Type, text, enc []byte) []byte {
+// parseAs parses text as a number or bool if t is such a type. If that fails, it returns enc, the encoding of
+// text.
+func parseAs(t value.Type, text, enc []byte) []byte {
 	way := locale.Words
 	switch {
 	case t.IsNumber():
@@ -117,9 +121,10 @@ func meant(t value.Type, text, enc []byte) []byte {
 	return enc
 }
 
-// dateType returns the type of dates that a column grows to for a value, and else other. Dates grow to
-// timestamps. The first row of a table decides freely, since CREATE TABLE has one word for several types.
-func (s *Speller) dateType(t value.Type, enc []byte, other value.Type) value.Type {
+// widenDateType returns the date type that a column of type t needs for a value, or other if there is none.
+// Dates widen to timestamps. The first row of a table may select any date type, because CREATE TABLE has one
+// name for several of them.
+func (s *Speller) widenDateType(t value.Type, enc []byte, other value.Type) value.Type {
 	text, _ := value.AsText(enc)
 	if _, is, ok := value.ParseDate(text); ok && (s.firstRow || t.Join(is) == is) {
 		return is
@@ -127,8 +132,8 @@ func (s *Speller) dateType(t value.Type, enc []byte, other value.Type) value.Typ
 	return other
 }
 
-// fitKey writes the dates in a key in their canonical form. Keys have no exceptions: a column whose type was
-// found becomes text for a key that is no such date, and a stated one refuses it.
+// fitKey rewrites the dates in a key in canonical form. Keys cannot be exceptions: if a component is not a
+// date, an inferred column is widened to text, and a declared column refuses it.
 func (s *Speller) fitKey(spec *table.Spec, schema *table.Schema) error {
 	if schema == nil || len(schema.Key) != len(spec.Key) {
 		return nil
@@ -143,11 +148,11 @@ func (s *Speller) fitKey(spec *table.Spec, schema *table.Schema) error {
 		case ok:
 			spec.Key = slices.Clone(spec.Key)
 			spec.Key[i] = rowkey.Text(string(text))
-		case spec.Code == table.Del: // a merge may have brought such a row
+		case spec.Code == table.Del: // a merge may have added such a row
 		case !column.Found:
 			return fmt.Errorf("table %s: %w: the key %.40q is not a %v", spec.Table, ErrColumns, spec.Key[i].String(), column.Type)
 		default:
-			if err := s.grow(spec.Table, column, value.TypeText); err != nil {
+			if err := s.widen(spec.Table, column, value.TypeText); err != nil {
 				return err
 			}
 		}
@@ -155,8 +160,8 @@ func (s *Speller) fitKey(spec *table.Spec, schema *table.Schema) error {
 	return nil
 }
 
-// grow gives a column another type, before the transaction at hand.
-func (s *Speller) grow(tableName string, column table.Column, to value.Type) error {
+// widen queues a change of a column's type, which runs before the current transaction.
+func (s *Speller) widen(tableName string, column table.Column, to value.Type) error {
 	schema, err := s.schemas.Of(tableName)
 	if err != nil {
 		return err

@@ -9,9 +9,9 @@ import (
 	"aergo/table"
 )
 
-// dropVoidIndexes drops the indexes that lack a column, so that their names are free. A merge leaves such a
-// one where one side has declared it, and the other has dropped the column.
-func (ch *schemaChanger) dropVoidIndexes() error {
+// dropBrokenIndexes drops indexes on columns that no longer exist, which frees their names. A merge leaves
+// such an index if one side declared it and the other dropped the column.
+func (ch *schemaChanger) dropBrokenIndexes() error {
 	isGone := func(id string) bool {
 		return !slices.ContainsFunc(ch.next.Columns, func(c table.Column) bool { return c.Field() == id })
 	}
@@ -19,8 +19,8 @@ func (ch *schemaChanger) dropVoidIndexes() error {
 	return nil
 }
 
-// indexes changes the indexes that the table declares.
-func (ch *schemaChanger) indexes() error {
+// changeIndexes drops and adds the requested indexes.
+func (ch *schemaChanger) changeIndexes() error {
 	for _, name := range ch.req.DropIndexes {
 		at := slices.IndexFunc(ch.next.Indexes, func(x table.Index) bool { return x.Name == name })
 		if at < 0 {

@@ -39,7 +39,7 @@ func setKey(t *testing.T, r *repo.Repo, columns ...string) {
 	repotest.Commit(t, r, "key")
 }
 
-// peopleNow returns the rows of people, a line each.
+// peopleNow returns the rows of table people, one per line.
 func peopleNow(t *testing.T, r *repo.Repo) string {
 	t.Helper()
 	var out strings.Builder
@@ -55,7 +55,8 @@ func peopleNow(t *testing.T, r *repo.Repo) string {
 	return out.String()
 }
 
-// One side changes the key of a table, the other one its rows: all of it arrives, whoever merges whom.
+// One side changes the key of a table and the other its rows. Both changes arrive, in either direction of the
+// merge.
 func TestRowsMoveToAChangedKey(t *testing.T) {
 	const edits = `{"op":"del","table":"people","key":2}
 {"op":"put","table":"people","key":1,"fields":{"qty":9}}
@@ -95,8 +96,7 @@ func TestRowsMoveToAChangedKey(t *testing.T) {
 	}
 }
 
-// Rows that both sides have changed cannot move before somebody has decided: the merge names them, and
-// changes nothing.
+// Conflicting rows cannot move to a new key. The merge lists them, and changes nothing.
 func TestAChangedKeyAndADispute(t *testing.T) {
 	r := people(t)
 	setKey(t, r, "name")
@@ -118,7 +118,7 @@ func TestAChangedKeyAndADispute(t *testing.T) {
 	repotest.Verify(t, r)
 }
 
-// Two sides choose two keys: that is for people to decide.
+// If the two sides choose different keys, the user must decide.
 func TestTwoChangedKeys(t *testing.T) {
 	r := people(t)
 	setKey(t, r, "name")
@@ -135,7 +135,7 @@ func TestTwoChangedKeys(t *testing.T) {
 	repotest.Verify(t, r)
 }
 
-// Whatever two sides do to rows, the key's change makes no difference to what the merge comes to.
+// Changing the key does not affect the merged rows, whatever the two sides do to them.
 func TestAChangedKeyChangesNoMerge(t *testing.T) {
 	merges := 0
 	random.Each(t, 40, func(t *testing.T, seed uint64) {

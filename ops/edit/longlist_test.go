@@ -19,8 +19,8 @@ import (
 	"aergo/table/value"
 )
 
-// What two branches append to a list that is stored in pieces, and remove from it, adds up as with any other
-// list, though each has stored it anew meanwhile.
+// Appends and removals on two branches combine for a list that is stored in pieces as for any other list,
+// even though each branch has stored it again meanwhile.
 func TestLongListsMergeWhatWasAppended(t *testing.T) {
 	random.Each(t, 5, func(t *testing.T, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 1))

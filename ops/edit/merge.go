@@ -22,26 +22,27 @@ import (
 	"aergo/repo/store"
 )
 
-// ErrConflict says that transactions conflict, in a verb that fails rather than excluding them.
+// ErrConflict means that transactions conflict, in an operation that fails instead of excluding them.
 var ErrConflict = problem.New("repo.conflict", "transactions conflict")
 
-// MergeRequest has the settings of a merge.
+// MergeRequest holds the options of a merge.
 type MergeRequest struct {
 	Source  string   // revision to merge
-	Into    ref.Name // target branch; empty for the checked out one
+	Into    ref.Name // target branch; empty for the checked-out branch
 	Mode    object.Mode
 	Message string
 	DryRun  bool // return the result without changing the branch
-	Strict  bool // fail with ErrConflict if a transaction of the source stays undecided, now or from before
-	// IsPushed says that another repository has sent the source. Package remote sets it.
+	Strict  bool // fail with ErrConflict if any source transaction, new or old, stays unresolved
+	// IsPushed is set by package remote if another repository has pushed the source.
 	IsPushed bool `json:"-"`
-	// Approvals are those of the source's head, which the block of the merge carries. A protected branch
-	// needs them.
+	// Approvals are the approvals of the source's head, which the merge block will carry. A protected branch
+	// requires them.
 	Approvals []approval.Approval `json:",omitempty"`
 }
 
-// refusal returns the error of a strict merge that leaves transactions undecided; nil if it leaves none.
-func refusal(left explain.Undecided) error {
+// strictMergeError returns the error of a strict merge that leaves transactions unresolved, or nil if there
+// are none.
+func strictMergeError(left explain.Undecided) error {
 	var parts []string
 	for _, part := range []struct {
 		n    uint64
@@ -59,8 +60,8 @@ func refusal(left explain.Undecided) error {
 	return fmt.Errorf("merge: %w: %s", ErrConflict, strings.Join(parts, ", "))
 }
 
-// Merge brings the transactions of a source to a target branch, and reports on each of them. It returns its
-// report with ErrConflict, too.
+// Merge merges the transactions of a source into a target branch, and reports their outcomes. The report is
+// also valid if the error is ErrConflict.
 func Merge(ctx context.Context, r *plumbing.Repository, req MergeRequest) (exchange.Merged, error) {
 	var out exchange.Merged
 	err := r.Update(ctx, "merge", func(c *plumbing.Change) error {
@@ -71,7 +72,7 @@ func Merge(ctx context.Context, r *plumbing.Repository, req MergeRequest) (excha
 		if err != nil {
 			return err
 		}
-		target, err := target(ctx, r, req.Into)
+		target, err := targetBranch(ctx, r, req.Into)
 		if err != nil {
 			return err
 		}
@@ -85,35 +86,35 @@ func Merge(ctx context.Context, r *plumbing.Repository, req MergeRequest) (excha
 	return out, err
 }
 
-// target returns a branch, or the checked out one if the name is empty.
-func target(ctx context.Context, r *plumbing.Repository, into ref.Name) (ref.Branch, error) {
+// targetBranch returns the named branch, or the checked-out branch if into is empty.
+func targetBranch(ctx context.Context, r *plumbing.Repository, into ref.Name) (ref.Branch, error) {
 	if into == "" {
 		return r.CurrentBranch(ctx)
 	}
 	return r.Refs.Branch(ctx, into)
 }
 
-// merging is a merge under way.
-type merging struct {
+// mergeJob holds the state of one merge.
+type mergeJob struct {
 	MergeRequest
 	repo   *plumbing.Repository
 	ledger *branch.Ledger
-	writer store.Writer // a scratch in a dry run
+	writer store.Writer // a scratch store in a dry run
 	target ref.Branch
 	plan   *merge.Plan
 	out    *exchange.Merged
-	// settled are the fields of schemas that a commit after the merge sets: see settleSchemas.
-	settled map[merge.SchemaField]bool
+	// resolvedFields are the schema fields that a commit after the merge sets; see mergeSchemaConflicts.
+	resolvedFields map[merge.SchemaField]bool
 }
 
-// choosesSide says whether the merge decides conflicts by --ours or --theirs. In edition 0 that leaves
-// earlier exclusions alone.
-func (m *merging) choosesSide() bool {
+// choosesSide reports whether the merge resolves conflicts with --ours or --theirs, including those of
+// earlier merges. Edition 0 never revisits earlier conflicts.
+func (m *mergeJob) choosesSide() bool {
 	return editions.Of(m.ledger.Edition).RevisitsExclusions && (m.Mode == object.ModeOurs || m.Mode == object.ModeTheirs)
 }
 
-// MergeBlock adds the merge of a block to a change of the repository, unless it is a dry run. sameBranch says
-// that the source is the same branch in another repository, whose disputes the target takes over.
+// MergeBlock merges source into target as part of c. A dry run only computes the report. sameBranch is set if
+// the source is the same branch in another repository, in which case the target adopts its open conflicts.
 func MergeBlock(ctx context.Context, c *plumbing.Change, target ref.Branch, source branch.Block, req MergeRequest, sameBranch bool) (exchange.Merged, error) {
 	out := exchange.Merged{Target: target.Name, Source: source.ID, DryRun: req.DryRun, Block: target.Head}
 	if err := CheckMessage(req.Message); err != nil {
@@ -125,21 +126,21 @@ func MergeBlock(ctx context.Context, c *plumbing.Change, target ref.Branch, sour
 	}
 	store.Hurry(w)
 
-	m := &merging{MergeRequest: req, repo: c.Repo, ledger: l, writer: w, target: target, out: &out}
+	m := &mergeJob{MergeRequest: req, repo: c.Repo, ledger: l, writer: w, target: target, out: &out}
 	if err := m.makePlan(ctx, source); err != nil {
 		return out, err
 	}
 	if out.UpToDate = m.plan.UpToDate; out.UpToDate {
-		err = m.conclude(ctx)
+		err = m.finishReport(ctx)
 		return out, err
 	}
 	if err := m.run(ctx, sameBranch); err != nil {
 		return out, err
 	}
 
-	err = m.conclude(ctx)
+	err = m.finishReport(ctx)
 	if err == nil && req.DryRun && !out.UpToDate {
-		_, _, err = pendingOn(ctx, c.Repo, l, m.writer, target, out.Block)
+		_, _, err = rebasePending(ctx, c.Repo, l, m.writer, target, out.Block)
 	}
 	if err != nil || req.DryRun || out.UpToDate {
 		out.Block, out.Height = target.Head, m.plan.Target.Height
@@ -148,16 +149,15 @@ func MergeBlock(ctx context.Context, c *plumbing.Change, target ref.Branch, sour
 	return out, Advance(ctx, c, target, out.Block)
 }
 
-// makePlan finds what the source has for the target.
-func (m *merging) makePlan(ctx context.Context, source branch.Block) error {
+// makePlan determines which transactions the merge brings.
+func (m *mergeJob) makePlan(ctx context.Context, source branch.Block) error {
 	l := m.ledger
 	head, err := l.Block(ctx, m.target.Head)
 	if err != nil {
 		return err
 	}
 	m.out.Height = head.Height
-	// A source that is no later than the target cannot move the branch's time forward, whatever the clock
-	// says.
+	// A source from the future is harmless if the target is at least as late already.
 	if err := branch.CheckTime(source, m.repo.Now()); err != nil && source.TimeMillis > head.TimeMillis {
 		return err
 	}
@@ -176,8 +176,8 @@ func (m *merging) makePlan(ctx context.Context, source branch.Block) error {
 	return err
 }
 
-// run finds or makes the target's next head, and notes it in the report.
-func (m *merging) run(ctx context.Context, sameBranch bool) (err error) {
+// run fast-forwards or makes the merge block, and records the new head in the report.
+func (m *mergeJob) run(ctx context.Context, sameBranch bool) (err error) {
 	if err := plumbing.MayTake(m.ledger.Directory, m.target); err != nil && len(m.Approvals) == 0 && !m.DryRun {
 		return err
 	}
@@ -188,7 +188,7 @@ func (m *merging) run(ctx context.Context, sameBranch bool) (err error) {
 	}
 
 	out, plan := m.out, m.plan
-	if out.FastForward, err = m.mayForward(ctx, sameBranch); err != nil {
+	if out.FastForward, err = m.canFastForward(ctx, sameBranch); err != nil {
 		return err
 	}
 	if !out.FastForward {
@@ -199,8 +199,8 @@ func (m *merging) run(ctx context.Context, sameBranch bool) (err error) {
 	return nil
 }
 
-// conclude completes the report. It fails if the merge is strict and leaves something to decide.
-func (m *merging) conclude(ctx context.Context) error {
+// finishReport completes the report. It fails if the merge is strict and leaves a conflict open.
+func (m *mergeJob) finishReport(ctx context.Context) error {
 	l, out := m.ledger, m.out
 	if !m.plan.UpToDate && !out.FastForward {
 		l = Through(l, m.writer)
@@ -221,18 +221,19 @@ func (m *merging) conclude(ctx context.Context) error {
 	if !m.Strict {
 		return nil
 	}
-	return refusal(left)
+	return strictMergeError(left)
 }
 
-// makeBlocks makes the block of the merge, unless there is nothing to put into it.
-func (m *merging) makeBlocks(ctx context.Context) error {
+// makeBlocks makes the merge block, unless it would be empty. Changed keys and schema conflicts need extra
+// blocks before and after it.
+func (m *mergeJob) makeBlocks(ctx context.Context) error {
 	l, out := m.ledger, m.out
-	tables, err := keyChanges(ctx, l, m.plan, m.Mode)
+	tables, err := findKeyChanges(ctx, l, m.plan, m.Mode)
 	if err != nil {
 		return err
 	}
 	if len(tables) > 0 {
-		return m.byCommonKeys(ctx, tables)
+		return m.mergeByBaseKeys(ctx, tables)
 	}
 
 	res, err := m.replay(ctx)
@@ -242,38 +243,38 @@ func (m *merging) makeBlocks(ctx context.Context) error {
 	}
 	var refused *merge.SchemaConflictError
 	if errors.As(err, &refused) {
-		return m.settleSchemas(ctx, refused)
+		return m.mergeSchemaConflicts(ctx, refused)
 	}
 	if err != nil {
 		return err
 	}
 
 	made := Through(l, m.writer)
-	if len(out.Overruled) > 0 { // the merge may settle some
+	if len(out.Overruled) > 0 { // the merge may have resolved some of them
 		if out.Overruled, err = explain.Overruled(ctx, made, res.Block, m.plan.Overruled); err != nil {
 			return err
 		}
 	}
 	AddResult(out, res)
-	if out.Doubled, err = doubled(ctx, l.Runtime, m.repo.Workers.Workers(), l.State(m.plan.Target), made.State(res.Block)); err != nil {
+	if out.Doubled, err = findDuplicateKeys(ctx, l.Runtime, m.repo.Workers.Workers(), l.State(m.plan.Target), made.State(res.Block)); err != nil {
 		return err
 	}
 	if m.choosesSide() {
-		out.Overruled = nil // the choice has decided them
+		out.Overruled = nil // choosing a side has resolved them
 	}
 	out.Block, out.Height = res.Block.ID, res.Block.Height
 	return nil
 }
 
-// mayForward says whether a merge can just move the target to the source's head.
-func (m *merging) mayForward(ctx context.Context, sameBranch bool) (bool, error) {
+// canFastForward reports whether the merge can simply move the target to the source's head.
+func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, error) {
 	r, l, head, source := m.repo, m.ledger, m.plan.Target, m.plan.Source
 
-	// Delegates make every block of their branches themselves, and approvals need one that carries them.
+	// Delegates make every block of their branches themselves, and approvals need a block to carry them.
 	if !m.plan.FastForward || m.Mode != object.ModeExclude || r.Config().Network || len(m.Approvals) > 0 {
 		return false, nil
 	}
-	if !r.IsFiltered() { // which makes no blocks, and so has no values of its own
+	if !r.IsFiltered() { // a filtered clone can only fast-forward, and has no changes of its own
 		if may, err := m.plan.MayForward(ctx, l, m.target.ID); err != nil || !may {
 			return false, err
 		}
@@ -285,16 +286,16 @@ func (m *merging) mayForward(ctx context.Context, sameBranch bool) (bool, error)
 		}
 	}
 	if !sameBranch && !editions.Of(l.Edition).CellMerge {
-		// A dispute of another branch must not change rows here: it has decided nothing yet.
-		if same, err := sameDisputes(ctx, l, head, source); err != nil || !same {
+		// An unresolved conflict on another branch must not change rows here.
+		if same, err := sharesConflicts(ctx, l, head, source); err != nil || !same {
 			return false, err
 		}
 	}
 	return AllNative(ctx, r, l, source)
 }
 
-// sameDisputes says whether all open disputes of a source are open on the target, too, about the same rows.
-func sameDisputes(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
+// sharesConflicts reports whether every open conflict of source is also open on target, with the same row.
+func sharesConflicts(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
 	theirs, err := l.Disputes(ctx, source)
 	if err != nil || len(theirs) == 0 {
 		return true, err
@@ -318,9 +319,9 @@ func sameDisputes(ctx context.Context, l *branch.Ledger, target, source branch.B
 	return true, nil
 }
 
-// replay makes the block of a planned merge. Unless the request chooses a side, the target's own merge logic
-// decides conflicts.
-func (m *merging) replay(ctx context.Context) (*merge.Result, error) {
+// replay makes the block of the planned merge. Unless the request chooses a side, the target's merge logic,
+// if any, resolves conflicts.
+func (m *mergeJob) replay(ctx context.Context) (*merge.Result, error) {
 	signer, err := m.repo.Sealer(ctx, m.ledger)
 	if err != nil {
 		return nil, err
@@ -328,7 +329,7 @@ func (m *merging) replay(ctx context.Context) (*merge.Result, error) {
 
 	order := merge.Request{Branch: m.target.ID, Mode: m.Mode, Message: m.Message, Signer: signer, Now: m.repo.Now()}
 	order.Extensions = approval.Extensions(m.Approvals)
-	order.Settled = m.settled
+	order.Settled = m.resolvedFields
 	if order.Mode == object.ModeExclude {
 		if order.Logic, err = m.ledger.MergeLogic(ctx, m.plan.Target, m.target.ID); err != nil {
 			return nil, err
@@ -354,7 +355,7 @@ func AddResult(m *exchange.Merged, res *merge.Result) {
 	for _, x := range res.Excluded {
 		e := exchange.ExclusionOf(x.Batch, x.Exclusion)
 		if e.Partial = x.Partial; e.Partial {
-			m.Applied++ // except for some cells
+			m.Applied++ // applied except for some cells
 		}
 		m.Excluded = append(m.Excluded, e)
 	}

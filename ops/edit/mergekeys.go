@@ -21,24 +21,26 @@ import (
 	"aergo/table"
 )
 
-// A merge compares rows by their keys. Where one side has made other columns the key of a table, and both
-// have changed its rows, the rows get the key back that the two sides had in common, are merged by it, and
-// then move to the new key. A merge that would leave rows of such a table in dispute is refused, for they
-// cannot move before somebody has decided.
+// A merge matches rows by key, so it cannot directly merge a table whose key has changed on one side. Suppose
+// one branch changes the key of people from id to email, while another edits the row with id 7. The merge
+// then has three steps: a block on the first branch moves the rows back to the key id, the ordinary merge
+// runs, and a last block moves the merged rows to the key email.
+//
+// If rows of the table conflict, the merge is refused, because moving a row would resolve its conflict.
 
-// ErrKeyChanged says that two sides have changed the rows of a table, one of them its key as well, and that
-// they cannot be merged.
+// ErrKeyChanged means that both sides changed the rows of a table, at least one changed its key, and they
+// cannot be merged.
 var ErrKeyChanged = problem.New("edit.key-changed", "its key has changed")
 
-// keyChange is a table of which the two sides of a merge have changed rows, and one the key. Columns are
-// named by their fields.
+// keyChange describes a table whose rows both sides have changed, and whose key at least one side has
+// changed. The keys are lists of stored field names.
 type keyChange struct {
-	table        string
-	common, next []string
+	table      string
+	base, next []string
 }
 
-// keyChanges returns the tables that have to be merged by the key that both sides had.
-func keyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode object.Mode) ([]keyChange, error) {
+// findKeyChanges returns the tables that must be merged under the key of the merge base.
+func findKeyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode object.Mode) ([]keyChange, error) {
 	if !editions.Of(l.Edition).ComparesStates || len(p.Bases) == 0 {
 		return nil, nil
 	}
@@ -60,7 +62,7 @@ func keyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode objec
 	slices.Sort(names)
 	var out []keyChange
 	for _, name := range names {
-		x, err := keyChangeOf(ctx, name, base, ours, theirs, mode)
+		x, err := findKeyChange(ctx, name, base, ours, theirs, mode)
 		if err != nil {
 			return nil, err
 		}
@@ -71,22 +73,22 @@ func keyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode objec
 	return out, nil
 }
 
-// keyChangeOf looks at one table. It returns nil if that is merged like any other.
-func keyChangeOf(ctx context.Context, name string, base, ours, theirs state.Tree, mode object.Mode) (*keyChange, error) {
+// findKeyChange examines one table. It returns nil if an ordinary merge can handle it.
+func findKeyChange(ctx context.Context, name string, base, ours, theirs state.Tree, mode object.Mode) (*keyChange, error) {
 	var keys [3][]string
 	for i, side := range []state.Tree{base, ours, theirs} {
-		schema, err := schemaIn(ctx, side, name)
+		schema, err := readSchema(ctx, side, name)
 		if err != nil || schema == nil || len(schema.Key) == 0 {
 			return nil, err
 		}
 		keys[i] = keyFields(schema)
 	}
-	mine, err := hasMoved(ctx, name, base, ours, keys[0], keys[1])
+	oursRekeyed, err := wasRekeyed(ctx, name, base, ours, keys[0], keys[1])
 	if err != nil {
 		return nil, err
 	}
-	other, err := hasMoved(ctx, name, base, theirs, keys[0], keys[2])
-	if err != nil || !mine && !other {
+	theirsRekeyed, err := wasRekeyed(ctx, name, base, theirs, keys[0], keys[2])
+	if err != nil || !oursRekeyed && !theirsRekeyed {
 		return nil, err
 	}
 	for _, sides := range [][2]state.Tree{{base, ours}, {base, theirs}, {ours, theirs}} {
@@ -94,18 +96,18 @@ func keyChangeOf(ctx context.Context, name string, base, ours, theirs state.Tree
 			return nil, err
 		}
 	}
-	out := &keyChange{table: name, common: keys[0], next: keys[1]}
+	out := &keyChange{table: name, base: keys[0], next: keys[1]}
 	switch {
-	case !mine, other && mode == object.ModeTheirs:
+	case !oursRekeyed, theirsRekeyed && mode == object.ModeTheirs:
 		out.next = keys[2]
-	case other && !slices.Equal(keys[1], keys[2]) && mode != object.ModeOurs:
+	case theirsRekeyed && !slices.Equal(keys[1], keys[2]) && mode != object.ModeOurs:
 		return nil, fmt.Errorf("table %s: %w on both sides, to %s and to %s", name, ErrKeyChanged, strings.Join(keys[1], ", "), strings.Join(keys[2], ", "))
 	}
 	return out, nil
 }
 
-// schemaIn returns the schema of a table in a state, nil if it has none.
-func schemaIn(ctx context.Context, t state.Tree, name string) (*table.Schema, error) {
+// readSchema returns the schema of a table in t, or nil if there is none.
+func readSchema(ctx context.Context, t state.Tree, name string) (*table.Schema, error) {
 	k, err := rowkey.Schema(name)
 	if err != nil {
 		return nil, err
@@ -117,7 +119,7 @@ func schemaIn(ctx context.Context, t state.Tree, name string) (*table.Schema, er
 	return table.ParseRepairedSchema(row)
 }
 
-// keyFields returns the fields of the key's columns, which keep their names when the columns get others.
+// keyFields returns the stored field names of the key columns. Renaming a column does not change them.
 func keyFields(s *table.Schema) []string {
 	out := slices.Clone(s.Key)
 	for i, name := range out {
@@ -128,9 +130,10 @@ func keyFields(s *table.Schema) []string {
 	return out
 }
 
-// hasMoved says whether the rows of a table have moved to another key. They have not if its columns only have
-// other names.
-func hasMoved(ctx context.Context, name string, before, now state.Tree, from, to []string) (bool, error) {
+// wasRekeyed reports whether the rows of a table have moved from one key to another, as opposed to the key
+// columns being renamed. Key columns are not stored as fields. So the rows have moved if a column of the new
+// key was a field before, or a column of the old key is a field now.
+func wasRekeyed(ctx context.Context, name string, before, now state.Tree, from, to []string) (bool, error) {
 	for _, side := range []struct {
 		tree       state.Tree
 		key, apart []string
@@ -157,7 +160,7 @@ func hasMoved(ctx context.Context, name string, before, now state.Tree, from, to
 	return false, nil
 }
 
-// rowsDiffer says whether a table has other rows in one state than in another.
+// rowsDiffer reports whether the rows of a table differ between two states.
 func rowsDiffer(ctx context.Context, name string, a, b state.Tree) (bool, error) {
 	prefix := rowkey.TablePrefix(name)
 	err := state.DiffWithin(ctx, a, b, state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}, func(_, _, _ []byte) error { return errStop })
@@ -167,20 +170,20 @@ func rowsDiffer(ctx context.Context, name string, a, b state.Tree) (bool, error)
 	return false, err
 }
 
-// byCommonKeys is makeBlocks for tables that have to be merged by the key that both sides had. It has a copy
-// of the merge, whose plan it replaces.
-func (m merging) byCommonKeys(ctx context.Context, tables []keyChange) error {
+// mergeByBaseKeys implements makeBlocks for tables whose keys have changed. The receiver is a copy, because
+// its plan and ledger are replaced.
+func (m mergeJob) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 	if m.repo.Config().Network {
 		return fmt.Errorf("table %s: %w on one side, and rows on both", tables[0].table, ErrKeyChanged)
 	}
 
-	l := Through(m.ledger, m.writer) // which has the blocks in between, too
+	l := Through(m.ledger, m.writer) // also reads the intermediate blocks
 	k := keySetter{ctx: ctx, repo: m.repo, ledger: l, writer: m.writer, tables: tables}
-	head, err := k.set(m.target.ID, m.plan.Target, false)
+	head, err := k.setKeys(m.target.ID, m.plan.Target, false)
 	if err != nil {
 		return err
 	}
-	source, err := k.set(m.plan.Source.Branch, m.plan.Source, false)
+	source, err := k.setKeys(m.plan.Source.Branch, m.plan.Source, false)
 	if err != nil {
 		return err
 	}
@@ -196,14 +199,14 @@ func (m merging) byCommonKeys(ctx context.Context, tables []keyChange) error {
 	if head, err = l.Block(ctx, m.out.Block); err != nil {
 		return err
 	}
-	if head, err = k.set(m.target.ID, head, true); err != nil {
+	if head, err = k.setKeys(m.target.ID, head, true); err != nil {
 		return err
 	}
 	m.out.Block, m.out.Height = head.ID, head.Height
 	return nil
 }
 
-// keySetter gives tables another key, in blocks of their own.
+// keySetter makes the blocks that change the keys of tables before and after a merge.
 type keySetter struct {
 	ctx    context.Context
 	repo   *plumbing.Repository
@@ -212,9 +215,9 @@ type keySetter struct {
 	tables []keyChange
 }
 
-// set returns a block on a head, in which the tables have the key that the merge gives them, or the one that
-// the sides had in common; the head if they have it.
-func (k *keySetter) set(onBranch object.Hash, head branch.Block, isMerged bool) (branch.Block, error) {
+// setKeys makes a block on top of head that gives the tables their final keys if isMerged is set, and their
+// base keys otherwise. It returns head if they have those keys already.
+func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bool) (branch.Block, error) {
 	p := branch.NewPending(head)
 	change := &plumbing.Change{Repo: k.repo, Ledger: k.ledger, Writer: k.writer}
 	message := ""
@@ -223,18 +226,18 @@ func (k *keySetter) set(onBranch object.Hash, head branch.Block, isMerged bool) 
 		if err != nil {
 			return head, err
 		}
-		schema, err := schemaIn(k.ctx, tree, t.table)
+		schema, err := readSchema(k.ctx, tree, t.table)
 		if err != nil {
 			return head, err
 		}
-		fields := t.common
+		fields := t.base
 		if isMerged {
 			fields = t.next
 		}
 		if slices.Equal(fields, keyFields(schema)) {
 			continue
 		}
-		if err := k.checkDecided(head, t.table); err != nil {
+		if err := k.checkNoConflicts(head, t.table); err != nil {
 			return head, err
 		}
 		names := slices.Clone(fields)
@@ -254,8 +257,8 @@ func (k *keySetter) set(onBranch object.Hash, head branch.Block, isMerged bool) 
 	return k.seal(onBranch, head, p, message)
 }
 
-// checkDecided fails if rows of a table are in dispute: to move them would decide that.
-func (k *keySetter) checkDecided(head branch.Block, name string) error {
+// checkNoConflicts fails if rows of the table have open conflicts, which moving them would resolve.
+func (k *keySetter) checkNoConflicts(head branch.Block, name string) error {
 	disputes, err := k.ledger.Disputes(k.ctx, head)
 	if err != nil {
 		return err
@@ -281,7 +284,8 @@ func (k *keySetter) checkDecided(head branch.Block, name string) error {
 	return fmt.Errorf("table %s: %w on one side, and these rows differ on both: %s%s", name, ErrKeyChanged, strings.Join(rows, ", "), more)
 }
 
-// seal makes a block of pending transactions, which a later merge takes cell by cell.
+// seal makes a block of p. Its batch is marked as made by a merge, so that later merges treat it cell by
+// cell.
 func (k *keySetter) seal(onBranch object.Hash, head branch.Block, p *branch.Pending, message string) (branch.Block, error) {
 	signer, err := k.repo.Sealer(k.ctx, k.ledger)
 	if err != nil {

@@ -22,18 +22,20 @@ import (
 // schemaEdits are new values for fields of schema rows. A nil value removes the field.
 type schemaEdits map[merge.SchemaField][]byte
 
-// settleSchemas is makeBlocks for a merge that was refused for conflicts in schemas. Where the changes are
-// compatible, or the user has chosen a side, it gets the right result from up to three blocks, all of which
-// are valid by the closed edition: a commit that lets the merge run, the merge, and a commit that sets the
-// fields. It has a copy of the merge, whose plan it replaces.
-func (m merging) settleSchemas(ctx context.Context, refused *merge.SchemaConflictError) error {
-	before, after, err := m.planSettlement(refused)
+// mergeSchemaConflicts implements makeBlocks for a merge that was refused because the schemas conflict. It
+// succeeds if the changes are compatible or the user has chosen a side.
+//
+// The edition's merge rules are frozen, so it works around them with up to three ordinary blocks: a commit
+// that lets the merge run, the merge, and a commit that sets the final schema fields. The receiver is a copy,
+// because its plan and ledger are replaced.
+func (m mergeJob) mergeSchemaConflicts(ctx context.Context, refused *merge.SchemaConflictError) error {
+	before, after, err := m.planSchemaEdits(refused)
 	if err != nil {
 		return err
 	}
-	m.settled = maps.Collect(maps.All(m.settled))
+	m.resolvedFields = maps.Collect(maps.All(m.resolvedFields))
 	for _, c := range refused.Conflicts {
-		m.settled[c.SchemaField] = true
+		m.resolvedFields[c.SchemaField] = true
 	}
 
 	l := Through(m.ledger, m.writer)
@@ -62,7 +64,7 @@ func (m merging) settleSchemas(ctx context.Context, refused *merge.SchemaConflic
 	if commit.Head, err = l.Block(ctx, m.out.Block); err != nil {
 		return err
 	}
-	if err := m.checkArrived(ctx, l.State(commit.Head), refused, after); err != nil {
+	if err := m.checkSourceApplied(ctx, l.State(commit.Head), refused, after); err != nil {
 		return err
 	}
 	commit.Message = "Set the merged schemas"
@@ -74,9 +76,9 @@ func (m merging) settleSchemas(ctx context.Context, refused *merge.SchemaConflic
 	return nil
 }
 
-// planSettlement returns the edits to commit before and after the merge. It fails with the conflicts that
-// need a decision.
-func (m *merging) planSettlement(refused *merge.SchemaConflictError) (before, after schemaEdits, err error) {
+// planSchemaEdits returns the edits to commit before and after the merge. Its error lists the conflicts that
+// the user must resolve.
+func (m *mergeJob) planSchemaEdits(refused *merge.SchemaConflictError) (before, after schemaEdits, err error) {
 	if len(m.Approvals) > 0 || plumbing.MayTake(m.ledger.Directory, m.target) != nil {
 		return nil, nil, refused // a protected branch takes the approved merge and no other block
 	}
@@ -88,7 +90,7 @@ func (m *merging) planSettlement(refused *merge.SchemaConflictError) (before, af
 		if fields == nil && !m.IsPushed { // the remote's key would sign the pusher's choice
 			fields = map[object.Mode][]value.Field{object.ModeOurs: c.Ours, object.ModeTheirs: c.Theirs}[m.Mode]
 		}
-		if fields == nil || m.settled[c.SchemaField] { // a second attempt would end like the first
+		if fields == nil || m.resolvedFields[c.SchemaField] { // a second attempt would end like the first
 			undecided = append(undecided, c)
 			continue
 		}
@@ -105,9 +107,9 @@ func (m *merging) planSettlement(refused *merge.SchemaConflictError) (before, af
 	return before, after, nil
 }
 
-// checkArrived fails if the merge has left out a change of the source that the edits after it contain. With
-// --ours it puts the target's own value into the edits instead.
-func (m *merging) checkArrived(ctx context.Context, merged state.Tree, refused *merge.SchemaConflictError, after schemaEdits) error {
+// checkSourceApplied fails if the edits in after assume a change from the source that the merge did not
+// apply. With --ours it puts the target's value into after instead.
+func (m *mergeJob) checkSourceApplied(ctx context.Context, merged state.Tree, refused *merge.SchemaConflictError, after schemaEdits) error {
 	for _, c := range refused.Conflicts {
 		_, row, err := readSchemaRow(ctx, merged, c.Table)
 		if err != nil {
@@ -128,8 +130,8 @@ func (m *merging) checkArrived(ctx context.Context, merged state.Tree, refused *
 	return nil
 }
 
-// commitSchemaEdits makes a block on c.Head with one transaction for each table that the edits change, and
-// returns it; c.Head if they change nothing. It does not parse the schemas, so it works on damaged ones.
+// commitSchemaEdits makes a block on top of c.Head with one transaction for each table that the edits change.
+// It returns c.Head if they change nothing. It does not parse the schemas, so it works on damaged ones.
 func commitSchemaEdits(
 	ctx context.Context, l *branch.Ledger, w store.Writer, edits schemaEdits, c branch.Commitment,
 ) (branch.Block, error) {
@@ -141,8 +143,8 @@ func commitSchemaEdits(
 		byTable[f.Table][f.Field] = enc
 	}
 
-	// The transactions have preconditions. A merge would rule on forced ones, which parses the target's
-	// schema, so a repair could not be merged into a branch that is still damaged.
+	// Use preconditions instead of forcing the writes. Merging a forced write parses the target's schema, so
+	// a repair could not be merged into a branch that is still damaged.
 	p := branch.NewPending(c.Head)
 	author := table.NewAuthor(p.Open).Follow(l.Edition)
 	view := branch.NewOverlay(ctx, l.Runtime, l.State(c.Head))
@@ -169,7 +171,7 @@ func commitSchemaEdits(
 	return block, err
 }
 
-// defineSpec returns the operation that has an effect on a table's schema row.
+// defineSpec returns the Define operation that has the given effect on a table's schema row.
 func defineSpec(name string, effect execution.Effect) table.Spec {
 	spec := table.Spec{Code: table.Define, Table: name}
 	for _, f := range effect.Fields {
@@ -213,7 +215,7 @@ func schemaEffect(ctx context.Context, tree state.Tree, name string, fields map[
 	return difference(), nil
 }
 
-// readSchemaRow returns the state key of a table's schema, and its row; nil if the table has none.
+// readSchemaRow returns the state key of a table's schema and its row, which is nil if there is no schema.
 func readSchemaRow(ctx context.Context, tree state.Tree, name string) (k, row []byte, err error) {
 	if k, err = rowkey.Schema(name); err != nil {
 		return nil, nil, err

@@ -13,17 +13,17 @@ import (
 	"aergo/repo/store"
 )
 
-// Advance is MoveBranch to a block that the change has made or received, with the change's ledger and writer.
+// Advance calls MoveBranch with c's ledger and writer, to move b to a block that c has made or received.
 func Advance(ctx context.Context, c *plumbing.Change, b ref.Branch, head object.Hash) error {
 	moved := b
 	moved.Head = head
 	return MoveBranch(ctx, c, c.Ledger, c.Writer, b, moved)
 }
 
-// MoveBranch adds the move of a branch to a new head to a change, with the branch's pending transactions. The
-// error wraps branch.ErrStale if those no longer apply.
+// MoveBranch moves a branch as part of c, and rebases its pending transactions onto the new head. The error
+// wraps branch.ErrStale if they no longer apply.
 func MoveBranch(ctx context.Context, c *plumbing.Change, l *branch.Ledger, w store.Writer, from, to ref.Branch) error {
-	contents, moved, err := pendingOn(ctx, c.Repo, l, w, from, to.Head)
+	contents, moved, err := rebasePending(ctx, c.Repo, l, w, from, to.Head)
 	if err != nil {
 		return err
 	}
@@ -34,9 +34,9 @@ func MoveBranch(ctx context.Context, c *plumbing.Change, l *branch.Ledger, w sto
 	return nil
 }
 
-// pendingOn returns what is pending on a branch, and the same on top of another block; nil if nothing is
-// pending. The error wraps branch.ErrStale if it no longer applies there.
-func pendingOn(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, b ref.Branch, to object.Hash) (journal.Contents, *branch.Pending, error) {
+// rebasePending returns the stored pool of b, and its transactions rebased onto block to, or nil if none are
+// pending. The error wraps branch.ErrStale if they no longer apply.
+func rebasePending(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, b ref.Branch, to object.Hash) (journal.Contents, *branch.Pending, error) {
 	contents, err := r.LoadPending(ctx, b)
 	p := plumbing.PendingIn(contents)
 	if err != nil || p == nil {
@@ -55,8 +55,8 @@ func pendingOn(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w 
 	return contents, moved, nil
 }
 
-// AllNative says whether a block and all of its ancestors may be part of this repository's own chains, so
-// that a branch can be moved to it.
+// CanAdopt reports whether a branch of this repository may be moved to source. Otherwise its transactions
+// must come in by a merge. See walk.Validator.
 func AllNative(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, source branch.Block) (bool, error) {
 	v, err := walk.NewValidator(ctx, r, l)
 	if err != nil {
@@ -65,7 +65,7 @@ func AllNative(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, so
 	return v.MayStand(ctx, source, r.Now)
 }
 
-// Through returns a ledger that also reads the objects that w has written and not committed.
+// WithWriter returns a copy of l that also reads the uncommitted objects of w.
 func Through(l *branch.Ledger, w store.Writer) *branch.Ledger {
 	with := *l
 	with.Chain, with.Nodes = branch.Chain{Objects: w}, nil

@@ -15,15 +15,15 @@ import (
 	"aergo/table/value"
 )
 
-// rekey makes other columns the key, and returns the transactions that move rows to their new keys. It fails
-// if these are not unique.
+// rekey changes the key columns, and returns the transactions that move the rows to their new keys. It fails
+// if the new keys are not unique.
 func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 	if len(ch.req.Key) == 0 || slices.Equal(ch.req.Key, ch.next.Key) {
 		if !slices.ContainsFunc(ch.next.Key, func(name string) bool { return ch.dates[name] != nil }) {
 			return nil, nil
 		}
-		ch.req.Key = ch.next.Key // its dates are written anew
-		return ch.moves(ch.next.Key)
+		ch.req.Key = ch.next.Key // same columns, but their dates are reformatted
+		return ch.moveRows(ch.next.Key)
 	}
 	old, rows, isField, others := ch.next.Key, 0, false, map[string]bool{}
 	components := 0
@@ -54,7 +54,7 @@ func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 	switch {
 	case rows == 0, len(old) == 0 && !isField && components == len(ch.req.Key):
 		ch.next = ch.next.Copy()
-		return nil, nil // it only gets a name
+		return nil, nil // no row moves; the key only gets column names
 	case len(old) == 0 && components == 1:
 		old = []string{"key"}
 	case len(old) == 0:
@@ -63,7 +63,7 @@ func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 		}
 	}
 	if !ch.next.IsOpen() {
-		for _, name := range slices.Sorted(maps.Keys(others)) { // of old tables: they move with their rows
+		for _, name := range slices.Sorted(maps.Keys(others)) { // undeclared fields of old tables move with their rows
 			ch.next = ch.next.With(table.Column{Name: name, Position: ch.next.Next(), Found: editions.Of(ch.edition).ColumnMetadata})
 		}
 		for _, name := range old {
@@ -73,10 +73,10 @@ func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 		}
 	}
 	ch.next = ch.next.Copy()
-	return ch.moves(old)
+	return ch.moveRows(old)
 }
 
-// fieldOf returns the name of a column's fields in rows.
+// fieldOf returns the name under which rows store a column.
 func (ch *schemaChanger) fieldOf(name string) string {
 	if c, ok := ch.next.Column(name); ok {
 		return c.Field()
@@ -84,29 +84,29 @@ func (ch *schemaChanger) fieldOf(name string) string {
 	return name
 }
 
-// moves returns the transactions that give each row the key that its columns say.
-func (ch *schemaChanger) moves(old []string) ([][]table.Spec, error) {
+// moveRows returns the transactions that move each row from the key columns old to the requested key.
+func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 	var dels, inserts []table.Spec
 	var bad misfits
-	taken, had := map[string][]rowkey.Component{}, map[string]bool{}
+	taken, oldKeys := map[string][]rowkey.Component{}, map[string]bool{}
 	err := ch.eachRow(func(tuple, row []byte) error {
 		comps, err := rowkey.Decode(tuple)
 		if err != nil {
 			return err
 		}
-		key, fields, ok := ch.moved(old, comps, row)
+		key, fields, ok := ch.rekeyRow(old, comps, row)
 		if !ok {
 			bad.add(tuple, nil)
 			return nil
 		}
-		same := normalize.Common(key)
-		if other, twice := taken[same]; twice {
+		canonical := normalize.Common(key)
+		if other, twice := taken[canonical]; twice {
 			return fmt.Errorf("table %s: %w: rows %s and %s would have the same key, %s", ch.req.Table, ErrColumns, format.FormatKey(other), format.FormatKey(comps), format.FormatKey(key))
 		}
-		if taken[same] = comps; slices.Equal(old, ch.req.Key) && bytes.Equal(tuple, rowkey.Append(nil, key...)) {
+		if taken[canonical] = comps; slices.Equal(old, ch.req.Key) && bytes.Equal(tuple, rowkey.Append(nil, key...)) {
 			return nil
 		}
-		had[string(tuple)] = true
+		oldKeys[string(tuple)] = true
 		dels = append(dels, table.Spec{Code: table.Del, Table: ch.req.Table, Key: comps})
 		inserts = append(inserts, table.Spec{Code: table.Insert, Table: ch.req.Table, Key: key, Fields: fields, Whole: true})
 		return nil
@@ -117,9 +117,10 @@ func (ch *schemaChanger) moves(old []string) ([][]table.Spec, error) {
 	if bad.count > 0 {
 		return nil, fmt.Errorf("table %s: %w: rows without a value in %s, which cannot be the key: %s", ch.req.Table, ErrColumns, strings.Join(ch.req.Key, ", "), &bad)
 	}
-	ch.moving = had
-	// A row moves by one transaction, unless some would move to where others are still.
-	crossing := slices.ContainsFunc(inserts, func(s table.Spec) bool { return had[string(rowkey.Append(nil, s.Key...))] })
+	ch.moving = oldKeys
+	// Each row moves in one transaction. But if a new key is still another row's old key, all deletions must
+	// come before all insertions.
+	crossing := slices.ContainsFunc(inserts, func(s table.Spec) bool { return oldKeys[string(rowkey.Append(nil, s.Key...))] })
 	var out [][]table.Spec
 	for i := range dels {
 		if crossing {
@@ -136,12 +137,12 @@ func (ch *schemaChanger) moves(old []string) ([][]table.Spec, error) {
 	return out, nil
 }
 
-// moved returns the new key of a row and the fields that it has then, and false if it has no such key.
-func (ch *schemaChanger) moved(old []string, comps []rowkey.Component, row []byte) (key []rowkey.Component, fields []value.Field, ok bool) {
+// rekeyRow returns the new key and fields of a row. ok is false if the row has no value for the new key.
+func (ch *schemaChanger) rekeyRow(old []string, comps []rowkey.Component, row []byte) (key []rowkey.Component, fields []value.Field, ok bool) {
 	fields = slices.DeleteFunc(table.FieldList(row), func(f value.Field) bool { c, _ := ch.next.For(f.Name); return c.Dropped })
 	for i, f := range fields {
 		if c, ok := ch.next.For(f.Name); ok && slices.Contains(ch.retyped, c.Name) {
-			if now, fits := ch.converted(c, f.Enc); fits && now != nil {
+			if now, fits := ch.convertValue(c, f.Enc); fits && now != nil {
 				fields[i].Enc = now
 			}
 		}
@@ -170,10 +171,10 @@ func (ch *schemaChanger) moved(old []string, comps []rowkey.Component, row []byt
 			if err != nil {
 				return nil, nil, false
 			}
-			if c, stated := ch.next.Column(name); stated { // the key may be written in another way
+			if c, stated := ch.next.Column(name); stated { // the key may be spelled differently from the column's values
 				if fitted, ok := normalize.Fit(enc, c.Type, 0); ok {
 					enc = fitted
-				} else if fitted, ok := ch.converted(c, enc); ok && fitted != nil {
+				} else if fitted, ok := ch.convertValue(c, enc); ok && fitted != nil {
 					enc = fitted
 				}
 			}
@@ -183,9 +184,9 @@ func (ch *schemaChanger) moved(old []string, comps []rowkey.Component, row []byt
 	return key, fields, true
 }
 
-// mergeKeys returns the transactions that make one row of those whose keys are one, written differently. The
-// row whose key is like the column's stays; it gets the fields that it does not have, and where both have
-// one the other's value is lost, and told.
+// mergeKeys returns the transactions that combine rows whose keys are different spellings of the same key.
+// The row whose key best fits the column survives, and gains the fields that it lacks. Where two rows
+// disagree, the survivor's value wins and the other is reported in Lost.
 func (ch *schemaChanger) mergeKeys() ([][]table.Spec, error) {
 	first := map[string][]byte{}
 	groups := map[string][][]byte{}
@@ -195,12 +196,12 @@ func (ch *schemaChanger) mergeKeys() ([][]table.Spec, error) {
 		if err != nil {
 			return err
 		}
-		same := normalize.Common(comps)
-		if one, twice := first[same]; !twice {
-			first[same] = slices.Clone(tuple)
-		} else if groups[same] = append(groups[same], slices.Clone(tuple)); len(groups[same]) == 1 {
-			groups[same] = [][]byte{one, groups[same][0]}
-			order = append(order, same)
+		canonical := normalize.Common(comps)
+		if one, twice := first[canonical]; !twice {
+			first[canonical] = slices.Clone(tuple)
+		} else if groups[canonical] = append(groups[canonical], slices.Clone(tuple)); len(groups[canonical]) == 1 {
+			groups[canonical] = [][]byte{one, groups[canonical][0]}
+			order = append(order, canonical)
 		}
 		return nil
 	})
@@ -208,8 +209,8 @@ func (ch *schemaChanger) mergeKeys() ([][]table.Spec, error) {
 		return nil, err
 	}
 	var out [][]table.Spec
-	for _, same := range order {
-		specs, err := ch.mergeRows(groups[same])
+	for _, canonical := range order {
+		specs, err := ch.mergeRows(groups[canonical])
 		if err != nil {
 			return nil, err
 		}
@@ -218,9 +219,9 @@ func (ch *schemaChanger) mergeKeys() ([][]table.Spec, error) {
 	return out, nil
 }
 
-// mergeRows returns the transaction that makes one row of several.
+// mergeRows returns the transaction that combines the rows with the given encoded keys.
 func (ch *schemaChanger) mergeRows(tuples [][]byte) ([]table.Spec, error) {
-	slices.SortStableFunc(tuples, func(a, b []byte) int { return ch.strange(a) - ch.strange(b) })
+	slices.SortStableFunc(tuples, func(a, b []byte) int { return ch.keyPenalty(a) - ch.keyPenalty(b) })
 	var specs []table.Spec
 	var kept []value.Field
 	put := table.Spec{Code: table.Put, Table: ch.req.Table}
@@ -259,8 +260,9 @@ func (ch *schemaChanger) mergeRows(tuples [][]byte) ([]table.Spec, error) {
 	return specs, nil
 }
 
-// strange counts what a key has that the table's keys are not to have.
-func (ch *schemaChanger) strange(tuple []byte) int {
+// keyPenalty scores how badly an encoded key fits the table: 2 for each component of the wrong type, and 1
+// for a spelling that is not canonical.
+func (ch *schemaChanger) keyPenalty(tuple []byte) int {
 	n := 0
 	comps, _ := rowkey.Decode(tuple)
 	for i, c := range comps {

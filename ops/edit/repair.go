@@ -21,7 +21,7 @@ type TableDefect struct {
 	table.SchemaDefect
 }
 
-// FindTableDefects returns the defects of all schemas in a state.
+// FindTableDefects returns the defects of all schemas in tree.
 func FindTableDefects(ctx context.Context, tree state.Tree) ([]TableDefect, error) {
 	var defects []TableDefect
 	err := tree.Range(ctx, []byte{byte(rowkey.KindSchema)}, []byte{byte(rowkey.KindSchema) + 1}, func(k, row []byte) error {
@@ -34,8 +34,8 @@ func FindTableDefects(ctx context.Context, tree state.Tree) ([]TableDefect, erro
 	return defects, err
 }
 
-// RepairTables adds to a change a commit that repairs the schemas on a branch. It returns the defects, with
-// the values that their fields have now.
+// RepairTables commits a repair of the schemas on a branch, as part of c. It returns the defects with their
+// repaired values.
 func RepairTables(ctx context.Context, c *plumbing.Change, name ref.Name) ([]TableDefect, error) {
 	b, err := c.Repo.Refs.Branch(ctx, name)
 	if err != nil {
@@ -81,8 +81,8 @@ func RepairTables(ctx context.Context, c *plumbing.Change, name ref.Name) ([]Tab
 	return defects, Advance(ctx, c, b, block.ID)
 }
 
-// lastValidValue returns the value that a damaged field had on a branch before the damage; nil if it had
-// none. An index is dropped if a shallow clone lacks that block, but a key is never guessed.
+// lastValidValue returns the value of a damaged schema field before the damage, or nil if it had none. If a
+// shallow clone lacks that block, an index is dropped, but a key is never guessed.
 func lastValidValue(ctx context.Context, l *branch.Ledger, at branch.Block, d *TableDefect) ([]byte, error) {
 	for !at.Parent.IsZero() {
 		var row []byte

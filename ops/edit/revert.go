@@ -24,35 +24,36 @@ import (
 // Reverted describes the outcome of RevertUnchanged.
 type Reverted struct {
 	Committed
-	Kept []Kept // transactions that stay as they are, the latest first
+	Kept []Kept // transactions that were not reverted, newest first
 }
 
-// Kept is a transaction that a revert has left alone.
+// Kept is a transaction that a revert has skipped.
 type Kept struct {
 	Transaction exchange.TxID
-	Why         string // for people
-	// The row that has changed since, and its field; empty where something else is in the way.
+	Why         string // a message for the user
+	// Table, Key and Field identify the cell or row that has changed since. They are empty if the transaction
+	// was skipped for another reason.
 	Table string
 	Key   []rowkey.Component
 	Field string
 }
 
-// Revert undoes the effects of transactions on the checked out branch: of one, of all in a batch, or of all
-// that a block has applied (see explain.Select). It commits new transactions with the opposite effects: they
-// subtract numbers that were added, remove list elements that were appended, and restore fields and rows. If
-// one of those fields or rows has changed since, nothing changes and the error is ErrConflict.
+// Revert commits the inverse of earlier transactions on the checked-out branch. name selects a transaction, a
+// batch or a block; see explain.Select. The inverse subtracts numbers that were added, removes list elements
+// that were appended, and restores fields and rows. If such a field or row has changed since, Revert fails
+// with ErrConflict and changes nothing.
 func Revert(ctx context.Context, r *plumbing.Repository, name, message string) (Committed, error) {
 	out, err := revert(ctx, r, name, message, false)
 	return out.Committed, err
 }
 
 // RevertUnchanged is like Revert, but skips a whole transaction if one of its rows or fields has changed
-// since, or if its opposite would break a rule.
+// since, or if its inverse would break a rule.
 func RevertUnchanged(ctx context.Context, r *plumbing.Repository, name, message string) (Reverted, error) {
 	return revert(ctx, r, name, message, true)
 }
 
-func revert(ctx context.Context, r *plumbing.Repository, name, message string, keep bool) (out Reverted, err error) {
+func revert(ctx context.Context, r *plumbing.Repository, name, message string, skipChanged bool) (out Reverted, err error) {
 	err = r.Update(ctx, "revert", func(c *plumbing.Change) error {
 		b, head, err := c.OnCurrentBranch(ctx)
 		if err != nil {
@@ -79,8 +80,8 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 		u := reverter{ctx: ctx, ledger: l, overlay: branch.NewOverlay(ctx, l.Runtime, l.State(head)), pending: p}
 		for i := len(applied) - 1; i >= 0; i-- {
 			err := u.revert(&applied[i])
-			if keep && (errors.Is(err, ErrConflict) || errors.Is(err, ErrRefused)) {
-				out.Kept = append(out.Kept, keptFor(&applied[i], err))
+			if skipChanged && (errors.Is(err, ErrConflict) || errors.Is(err, ErrRefused)) {
+				out.Kept = append(out.Kept, newKept(&applied[i], err))
 				continue
 			}
 			if err != nil {
@@ -107,7 +108,7 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 	return out, err
 }
 
-func keptFor(t *branch.Traced, why error) Kept {
+func newKept(t *branch.Traced, why error) Kept {
 	out := Kept{Transaction: exchange.TxID{Batch: t.Batch.ID, Index: t.Index}, Why: why.Error()}
 	if changed := new(ChangedError); errors.As(why, &changed) {
 		out.Why, out.Table, out.Key, out.Field = "changed since", changed.Table, changed.Key, changed.Field
@@ -115,7 +116,8 @@ func keptFor(t *branch.Traced, why error) Kept {
 	return out
 }
 
-// revertMessage quotes the first line of the message of what is taken back.
+// revertMessage returns the default commit message, which quotes the first line of the reverted batch's
+// message.
 func revertMessage(ctx context.Context, l *branch.Ledger, id object.Hash) (string, error) {
 	batch, err := l.Batch(ctx, id)
 	if err != nil {
@@ -128,8 +130,8 @@ func revertMessage(ctx context.Context, l *branch.Ledger, id object.Hash) (strin
 	return fmt.Sprintf("Revert \"%s\"\n\nThis takes back batch %s.", line, id.Short()), nil
 }
 
-// traceItems returns the effects of transactions on a chain, oldest first. It executes the blocks that have
-// applied them again.
+// traceItems returns the effects of the selected transactions, oldest first. Blocks do not store effects, so
+// it re-executes the blocks that applied them.
 func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection) ([]branch.Traced, error) {
 	open := runset.ByBatch(items)
 	var blocks [][]branch.Traced
@@ -142,9 +144,9 @@ func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items 
 		for i := range body.Entries {
 			e := &body.Entries[i]
 			for _, run := range e.Runs {
-				took := runset.Intersect(open[e.Batch], run)
-				chosen[e.Batch] = append(chosen[e.Batch], took...)
-				if open[e.Batch] = runset.Subtract(open[e.Batch], took); len(open[e.Batch]) == 0 {
+				applied := runset.Intersect(open[e.Batch], run)
+				chosen[e.Batch] = append(chosen[e.Batch], applied...)
+				if open[e.Batch] = runset.Subtract(open[e.Batch], applied); len(open[e.Batch]) == 0 {
 					delete(open, e.Batch)
 				}
 			}
@@ -176,7 +178,7 @@ func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items 
 	return slices.Concat(blocks...), nil
 }
 
-// reverter makes transactions with opposite effects, each on top of the ones before it.
+// reverter builds inverse transactions, each on top of the previous ones.
 type reverter struct {
 	ctx     context.Context
 	ledger  *branch.Ledger
@@ -188,9 +190,9 @@ func (u *reverter) revert(t *branch.Traced) error {
 	builder := table.NewBuilder(u.pending.Open)
 	for i := len(t.Effects) - 1; i >= 0; i-- {
 		if rowkey.Kind(t.Effects[i].Key[0]) == rowkey.KindSystem {
-			continue // what rules keep beside rows follows from them
+			continue // the rules maintain their own records from the rows
 		}
-		ops, err := u.opposite(&t.Effects[i], t.Before[i], t.After[i])
+		ops, err := u.invertEffect(&t.Effects[i], t.Before[i], t.After[i])
 		if err != nil {
 			return err
 		}
@@ -210,7 +212,7 @@ func (u *reverter) revert(t *branch.Traced) error {
 	}
 	if excluded != nil {
 		if excluded.Reason.HasWords() {
-			return refused{Exclusion: excluded}
+			return refusedError{Exclusion: excluded}
 		}
 		return fmt.Errorf("%w: %s", ErrConflict, excluded.Reason)
 	}
@@ -218,8 +220,8 @@ func (u *reverter) revert(t *branch.Traced) error {
 	return nil
 }
 
-// opposite returns the operations that undo an effect. There are none if the row is the same as before it.
-func (u *reverter) opposite(e *execution.Effect, before, after []byte) ([]table.Op, error) {
+// invertEffect returns the operations that undo e, or none if the row already equals before.
+func (u *reverter) invertEffect(e *execution.Effect, before, after []byte) ([]table.Op, error) {
 	kind, name, tuple, err := rowkey.Split(e.Key)
 	if err != nil {
 		return nil, err
@@ -240,18 +242,18 @@ func (u *reverter) opposite(e *execution.Effect, before, after []byte) ([]table.
 		return []table.Op{op}, nil
 	}
 	if e.Kind != execution.EffectFields || current == nil {
-		return nil, changedSince(name, tuple, "")
+		return nil, newChangedError(name, tuple, "")
 	}
 
 	put := table.Op{Code: table.Put, Table: name, Tuple: tuple, SawRow: true}
 	if kind == rowkey.KindSchema {
 		put.Code = table.Define
 	}
-	return u.oppositeFields(e, put, current, before, after)
+	return u.invertFields(e, put, current, before, after)
 }
 
-// ChangedError says that a row, or one of its fields, has changed since the transaction that is being
-// reverted. It matches ErrConflict.
+// A ChangedError means that a row or field has changed since the transaction that is being reverted. It
+// matches ErrConflict.
 type ChangedError struct {
 	Table string
 	Key   []rowkey.Component
@@ -269,7 +271,7 @@ func (e *ChangedError) Error() string {
 // Is makes errors.Is(err, ErrConflict) true.
 func (e *ChangedError) Is(target error) bool { return target == ErrConflict }
 
-func changedSince(name string, tuple []byte, field string) error {
+func newChangedError(name string, tuple []byte, field string) error {
 	comps, err := rowkey.Decode(tuple)
 	if err != nil {
 		return err
@@ -277,10 +279,10 @@ func changedSince(name string, tuple []byte, field string) error {
 	return &ChangedError{Table: name, Key: comps, Field: field}
 }
 
-// oppositeFields returns the operations that undo changes of single fields: additions and removals whatever
-// the field's present value is, and new values only if the field has not changed since. put names the row,
-// and gets the old values.
-func (u *reverter) oppositeFields(e *execution.Effect, put table.Op, current, before, after []byte) ([]table.Op, error) {
+// invertFields returns the operations that undo changes of single fields. Additions and list edits are
+// inverted regardless of the field's current value. An overwritten value is restored only if the field has
+// not changed since. put identifies the row, and collects the restored values.
+func (u *reverter) invertFields(e *execution.Effect, put table.Op, current, before, after []byte) ([]table.Op, error) {
 	name, tuple := put.Table, put.Tuple
 	var ops []table.Op
 	for i := range e.Fields {
@@ -304,7 +306,7 @@ func (u *reverter) oppositeFields(e *execution.Effect, put table.Op, current, be
 				}
 			}
 			if value.Contains(was, f.Value) == (f.Kind == execution.FieldAdd) {
-				continue // it had no effect
+				continue // the edit had no effect
 			}
 			delta.Code = table.Remove
 			if f.Kind == execution.FieldRemove {
@@ -320,7 +322,7 @@ func (u *reverter) oppositeFields(e *execution.Effect, put table.Op, current, be
 		case value.Same(now, was):
 			continue
 		case !value.Same(now, made):
-			return nil, changedSince(name, tuple, f.Name)
+			return nil, newChangedError(name, tuple, f.Name)
 		}
 		arg := table.Arg{Name: f.Name, Value: was}
 		if len(was) == 0 {

@@ -18,9 +18,10 @@ type Rewrite struct {
 }
 
 const (
-	// maxRewrites bounds the rewrites that a draft remembers. A draft with more depends on the whole state.
+	// maxRewrites limits the rewrites that a draft records. A draft with more is taken to depend on the whole
+	// state.
 	maxRewrites = 100_000
-	// maxGuardBytes bounds a value that WriteGuarded repeats.
+	// maxGuardBytes limits the size of a value that WriteGuarded repeats.
 	maxGuardBytes = 1 << 10
 )
 
@@ -50,7 +51,7 @@ func (d *Draft) WrittenKeys() [][]byte {
 	return keys
 }
 
-// writes returns the remembered transactions, and for each rewrite one that only names its row.
+// writes returns the recorded transactions, plus a placeholder with only the table and key for each rewrite.
 func (d *Draft) writes() [][]table.Spec {
 	var all [][]table.Spec
 	for _, t := range d.levels {
@@ -70,7 +71,7 @@ func (d *Draft) WriteGuarded(s *Script) (split bool, err error) {
 	var rows [][]table.Spec
 	var rewrites []Rewrite
 	for _, t := range d.levels {
-		if len(t.schemas) > 0 || slices.ContainsFunc(t.rows, isNotOfRows) {
+		if len(t.schemas) > 0 || slices.ContainsFunc(t.rows, isSchemaOrCall) {
 			return d.WriteTo(s, true)
 		}
 		rows = append(rows, t.rows...)
@@ -96,8 +97,8 @@ func (d *Draft) WriteGuarded(s *Script) (split bool, err error) {
 	return d.WriteTo(s, true)
 }
 
-// guardOf returns a put of the values that the script has in the cells of a rewrite. It leaves out large
-// values and files, and is empty if the row does not exist yet.
+// guardOf returns a put of the current values of a rewrite's cells. It omits large values and files, and is
+// empty if the row does not exist yet.
 func (s *Script) guardOf(r Rewrite) (table.Spec, error) {
 	guard := table.Spec{Code: table.Put, Table: r.Table, Key: r.Key}
 	fields, exists, err := s.Row(r.Table, r.Key)

@@ -22,18 +22,18 @@ import (
 	"aergo/table/value"
 )
 
-// Rule is a rule for a table: see package rule.
+// Rule describes a constraint on a table; see package rule.
 type Rule struct {
-	Kind    string // check, required, unique, references, default, or closed by the contract in Table
-	Name    string `json:",omitempty"` // empty for what the rule says
+	Kind    string // "check", "required", "unique", "references", "default" or "closed"
+	Name    string `json:",omitempty"` // empty to name the rule by its text
 	Columns []string
 	Check   string   `json:",omitempty"` // the condition of a check
-	Table   string   `json:",omitempty"` // that it refers to
-	Key     []string `json:",omitempty"` // of that table; empty for whatever it is
-	Default []byte   // encoded
+	Table   string   `json:",omitempty"` // the referenced table, or the contract that closes the table
+	Key     []string `json:",omitempty"` // the referenced key columns; empty for that table's key
+	Default []byte   // the encoded default value
 }
 
-// ErrRule says that a table cannot have a rule.
+// ErrRule means that a rule is not valid for a table.
 var ErrRule = problem.New("repo.rule", "not a rule")
 
 // RuleOf converts a rule that is defined in AERGOSQL.
@@ -42,10 +42,10 @@ func RuleOf(d lang.Rule) (Rule, error) {
 	return Rule{Kind: string(d.Kind), Name: d.Name, Columns: d.Columns, Check: d.Check, Table: d.Table, Key: d.Key, Default: enc}, err
 }
 
-// rules changes the rules of the table.
-func (ch *schemaChanger) rules() error {
+// changeRules drops and adds the requested rules.
+func (ch *schemaChanger) changeRules() error {
 	if len(ch.req.Rules)+len(ch.req.DropRules) > 0 {
-		if err := ch.needsEdition("tables keep to rules"); err != nil {
+		if err := ch.requireEdition1("tables keep to rules"); err != nil {
 			return err
 		}
 	}
@@ -90,12 +90,12 @@ func (ch *schemaChanger) addRule(want Rule) error {
 	switch {
 	case r.Kind != lang.RuleReferences:
 	case r.Table == ch.req.Table:
-		if err := ch.refersByKey(want, ch.next.Key); err != nil {
+		if err := ch.checkReferencedKey(want, ch.next.Key); err != nil {
 			return err
 		}
 		ch.setRule(&rule.Rule{ID: string(rule.Referenced), Kind: rule.Referenced})
 	default:
-		if err := ch.refersTo(want); err != nil {
+		if err := ch.markReferenced(want); err != nil {
 			return err
 		}
 	}
@@ -108,16 +108,16 @@ func (ch *schemaChanger) setRule(r *rule.Rule) {
 	ch.next.Rules = append(ch.next.Rules, r.Field())
 }
 
-// refersByKey refuses a rule that names other columns than the key of the table that it refers to.
-func (ch *schemaChanger) refersByKey(want Rule, key []string) error {
+// checkReferencedKey refuses a reference to columns other than the key of the referenced table.
+func (ch *schemaChanger) checkReferencedKey(want Rule, key []string) error {
 	if len(want.Key) > 0 && !slices.EqualFunc(want.Key, key, strings.EqualFold) {
 		return fmt.Errorf("table %s: %w: rows of %s are referred to by their key, %s, and not by %s", ch.req.Table, ErrRule, want.Table, strings.Join(key, ", "), strings.Join(want.Key, ", "))
 	}
 	return nil
 }
 
-// refersTo notes at another table that rows refer to its own.
-func (ch *schemaChanger) refersTo(want Rule) error {
+// markReferenced validates a reference to another table, and marks that table as referenced.
+func (ch *schemaChanger) markReferenced(want Rule) error {
 	name := want.Table
 	other, err := ch.schemas.Of(name)
 	if err != nil {
@@ -126,7 +126,7 @@ func (ch *schemaChanger) refersTo(want Rule) error {
 	if other == nil || len(other.Key) == 0 {
 		return fmt.Errorf("table %s: %w: it would refer to %s, which is no table with a key", ch.req.Table, ErrRule, name)
 	}
-	if err := ch.refersByKey(want, other.Key); err != nil {
+	if err := ch.checkReferencedKey(want, other.Key); err != nil {
 		return err
 	}
 	f := (&rule.Rule{ID: string(rule.Referenced), Kind: rule.Referenced}).Field()
@@ -140,59 +140,62 @@ func (ch *schemaChanger) refersTo(want Rule) error {
 }
 
 var (
-	// ErrBreaksRule says that a transaction would break a rule of a table. It is an ErrRefused.
+	// ErrBreaksRule means that a transaction would break a rule of a table. Such errors also match
+	// ErrRefused.
 	ErrBreaksRule = problem.New("repo.breaks-rule", "a rule of the table does not hold")
-	// ErrContractRefuses says that a contract refuses a call. It is an ErrRefused.
+	// ErrContractRefuses means that a contract refuses a call. Such errors also match ErrRefused.
 	ErrContractRefuses = problem.New("repo.contract-refuses", "the contract refuses")
-	// ErrClosed says that only a contract's functions may change the rows. It is an ErrBreaksRule.
+	// ErrClosed means that only a contract's functions may change the rows. Such errors also match
+	// ErrBreaksRule.
 	ErrClosed = problem.New("edit.closed", "a contract has closed the table")
-	// ErrSteps says that a call takes too many steps. It is an ErrContractRefuses.
+	// ErrSteps means that a call takes too many steps. Such errors also match ErrContractRefuses.
 	ErrSteps = problem.New("repo.steps", "the call takes too many steps")
 )
 
-// refused is the error about a transaction that would be excluded.
-type refused struct {
+// refusedError is the error for a transaction that would be excluded from its block.
+type refusedError struct {
 	*object.Exclusion
-	at execution.Place // of the statement that refuses a call
+	at execution.Place // the statement that refused a call
 }
 
 // Refusal returns the error for a transaction that would be excluded. It wraps ErrRefused.
-func Refusal(x *object.Exclusion) error { return refused{Exclusion: x} }
+func Refusal(x *object.Exclusion) error { return refusedError{Exclusion: x} }
 
-func (e refused) Error() string { return ErrRefused.Error() + ": " + reasonOf(e.Exclusion) }
+func (e refusedError) Error() string { return ErrRefused.Error() + ": " + reasonOf(e.Exclusion) }
 
-// Statement returns the contract and the line whose statement has refused a call; the line is 0 if none has.
-func (e refused) Statement() (name string, line int) { return e.at.Contract, e.at.Line }
+// Statement returns the contract and line of the statement that refused a call. The line is 0 if no statement
+// did.
+func (e refusedError) Statement() (name string, line int) { return e.at.Contract, e.at.Line }
 
-// Hint says where to look, by the names that the words begin with. It is empty where the kind of error says
-// more.
-func (e refused) Hint() string {
-	words := string(e.Found)
-	if hint := link.Hint(words); hint != "" {
+// Hint suggests a command that explains the refusal, based on the names in its text. It returns "" if the
+// general hint for the error is better.
+func (e refusedError) Hint() string {
+	text := string(e.Found)
+	if hint := link.Hint(text); hint != "" {
 		return hint
 	}
-	if _, by, closed := strings.Cut(words, ": "+rule.OnlyFunctions+" "); closed {
+	if _, by, closed := strings.Cut(text, ": "+rule.OnlyFunctions+" "); closed {
 		by, _, _ = strings.Cut(by, " ")
-		return commandOn("aergo contract show", by, "shows the functions; a call is undone by another one")
+		return commandHint("aergo contract show", by, "shows the functions; a call is undone by another one")
 	}
-	if _, first, waits := strings.Cut(words, ": "+vm.Upgrading+": "); waits {
+	if _, first, waits := strings.Cut(text, ": "+vm.Upgrading+": "); waits {
 		first, _, _ = strings.Cut(first, " ")
-		return commandOn("aergo call", first, "runs it")
+		return commandHint("aergo call", first, "runs it")
 	}
 	switch {
-	case e.at.Line == 0 && strings.Contains(words, vm.OnlyAdministrators):
+	case e.at.Line == 0 && strings.Contains(text, vm.OnlyAdministrators):
 		return "aergo directory shows who administers the repository"
 	case e.Reason == object.ReasonContract && e.at.Line > 0 && !e.Is(ErrSteps):
-		return commandOn("aergo contract show", e.at.Contract, fmt.Sprintf("shows why: line %d refuses the call", e.at.Line))
+		return commandHint("aergo contract show", e.at.Contract, fmt.Sprintf("shows why: line %d refuses the call", e.at.Line))
 	case e.Reason == object.ReasonRule:
-		name, _, _ := strings.Cut(words, ": ")
-		return commandOn("aergo schema", name, "shows the rules of the table")
+		name, _, _ := strings.Cut(text, ": ")
+		return commandHint("aergo schema", name, "shows the rules of the table")
 	}
 	return ""
 }
 
-// commandOn returns a command about a name, with what it does, and nothing if the name would need quotes.
-func commandOn(command, name, does string) string {
+// commandHint formats a hint that runs command on name. It returns "" if name would need shell quoting.
+func commandHint(command, name, does string) string {
 	if name == "" || strings.ContainsFunc(name, func(c rune) bool {
 		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("._-", c)
 	}) {
@@ -202,7 +205,7 @@ func commandOn(command, name, does string) string {
 }
 
 // Is matches the sentinel errors that describe the refusal.
-func (e refused) Is(target error) bool {
+func (e refusedError) Is(target error) bool {
 	switch target {
 	case ErrRefused:
 		return true
@@ -218,7 +221,7 @@ func (e refused) Is(target error) bool {
 	return false
 }
 
-// reasonOf returns why a transaction is excluded, in words if the reason has some.
+// reasonOf returns the text of an exclusion, or the name of its reason if it has no text.
 func reasonOf(x *object.Exclusion) string {
 	if x.Reason.HasWords() && len(x.Found) > 0 {
 		return string(x.Found)
@@ -226,8 +229,8 @@ func reasonOf(x *object.Exclusion) string {
 	return x.Reason.String()
 }
 
-// placeOf names the row of an exclusion; it is empty if there is none.
-func placeOf(x *object.Exclusion) string {
+// describeRow returns the table and row of an exclusion as text, or "" if it has no row.
+func describeRow(x *object.Exclusion) string {
 	if _, name, tuple, err := rowkey.Split(x.Key); err == nil {
 		if comps, err := rowkey.Decode(tuple); err == nil && len(comps) > 0 {
 			return "table " + name + ", row " + format.FormatKey(comps)
@@ -236,24 +239,25 @@ func placeOf(x *object.Exclusion) string {
 	return ""
 }
 
-// RefusedRows turns a *branch.ExcludedError into one that names the first refused row and the reason.
+// RefusedRows converts a *branch.ExcludedError to an error that names the first refused row and the reason.
+// It returns other errors unchanged.
 func RefusedRows(err error) error {
 	var excluded *branch.ExcludedError
 	if !errors.As(err, &excluded) || !excluded.Exclusions[0].Reason.HasWords() {
 		return err
 	}
 	x := &excluded.Exclusions[0]
-	where := placeOf(x)
+	where := describeRow(x)
 	if where != "" {
 		where += ": "
 	}
-	words := reasonOf(x)
+	text := reasonOf(x)
 	if n := len(excluded.Exclusions) - 1; n > 0 {
-		words += fmt.Sprintf("; %d more rows are refused", n)
+		text += fmt.Sprintf("; %d more rows are refused", n)
 	}
-	told := *x
-	told.Found = []byte(where + words)
-	return refused{Exclusion: &told}
+	annotated := *x
+	annotated.Found = []byte(where + text)
+	return refusedError{Exclusion: &annotated}
 }
 
 // DefaultsOf returns the default values for new rows of a table.

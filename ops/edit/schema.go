@@ -20,10 +20,10 @@ import (
 	"aergo/table/value"
 )
 
-// ErrColumns says that columns or values do not fit a table.
+// ErrColumns means that columns or values do not fit a table.
 var ErrColumns = problem.New("repo.columns", "columns do not fit the table")
 
-// SchemaChange asks for changes of a table's columns. They are made in the order of its fields.
+// SchemaChange requests changes to a table's schema. They are applied roughly in the order of the fields.
 type SchemaChange struct {
 	Table  string
 	Rename []Renaming
@@ -31,18 +31,17 @@ type SchemaChange struct {
 	// Columns are the names and types of columns to add, or to redeclare. A date column with Found set
 	// accepts exceptions, and becomes a text column in editions without dates.
 	Columns []table.Column
-	// DateOrder says whether texts that become dates have the day first, "dmy", or the month, "mdy". If it is
-	// empty, the order must be evident from the texts.
+	// DateOrder is "dmy" if the texts that become dates have the day first, and "mdy" if they have the month
+	// first. If it is empty, the order must be evident from the texts.
 	DateOrder  string   `json:",omitempty"`
-	Counters   []string `json:",omitempty"` // columns whose edits are to add up
-	NoCounters []string `json:",omitempty"` // and those whose edits are to set the number again
+	Counters   []string `json:",omitempty"` // columns that become counters
+	NoCounters []string `json:",omitempty"` // columns that stop being counters
 	Order      []string // these columns come first, in this order
-	Key        []string // columns of the key; empty for those that it has
-	MergeKeys  bool     // make one row of those whose keys are written differently
-	DropRules  []string // by their names, or what they say
+	Key        []string // new key columns; empty for no change
+	MergeKeys  bool     // combine rows whose keys are spellings of the same key
+	DropRules  []string // by name or by text
 	Rules      []Rule   // to add
-	// DropIndexes are the names of indexes to drop. Indexes are those to add, with the names of their
-	// columns.
+	// DropIndexes names the indexes to drop. Indexes lists the indexes to add, with column names.
 	DropIndexes []string      `json:",omitempty"`
 	Indexes     []table.Index `json:",omitempty"`
 }
@@ -55,13 +54,12 @@ type SchemaChanged struct {
 	Prepared
 	// Lost describes the values that were discarded where rows with the same key disagreed.
 	Lost []string
-	// Read says, for each column whose texts have become dates, how one of them was read.
+	// Read shows, for each column that was converted to dates, an example of how a text was parsed.
 	Read []string `json:",omitempty"`
 }
 
-// ChangeSchema changes the columns of a table, and its rows as far as they need it: pending transactions on
-// the checked out branch. Either all of it is done or nothing: then the error wraps ErrColumns and names the
-// rows that do not fit.
+// ChangeSchema adds pending transactions to the checked-out branch that change a table's schema and convert
+// its rows. It is atomic. If rows do not fit, the error wraps ErrColumns and names them.
 func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange) (SchemaChanged, error) {
 	var out SchemaChanged
 	err := r.Update(ctx, "schema", func(c *plumbing.Change) error {
@@ -76,7 +74,7 @@ func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange)
 	return out, err
 }
 
-// changeSchema adds the transactions of a change to pending ones, whose state is the tree.
+// changeSchema adds the transactions for req to on.Pending, whose state is tree.
 func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, req SchemaChange, out *SchemaChanged) error {
 	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree)
 	writer, err := newSpecWriter(ctx, c, on, tree, overlay)
@@ -92,33 +90,33 @@ func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.T
 		ctx: ctx, req: req, edition: on.Ledger.Edition, tree: tree, schemas: schemas, before: before, next: before.Copy(), out: out,
 		write: writer.write,
 	}
-	return ch.all()
+	return ch.run()
 }
 
-// schemaChanger makes the transactions of a change.
+// schemaChanger holds the state of one SchemaChange.
 type schemaChanger struct {
 	ctx     context.Context
 	req     SchemaChange
 	edition uint64
 	tree    state.Tree
 	schemas *query.Schemas
-	before  *table.Schema // nil if there is none
+	before  *table.Schema // nil if the table has no schema yet
 	next    *table.Schema
-	unset   []string               // fields of the schema row that go, in edition 0
-	retyped []string               // columns whose values are looked at
-	dates   map[string]*dateColumn // those of them that become dates
-	moving  map[string]bool        // the encoded keys of rows that get another one
+	unset   []string               // schema fields to remove; only in edition 0
+	retyped []string               // columns whose values must be checked
+	dates   map[string]*dateColumn // the retyped columns that become dates
+	moving  map[string]bool        // encoded keys of the rows that move to a new key
 	out     *SchemaChanged
 	write   func(i int, specs []table.Spec) (bool, error)
 }
 
-func (ch *schemaChanger) all() error {
-	for _, step := range []func() error{ch.dropVoidIndexes, ch.rename, ch.drop, ch.state, ch.count, ch.order, ch.readDates} {
+func (ch *schemaChanger) run() error {
+	for _, step := range []func() error{ch.dropBrokenIndexes, ch.renameColumns, ch.dropColumns, ch.declareColumns, ch.setCounters, ch.reorder, ch.inferDateLayouts} {
 		if err := step(); err != nil {
 			return err
 		}
 	}
-	values, err := ch.convert()
+	values, err := ch.convertValues()
 	if err != nil {
 		return err
 	}
@@ -126,10 +124,10 @@ func (ch *schemaChanger) all() error {
 	if err != nil {
 		return err
 	}
-	values = slices.DeleteFunc(values, func(specs []table.Spec) bool { // a row that moves takes its new values along
+	values = slices.DeleteFunc(values, func(specs []table.Spec) bool { // a row that moves is converted as it is inserted
 		return ch.moving[string(rowkey.Append(nil, specs[0].Key...))]
 	})
-	for _, step := range []func() error{ch.rules, ch.indexes, ch.define} {
+	for _, step := range []func() error{ch.changeRules, ch.changeIndexes, ch.writeSchema} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -150,8 +148,8 @@ func (ch *schemaChanger) all() error {
 	return nil
 }
 
-// define adds the transaction that changes the schema, if anything of it changes.
-func (ch *schemaChanger) define() error {
+// writeSchema adds the transaction that turns ch.before into ch.next, if they differ.
+func (ch *schemaChanger) writeSchema() error {
 	spec := table.Spec{Code: table.Define, Table: ch.req.Table, Unset: ch.unset}
 	var had []value.Field
 	if ch.before != nil {
@@ -173,26 +171,26 @@ func (ch *schemaChanger) define() error {
 	}
 	_, err := ch.write(0, []table.Spec{spec})
 	if broken := new(ApplyError); errors.As(err, &broken) && broken.Exclusion != nil {
-		if where := placeOf(broken.Exclusion); where != "" { // a row that is there breaks a new rule
+		if where := describeRow(broken.Exclusion); where != "" { // an existing row breaks a new rule
 			return fmt.Errorf("%s: %w", where, broken.Err)
 		}
 	}
 	return err
 }
 
-// unknown says that the table has no such column.
-func (ch *schemaChanger) unknown(name string) error {
+func (ch *schemaChanger) unknownColumnError(name string) error {
 	return fmt.Errorf("column %q: %w", name, ErrColumns)
 }
 
-// column returns the column of a name. In a table that takes any fields it may be one that only rows have.
-func (ch *schemaChanger) column(name string) (table.Column, error) {
+// findColumn returns the named column. If the table accepts any field, a field that occurs only in rows
+// counts as a column.
+func (ch *schemaChanger) findColumn(name string) (table.Column, error) {
 	c, ok := ch.next.Column(name)
 	switch {
 	case ok:
 		return c, nil
 	case !ch.next.IsOpen():
-		return c, ch.unknown(name)
+		return c, ch.unknownColumnError(name)
 	}
 
 	found := false
@@ -203,30 +201,31 @@ func (ch *schemaChanger) column(name string) (table.Column, error) {
 		return nil
 	})
 	if err == nil && !found {
-		err = ch.unknown(name)
+		err = ch.unknownColumnError(name)
 	}
 	return table.Column{Name: name, Position: ch.next.Next(), Open: true}, err
 }
 
-// needsEdition refuses what older delegates of a network would not understand.
-func (ch *schemaChanger) needsEdition(what string) error {
+// requireEdition1 refuses a feature that edition 0 lacks. Only networks with old delegates still use that
+// edition.
+func (ch *schemaChanger) requireEdition1(what string) error {
 	if editions.Of(ch.edition).ColumnMetadata {
 		return nil
 	}
 	return fmt.Errorf("table %s: %w: a delegate of the network runs a version of aergo that does not know how %s", ch.req.Table, ErrColumns, what)
 }
 
-// needsTypes refuses dates and counters in a repository whose edition has none.
-func (ch *schemaChanger) needsTypes(what string) error {
+// requireTypes refuses dates and counters if the edition lacks them.
+func (ch *schemaChanger) requireTypes(what string) error {
 	if editions.Of(ch.edition).ExtendedTypes {
 		return nil
 	}
 	return fmt.Errorf("this repository is of edition %d, which has no %s: %w", ch.edition, what, branch.ErrUpgrade)
 }
 
-// keepHiddenKey refuses to rename or drop the key that a table's files do not show: they could not be read
-// any more.
-func (ch *schemaChanger) keepHiddenKey(name string) error {
+// protectHiddenKey refuses to rename or drop the generated key of a keyless table. Its files do not show that
+// column, and could no longer be read.
+func (ch *schemaChanger) protectHiddenKey(name string) error {
 	if name != keyless.Column || !keyless.Is(ch.next.Key) || len(ch.req.Key) > 0 {
 		return nil
 	}
@@ -236,9 +235,9 @@ func (ch *schemaChanger) keepHiddenKey(name string) error {
 	)
 }
 
-func (ch *schemaChanger) rename() error {
+func (ch *schemaChanger) renameColumns() error {
 	for _, to := range ch.req.Rename {
-		if err := ch.keepHiddenKey(to.From); err != nil {
+		if err := ch.protectHiddenKey(to.From); err != nil {
 			return err
 		}
 		if err := value.CheckName(to.To); err != nil {
@@ -247,17 +246,17 @@ func (ch *schemaChanger) rename() error {
 		if _, taken := ch.next.Column(to.To); taken || slices.Contains(ch.next.Key, to.To) {
 			return fmt.Errorf("table %s: %w: it has a column %q already", ch.req.Table, ErrColumns, to.To)
 		}
-		if err := ch.needsEdition("columns are renamed"); err != nil {
+		if err := ch.requireEdition1("columns are renamed"); err != nil {
 			return err
 		}
 		at := slices.Index(ch.next.Key, to.From)
 		if at >= 0 {
 			ch.next.Key[at] = to.To
 			if _, stated := ch.next.Column(to.From); !stated {
-				continue // the key's list alone has its name
+				continue // an undeclared key column appears only in the key
 			}
 		}
-		c, err := ch.column(to.From)
+		c, err := ch.findColumn(to.From)
 		if err != nil {
 			return err
 		}
@@ -267,15 +266,15 @@ func (ch *schemaChanger) rename() error {
 	return nil
 }
 
-func (ch *schemaChanger) drop() error {
+func (ch *schemaChanger) dropColumns() error {
 	for _, name := range ch.req.Drop {
-		if err := ch.keepHiddenKey(name); err != nil {
+		if err := ch.protectHiddenKey(name); err != nil {
 			return err
 		}
 		if slices.Contains(ch.next.Key, name) && len(ch.req.Key) == 0 {
 			return fmt.Errorf("table %s: %w: column %q is part of its key", ch.req.Table, ErrColumns, name)
 		}
-		c, err := ch.column(name)
+		c, err := ch.findColumn(name)
 		if err != nil {
 			return err
 		}
@@ -284,7 +283,7 @@ func (ch *schemaChanger) drop() error {
 		}
 		c.Dropped = true
 		ch.next = ch.next.With(c)
-		ch.next.Rules = slices.DeleteFunc(ch.next.Rules, func(f value.Field) bool { // nothing could ever break or keep them
+		ch.next.Rules = slices.DeleteFunc(ch.next.Rules, func(f value.Field) bool { // rules on a dropped column are meaningless
 			r, err := rule.Parse(f)
 			return err == nil && slices.Contains(r.Columns, c.Field())
 		})
@@ -296,11 +295,11 @@ func (ch *schemaChanger) drop() error {
 	return nil
 }
 
-// state adds columns, and redeclares the types of others.
-func (ch *schemaChanger) state() error {
+// declareColumns adds columns, and redeclares the types of existing ones.
+func (ch *schemaChanger) declareColumns() error {
 	for _, want := range ch.req.Columns {
 		found := want.Found && want.Type.IsDate()
-		if err := ch.needsTypes("dates"); err != nil && found {
+		if err := ch.requireTypes("dates"); err != nil && found {
 			want.Type, found = value.TypeText, false
 		} else if err != nil && want.Type.IsDate() {
 			return err
@@ -329,8 +328,8 @@ func (ch *schemaChanger) state() error {
 	return nil
 }
 
-// count says which columns are counters.
-func (ch *schemaChanger) count() error {
+// setCounters sets and clears the counter flag of the requested columns.
+func (ch *schemaChanger) setCounters() error {
 	for _, name := range slices.Concat(ch.req.Counters, ch.req.NoCounters) {
 		counts := slices.Contains(ch.req.Counters, name)
 		key := ch.next.Key
@@ -340,7 +339,7 @@ func (ch *schemaChanger) count() error {
 		if counts && slices.Contains(key, name) {
 			return fmt.Errorf("table %s: %w: column %q is part of its key, and cannot count", ch.req.Table, ErrColumns, name)
 		}
-		c, err := ch.column(name)
+		c, err := ch.findColumn(name)
 		switch {
 		case err != nil:
 		case counts && slices.Contains(ch.req.NoCounters, name):
@@ -348,7 +347,7 @@ func (ch *schemaChanger) count() error {
 		case counts && !c.CanCount():
 			err = fmt.Errorf("table %s: %w: column %q is of type %s, and a counter holds numbers", ch.req.Table, ErrColumns, name, c.Type)
 		case counts:
-			err = ch.needsTypes("counters")
+			err = ch.requireTypes("counters")
 		}
 		if err != nil {
 			return err
@@ -361,8 +360,8 @@ func (ch *schemaChanger) count() error {
 	return nil
 }
 
-// order gives columns their places.
-func (ch *schemaChanger) order() error {
+// reorder moves the requested columns to the front.
+func (ch *schemaChanger) reorder() error {
 	if len(ch.req.Order) == 0 {
 		return nil
 	}
@@ -375,7 +374,7 @@ func (ch *schemaChanger) order() error {
 	for i, name := range append(slices.Clone(ch.req.Order), names...) {
 		c, ok := ch.next.Column(name)
 		if !ok {
-			return ch.unknown(name)
+			return ch.unknownColumnError(name)
 		}
 		c.Position = uint64(i)
 		ch.next = ch.next.With(c)

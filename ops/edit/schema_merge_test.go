@@ -16,8 +16,8 @@ import (
 	"aergo/table/value"
 )
 
-// Two branches change the columns of one table, and edit it. Whoever merges whom, the columns are the same in
-// the end, or both merges name a conflict.
+// Two branches change the columns of one table, and edit it. Merging in either direction yields the same
+// columns, or both merges report a conflict.
 func TestSchemasMergeInEitherOrder(t *testing.T) {
 	conflicts, merges := 0, 0
 	random.Each(t, 120, func(t *testing.T, seed uint64) {

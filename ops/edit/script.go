@@ -20,47 +20,48 @@ import (
 	"aergo/table/value"
 )
 
-// Script changes the checked out branch in steps, each of which sees those before it. It is for one
-// goroutine.
+// A Script changes the checked-out branch in steps, each of which sees the earlier ones. It is not safe for
+// concurrent use.
 type Script struct {
 	ctx    context.Context
 	repo   *plumbing.Repository
 	change *plumbing.Change
 	ledger *branch.Ledger
 	head   branch.Block
-	now    uint64   // when its calls are signed; 0 before the first one
-	levels []*level // the pending transactions, and on top of them copies for transactions that are open
+	now    uint64   // the time of all its calls; 0 until the first call
+	levels []*level // the pending transactions, then one copy per open Begin
 
-	mostUndone uint64 // transactions that State executes again rather than to keep their result; 0 for the usual number
+	maxReplay uint64 // transactions that State re-executes before it stores the state; 0 for the default
 }
 
-// level is a list of pending transactions, with what was written to it.
+// A level is one nesting level of a script: a list of pending transactions, and the writes requested at this
+// level.
 type level struct {
-	pending *branch.Pending
-	out     *Prepared
-	author  *specAuthor // nil until something is written
-	written int         // since there is an author
-	tree    state.Tree
-	known   bool // tree is the state of what is pending
+	pending   *branch.Pending
+	out       *Prepared
+	author    *specAuthor // nil until the first write
+	written   int         // operations since author was created
+	tree      state.Tree
+	isCurrent bool // tree is up to date with pending
 
 	schemas []SchemaChange
-	rows    [][]table.Spec // as they were asked for
-	counted [][]table.Spec // the same, with what edits of counters have become
+	rows    [][]table.Spec // as requested
+	counted [][]table.Spec // the same, with counter edits rewritten as additions
 
 	rewrites []Rewrite // only in a Draft
 }
 
-// authorRows bounds the rows that an author keeps in memory.
+// authorRows limits the rows that a specAuthor holds in memory before it is replaced.
 const authorRows = 50_000
 
-// errDryRun takes back what was to change nothing.
+// errDryRun aborts the change at the end of a dry run.
 var errDryRun = errors.New("dry run")
 
-// RunScript calls fn and makes its writes pending, unless this is a dry run. If fn fails, nothing has
-// changed.
-func RunScript(ctx context.Context, r *plumbing.Repository, verb string, dryRun bool, fn func(s *Script) error) (Prepared, error) {
+// RunScript calls fn with a script and, unless dryRun is set, makes its writes pending. If fn fails, nothing
+// has changed.
+func RunScript(ctx context.Context, r *plumbing.Repository, op string, dryRun bool, fn func(s *Script) error) (Prepared, error) {
 	var out Prepared
-	err := r.Update(ctx, verb, func(c *plumbing.Change) error {
+	err := r.Update(ctx, op, func(c *plumbing.Change) error {
 		return Prepare(ctx, r, c, &out, func(l *branch.Ledger, p *branch.Pending, head branch.Block) error {
 			err := fn(&Script{ctx: ctx, repo: r, change: c, ledger: l, head: head, levels: []*level{{pending: p, out: &out}}})
 			if err == nil && dryRun {
@@ -77,25 +78,25 @@ func RunScript(ctx context.Context, r *plumbing.Repository, verb string, dryRun 
 
 func (s *Script) top() *level { return s.levels[len(s.levels)-1] }
 
-// State returns the state with all that was written.
+// State returns the state that includes all writes so far.
 func (s *Script) State() (query.Snapshot, error) {
 	t := s.top()
-	if !t.known {
-		s.readOwn()
-		if err := s.materialise(t); err != nil {
+	if !t.isCurrent {
+		s.readOwnWrites()
+		if err := s.storeState(t); err != nil {
 			return query.Snapshot{}, err
 		}
 		tree, err := s.ledger.PendingState(s.ctx, t.pending, s.head)
 		if err != nil {
 			return query.Snapshot{}, err
 		}
-		t.tree, t.known = tree, true
+		t.tree, t.isCurrent = tree, true
 	}
 	return query.Snapshot{Ledger: s.ledger, Tree: t.tree, Next: t.pending.Next(s.head)}, nil
 }
 
-// readOwn lets the ledger read what the change has written.
-func (s *Script) readOwn() {
+// readOwnWrites makes the ledger read the change's uncommitted objects.
+func (s *Script) readOwnWrites() {
 	if w := s.change.Writer; w != nil && s.ledger.Objects != store.Reader(w) {
 		own := *s.ledger
 		own.Objects = w
@@ -103,9 +104,10 @@ func (s *Script) readOwn() {
 	}
 }
 
-// materialise keeps the state in the store if the transactions since the last time are many.
-func (s *Script) materialise(t *level) error {
-	if t.pending.Count()-t.pending.Done.Count <= cmp.Or(s.mostUndone, branch.MaterialiseTransactions) {
+// storeState executes t's pending transactions and stores the state, if many were added since it was last
+// stored.
+func (s *Script) storeState(t *level) error {
+	if t.pending.Count()-t.pending.Done.Count <= cmp.Or(s.maxReplay, branch.MaterialiseTransactions) {
 		return nil
 	}
 	_, w, err := s.change.Begin(s.ctx)
@@ -115,12 +117,12 @@ func (s *Script) materialise(t *level) error {
 	if err := t.pending.CloseChunk(w, t.pending.Open.SizeBytes() > object.ChunkTargetBytes/8); err != nil {
 		return err
 	}
-	t.author = nil // its names may be in the chunk that was closed
-	s.readOwn()
+	t.author = nil // it may refer to names in the closed chunk
+	s.readOwnWrites()
 	return s.ledger.Materialise(s.ctx, w, t.pending, s.head)
 }
 
-// setTime makes the pending transactions run at the time of the script's calls, which is the same for all.
+// setTime makes the pending transactions run at the script's time, which is fixed at its first call.
 func (s *Script) setTime() {
 	if s.now == 0 {
 		s.now = s.repo.Now()
@@ -129,12 +131,12 @@ func (s *Script) setTime() {
 	t := s.top()
 	before := t.pending.TimeMillis
 	if s.ledger.SetTime(t.pending, s.now); t.pending.TimeMillis != before {
-		t.author, t.known = nil, false
+		t.author, t.isCurrent = nil, false
 	}
 }
 
-// writer returns the author of the present level.
-func (s *Script) writer() (*specAuthor, error) {
+// author returns the specAuthor of the top level, creating it if needed.
+func (s *Script) author() (*specAuthor, error) {
 	t := s.top()
 	if t.author != nil && t.written < authorRows {
 		return t.author, nil
@@ -151,18 +153,18 @@ func (s *Script) writer() (*specAuthor, error) {
 
 const authorCacheBytes = 32 << 20
 
-// Write adds a transaction. It adds none if the rows would not change.
+// Write adds a transaction, unless it would change nothing.
 func (s *Script) Write(specs []table.Spec) error {
 	if isCall(specs) {
 		s.setTime()
 	}
-	a, err := s.writer()
+	a, err := s.author()
 	if err != nil {
 		return err
 	}
 	t := s.top()
 	t.written += len(specs)
-	t.known = false
+	t.isCurrent = false
 	if err := a.add(0, specs); err != nil {
 		var at *ApplyError
 		if errors.As(err, &at) {
@@ -171,36 +173,36 @@ func (s *Script) Write(specs []table.Spec) error {
 		return err
 	}
 	if len(s.levels) > 1 {
-		asked := slices.Clone(specs) // one copy serves both, for nobody changes it
+		asked := slices.Clone(specs) // shared by rows and counted, and never modified
 		t.rows = append(t.rows, asked)
-		t.counted = append(t.counted, a.counter.shown(asked)...)
+		t.counted = append(t.counted, a.counter.lastWritten(asked)...)
 	}
 	a.finish()
 	return nil
 }
 
-// Schema returns the schema of a table as it is by now; nil if the table has none.
+// Schema returns the current schema of a table, or nil if it has none.
 func (s *Script) Schema(tableName string) (*table.Schema, error) {
-	a, err := s.writer()
+	a, err := s.author()
 	if err != nil {
 		return nil, err
 	}
-	return a.speller.schemas.Of(tableName)
+	return a.normalizer.schemas.Of(tableName)
 }
 
-// Find says whether a table has a row of a key, however the key is written, and returns the key as that row
-// has it.
+// Find looks up a row under any spelling of key. It returns the key as the row spells it, and whether the row
+// exists.
 func (s *Script) Find(tableName string, key []rowkey.Component) ([]rowkey.Component, bool, error) {
-	a, err := s.writer()
+	a, err := s.author()
 	if err != nil {
 		return nil, false, err
 	}
-	return a.speller.keys.Find(tableName, key)
+	return a.normalizer.keys.Find(tableName, key)
 }
 
-// Row returns the fields of a row as the table's columns show them, and false if there is none.
+// Row returns the fields of a row under their column names, and whether the row exists.
 func (s *Script) Row(tableName string, key []rowkey.Component) ([]value.Field, bool, error) {
-	a, err := s.writer()
+	a, err := s.author()
 	if err != nil {
 		return nil, false, err
 	}
@@ -208,21 +210,21 @@ func (s *Script) Row(tableName string, key []rowkey.Component) ([]value.Field, b
 	if err != nil {
 		return nil, false, err
 	}
-	row, exists, err := a.write.overlay.Row(k)
+	row, exists, err := a.writer.overlay.Row(k)
 	if err != nil || !exists {
 		return nil, false, err
 	}
-	schema, err := a.speller.schemas.Of(tableName)
+	schema, err := a.normalizer.schemas.Of(tableName)
 	return table.FieldList(schema.Show(row)), true, err
 }
 
-// ErrRowsFirst says that columns of a table cannot change in a transaction that has changed rows.
+// ErrRowsFirst means that a schema cannot change in a transaction that has already changed rows.
 var ErrRowsFirst = errors.New("the transaction has changed rows already")
 
-// ChangeSchema changes the columns of a table. It describes the values that were discarded.
+// ChangeSchema changes the schema of a table, and describes the values that were discarded.
 func (s *Script) ChangeSchema(req SchemaChange) (lost []string, err error) {
 	t := s.top()
-	if len(t.rows) > 0 { // Commit does it before them, which comes to the same for a table that is new
+	if len(t.rows) > 0 { // Commit changes schemas before rows, which is equivalent only for a new table
 		known, err := s.Schema(req.Table)
 		if err != nil {
 			return nil, err
@@ -240,12 +242,12 @@ func (s *Script) ChangeSchema(req SchemaChange) (lost []string, err error) {
 	}
 	var out SchemaChanged
 	err = changeSchema(s.ctx, s.change, s.Base(), now.Tree, req, &out)
-	t.author, t.known = nil, false
+	t.author, t.isCurrent = nil, false
 	t.schemas = append(t.schemas, req)
 	return out.Lost, err
 }
 
-// Refers says whether rows of a table refer to those of another one.
+// Refers reports whether a table has a reference rule that points to other.
 func (s *Script) Refers(tableName, other string) (bool, error) {
 	schema, err := s.Schema(tableName)
 	if err != nil || schema == nil {
@@ -266,7 +268,7 @@ func (s *Script) DropColumns(tableName string) error {
 	}
 	spec := table.Spec{Code: table.Define, Table: tableName}
 	gone := schema
-	if editions.Of(s.ledger.Edition).ColumnMetadata { // merges want to know which columns there were
+	if editions.Of(s.ledger.Edition).ColumnMetadata { // merges need to know which columns existed
 		gone = &table.Schema{Key: schema.Key, Rules: schema.Rules, Indexes: schema.Indexes}
 		for _, c := range schema.Columns {
 			c.Dropped = true
@@ -279,23 +281,24 @@ func (s *Script) DropColumns(tableName string) error {
 	return s.Write([]table.Spec{spec})
 }
 
-// Begin begins a transaction: what follows happens as one, when Commit comes, or not at all.
+// Begin starts a transaction. The following writes take effect together at Commit, or not at all.
 func (s *Script) Begin() {
 	t := s.top()
-	s.levels = append(s.levels, &level{pending: plumbing.ClonePending(t.pending), out: new(Prepared), tree: t.tree, known: t.known})
+	s.levels = append(s.levels, &level{pending: plumbing.ClonePending(t.pending), out: new(Prepared), tree: t.tree, isCurrent: t.isCurrent})
 }
 
-// IsOpen says whether a transaction has begun and not ended.
+// IsOpen reports whether a transaction has begun and not ended.
 func (s *Script) IsOpen() bool { return len(s.levels) > 1 }
 
-// Rollback ends a transaction, takes it back, and returns what was written in it.
+// Rollback discards the open transaction, and returns the writes that it contained.
 func (s *Script) Rollback() [][]table.Spec {
 	t := s.top()
 	s.levels = s.levels[:len(s.levels)-1]
 	return t.counted
 }
 
-// Commit ends a transaction. Columns change before its rows do.
+// Commit ends the open transaction. It applies the schema changes first, and then all row changes as one
+// transaction.
 func (s *Script) Commit() error {
 	t := s.top()
 	s.levels = s.levels[:len(s.levels)-1]

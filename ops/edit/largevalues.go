@@ -17,19 +17,19 @@ import (
 	"aergo/table/value"
 )
 
-// Shortener stores the long values of the rows that are written.
+// A LargeValueWriter stores long values outside their rows, and replaces them with references.
 type Shortener struct {
 	ctx     context.Context
 	change  *plumbing.Change
-	edition uint64 // by which the transactions will run
+	edition uint64 // the edition that will execute the transactions
 }
 
-// NewShortener returns a shortener that writes within a change, for transactions that run by an edition.
+// NewLargeValueWriter returns a LargeValueWriter that stores its objects as part of c.
 func NewShortener(ctx context.Context, c *plumbing.Change, edition uint64) Shortener {
 	return Shortener{ctx: ctx, change: c, edition: edition}
 }
 
-// put stores a piece.
+// put stores one piece of a long value.
 func (s *Shortener) put(h object.Hash, data []byte) error {
 	_, w, err := s.change.Begin(s.ctx)
 	if err != nil {
@@ -38,8 +38,9 @@ func (s *Shortener) put(h object.Hash, data []byte) error {
 	return w.Put(object.KindBlob, h, data)
 }
 
-// specs returns operations in which long values have their names alone.
-func (s *Shortener) specs(overlay *branch.Overlay, specs []table.Spec) ([]table.Spec, error) {
+// shortenAll returns the operations with long values replaced by references. It also checks that the file
+// contents which they refer to are present.
+func (s *Shortener) shortenAll(overlay *branch.Overlay, specs []table.Spec) ([]table.Spec, error) {
 	copied := false
 	for i := range specs {
 		if err := blobstore.CheckNamed(s.ctx, s.change.Repo, specs[i].Fields); err != nil {
@@ -48,7 +49,7 @@ func (s *Shortener) specs(overlay *branch.Overlay, specs []table.Spec) ([]table.
 		if !hasLong(specs[i].Fields) {
 			continue
 		}
-		if err := s.fits(fieldsBytes(specs[i].Fields)); err != nil {
+		if err := s.checkRowSize(fieldsBytes(specs[i].Fields)); err != nil {
 			return nil, err
 		}
 		if !copied {
@@ -59,7 +60,7 @@ func (s *Shortener) specs(overlay *branch.Overlay, specs []table.Spec) ([]table.
 			continue // encoding the operation reports it
 		}
 		row, _, err := overlay.Row(k)
-		if err == nil && editions.Of(s.edition).LongValues && specs[i].Table != vm.ContractTable { // executing blocks needs the whole contract
+		if err == nil && editions.Of(s.edition).LongValues && specs[i].Table != vm.ContractTable { // execution needs a contract's source inline
 			err = largevalue.ShortenSpec(&specs[i], row, s.put)
 		}
 		if err != nil {
@@ -69,9 +70,9 @@ func (s *Shortener) specs(overlay *branch.Overlay, specs []table.Spec) ([]table.
 	return specs, nil
 }
 
-// anew returns an operation that stores again the long lists that spec appends to or removes from; nil if
-// they can stay as they are.
-func (s *Shortener) anew(overlay *branch.Overlay, spec *table.Spec) (*table.Spec, error) {
+// compactLists returns a put that rewrites the long lists that spec appends to or removes from, or nil if
+// none needs it.
+func (s *Shortener) compactLists(overlay *branch.Overlay, spec *table.Spec) (*table.Spec, error) {
 	if !editions.Of(s.edition).LongValues || spec.Code != table.Append && spec.Code != table.Remove {
 		return nil, nil
 	}
@@ -100,7 +101,7 @@ func (s *Shortener) anew(overlay *branch.Overlay, spec *table.Spec) (*table.Spec
 	return &table.Spec{Code: table.Put, Table: spec.Table, Key: spec.Key, Fields: fields}, nil
 }
 
-// hasLong says whether any value is long enough to look at, or all together are.
+// hasLong reports whether the fields may need shortening, because one value is long or all together are.
 func hasLong(fields []value.Field) bool {
 	for i := range fields {
 		if len(fields[i].Enc) >= 512 {
@@ -118,20 +119,20 @@ func fieldsBytes(fields []value.Field) int {
 	return n
 }
 
-// fits refuses a row that blocks of edition 0 cannot hold, if such are made.
-func (s *Shortener) fits(sizeBytes int) error {
+// checkRowSize refuses a row that is too large for edition 0, which has no long values.
+func (s *Shortener) checkRowSize(sizeBytes int) error {
 	if editions.Of(s.edition).LongValues || sizeBytes <= table.ShortRowBytes {
 		return nil
 	}
 	return fmt.Errorf("row of %d bytes: %w: at most %d, until all delegates know long values", sizeBytes, table.ErrRowTooLarge, table.ShortRowBytes)
 }
 
-// Spec replaces the long values that an operation sets by their names. row is the present row, nil for none.
+// Shorten replaces the long values that spec sets with references. row is the current row, or nil.
 func (s *Shortener) Spec(spec *table.Spec, row []byte) error {
 	if !hasLong(spec.Fields) {
 		return nil
 	}
-	if err := s.fits(fieldsBytes(spec.Fields)); err != nil || !editions.Of(s.edition).LongValues {
+	if err := s.checkRowSize(fieldsBytes(spec.Fields)); err != nil || !editions.Of(s.edition).LongValues {
 		return err
 	}
 	return largevalue.ShortenSpec(spec, row, s.put)

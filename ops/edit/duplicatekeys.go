@@ -17,31 +17,33 @@ import (
 )
 
 const (
-	maxDoubled = 10
-	// doubledKeys is how many keys are looked up at once.
-	doubledKeys = 8 << 10
+	maxDuplicates = 10
+	// duplicateBatchKeys is the number of keys that are looked up at once.
+	duplicateBatchKeys = 8 << 10
 )
 
-// doubled returns rows that a merge has added though there is one whose key is written differently: the first
-// few. Its cost follows what the merge has changed. A table whose keys are integers, or words, costs no look
-// at other rows.
-func doubled(ctx context.Context, runtime branch.Runtime, workers int, before, after state.Tree) ([]exchange.RowKey, error) {
+// findDuplicateKeys returns up to maxDuplicates rows that a merge has added although the table has a row with
+// another spelling of the same key, such as the text "7" and the integer 7.
+//
+// The cost is proportional to the merge's changes. Keys that have only one spelling, such as words, or
+// integers in a table without text keys, need no lookups.
+func findDuplicateKeys(ctx context.Context, runtime branch.Runtime, workers int, before, after state.Tree) ([]exchange.RowKey, error) {
 	view := branch.NewOverlay(ctx, runtime, after)
 	schemas := query.NewSchemas(ctx, view)
-	s := &doubledSearch{ctx: ctx, after: after, workers: workers, schemas: schemas, keys: query.NewKeys(ctx, after, view, schemas)}
+	s := &duplicateSearch{ctx: ctx, after: after, workers: workers, schemas: schemas, keys: query.NewKeys(ctx, after, view, schemas)}
 	within := state.Span{From: []byte{byte(rowkey.KindRow)}, To: []byte{byte(rowkey.KindRow) + 1}}
-	var inTable []byte // what the keys of the table at hand begin with
+	var tablePrefix []byte // key prefix of the current table
 	err := errNextTable
 	for errors.Is(err, errNextTable) {
 		err = state.DiffWithin(ctx, before, after, within, func(k, old, now []byte) error {
-			if inTable == nil || !bytes.HasPrefix(k, inTable) {
+			if tablePrefix == nil || !bytes.HasPrefix(k, tablePrefix) {
 				_, name, _, err := rowkey.Split(k)
 				if err != nil {
 					return err
 				}
-				inTable = rowkey.TablePrefix(name)
-				if never, err := s.neverDoubled(name); err != nil || never {
-					within.From = rowkey.PrefixEnd(inTable)
+				tablePrefix = rowkey.TablePrefix(name)
+				if skip, err := s.hasOnlyIntegerKeys(name); err != nil || skip {
+					within.From = rowkey.PrefixEnd(tablePrefix)
 					return cmp.Or(err, errNextTable)
 				}
 			}
@@ -52,16 +54,16 @@ func doubled(ctx context.Context, runtime branch.Runtime, workers int, before, a
 		})
 	}
 	if err == nil {
-		err = s.look()
+		err = s.flush()
 	}
 	return s.found, plumbing.Ignore(err, errStop)
 }
 
-// errNextTable ends a walk over the changes of a table.
+// errNextTable skips the remaining changes of a table.
 var errNextTable = errors.New("next table")
 
-// neverDoubled says whether the keys of a table are integers alone, each of which has one spelling.
-func (s *doubledSearch) neverDoubled(name string) (bool, error) {
+// hasOnlyIntegerKeys reports whether every key of a table is a single integer, which has only one spelling.
+func (s *duplicateSearch) hasOnlyIntegerKeys(name string) (bool, error) {
 	schema, err := s.schemas.Of(name)
 	if err != nil || schema == nil || len(schema.Key) != 1 {
 		return false, err
@@ -70,15 +72,15 @@ func (s *doubledSearch) neverDoubled(name string) (bool, error) {
 	return !texts, err
 }
 
-// doubledSearch looks for rows whose keys are other spellings of those that were added.
-type doubledSearch struct {
+// duplicateSearch looks for rows whose keys are other spellings of the added rows' keys.
+type duplicateSearch struct {
 	ctx     context.Context
 	after   state.Tree
 	workers int
 	schemas *query.Schemas
 	keys    *query.Keys
 
-	rows   []exchange.RowKey // that were added, and whose keys have other spellings
+	rows   []exchange.RowKey // added rows whose keys have other spellings
 	others []otherKey
 	found  []exchange.RowKey
 }
@@ -86,11 +88,11 @@ type doubledSearch struct {
 // otherKey is another spelling of a row's key.
 type otherKey struct {
 	key []byte
-	row int // in rows
+	row int // index into duplicateSearch.rows
 }
 
-// add notes the other spellings of an added row's key, as far as the table may have such.
-func (s *doubledSearch) add(k []byte) error {
+// add queues the other spellings of an added row's key, except those of a type that the table has no keys of.
+func (s *duplicateSearch) add(k []byte) error {
 	_, name, tuple, err := rowkey.Split(k)
 	if err != nil {
 		return err
@@ -115,39 +117,39 @@ func (s *doubledSearch) add(k []byte) error {
 	if len(s.others) > from {
 		s.rows = append(s.rows, exchange.RowKey{Table: name, Key: comps})
 	}
-	if len(s.others) < doubledKeys {
+	if len(s.others) < duplicateBatchKeys {
 		return nil
 	}
-	return s.look()
+	return s.flush()
 }
 
-// look looks up the keys that were noted. It ends with errStop once enough rows are found.
-func (s *doubledSearch) look() error {
+// flush looks up the queued keys. It returns errStop once enough rows are found.
+func (s *duplicateSearch) flush() error {
 	slices.SortFunc(s.others, func(a, b otherKey) int { return bytes.Compare(a.key, b.key) })
-	keys, places := make([][]byte, 0, len(s.others)), make([]int, len(s.others))
+	keys, keyIndex := make([][]byte, 0, len(s.others)), make([]int, len(s.others))
 	for i, o := range s.others {
 		if n := len(keys); n == 0 || !bytes.Equal(keys[n-1], o.key) { // two added rows may have a spelling in common
 			keys = append(keys, o.key)
 		}
-		places[i] = len(keys) - 1
+		keyIndex[i] = len(keys) - 1
 	}
-	there := make([]bool, len(keys))
+	exists := make([]bool, len(keys))
 	err := s.after.GetMany(s.ctx, keys, s.workers, func(i int, _ []byte, ok bool) error {
-		there[i] = ok
+		exists[i] = ok
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	twice := make([]bool, len(s.rows))
+	isDuplicate := make([]bool, len(s.rows))
 	for i, o := range s.others {
-		twice[o.row] = twice[o.row] || there[places[i]]
+		isDuplicate[o.row] = isDuplicate[o.row] || exists[keyIndex[i]]
 	}
-	for i, ok := range twice {
+	for i, ok := range isDuplicate {
 		if ok {
 			s.found = append(s.found, s.rows[i])
 		}
-		if len(s.found) == maxDoubled {
+		if len(s.found) == maxDuplicates {
 			return errStop
 		}
 	}

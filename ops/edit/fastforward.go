@@ -12,10 +12,13 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// bypassesClosing says whether a source that leads to a target began beside it, before the target closed or
-// changed a closed contract or table. The source's transactions were never checked against the closing, so
-// they need a merge, not a fast-forward. The branches of the repository that this one was cloned from have
-// the last word, and bypass nothing.
+// bypassesClosing reports whether fast-forwarding would let transactions evade a closed table or contract,
+// that is, one that only a contract's functions or an administrator may change.
+//
+// Suppose the source forked, then the target closed a table, and then the source merged the target. The
+// source now contains the target, but its own earlier transactions never ran against the closed table. So it
+// needs a real merge, which runs them again. Blocks from another repository, such as the one that this was
+// cloned from, are exempt.
 func bypassesClosing(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
 	runtime, ok := l.Runtime.(*vm.Runtime)
 	if !ok || !editions.Of(l.Edition).GuardedContracts {
@@ -25,7 +28,7 @@ func bypassesClosing(ctx context.Context, l *branch.Ledger, target, source branc
 	if err != nil || cited.Genesis != l.Directory.Genesis {
 		return false, err
 	}
-	before, err := beginning(ctx, l, target, source)
+	before, err := forkState(ctx, l, target, source)
 	if err != nil {
 		return false, err
 	}
@@ -45,26 +48,28 @@ func bypassesClosing(ctx context.Context, l *branch.Ledger, target, source branc
 	return found, nil
 }
 
-// beginning returns the state on which the blocks of a source's own chain begin that a target does not have.
-func beginning(ctx context.Context, l *branch.Ledger, target, source branch.Block) (state.Tree, error) {
-	_, alone, err := ancestry.Common(ctx, l.Node, ancestry.Head{Block: target.Node()}, ancestry.Head{Block: source.Node()})
+// forkState returns the state of the newest block on source's first-parent chain that target contains.
+func forkState(ctx context.Context, l *branch.Ledger, target, source branch.Block) (state.Tree, error) {
+	_, sourceOnly, err := ancestry.Common(ctx, l.Node, ancestry.Head{Block: target.Node()}, ancestry.Head{Block: source.Node()})
 	for b := source; err == nil; b, err = l.Block(ctx, b.Parent) {
-		if _, isOwn := alone[b.ID]; !isOwn || b.Parent.IsZero() {
+		if _, isOwn := sourceOnly[b.ID]; !isOwn || b.Parent.IsZero() {
 			return l.State(b), nil
 		}
 	}
 	return state.Tree{}, err
 }
 
-// leavesItsChain says whether the target, in a ledger with links, would move to a block that was made on
-// another branch or in a clone. Other ledgers believe only the blocks of the branch itself, and rely on what
-// these have decided: elsewhere a message may have run that has timed out here, or have been sent under
-// another number. A clone still moves to what it pulls from the repository that it was cloned from.
+// leavesItsChain reports whether fast-forwarding would move the target, in a ledger with links, to a block
+// that was made on another branch or in a clone.
+//
+// Linked ledgers trust only the blocks of the branch itself, and rely on their outcomes. On another branch, a
+// message that timed out here may have run, or may have been sent under another number. A clone may still
+// fast-forward to blocks from its upstream repositories.
 func leavesItsChain(ctx context.Context, l *branch.Ledger, target, source branch.Block, isPushed bool) (bool, error) {
 	if !editions.Of(l.Edition).BuiltinContracts || source.Branch == target.Branch && !isPushed {
 		return false, nil
 	}
-	schema, _ := rowkey.Schema(link.Table) // whose name is sound
+	schema, _ := rowkey.Schema(link.Table) // a constant, valid name
 	if _, hasLinks, err := l.State(source).Get(ctx, schema); err != nil || !hasLinks || isPushed {
 		return hasLinks, err
 	}

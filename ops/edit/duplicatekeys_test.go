@@ -10,7 +10,7 @@ import (
 	"aergo/repo"
 )
 
-// A merge names the rows whose keys two branches have written differently, however many others it brings.
+// A merge reports the rows whose keys two branches have spelled differently, however many other rows it adds.
 func TestMergesFindDoubledKeysAmongManyRows(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Apply(t, r, `{"op":"put","table":"other","key":"a","fields":{"n":1}}`)

@@ -15,64 +15,69 @@ import (
 	"aergo/table/value"
 )
 
-// Speller normalises operations to their tables. An existing row keeps its key, however the author writes it;
-// column names are mapped to stored field names; values are written like the others in their column. If a
-// value does not fit an inferred type, the column is widened or takes it as an exception.
+// A Normalizer rewrites operations to match their tables:
+//
+//   - A key takes the spelling of the existing row, however the author wrote it.
+//   - Column names become stored field names.
+//   - Values are converted to their column's type. If a value does not fit an inferred type, the column is
+//     widened or takes the value as an exception.
+//   - New rows get their columns' defaults.
 type Speller struct {
 	edition uint64
 	keys    *query.Keys
 	schemas *query.Schemas
 	view    *branch.Overlay
-	defines []table.Spec // that have to come first
+	defines []table.Spec // schema changes that must precede the current transaction
 
 	grown      []Grown
 	exceptions []table.Exceptions
-	firstRow   bool // the operation at hand inserts a row into a table that has none
+	firstRow   bool // the current operation inserts into an empty table
 }
 
-// NewSpeller returns a speller for operations on a view of a state, in a block of an edition. ctx bounds all
-// reading.
+// NewNormalizer returns a Normalizer for operations on view, an overlay of tree. ctx applies to all its
+// reads.
 func NewSpeller(ctx context.Context, edition uint64, tree state.Tree, view *branch.Overlay) *Speller {
 	schemas := query.NewSchemas(ctx, view)
 	return &Speller{edition: edition, keys: query.NewKeys(ctx, tree, view, schemas), schemas: schemas, view: view}
 }
 
-// Spell returns the normalised operations of a transaction, and the column changes that have to come before
-// it. It leaves specs as they are.
+// Normalize returns the normalized operations of a transaction, and the schema changes that must precede it.
+// It does not modify specs.
 func (s *Speller) Spell(specs []table.Spec) (before, out []table.Spec, err error) {
 	s.defines = nil
 	out = slices.Clone(specs)
-	var met map[string]meeting
+	var touched map[string]touchedRow
 	if len(specs) > 1 {
-		met = make(map[string]meeting, len(specs))
+		touched = make(map[string]touchedRow, len(specs))
 	}
 	for i := range out {
 		if out[i].Call != nil {
 			continue
 		}
 		if out[i].Code == table.Define {
-			if err := s.spellDefine(&out[i]); err != nil {
+			if err := s.normalizeDefine(&out[i]); err != nil {
 				return nil, nil, err
 			}
 			continue
 		}
-		if err := s.spell(&out[i], met); err != nil {
+		if err := s.normalizeOp(&out[i], touched); err != nil {
 			return nil, nil, err
 		}
 	}
 	return s.defines, out, nil
 }
 
-// meeting is what operations of a transaction have made of a row before the next one about it.
-type meeting struct {
-	key  []rowkey.Component // as they write it
-	gone bool
+// touchedRow records the effect of a transaction's earlier operations on a row.
+type touchedRow struct {
+	key     []rowkey.Component // as the earlier operations spell it
+	deleted bool
 }
 
-// spellDefine states columns by the names that they have, without what aergo keeps of them besides.
-func (s *Speller) spellDefine(spec *table.Spec) error {
+// normalizeDefine maps the column names in a Define operation to the existing columns, preserving the
+// attributes that the author does not write, such as column IDs.
+func (s *Speller) normalizeDefine(spec *table.Spec) error {
 	if rowkey.CheckTable(spec.Table) != nil {
-		return nil // it is refused later
+		return nil // refused later
 	}
 	schema, err := s.schemas.Of(spec.Table)
 	if err != nil {
@@ -96,11 +101,11 @@ func (s *Speller) spellDefine(spec *table.Spec) error {
 	return nil
 }
 
-// spell spells an operation of a transaction. met has the rows that those before it are about, and is nil if
-// it is alone.
-func (s *Speller) spell(spec *table.Spec, met map[string]meeting) error {
+// normalizeOp normalizes one operation. touched holds the rows of the transaction's earlier operations, and
+// is nil if it has only one.
+func (s *Speller) normalizeOp(spec *table.Spec, touched map[string]touchedRow) error {
 	if len(spec.Key) == 0 || rowkey.CheckTable(spec.Table) != nil {
-		return nil // it is refused later
+		return nil // refused later
 	}
 	schema, err := s.schemas.Of(spec.Table)
 	if err == nil {
@@ -120,15 +125,15 @@ func (s *Speller) spell(spec *table.Spec, met map[string]meeting) error {
 		return err
 	}
 	isNew := !exists
-	if met != nil {
+	if touched != nil {
 		row := spec.Table + "\x00" + normalize.Common(key)
 		if exists {
-			row = spec.Table + "\x00" + string(rowkey.Append(nil, key...)) // there may be two that are spelled differently
+			row = spec.Table + "\x00" + string(rowkey.Append(nil, key...)) // two existing rows may be spellings of the same key
 		}
-		if before, ok := met[row]; ok {
-			key, isNew = before.key, before.gone
+		if before, ok := touched[row]; ok {
+			key, isNew = before.key, before.deleted
 		}
-		met[row] = meeting{key: key, gone: spec.Code == table.Del}
+		touched[row] = touchedRow{key: key, deleted: spec.Code == table.Del}
 	}
 	spec.Key = key
 	if schema == nil && !exists {
@@ -144,15 +149,16 @@ func (s *Speller) spell(spec *table.Spec, met map[string]meeting) error {
 			return err
 		}
 	}
-	err = s.spellFields(spec, current)
+	err = s.normalizeFields(spec, current)
 	if isNew && !spec.Whole && (spec.Code == table.Put || spec.Code == table.Insert || spec.Code == table.Replace) {
-		fillIn(spec, schema)
+		addDefaults(spec, schema)
 	}
 	return err
 }
 
-// spellFields names and writes the fields of an operation on a row, which is nil if nothing of it matters.
-func (s *Speller) spellFields(spec *table.Spec, row []byte) error {
+// normalizeFields normalizes the names and values of an operation's fields. row is the current row, or nil if
+// its values do not matter.
+func (s *Speller) normalizeFields(spec *table.Spec, row []byte) error {
 	fields := slices.Clone(spec.Fields)
 	for i := range fields {
 		f := &fields[i]
@@ -184,8 +190,8 @@ func (s *Speller) spellFields(spec *table.Spec, row []byte) error {
 	return nil
 }
 
-// columnOf returns the column that a field of a name belongs to. A name that a column had before belongs to
-// nobody; where rows may have any fields it gets a new column.
+// columnOf returns the column for a field name, and whether there is one. The old name of a renamed column is
+// an error. The name of a dropped column gets a new column if the table accepts any field.
 func (s *Speller) columnOf(tableName, name string) (table.Column, bool, error) {
 	schema, err := s.schemas.Of(tableName)
 	if err != nil {
@@ -198,7 +204,7 @@ func (s *Speller) columnOf(tableName, name string) (table.Column, bool, error) {
 	case !column.Dropped:
 		return column, false, fmt.Errorf("table %s: %w: column %s is called %s now", tableName, ErrColumns, name, column.Name)
 	case !schema.IsOpen():
-		return column, false, nil // a dropped column is none: the rules say so
+		return column, false, nil // refused when the transaction runs
 	}
 	column = table.Column{Name: name, ID: schema.NewID(name), Position: schema.Next(), Open: true}
 	s.define(tableName, schema, column)
@@ -210,8 +216,8 @@ func (s *Speller) define(tableName string, schema *table.Schema, column table.Co
 	s.schemas.Set(tableName, schema.With(column))
 }
 
-// fillIn adds to a new row what its table's columns hold that the author has not named.
-func fillIn(spec *table.Spec, schema *table.Schema) {
+// addDefaults adds the default values of the columns that spec omits.
+func addDefaults(spec *table.Spec, schema *table.Schema) {
 	for _, f := range DefaultsOf(spec.Table, schema) {
 		if !slices.ContainsFunc(spec.Fields, func(o value.Field) bool { return o.Name == f.Name }) {
 			spec.Fields = append(spec.Fields, f)

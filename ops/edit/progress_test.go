@@ -10,7 +10,8 @@ import (
 	"aergo/repo"
 )
 
-// TestMergeReportsProgress merges enough for some reports, which ascend and stay below the whole.
+// TestMergeReportsProgress merges enough transactions for several reports, which must increase and stay
+// within the total.
 func TestMergeReportsProgress(t *testing.T) {
 	const reports, rows = 3, 3 << 10
 	opts := repotest.Options(t)

@@ -1,0 +1,100 @@
+package edit
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"aergo/branch/conflicts"
+	"aergo/repo/state"
+	"aergo/table"
+)
+
+// A CounterWriter rewrites edits of counter columns as additions, so that concurrent edits add up in a merge.
+// For example, changing a stock of 20 to 18 is written as "add -2".
+type Counter struct {
+	counting table.Counting
+	last     [][]table.Spec // the rewritten last transaction; nil if it gained no additions
+}
+
+// NewCounterWriter returns a CounterWriter for the output of s. tree is the state under s's overlay.
+func NewCounter(ctx context.Context, s *Speller, tree state.Tree) *Counter {
+	var openCells *conflicts.Book // loaded when the first counter is edited
+	isOpen := func(row []byte, field string) (is bool, err error) {
+		if openCells == nil {
+			if openCells, err = conflicts.Open(ctx, tree); err != nil {
+				return false, err
+			}
+		}
+		return openCells.Row(string(row)).Open[field] != nil, nil
+	}
+	return &Counter{counting: table.Counting{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
+}
+
+// Write rewrites a normalized transaction, and calls write with each resulting transaction. It reports
+// whether the last of them changed anything. write must have no effect when it fails with ErrRefused.
+//
+// A merge applies a transaction of several operations entirely or not at all, but merges a single put field
+// by field. So when a single put turns into a put and an addition, they are written as two transactions,
+// unless a rule needs both at once.
+func (c *Counter) Write(specs []table.Spec, write func([]table.Spec) (changed bool, err error)) (bool, error) {
+	counted, err := c.counting.Count(specs)
+	if c.last = nil; err != nil || len(counted) == 0 && len(specs) > 0 {
+		return false, err
+	}
+	if countAdditions(counted) > countAdditions(specs) {
+		c.last = [][]table.Spec{counted}
+	}
+	if len(specs) == 1 && len(counted) == 2 {
+		if _, err := write(counted[:1]); err == nil {
+			c.last, counted = [][]table.Spec{counted[:1], counted[1:]}, counted[1:]
+		} else if !errors.Is(err, ErrRefused) {
+			return false, err
+		}
+	}
+	return write(counted)
+}
+
+func countAdditions(specs []table.Spec) (n int) {
+	for i := range specs {
+		if specs[i].Code == table.Incr {
+			n++
+		}
+	}
+	return n
+}
+
+// lastWritten returns the last transaction as it was rewritten, with column names in place of stored field
+// names. If it was not rewritten, the result is asked.
+func (c *Counter) lastWritten(asked []table.Spec) [][]table.Spec {
+	if c.last == nil {
+		return [][]table.Spec{asked}
+	}
+	for _, specs := range c.last {
+		for i := range specs {
+			schema, _ := c.counting.Schema(specs[i].Table) // cached since Write
+			specs[i].Fields = slices.Clone(specs[i].Fields)
+			for j, f := range specs[i].Fields {
+				specs[i].Fields[j].Name = schema.Names(f.Name)[0]
+			}
+		}
+	}
+	return c.last
+}
+
+// MarkLiteral makes the transactions set counters instead of adding to them, as conflict resolutions must. It
+// modifies its argument, and returns it.
+func Literally(transactions [][]table.Spec) [][]table.Spec {
+	for _, specs := range transactions {
+		for i := range specs {
+			specs[i].Literal = true
+		}
+	}
+	return transactions
+}
+
+// Take returns the tallies of counter edits since the last call, and resets them.
+func (c *Counter) Take() (done table.Tallies) {
+	done, c.counting.Tallies = c.counting.Tallies, nil
+	return done
+}

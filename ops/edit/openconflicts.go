@@ -1,0 +1,72 @@
+package edit
+
+import (
+	"context"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/branch/conflictsv1"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// openConflicts holds the open conflicts of the state that is being edited, in the formats of both edition 1
+// and edition 2.
+type openConflicts struct {
+	edition1 *conflictsv1.Undecided
+	edition2 *conflicts.Book
+}
+
+func loadOpenConflicts(ctx context.Context, l *branch.Ledger, tree state.Tree) (*openConflicts, error) {
+	disputes, err := conflictsv1.NewUndecided(ctx, l.Runtime, tree)
+	if err != nil {
+		return nil, err
+	}
+	open, err := conflicts.Open(ctx, tree)
+	return &openConflicts{disputes, open}, err
+}
+
+// resolve records the effects of a transaction, and reports whether it resolves a conflict. Such a
+// transaction is worth signing even if it changes no row.
+func (u *openConflicts) resolve(tx *object.Transaction, dict any, effects []execution.Effect) bool {
+	resolves := u.edition1.Decides(tx, dict)
+	for i := range effects {
+		resolves = u.edition2.Watches(effects[i].Key) && u.edition2.Edit(&effects[i]) || resolves
+	}
+	return resolves
+}
+
+// restoreHiddenRows adapts operations on hidden rows, which one side of a merge deleted and the other edited.
+// An edit restores such a row with its hidden fields, and a deletion confirms that it is gone. Each operation
+// in before must run first, as a separate transaction.
+func (u *openConflicts) restoreHiddenRows(specs []table.Spec) (before, ready []table.Spec) {
+	if !u.edition2.IsWatching() {
+		return nil, specs
+	}
+	ready = slices.Clone(specs)
+	for i := range ready {
+		s := &ready[i]
+		k, err := rowkey.Row(s.Table, s.Key...)
+		row := u.edition2.Row(string(k))
+		if err != nil || !row.IsHidden() {
+			continue
+		}
+		switch hidden := table.FieldList(row.Fields); {
+		case s.Code == table.Del:
+			s.Flags = table.Force
+		case s.Code == table.Put:
+			isNamed := func(f value.Field) bool {
+				return slices.Contains(s.Unset, f.Name) || slices.ContainsFunc(s.Fields, func(g value.Field) bool { return g.Name == f.Name })
+			}
+			s.Fields = append(slices.DeleteFunc(hidden, isNamed), s.Fields...)
+		case s.Code.IsDelta():
+			before = append(before, table.Spec{Code: table.Put, Table: s.Table, Key: s.Key})
+		}
+	}
+	return before, ready
+}
