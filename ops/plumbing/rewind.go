@@ -360,8 +360,8 @@ type holder struct {
 	branch      string   // of a publication: see publicationKey
 }
 
-// holders returns the remote-tracking branches as they are before the change, the publications, and the local
-// branches and tags as they will be after the change.
+// holders returns the publications, the remote-tracking branches and tags as they are before the change, and
+// the local branches as they will be after it.
 func (g *rewindGuard) holders(ctx context.Context) ([]holder, error) {
 	if g.heads != nil {
 		return g.heads, nil

@@ -8,13 +8,13 @@ import (
 	"aergo/repo/object"
 )
 
-// Admit receives the objects to which the heads lead, and checks every new block, oldest first. A shallow
-// clone receives new blocks only, and its boundary stays.
+// Admit receives all objects that are reachable from heads, and validates each new block, oldest first. A
+// shallow clone receives only the new blocks, and is not deepened.
 func Admit(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, heads ...object.Hash) error {
 	return admitDepth(ctx, r, c, rc, 0, heads...)
 }
 
-// admitDepth is Admit that also deepens a shallow clone to a depth.
+// admitDepth is like Admit, but also deepens a shallow clone to depth, if that is not 0.
 func admitDepth(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, depth uint64, heads ...object.Hash) error {
 	if _, err := r.FreshConfig(); err != nil { // another process may have deepened it
 		return err
@@ -40,11 +40,11 @@ func admitDepth(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 	return c.SetBoundary(boundary)
 }
 
-// admitAll is Admit with the whole history. States and accounts are not transferred, except to a filtered
-// clone: executing the blocks makes them.
+// admitAll implements Admit for a clone with the whole history. States and verdict trees are rebuilt by
+// executing the blocks instead of being transferred, except in a filtered clone, which cannot execute.
 func admitAll(ctx context.Context, r *plumbing.Repository, rc *Receiver, heads []object.Hash) error {
 	rc.rebuild = rc.rows == nil
-	if err := rc.take(ctx, heads...); err != nil {
+	if err := rc.receiveAll(ctx, heads...); err != nil {
 		return err
 	}
 	if rc.rebuild {

@@ -15,18 +15,18 @@ import (
 	"aergo/repo/store"
 )
 
-// CheckTimes fails with branch.ErrAhead if one of the heads just received is ahead of the repository's clock.
-// Every block is later than all that it follows or absorbs, so checking heads is enough. Blocks that the
-// repository has accepted before pass, whatever their time.
+// CheckTimes fails with branch.ErrAhead if a received head is ahead of the local clock. Every block is later
+// than its ancestors, so checking the heads is enough. Blocks that the repository has accepted before always
+// pass.
 //
-// Blocks of a Directory count for the nodes of its network alone: no block of a branch has to be later than
-// they.
+// Directory blocks are checked only by the nodes of a network, since no block of a branch has to be later
+// than them.
 func (rc *Receiver) CheckTimes(ctx context.Context, r *plumbing.Repository, heads ...object.Hash) error {
 	now := r.Now()
 	for _, id := range heads {
 		b, err := rc.Ledger.Block(ctx, id)
 		if errors.Is(err, store.ErrNotFound) || plumbing.IsLacking(err) {
-			continue // the block of a tag that is not taken
+			continue // the block of a tag that was not fetched
 		}
 		if err != nil {
 			return err
@@ -36,16 +36,16 @@ func (rc *Receiver) CheckTimes(ctx context.Context, r *plumbing.Repository, head
 		if ahead == nil || b.Branch.IsZero() && !r.Config().Network {
 			continue
 		}
-		if taken, err := wasTaken(ctx, r, rc.Ledger, b); err != nil || !taken {
+		if taken, err := wasAccepted(ctx, r, rc.Ledger, b); err != nil || !taken {
 			return cmp.Or(err, ahead)
 		}
 	}
 	return nil
 }
 
-// wasTaken says whether a block was here before, and a ref names one that is no earlier. That it is stored is
-// not enough: a batch brings along the block that it was written on.
-func wasTaken(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block) (bool, error) {
+// wasAccepted reports whether b was already stored, and a ref points to a block that is at least as late.
+// Being stored is not enough, because a batch brings along the block that it was based on.
+func wasAccepted(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block) (bool, error) {
 	if had, err := r.Store.Has(ctx, b.ID); err != nil || !had {
 		return false, err
 	}
@@ -66,9 +66,10 @@ func wasTaken(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b b
 	return false, nil
 }
 
-// checkTimes is CheckTimes for a clone. It accepts a history of edition 0 or 1 whatever its times are, as the
-// releases that made it did: no call has seen those times, and none will before they are reached.
-func (cl *cloning) checkTimes(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, start ref.Branch, tags []ref.Tag) error {
+// checkTimes is CheckTimes for a clone. It accepts blocks of editions 0 and 1 regardless of their times, as
+// the releases that made them did. No contract call has seen those times, and none will before they are
+// reached.
+func (cl *cloneJob) checkTimes(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, start ref.Branch, tags []ref.Tag) error {
 	now := r.Now()
 	for _, id := range slices.Concat(blocksOf(tags), []object.Hash{start.Head}, headsOf(cl.refs.Branches)) {
 		b, err := l.Block(ctx, id)

@@ -26,63 +26,61 @@ import (
 	"aergo/repo/store"
 )
 
-// CloneRequest says what to clone.
+// CloneRequest holds the options of a clone.
 type CloneRequest struct {
-	From   string   // a path, for Options.OpenPath, or an address, for Options.Dial
+	From   string   // a path for Options.OpenPath, or a URL for Options.Dial
 	Remote ref.Name // what to call it; empty for "origin"
-	Branch ref.Name // what to check out; empty for what is checked out there
+	Branch ref.Name // branch to check out; empty for the remote's current branch
 
-	// Named, if it is not nil, is a repository as ResolveName returns it. It is cloned from the first of its
-	// addresses at which its lineage answers, and From is ignored.
+	// Named, if not nil, is a result of ResolveName, and replaces From. The clone uses the first of its
+	// addresses that answers with the right lineage.
 	Named *directory.Name
 
-	// Depth, if it is above 0, is how many blocks of each branch to get in full, from its head back. Earlier
-	// blocks come as headers only; Deepen fetches more.
+	// Depth, if not 0, is the number of blocks of each branch to get in full, counting back from its head.
+	// Earlier blocks come as headers only; Deepen fetches more.
 	Depth uint64
-	// At, if it is not empty, names a block of the remote by a branch, a tag, name@height or
-	// 4 or more digits of its hash, each followed by ~n for the n-th parent. The clone has one
-	// branch, which ends there, and nothing later.
+	// At, if not empty, is a revision of the remote at which the clone's only branch ends. It is a branch, a
+	// tag, name@height or a hash prefix, optionally followed by ~n.
 	At string
-	// Tables, if there are any, are those whose rows are wanted. The clone can be read, and
-	// executes nothing.
+	// Tables, if not empty, restricts the clone to these tables. Such a clone is read-only and executes
+	// nothing.
 	Tables []string
-	// Files says which file contents to get, now and in later fetches: all if it is empty, none if it is
-	// plumbing.NoFiles, or those of the files that match a pattern. The others are fetched on request.
+	// Files selects the file contents to get, now and in later fetches: "" for all, plumbing.NoFiles for
+	// none, or a path pattern. Other contents are fetched on request.
 	Files string
-	// CopyFromBytes, if it is above 0, lets a full clone copy a history of at least so many bytes straight
-	// from the remote's packs, and execute it later: see Unexecuted of the repository. Hashes, signatures and
-	// rights are still checked.
+	// CopyFromBytes, if not 0, is the history size from which a full clone copies the remote's packs and
+	// defers execution; see plumbing.Unexecuted. Hashes, signatures and permissions are still checked.
 	CopyFromBytes int64
 }
 
 // Cloned is the result of a clone.
 type Cloned struct {
-	From     string // where it was: a path or an address
+	From     string // the path or URL that was cloned
 	Branch   ref.Name
 	Head     object.Hash
 	Height   uint64
-	Branches []ref.Branch      // of the remote; none if the clone ends at a block
-	Lacking  *plumbing.Partial // what was left out; nil for nothing
+	Branches []ref.Branch      // the remote's branches; empty if At was set
+	Lacking  *plumbing.Partial // nil unless the clone is partial
 	Tags     []ref.Tag
 	Transfer exchange.Transfer
-	// Unexecuted says what is executed later; nil for nothing.
+	// Unexecuted lists the blocks whose execution was deferred, or is nil.
 	Unexecuted *plumbing.Unexecuted
 }
 
 const (
-	// SpoolFolder, in a repository's folder, holds the objects of an interrupted transfer, so that the next
-	// one need not ask for them again.
+	// SpoolFolder, in the repository folder, holds the objects of an interrupted transfer, so that the next
+	// transfer need not download them again.
 	SpoolFolder = "spool"
 	lockFile    = "lock"
 )
 
-// mayPrecede says whether a file may be in a folder before the folder holds a repository.
+// mayPrecede reports whether a file may exist in a folder that does not hold a repository yet.
 func mayPrecede(name string) bool { return name == lockFile || name == SpoolFolder }
 
-// Clone makes a repository in fs, an empty folder, of another one: all its branches as
-// those of a remote, its tags, and a branch of our own at the head of one of them. Its
-// Directory is a fork that the identity owns, and every block is executed again. A clone
-// that fails leaves the folder empty.
+// Clone creates a copy of another repository in fs, which must be empty. The clone gets the remote's branches
+// as remote-tracking branches, its tags, and one local branch. Its Directory is a fork of the remote's, owned
+// by opts.Identity. Every block is executed again, at once or later; see CloneRequest.CopyFromBytes. A failed
+// clone leaves the folder empty.
 func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req CloneRequest) (*plumbing.Repository, Cloned, error) {
 	req.Remote = cmp.Or(req.Remote, DefaultName)
 	if err := req.check(); err != nil {
@@ -95,28 +93,28 @@ func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req 
 	if err != nil {
 		return nil, Cloned{}, err
 	}
-	defer other.from.Close()
+	defer other.remote.Close()
 
-	cl := &cloning{peer: other, req: req}
+	cl := &cloneJob{peer: other, req: req}
 	return cl.create(ctx, fs, opts, cl)
 }
 
-// create makes the repository in a prepared folder, and then fetches the contents of its files. how is the
-// cloning itself, or a Creation that embeds it.
-func (cl *cloning) create(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, how plumbing.Creation) (*plumbing.Repository, Cloned, error) {
-	r, err := plumbing.Create(ctx, fs, opts, how)
+// create creates the repository in a prepared folder, and then fetches its file contents. initializer is cl
+// itself, or a type that embeds it.
+func (cl *cloneJob) create(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, initializer plumbing.Creation) (*plumbing.Repository, Cloned, error) {
+	r, err := plumbing.Create(ctx, fs, opts, initializer)
 	if err != nil {
 		return nil, Cloned{}, err
 	}
 	_ = fs.Remove(incomingFile)
 
 	if blobstore.IsIncomplete(r) {
-		filesOfClone(ctx, r, cl.from.Objects(), cl.files)
+		fetchCloneFiles(ctx, r, cl.remote.Objects(), cl.files)
 	}
 	return r, cl.out, nil
 }
 
-// connect opens the repository that is to be cloned.
+// connect opens the repository to clone.
 func (req *CloneRequest) connect(ctx context.Context, opts plumbing.Options) (*peer, error) {
 	if req.Named != nil {
 		return connectNamed(ctx, opts, req.Named)
@@ -124,7 +122,7 @@ func (req *CloneRequest) connect(ctx context.Context, opts plumbing.Options) (*p
 	return connect(ctx, opts, req.From)
 }
 
-// check checks the names in the request, and sorts the tables.
+// check validates the request, and sorts its tables.
 func (req *CloneRequest) check() error {
 	if err := req.Remote.CheckPart(); err != nil {
 		return err
@@ -137,7 +135,7 @@ func (req *CloneRequest) check() error {
 	return plumbing.CheckTables(req.Tables)
 }
 
-// prepareFolder checks that a folder is empty. It removes the files of a clone that was stopped.
+// prepareFolder checks that fs is empty, after removing the files of an interrupted clone.
 func prepareFolder(ctx context.Context, fs billy.Filesystem, opts plumbing.Options) error {
 	if opts.Lock == nil {
 		opts.Lock = lock.NewMemory(opts.Who)
@@ -150,11 +148,11 @@ func prepareFolder(ctx context.Context, fs billy.Filesystem, opts plumbing.Optio
 	if err := plumbing.CheckUnused(fs); err != nil {
 		return err
 	}
-	stopped, err := isReceiving(fs)
+	interrupted, err := isReceiving(fs)
 	if err != nil {
 		return err
 	}
-	if stopped {
+	if interrupted {
 		return removeContents(fs)
 	}
 	infos, err := durable.List(fs, "")
@@ -169,8 +167,8 @@ func prepareFolder(ctx context.Context, fs billy.Filesystem, opts plumbing.Optio
 	return nil
 }
 
-// removeContents removes everything from a folder but the lock. incomingFile goes
-// last: as long as it exists, the folder may be cleaned again.
+// removeContents empties a folder except for the lock and the spool. It removes incomingFile last, so that an
+// interrupted cleanup is repeated.
 func removeContents(fs billy.Filesystem) error {
 	infos, err := durable.List(fs, "")
 	if err != nil {
@@ -187,19 +185,19 @@ func removeContents(fs billy.Filesystem) error {
 	return plumbing.Ignore(fs.Remove(incomingFile), os.ErrNotExist)
 }
 
-// cloning is the Creation of a clone.
-type cloning struct {
+// cloneJob is the plumbing.Initializer of a clone.
+type cloneJob struct {
 	*peer
 	begun  bool
 	req    CloneRequest
 	out    Cloned
-	files  blobstore.Set // that the blocks name
-	shared *store.Shared // packs that the clone can have without copying them
+	files  blobstore.Set // the files that the received blocks refer to
+	shared *store.Shared // packs that can be hard-linked instead of copied
 }
 
-// Genesis implements Creation: it forks the other repository's Directory.
-func (cl *cloning) Genesis(ctx context.Context, r *plumbing.Repository, w store.Writer, owner branch.Signer) (branch.Block, error) {
-	upstream, err := cl.directory(ctx, r, w)
+// Genesis implements plumbing.Initializer. It forks the remote's Directory.
+func (cl *cloneJob) Genesis(ctx context.Context, r *plumbing.Repository, w store.Writer, owner branch.Signer) (branch.Block, error) {
+	upstream, err := cl.fetchDirectory(ctx, r, w)
 	if err != nil {
 		return branch.Block{}, err
 	}
@@ -210,8 +208,8 @@ func (cl *cloning) Genesis(ctx context.Context, r *plumbing.Repository, w store.
 	return branch.PutGenesis(w, owner, nonce, r.Now(), upstream)
 }
 
-// directory takes the other repository's Directory, and checks it.
-func (cl *cloning) directory(ctx context.Context, r *plumbing.Repository, w store.Writer) (*directory.Directory, error) {
+// fetchDirectory starts the transfer, and receives and validates the remote's Directory.
+func (cl *cloneJob) fetchDirectory(ctx context.Context, r *plumbing.Repository, w store.Writer) (*directory.Directory, error) {
 	cl.begun = true
 	if err := durable.Touch(r.FS, incomingFile); err != nil {
 		return nil, err
@@ -221,10 +219,10 @@ func (cl *cloning) directory(ctx context.Context, r *plumbing.Repository, w stor
 		next.Partial = &plumbing.Partial{Tables: cl.req.Tables}
 		r.SetConfig(next)
 	}
-	if err := cl.share(ctx, w); err != nil {
+	if err := cl.linkPacks(ctx, w); err != nil {
 		return nil, err
 	}
-	d, rc, err := takeDirectory(ctx, r, w, cl.peer)
+	d, rc, err := receiveDirectory(ctx, r, w, cl.peer)
 	if err != nil {
 		return nil, err
 	}
@@ -232,11 +230,11 @@ func (cl *cloning) directory(ctx context.Context, r *plumbing.Repository, w stor
 	return d, nil
 }
 
-// takeDirectory receives the newest Directory of another repository, and checks all of its blocks.
-// The receiver's ledger has them.
-func takeDirectory(ctx context.Context, r *plumbing.Repository, w store.Writer, from *peer) (*directory.Directory, *Receiver, error) {
-	rc := NewReceiver(r, r.NewLedger(nil, &directory.Directory{Lineage: from.refs.Lineage}), w, from.from.Objects())
-	if err := rc.take(ctx, from.refs.Directory); err != nil {
+// receiveDirectory receives the newest Directory of another repository, and validates all its blocks. They
+// can be read through the returned Receiver's ledger.
+func receiveDirectory(ctx context.Context, r *plumbing.Repository, w store.Writer, from *peer) (*directory.Directory, *Receiver, error) {
+	rc := NewReceiver(r, r.NewLedger(nil, &directory.Directory{Lineage: from.refs.Lineage}), w, from.remote.Objects())
+	if err := rc.receiveAll(ctx, from.refs.Directory); err != nil {
 		return nil, nil, err
 	}
 	for _, id := range rc.blocks {
@@ -252,25 +250,25 @@ func takeDirectory(ctx context.Context, r *plumbing.Repository, w store.Writer, 
 	return d, rc, err
 }
 
-// Abandon implements Creation.
-func (cl *cloning) Abandon(fs billy.Filesystem) error {
+// Abandon implements plumbing.Initializer.
+func (cl *cloneJob) Abandon(fs billy.Filesystem) error {
 	if !cl.begun {
 		return nil
 	}
-	return removeContents(fs) // all of it is ours
+	return removeContents(fs) // the folder was empty before
 }
 
-// Fill implements Creation: it takes everything, checks it, and then lets refs lead to it.
-func (cl *cloning) Fill(ctx context.Context, r *plumbing.Repository, w store.Writer, l *branch.Ledger, _ branch.Signer) error {
-	rc := NewReceiver(r, l, w, cl.from.Objects())
+// Fill implements plumbing.Initializer. It receives and validates the history, and then sets the refs.
+func (cl *cloneJob) Fill(ctx context.Context, r *plumbing.Repository, w store.Writer, l *branch.Ledger, _ branch.Signer) error {
+	rc := NewReceiver(r, l, w, cl.remote.Objects())
 	rc.Transfer = cl.out.Transfer
-	shown, err := cl.attested(ctx, rc.Ledger)
+	verified, err := cl.checkFinality(ctx, rc.Ledger)
 	if err != nil {
 		return err
 	}
 	var b ref.Branch
 	err = cl.withErasures(ctx, r, rc, func() (err error) {
-		if b, err = cl.start(ctx, rc); err != nil {
+		if b, err = cl.startBranch(ctx, rc); err != nil {
 			return err
 		}
 		return cl.admit(ctx, r, rc, b)
@@ -278,7 +276,7 @@ func (cl *cloning) Fill(ctx context.Context, r *plumbing.Repository, w store.Wri
 	if err != nil {
 		return err
 	}
-	if err := rc.checkHeads(ctx, shown, cl.refs.Directory, cl.refs.Branches); err != nil {
+	if err := rc.checkHeads(ctx, verified, cl.refs.Directory, cl.refs.Branches); err != nil {
 		return err
 	}
 	tags, _, err := rc.Tags(ctx, cl.refs.Tags, noNames)
@@ -308,7 +306,7 @@ func (cl *cloning) Fill(ctx context.Context, r *plumbing.Repository, w store.Wri
 		}
 	}
 	r.SetConfig(c)
-	if err := shown.save(r); err != nil {
+	if err := verified.save(r); err != nil {
 		return err
 	}
 	if err := cl.setRefs(ctx, r, own, tags); err != nil {
@@ -317,11 +315,11 @@ func (cl *cloning) Fill(ctx context.Context, r *plumbing.Repository, w store.Wri
 	return r.LoadErasures(ctx)
 }
 
-// noNames is namesHere for a repository that has no refs yet.
+// noNames is the result of localNames for a repository that has no refs yet.
 func noNames(ref.Name) (object.Hash, bool, error) { return object.Hash{}, false, nil }
 
-// commit makes the received objects durable, and notes the result.
-func (cl *cloning) commit(ctx context.Context, r *plumbing.Repository, rc *Receiver, start ref.Branch, tags []ref.Tag) error {
+// commit makes the received objects durable, and fills in cl.out.
+func (cl *cloneJob) commit(ctx context.Context, r *plumbing.Repository, rc *Receiver, start ref.Branch, tags []ref.Tag) error {
 	head, err := rc.Ledger.Block(ctx, start.Head)
 	if err != nil {
 		return err
@@ -333,14 +331,15 @@ func (cl *cloning) commit(ctx context.Context, r *plumbing.Repository, rc *Recei
 	return rc.to.Commit(ctx)
 }
 
-// withErasures calls admit, which receives and checks the history, with the erasures of the other repository.
-func (cl *cloning) withErasures(ctx context.Context, r *plumbing.Repository, rc *Receiver, admit func() error) error {
-	erased, err := newErasures(ctx, r, rc.Ledger, cl.from.Objects(), cl.refs.Tags)
+// withErasures loads the remote's erasures, calls admit to receive and validate the history, and then checks
+// that the erasures were authorized.
+func (cl *cloneJob) withErasures(ctx context.Context, r *plumbing.Repository, rc *Receiver, admit func() error) error {
+	erased, err := readIncomingErasures(ctx, r, rc.Ledger, cl.remote.Objects(), cl.refs.Tags)
 	if err != nil {
 		return err
 	}
 	rc.From.InPlaceOf = r.Erasures().InPlaceOf
-	if err := erased.take(ctx, rc); err != nil {
+	if err := erased.receive(ctx, rc); err != nil {
 		return err
 	}
 	if err := admit(); err != nil {
@@ -349,34 +348,34 @@ func (cl *cloning) withErasures(ctx context.Context, r *plumbing.Repository, rc 
 	return erased.admit(ctx, nil, rc.Ledger, rc.blocks)
 }
 
-// attested verifies the remote's Finality; nil if no network runs the remote.
-func (cl *cloning) attested(ctx context.Context, l *branch.Ledger) (*attested, error) {
-	if cl.shown.Finality == nil {
+// checkFinality verifies the remote's Finality. It returns nil if no network runs the remote.
+func (cl *cloneJob) checkFinality(ctx context.Context, l *branch.Ledger) (*verifiedFinality, error) {
+	if cl.attestation.Finality == nil {
 		return nil, nil
 	}
-	trust, err := founders(ctx, l, l.Directory.Upstream)
+	trust, err := foundersOf(ctx, l, l.Directory.Upstream)
 	if err != nil {
 		return nil, err
 	}
-	return verifyAttested(cl.req.Remote, cl.shown.Finality, trust)
+	return verifyFinality(cl.req.Remote, cl.attestation.Finality, trust)
 }
 
-// start returns the branch that is checked out here, with its head.
-func (cl *cloning) start(ctx context.Context, rc *Receiver) (ref.Branch, error) {
+// startBranch returns the branch to check out, with the head that it will have.
+func (cl *cloneJob) startBranch(ctx context.Context, rc *Receiver) (ref.Branch, error) {
 	if cl.req.At == "" {
-		return cl.branch()
+		return cl.chooseBranch()
 	}
-	b, err := cl.at(ctx, rc)
+	b, err := cl.resolveAt(ctx, rc)
 	if err != nil {
 		return b, err
 	}
-	// The remote's branches go on where this clone does not.
+	// The remote's branches lead past the end of this clone, so they are not tracked.
 	cl.refs.Branches = nil
 	return b, nil
 }
 
-// admit receives and checks the blocks of the clone.
-func (cl *cloning) admit(ctx context.Context, r *plumbing.Repository, rc *Receiver, start ref.Branch) error {
+// admit receives and validates the blocks of the clone.
+func (cl *cloneJob) admit(ctx context.Context, r *plumbing.Repository, rc *Receiver, start ref.Branch) error {
 	heads := append([]object.Hash{start.Head}, headsOf(cl.refs.Branches)...)
 	if cl.req.Depth > 0 {
 		boundary, err := admitWithin(ctx, r, rc, &walk.History{}, cl.req.Depth, heads)
@@ -394,11 +393,11 @@ func (cl *cloning) admit(ctx context.Context, r *plumbing.Repository, rc *Receiv
 		heads = append(heads, blocksOf(cl.refs.Tags)...)
 	}
 	slices.SortFunc(heads, object.Hash.Compare)
-	heads = slices.Compact(heads) // many branches may end where others do
-	if cl.mayCopy() {
+	heads = slices.Compact(heads) // many branches may share a head
+	if cl.canCopyPacks() {
 		copied, unchecked, err := admitCopied(ctx, r, rc, cl.req.CopyFromBytes, cl.shared, heads)
 		if copied {
-			cl.out.Unexecuted = &plumbing.Unexecuted{Remote: cl.req.Remote, Heads: heads, Certified: cl.shown.Finality != nil, Unchecked: unchecked}
+			cl.out.Unexecuted = &plumbing.Unexecuted{Remote: cl.req.Remote, Heads: heads, Certified: cl.attestation.Finality != nil, Unchecked: unchecked}
 		}
 		if copied || err != nil {
 			return err
@@ -407,7 +406,7 @@ func (cl *cloning) admit(ctx context.Context, r *plumbing.Repository, rc *Receiv
 	return admitAll(ctx, r, rc, heads)
 }
 
-func (cl *cloning) setRefs(ctx context.Context, r *plumbing.Repository, own ref.Branch, tags []ref.Tag) error {
+func (cl *cloneJob) setRefs(ctx context.Context, r *plumbing.Repository, own ref.Branch, tags []ref.Tag) error {
 	for _, b := range cl.refs.Branches {
 		rb := ref.RemoteBranch{Remote: cl.req.Remote, Name: b.Name, Head: b.Head, ID: b.ID, Root: b.Root}
 		if err := r.Refs.SetRemoteBranch(ctx, ref.RemoteBranch{}, rb); err != nil {
@@ -425,8 +424,8 @@ func (cl *cloning) setRefs(ctx context.Context, r *plumbing.Repository, own ref.
 	return r.Refs.SetHead(ctx, ref.Head{}, ref.Head{Branch: own.Name})
 }
 
-// branch chooses the remote's branch that is checked out here.
-func (cl *cloning) branch() (ref.Branch, error) {
+// chooseBranch returns the remote's branch that the clone checks out.
+func (cl *cloneJob) chooseBranch() (ref.Branch, error) {
 	if cl.req.Branch != "" {
 		return branchNamed(cl.refs, cl.req.Branch)
 	}

@@ -12,8 +12,9 @@ import (
 	"aergo/repo/store"
 )
 
-// Complete fetches the objects that the roots lead to and that are missing here, from a remote or a path, and
-// checks them as a fetch does. Objects that the remote lacks as well stay missing. The caller holds the lock.
+// Complete repairs a repository by fetching the missing objects that are reachable from roots, and checks
+// them as a fetch does. remote is a name or a path. Objects that the remote lacks too stay missing. The
+// caller must hold the lock.
 func Complete(ctx context.Context, r *plumbing.Repository, remote string, roots *walk.Roots) (exchange.Transfer, error) {
 	other, _, err := dial(ctx, r, remote)
 	if err != nil {
@@ -26,7 +27,7 @@ func Complete(ctx context.Context, r *plumbing.Repository, remote string, roots 
 	}
 	l, err := r.Ledger(ctx)
 	switch {
-	case errors.Is(err, store.ErrCorrupt), errors.Is(err, store.ErrNotFound): // of the Directory itself
+	case errors.Is(err, store.ErrCorrupt), errors.Is(err, store.ErrNotFound): // the Directory itself is damaged
 		l = r.NewLedger(r.Store, &directory.Directory{Lineage: home.Lineage})
 	case err != nil:
 		return exchange.Transfer{}, err
@@ -41,9 +42,9 @@ func Complete(ctx context.Context, r *plumbing.Repository, remote string, roots 
 	}
 	defer w.Rollback()
 	rc := NewReceiver(r, l, w, other.Objects())
-	rc.begin = func() error { return nil } // what comes is wanted, whatever happens to the rest
+	rc.begin = func() error { return nil } // no incomingFile: each object is worth keeping even if the rest fails
 	seen := walk.HashSet{}
-	to := walk.Walker{From: nearest{w, rc.From}, Known: seen.Has, Rows: r.Lacking().Rows(), Boundary: r.Boundary()}
+	to := walk.Walker{From: localFirst{w, rc.From}, Known: seen.Has, Rows: r.Lacking().Rows(), Boundary: r.Boundary()}
 	to.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {
 		has, err := w.Has(ctx, h)
 		if err == nil && !has {
@@ -54,10 +55,10 @@ func Complete(ctx context.Context, r *plumbing.Repository, remote string, roots 
 		}
 		return err
 	}
-	to.Fault = func(error) error { return ctx.Err() } // the remote lacks it: others may have it
+	to.Fault = func(error) error { return ctx.Err() } // skip objects that this remote lacks; another may have them
 	if err := roots.Walk(ctx, &to); err != nil {
 		return exchange.Transfer{}, err
 	}
-	rc.report()
+	rc.reportProgress()
 	return rc.Transfer, w.Commit(ctx)
 }

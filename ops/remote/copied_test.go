@@ -28,7 +28,7 @@ func copied(t *testing.T, w *repotest.World) (up, r *repo.Repo) {
 	return up, r
 }
 
-// unexecuted says whether a repository says that something has not been executed.
+// unexecuted reports whether a repository has blocks that it has not executed.
 func unexecuted(t *testing.T, r *repo.Repo) bool {
 	t.Helper()
 	st, err := r.Status(t.Context())
@@ -58,7 +58,7 @@ func TestCopiedCloneIsExecutedByTheFirstVerify(t *testing.T) {
 	})
 }
 
-// Whatever gives something of a clone to others has it executed first.
+// Every operation that hands out a clone's data executes the history first.
 func TestCopiedCloneIsExecutedBeforeOthersGetIt(t *testing.T) {
 	for name, give := range map[string]func(t *testing.T, w *repotest.World, up, r *repo.Repo) error{
 		"clone": func(t *testing.T, w *repotest.World, _, _ *repo.Repo) error {
@@ -115,7 +115,7 @@ func TestCopiedClonePullsMergesAndCollects(t *testing.T) {
 	}
 }
 
-// What a clone of a part has is executed or proved at once, and what is small is executed.
+// Partial clones and small histories are executed or proved at once.
 func TestClonesThatAreNotCopied(t *testing.T) {
 	w := repotest.NewWorldOnDisk(t)
 	up := w.Init("up", "ada")

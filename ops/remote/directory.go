@@ -15,22 +15,22 @@ import (
 	"aergo/repo/editions"
 )
 
-// Directory is the Directory of a repository elsewhere. The owner of a key in it can read and change it from
-// any machine, and needs neither a clone nor an account on that one. The caller closes it.
+// Directory gives access to the Directory of a remote repository. The holder of a key in it can read and
+// change it from any machine, without a clone or a login on the host. The caller must close it.
 type Directory struct {
-	// Newest is the newest Directory that the repository has shown. All of its blocks have been checked.
+	// Newest is the newest Directory that the repository has presented. All its blocks have been validated.
 	Newest *directory.Directory
-	// Certified is the newest one that the network's delegates have certified; nil if no network runs the
-	// repository, or they have certified nothing yet. Newest descends from it.
+	// Certified is the newest Directory that the network's delegates have certified, and an ancestor of
+	// Newest. It is nil if there is no network or no certificate yet.
 	Certified *directory.Directory
 
 	scratch *plumbing.Repository
-	at      *peer
+	peer    *peer
 }
 
-// OpenDirectory gets the Directory of a repository, by its path or its address, and checks it as a clone
-// does, and against what the delegates have certified. It is stored in scratch, an empty folder that the
-// caller removes. The error wraps lightclient.ErrSplit if it does not descend from the certified one.
+// OpenDirectory fetches the Directory of the repository at a path or URL into scratch, an empty folder that
+// the caller removes. It validates the Directory as a clone does. The error wraps lightclient.ErrSplit if the
+// Directory does not descend from the one that the delegates have certified.
 func OpenDirectory(ctx context.Context, scratch billy.Filesystem, opts plumbing.Options, address string) (_ *Directory, err error) {
 	d := &Directory{}
 	if d.scratch, err = plumbing.OpenConfigured(scratch, opts, plumbing.Config{Version: plumbing.FormatVersion}); err != nil {
@@ -41,14 +41,14 @@ func OpenDirectory(ctx context.Context, scratch billy.Filesystem, opts plumbing.
 			err = errors.Join(err, d.Close())
 		}
 	}()
-	if d.at, err = connect(ctx, opts, address); err != nil {
+	if d.peer, err = connect(ctx, opts, address); err != nil {
 		return nil, err
 	}
-	return d, d.take(ctx)
+	return d, d.fetch(ctx)
 }
 
-// take receives the Directory, so that the scratch repository has it as its own.
-func (d *Directory) take(ctx context.Context) error {
+// fetch receives the Directory, and makes it the scratch repository's own.
+func (d *Directory) fetch(ctx context.Context) error {
 	disk, err := d.scratch.OpenStore()
 	if err != nil {
 		return err
@@ -59,11 +59,11 @@ func (d *Directory) take(ctx context.Context) error {
 	}
 	defer w.Rollback()
 	var rc *Receiver
-	if d.Newest, rc, err = takeDirectory(ctx, d.scratch, w, d.at); err != nil {
+	if d.Newest, rc, err = receiveDirectory(ctx, d.scratch, w, d.peer); err != nil {
 		return err
 	}
 	if d.Newest.Network() != nil {
-		if d.Certified, err = d.at.certified(ctx, rc.Ledger, d.Newest); err != nil {
+		if d.Certified, err = d.peer.certifiedDirectory(ctx, rc.Ledger, d.Newest); err != nil {
 			return err
 		}
 	}
@@ -77,8 +77,8 @@ func (d *Directory) take(ctx context.Context) error {
 	return d.configure(c)
 }
 
-// AssumeEdition makes later changes be signed for an edition that the Directory does not show yet, since it
-// has no block of that edition. The repository judges them by its own.
+// AssumeEdition signs later changes for an edition that the Directory does not reveal, because it has no
+// block of that edition yet. The remote still validates them by its own edition.
 func (d *Directory) AssumeEdition(edition uint64) error {
 	c := d.scratch.Config()
 	c.Edition = max(c.Edition, edition)
@@ -90,17 +90,17 @@ func (d *Directory) configure(c plumbing.Config) error {
 	return plumbing.WriteConfig(d.scratch.FS, c)
 }
 
-// Directory describes it.
+// Directory returns a description of the Directory.
 func (d *Directory) Directory(ctx context.Context) (admin.DirectoryInfo, error) {
 	return admin.Directory(ctx, d.scratch)
 }
 
-// ChangeDirectory signs changes here, and submits them to the repository. The errors are those of
-// admin.ChangeDirectory; or it wraps ErrNotSubmittable if the repository accepts no submissions.
+// ChangeDirectory signs changes locally, and submits them to the repository. It returns the errors of
+// admin.ChangeDirectory, or mempool.ErrNotSubmittable if the repository accepts no submissions.
 func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChange) (admin.DirectoryChanged, error) {
-	to, ok := d.at.from.(admin.Governor)
+	to, ok := d.peer.remote.(admin.Governor)
 	if !ok {
-		return admin.DirectoryChanged{}, fmt.Errorf("%q: %w", d.at.address, mempool.ErrNotSubmittable)
+		return admin.DirectoryChanged{}, fmt.Errorf("%q: %w", d.peer.address, mempool.ErrNotSubmittable)
 	}
 	if req.Owner != "" {
 		return admin.DirectoryChanged{}, fmt.Errorf("directory: %w: the owner's key can only be changed in the repository's own folder", plumbing.ErrNotPermitted)
@@ -114,15 +114,15 @@ func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChan
 		if branch.FaultOf(err) != branch.FaultDirectoryConflict {
 			return out, err
 		}
-		// Somebody has changed the same since it was shown: the change goes on top of that.
+		// A concurrent change conflicts with this one. Fetch it, and sign again on top of it.
 		was := d.Newest.ID
-		if err := errors.Join(d.at.ask(ctx), ctx.Err()); err != nil {
+		if err := errors.Join(d.peer.refresh(ctx), ctx.Err()); err != nil {
 			return admin.DirectoryChanged{}, err
 		}
-		if d.at.refs.Directory == was {
+		if d.peer.refs.Directory == was {
 			return admin.DirectoryChanged{}, err
 		}
-		if err := d.take(ctx); err != nil {
+		if err := d.fetch(ctx); err != nil {
 			return admin.DirectoryChanged{}, err
 		}
 	}
@@ -131,8 +131,8 @@ func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChan
 // Close closes the connection.
 func (d *Directory) Close() error {
 	var err error
-	if d.at != nil {
-		err = d.at.from.Close()
+	if d.peer != nil {
+		err = d.peer.remote.Close()
 	}
 	return errors.Join(err, d.scratch.Close())
 }

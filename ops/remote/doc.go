@@ -1,5 +1,10 @@
-// Package remote works with other repositories: clone, fetch, pull, push, and proofs for readers who have no
-// repository. It checks all objects that it receives before a ref leads to them.
+// Package remote exchanges history with other repositories: it implements clone, fetch, pull and both sides
+// of push. It also submits batches, and makes proofs for readers who have no repository.
 //
-// It opens no connections: Options.Dial returns an exchange.Remote.
+// No data from another repository is trusted. A [Receiver] checks the hash and signature of each object,
+// [Admit] validates the new blocks, and only then do refs move, in one atomic change. The exception is a
+// large clone, which may defer executing the blocks; see [CloneRequest].
+//
+// The package opens no connections itself. It gets an [exchange.Remote] from the Dial and OpenPath functions
+// in [plumbing.Options].
 package remote

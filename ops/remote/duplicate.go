@@ -8,18 +8,17 @@ import (
 	"aergo/ops/plumbing"
 )
 
-// Duplicate makes a shared repository in an empty folder, with the Directory, branches, tags and stored files
-// of one that its owner runs. It is not a fork, but the same repository in another place. Every block is
-// executed again. Pending work, stashes, remotes and the operation log are not copied. A failure leaves the
-// folder empty.
+// Duplicate copies a single-owner repository to an empty folder, as a shared repository. Unlike a clone it
+// has the same Directory, branches, tags and file contents. Every block is executed again. Pending
+// transactions, stashes, remotes and the operation log are not copied. A failure leaves the folder empty.
 func Duplicate(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, of *plumbing.Repository) (*plumbing.Repository, Cloned, error) {
-	from := local{of}
+	from := localRemote{of}
 	refs, err := from.Refs(ctx)
 	if err != nil {
 		return nil, Cloned{}, err
 	}
 
-	opts.Identity = of.Config().Owner // the name of the key that seals there
-	rp := replicating{cloning: cloning{peer: &peer{from: from, refs: refs}}, isShared: true}
-	return rp.into(ctx, fs, opts)
+	opts.Identity = of.Config().Owner // the copy keeps the name of the owner's key
+	rp := replicaJob{cloneJob: cloneJob{peer: &peer{remote: from, refs: refs}}, isShared: true}
+	return rp.run(ctx, fs, opts)
 }

@@ -17,22 +17,27 @@ import (
 	"aergo/repo/store"
 )
 
-// erasures are those of another repository that this one lacks. The replacements have to be known before its
-// objects are received, since the objects that they replace no longer exist.
-type erasures struct {
-	repo  *plumbing.Repository
-	fresh []erasure.Signed
-	held  []erasure.Record // of each, what replaces objects that are here
-	final *erasure.Set     // these and those of the repository
+// incomingErasures are the erasures of another repository that are new to this one. An erasure replaces
+// objects that hold an erased value, and the other side no longer has the originals, so the replacements must
+// be known before any object is requested.
+//
+// They take effect in two stages. Replacements for objects that are not stored here apply at once, since they
+// hide nothing. Replacements for stored objects apply only in finish, after the signers' permissions have
+// been checked and the exchange has succeeded.
+type incomingErasures struct {
+	repo   *plumbing.Repository
+	fresh  []erasure.Signed
+	stored []erasure.Record // for each of fresh, the replacements of objects that are stored here
+	final  *erasure.Set     // fresh combined with the repository's own erasures
 }
 
-// isErasure says whether a tag is named as those of erasures are.
+// isErasure reports whether t has the name of an erasure tag.
 func isErasure(t ref.Tag) bool { return strings.HasPrefix(string(t.Name), erasure.Prefix) }
 
-// newErasures reads and checks the erasures among the tags of another repository. The caller calls settle in
-// the end.
-func newErasures(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from exchange.Source, tags []ref.Tag) (*erasures, error) {
-	e := &erasures{repo: r}
+// readIncomingErasures reads the new erasures among another repository's tags, and checks their signatures.
+// The caller must call finish when the exchange ends.
+func readIncomingErasures(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from exchange.Source, tags []ref.Tag) (*incomingErasures, error) {
+	e := &incomingErasures{repo: r}
 	rc := Receiver{Ledger: l, From: CheckedSource{From: from}}
 	for _, t := range tags {
 		if !isErasure(t) || t.Object.IsZero() || r.Erasures().Holds(t.Object) {
@@ -45,7 +50,7 @@ func newErasures(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 		if signed.Record == nil {
 			continue
 		}
-		if _, err := rc.seal(ctx, object.KindTag, t.Object, signed.Encode()); err != nil {
+		if _, err := rc.fetchSeal(ctx, object.KindTag, t.Object, signed.Encode()); err != nil {
 			return nil, fmt.Errorf("tag %s: %w", t.Name, err)
 		}
 		e.fresh = append(e.fresh, signed)
@@ -61,21 +66,21 @@ func newErasures(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	var absent []erasure.Signed
 	for _, signed := range e.fresh {
 		here, rest := erasure.Record{}, erasure.Record{Blocks: signed.Record.Blocks}
-		if here.States, rest.States, err = divide(ctx, l.Objects, signed.Record.States); err != nil {
+		if here.States, rest.States, err = partitionStored(ctx, l.Objects, signed.Record.States); err != nil {
 			return nil, err
 		}
-		if here.Chunks, rest.Chunks, err = divide(ctx, l.Objects, signed.Record.Chunks); err != nil {
+		if here.Chunks, rest.Chunks, err = partitionStored(ctx, l.Objects, signed.Record.Chunks); err != nil {
 			return nil, err
 		}
-		e.held = append(e.held, here)
+		e.stored = append(e.stored, here)
 		absent = append(absent, erasure.Signed{ID: signed.ID, Tag: signed.Tag, Record: &rest})
 	}
 	r.SetErasures(r.Erasures().With(absent...))
 	return e, nil
 }
 
-// divide separates the replacements of objects that are stored from the rest.
-func divide(ctx context.Context, objects store.Reader, all []erasure.Replaced) (here, rest []erasure.Replaced, err error) {
+// partitionStored splits replacements by whether the replaced object is stored.
+func partitionStored(ctx context.Context, objects store.Reader, all []erasure.Replaced) (here, rest []erasure.Replaced, err error) {
 	for _, p := range all {
 		switch has, err := objects.Has(ctx, p.Object); {
 		case err != nil:
@@ -89,14 +94,14 @@ func divide(ctx context.Context, objects store.Reader, all []erasure.Replaced) (
 	return here, rest, nil
 }
 
-// take receives what is needed to check the erasures, and what replaces objects that are here. What a later
-// erasure has replaced again exists no more.
-func (e *erasures) take(ctx context.Context, rc *Receiver) error {
+// receive receives the blocks that authorize the erasures, and the replacements for stored objects. It skips
+// replacements that a later erasure has replaced again, which no longer exist.
+func (e *incomingErasures) receive(ctx context.Context, rc *Receiver) error {
 	for i, signed := range e.fresh {
-		if err := rc.take(ctx, signed.Block); err != nil {
+		if err := rc.receiveAll(ctx, signed.Block); err != nil {
 			return err
 		}
-		for _, p := range e.held[i].States {
+		for _, p := range e.stored[i].States {
 			if e.final.InPlaceOf(p.Object) != p.By {
 				continue
 			}
@@ -104,7 +109,7 @@ func (e *erasures) take(ctx context.Context, rc *Receiver) error {
 				return fmt.Errorf("tag %s: %w", signed.Name, err)
 			}
 		}
-		for _, p := range e.held[i].Chunks {
+		for _, p := range e.stored[i].Chunks {
 			if e.final.InPlaceOf(p.Object) != p.By {
 				continue
 			}
@@ -117,11 +122,11 @@ func (e *erasures) take(ctx context.Context, rc *Receiver) error {
 			}
 		}
 	}
-	rc.erasing = e.final
+	rc.erasures = e.final
 	return nil
 }
 
-// erasedWriter reads as the store will once some erasures are admitted.
+// erasedWriter reads objects as the store will once the incoming erasures are in effect.
 type erasedWriter struct {
 	store.Writer
 	erased *erasure.Set
@@ -135,22 +140,22 @@ func (w erasedWriter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 // Replaces implements store.Writer.
 func (w erasedWriter) Replaces(h object.Hash) bool { return w.erased.InPlaceOf(h) != h }
 
-// executing returns the ledger and the writer by which blocks are executed. The store follows erasures that
-// replace what is here only after the exchange; but blocks that are made after them go on from what is in
-// those places.
-func (rc *Receiver) executing(r *plumbing.Repository) (*branch.Ledger, store.Writer) {
-	if rc.erasing == nil {
+// executionView returns the ledger and writer for executing the received blocks. Blocks made after an erasure
+// build on the replaced states, but the store applies incoming erasures only after the exchange, so this view
+// applies them early.
+func (rc *Receiver) executionView(r *plumbing.Repository) (*branch.Ledger, store.Writer) {
+	if rc.erasures == nil {
 		return rc.Ledger, rc.to
 	}
-	w := erasedWriter{rc.to, rc.erasing}
-	l := over(rc.Ledger, r.Reader(w))
+	w := erasedWriter{rc.to, rc.erasures}
+	l := withObjects(rc.Ledger, r.Reader(w))
 	l.Nodes, l.Erased = nil, func() *erasure.Set { return w.erased }
 	return l, w
 }
 
-// admit checks that the signers may erase what they have, once the blocks are here, and erases the same
-// values in blocks that only this repository has.
-func (e *erasures) admit(ctx context.Context, c *plumbing.Change, l *branch.Ledger, received []object.Hash) error {
+// admit checks that the signers of the erasures were authorized, and erases the same values in blocks that
+// only this repository has. The blocks must have been received. c is nil for a clone.
+func (e *incomingErasures) admit(ctx context.Context, c *plumbing.Change, l *branch.Ledger, received []object.Hash) error {
 	if len(e.fresh) == 0 {
 		return nil
 	}
@@ -167,10 +172,10 @@ func (e *erasures) admit(ctx context.Context, c *plumbing.Change, l *branch.Ledg
 	return err
 }
 
-// settle goes back to the erasures that the repository has, with those that were received if the exchange has
-// succeeded, and removes what they replace. Some blocks that were received stay, though no ref leads to them
-// yet.
-func (e *erasures) settle(ctx context.Context, failure error, received ...object.Hash) error {
+// finish ends an exchange, whose error is failure. On success it puts the erasures into effect and removes
+// the replaced objects, retaining the received blocks even if no ref points to them yet. On failure it
+// restores the repository's own erasures.
+func (e *incomingErasures) finish(ctx context.Context, failure error, received ...object.Hash) error {
 	if e == nil || len(e.fresh) == 0 {
 		return failure
 	}
@@ -183,7 +188,7 @@ func (e *erasures) settle(ctx context.Context, failure error, received ...object
 	return nil
 }
 
-// withoutErasures takes out of some tags those of erasures that are not known here.
+// withoutErasures splits off the erasure tags that are unknown here, and returns them as conflicts.
 func withoutErasures(r *plumbing.Repository, tags []ref.Tag) (others []ref.Tag, erasures []exchange.TagConflict) {
 	for _, t := range tags {
 		if isErasure(t) && !r.Erasures().Holds(t.Object) {
@@ -195,8 +200,8 @@ func withoutErasures(r *plumbing.Repository, tags []ref.Tag) (others []ref.Tag, 
 	return others, erasures
 }
 
-// FollowErasures applies the erasures of another node's copy of the repository, and says whether there were
-// any.
+// FollowErasures applies the new erasures from another node of the same network, and reports whether there
+// were any.
 func FollowErasures(ctx context.Context, r *plumbing.Repository, other exchange.Remote) (followed bool, err error) {
 	refs, err := remoteRefs(ctx, r, other)
 	if err != nil {
@@ -213,20 +218,20 @@ func FollowErasures(ctx context.Context, r *plumbing.Repository, other exchange.
 	tags := slices.DeleteFunc(refs.Tags, func(t ref.Tag) bool {
 		return !slices.ContainsFunc(left, func(c exchange.TagConflict) bool { return c.Name == t.Name })
 	})
-	erased, err := newErasures(ctx, r, l, other.Objects(), tags)
+	erased, err := readIncomingErasures(ctx, r, l, other.Objects(), tags)
 	if err != nil || len(erased.fresh) == 0 {
 		return false, err
 	}
-	defer func() { err = erased.settle(ctx, err) }()
+	defer func() { err = erased.finish(ctx, err) }()
 	err = receiveFrom(ctx, r, other.Objects(), "network", func(c *plumbing.Change, rc *Receiver) (err error) {
 		c.Delegated = true
 		if err := Admit(ctx, r, c, rc, blocksOf(tags)...); err != nil {
 			return err
 		}
-		if err := erased.take(ctx, rc); err != nil {
+		if err := erased.receive(ctx, rc); err != nil {
 			return err
 		}
-		newest := *rc.Ledger // the signer may be an administrator since a later block of the Directory than the one known here
+		newest := *rc.Ledger // the signer may have become an administrator in a Directory block that is new here
 		if newest.Directory, err = rc.Ledger.DirectoryAt(ctx, erased.fresh[len(erased.fresh)-1].Block); err != nil {
 			return err
 		}

@@ -49,7 +49,7 @@ func TestCloneHasAllOfIt(t *testing.T) {
 		if v := repotest.Sound(t, r); v.Foreign != 0 || v.Tags != 1 {
 			t.Errorf("verified %+v", v)
 		}
-		// Bob's own commits stand on ada's.
+		// Bob's own commits build on ada's.
 		repotest.Put(t, r, "d", "n", 4)
 		repotest.Sound(t, r)
 		remotes, err := r.Remotes(ctx)
@@ -93,7 +93,7 @@ func TestPushMakesBothEqual(t *testing.T) {
 		own := w.Clone("up", "own", "ada")
 		bobs := w.Clone("up", "bobs", "bob")
 
-		// The same owner's push goes forward, and brings its tags.
+		// A push by the same owner fast-forwards, and brings its tags.
 		tip := repotest.Put(t, own, "a", "n", 2)
 		_, err := own.CreateTag(ctx, "v1", "", "")
 		must.Do(t, err)
@@ -102,7 +102,7 @@ func TestPushMakesBothEqual(t *testing.T) {
 		if !p.FastForward || p.Block != tip || repotest.Head(t, up) != tip || len(p.Tags) != 1 || p.Behind != nil {
 			t.Errorf("pushed %+v", p)
 		}
-		// Another owner's makes a merge, signed by ada, and bob goes forward to it.
+		// A push by another owner makes a merge, signed by ada, and bob fast-forwards to it.
 		repotest.Put(t, bobs, "b", "n", 3)
 		p, err = bobs.Push(ctx, repo.PushRequest{})
 		must.Do(t, err)
@@ -169,7 +169,7 @@ func TestPushKeepsWhatIsPendingThere(t *testing.T) {
 	}
 	repotest.WantField(t, up, "p", "n", "7")
 	repotest.Commit(t, up, "pending")
-	// What is pending here survives going forward as well.
+	// Pending transactions survive a fast-forward as well.
 	repotest.Apply(t, bobs, `{"op":"put","table":"t","key":"q","fields":{"n":8}}`)
 	if p, err := bobs.Pull(ctx, repo.PullRequest{}); err != nil || !p.FastForward {
 		t.Errorf("pulled %+v, %v", p, err)
@@ -195,7 +195,7 @@ func TestCrissCross(t *testing.T) {
 				repotest.Apply(t, r, fmt.Sprintf(`{"op":"incr","table":"t","key":"a","fields":{"n":%d}}`, n))
 				repotest.Commit(t, r, "add")
 			}
-			// Both take what the other had before either merged.
+			// Each side merges the head that the other had before either merged.
 			heads := []object.Hash{repotest.Head(t, clones[0]), repotest.Head(t, clones[1])}
 			for i, r := range clones {
 				_, err := r.Fetch(ctx, "other", "")
@@ -249,8 +249,8 @@ func TestForeignParentIsNotAdopted(t *testing.T) {
 	}
 }
 
-// TestCloneOfClones: blocks that the owner of an upstream repository made in another clone
-// stand in a stranger's clone.
+// TestCloneOfClones: blocks that the owner of an upstream repository made in another clone are valid in a
+// third party's clone.
 func TestCloneOfClones(t *testing.T) {
 	w := repotest.NewWorld(t)
 	ctx := t.Context()
@@ -419,7 +419,7 @@ func TestUnknownRemotesAndBranches(t *testing.T) {
 	repotest.WantField(t, r, "a", "n", "1")
 }
 
-// TestPushToEachOther: neither waits for the other for ever, and nothing is lost.
+// TestPushToEachOther: the two pushes do not deadlock, and nothing is lost.
 func TestPushToEachOther(t *testing.T) {
 	w := repotest.NewWorldOnDisk(t)
 	var ticks sync.Mutex

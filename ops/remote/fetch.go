@@ -19,24 +19,24 @@ import (
 // FetchedBranch is a branch of a remote before and after a fetch.
 type FetchedBranch struct {
 	Name   ref.Name
-	Before object.Hash // zero if the branch was not known
+	Before object.Hash // zero if the branch is new
 	Head   object.Hash
 }
 
 // Fetched is the result of a fetch.
 type Fetched struct {
-	Remote    ref.Name // empty for a repository that is named by its path only
+	Remote    ref.Name // empty if the repository was given by a path that is not a remote
 	Branches  []FetchedBranch
-	Tags      []ref.Tag // that are new here
+	Tags      []ref.Tag // the new tags
 	Conflicts []exchange.TagConflict
 	Transfer  exchange.Transfer
-	Repaired  []string // what was damaged here and came from the remote, a line each
+	Repaired  []string // one line for each local damage that was repaired from the remote
 }
 
-// PullRequest says what to pull, and how to merge it.
+// PullRequest holds the options of a pull.
 type PullRequest struct {
 	Remote  string   // a remote's name, or a path; empty for "origin"
-	Branch  ref.Name // there; empty for the name of the branch that is checked out
+	Branch  ref.Name // the remote's branch; empty for the name of the checked-out branch
 	Mode    object.Mode
 	Strict  bool
 	Message string
@@ -48,33 +48,32 @@ type Pulled struct {
 	Fetched Fetched
 }
 
-// Fetch receives the branches of a remote, or the one that is named, and its
-// tags. No branch of this repository moves. It checks every block first: if
-// one is invalid, nothing changes, and the error names the block.
+// Fetch receives a remote's tags and either all its branches or the named branch. No local branch moves. If a
+// block is invalid, nothing changes, and the error names the block.
 //
-// If remote is a path of which no remote is configured, its branches are not recorded, and the next garbage
+// If remote is a path that is not a configured remote, its branches are not recorded, and the next garbage
 // collection removes the objects.
 func Fetch(ctx context.Context, r *plumbing.Repository, remote string, branch ref.Name) (Fetched, error) {
-	return (&fetching{repo: r, only: branch}).from(ctx, remote)
+	return (&fetchJob{repo: r, only: branch}).run(ctx, remote)
 }
 
-// fetching is a fetch under way.
-type fetching struct {
+// fetchJob holds the state of one fetch.
+type fetchJob struct {
 	repo  *plumbing.Repository
-	only  ref.Name // the one branch that is wanted; empty for all
-	depth uint64   // above 0 to deepen a shallow clone
+	only  ref.Name // the only branch to fetch; empty for all
+	depth uint64   // if not 0, deepen a shallow clone to this depth
 
-	shown    *attested
-	refs     exchange.RemoteRefs
-	branches []ref.Branch  // those of refs that are wanted
-	heads    []object.Hash // whose history is wanted
-	follows  bool          // the remote's Directory is among them
-	erased   *erasures
-	out      Fetched
+	finality         *verifiedFinality
+	refs             exchange.RemoteRefs
+	branches         []ref.Branch  // the branches of refs to fetch
+	heads            []object.Hash // the blocks whose history to fetch
+	followsDirectory bool          // heads includes the remote's Directory
+	erased           *incomingErasures
+	out              Fetched
 }
 
-// from fetches from a remote, by its name or its path.
-func (f *fetching) from(ctx context.Context, remote string) (Fetched, error) {
+// run fetches from a remote, given by name or path.
+func (f *fetchJob) run(ctx context.Context, remote string) (Fetched, error) {
 	other, name, err := dial(ctx, f.repo, remote)
 	if err != nil {
 		return Fetched{}, err
@@ -82,15 +81,15 @@ func (f *fetching) from(ctx context.Context, remote string) (Fetched, error) {
 	defer other.Close()
 
 	f.out.Remote = name
-	if err = f.ask(ctx, other); err == nil {
+	if err = f.listRefs(ctx, other); err == nil {
 		err = f.transfer(ctx, other.Objects())
 	}
 	return f.out, err
 }
 
-// ask finds out what the remote has, and which of that is wanted.
-func (f *fetching) ask(ctx context.Context, other exchange.Remote) (err error) {
-	if f.shown, err = attest(ctx, f.repo, other, f.out.Remote); err != nil {
+// listRefs gets the remote's Finality and refs, and selects the heads to fetch.
+func (f *fetchJob) listRefs(ctx context.Context, other exchange.Remote) (err error) {
+	if f.finality, err = fetchFinality(ctx, f.repo, other, f.out.Remote); err != nil {
 		return err
 	}
 	if f.refs, err = remoteRefs(ctx, f.repo, other); err != nil {
@@ -106,25 +105,25 @@ func (f *fetching) ask(ctx context.Context, other exchange.Remote) (err error) {
 	return err
 }
 
-// transfer receives what is wanted. It takes the lock only when the objects have crossed the network.
-func (f *fetching) transfer(ctx context.Context, from exchange.Source) (err error) {
+// transfer receives the selected heads. It downloads the objects before it takes the lock.
+func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err error) {
 	r := f.repo
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return err
 	}
-	if f.follows = admin.MayFollow(l, f.refs.Directory); f.follows {
+	if f.followsDirectory = admin.MayFollow(l, f.refs.Directory); f.followsDirectory {
 		f.heads = append(f.heads, f.refs.Directory)
 	}
-	if f.erased, err = newErasures(ctx, r, l, from, f.refs.Tags); err != nil {
+	if f.erased, err = readIncomingErasures(ctx, r, l, from, f.refs.Tags); err != nil {
 		return err
 	}
-	defer func() { err = f.erased.settle(ctx, err, f.heads...) }()
+	defer func() { err = f.erased.finish(ctx, err, f.heads...) }()
 
 	if err := GatherOfEdition(ctx, r, from, f.heads...); err != nil {
 		return err
 	}
-	if err := filesAhead(ctx, r, from, false, f.heads...); err != nil {
+	if err := prefetchFiles(ctx, r, from, false, f.heads...); err != nil {
 		return err
 	}
 	err = receiveFrom(ctx, r, from, "fetch", func(c *plumbing.Change, rc *Receiver) error {
@@ -136,12 +135,12 @@ func (f *fetching) transfer(ctx context.Context, from exchange.Source) (err erro
 	if err != nil {
 		return err
 	}
-	return filesAfter(ctx, r, from)
+	return fetchRemainingFiles(ctx, r, from)
 }
 
-// admit stores the blocks, and checks them.
-func (f *fetching) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) error {
-	if err := f.erased.take(ctx, rc); err != nil {
+// admit stores and validates the blocks.
+func (f *fetchJob) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) error {
+	if err := f.erased.receive(ctx, rc); err != nil {
 		return err
 	}
 	if err := admitDepth(ctx, f.repo, c, rc, f.depth, f.heads...); err != nil {
@@ -153,12 +152,12 @@ func (f *fetching) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) 
 	if err := f.erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
 		return err
 	}
-	return rc.checkHeads(ctx, f.shown, f.refs.Directory, f.branches)
+	return rc.checkHeads(ctx, f.finality, f.refs.Directory, f.branches)
 }
 
-// record adds the remote's branches, Directory and tags to the change. The branches of a remote without a
-// name are only reported.
-func (f *fetching) record(ctx context.Context, c *plumbing.Change, rc *Receiver) (err error) {
+// record adds the remote's branches, Directory and tags to c. The branches of an unnamed remote are only
+// reported.
+func (f *fetchJob) record(ctx context.Context, c *plumbing.Change, rc *Receiver) (err error) {
 	for _, b := range f.branches {
 		fetched := FetchedBranch{Name: b.Name, Head: b.Head}
 		if f.out.Remote != "" {
@@ -169,7 +168,7 @@ func (f *fetching) record(ctx context.Context, c *plumbing.Change, rc *Receiver)
 		f.out.Branches = append(f.out.Branches, fetched)
 	}
 
-	if f.follows {
+	if f.followsDirectory {
 		if err := admin.Follow(ctx, c, f.refs.Directory); err != nil {
 			return err
 		}
@@ -178,10 +177,11 @@ func (f *fetching) record(ctx context.Context, c *plumbing.Change, rc *Receiver)
 		return err
 	}
 	f.out.Transfer = rc.Transfer
-	return f.shown.save(f.repo)
+	return f.finality.save(f.repo)
 }
 
-// checkLineage fails with branch.ErrForeign if a remote is not of our lineage.
+// checkLineage fails with branch.ErrForeign if a remote has another lineage, that is, no common origin with
+// r.
 func checkLineage(ctx context.Context, r *plumbing.Repository, home exchange.Home) error {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -194,7 +194,7 @@ func checkLineage(ctx context.Context, r *plumbing.Repository, home exchange.Hom
 	return nil
 }
 
-// remoteRefs returns the branches and tags of a remote, and checks names and lineage.
+// remoteRefs returns the branches and tags of a remote, after checking their names and the lineage.
 func remoteRefs(ctx context.Context, r *plumbing.Repository, other exchange.Remote) (exchange.RemoteRefs, error) {
 	refs, err := other.Refs(ctx)
 	if err != nil {
@@ -225,7 +225,7 @@ func branchNamed(refs exchange.RemoteRefs, name ref.Name) (ref.Branch, error) {
 	return ref.Branch{}, fmt.Errorf("remote: branch %s: %w", name, ref.ErrNotFound)
 }
 
-// track adds the head of a remote's branch to the change, and returns the head that was recorded before.
+// track updates the remote-tracking branch for b as part of c, and returns its previous head.
 func track(ctx context.Context, c *plumbing.Change, remote ref.Name, b ref.Branch) (before object.Hash, err error) {
 	old, err := c.Repo.Refs.RemoteBranch(ctx, remote, b.Name)
 	if err != nil && !errors.Is(err, ref.ErrNotFound) {
@@ -238,8 +238,8 @@ func track(ctx context.Context, c *plumbing.Change, remote ref.Name, b ref.Branc
 	return old.Head, nil
 }
 
-// namesHere looks up the block to which a tag or branch of this repository points.
-func namesHere(ctx context.Context, r *plumbing.Repository) func(ref.Name) (object.Hash, bool, error) {
+// localNames returns a function that looks up the block of a local tag or branch.
+func localNames(ctx context.Context, r *plumbing.Repository) func(ref.Name) (object.Hash, bool, error) {
 	return func(name ref.Name) (object.Hash, bool, error) {
 		t, err := r.Refs.Tag(ctx, name)
 		if err == nil || !errors.Is(err, ref.ErrNotFound) {
@@ -253,8 +253,8 @@ func namesHere(ctx context.Context, r *plumbing.Repository) func(ref.Name) (obje
 	}
 }
 
-// Pull fetches a branch and merges it into the one that is checked out. They are two
-// operations: when the merge fails, what was fetched stays.
+// Pull fetches a branch and merges it into the checked-out branch. If the merge fails, the fetch remains in
+// effect.
 func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (Pulled, error) {
 	var out Pulled
 	target, err := r.CurrentBranch(ctx)

@@ -21,37 +21,38 @@ import (
 	"aergo/table/value"
 )
 
-// Blocks do not lead to the contents of files. Contents are fetched before the refs that name them move, so
-// that a visible row always has its files. Only a clone is created first, and fetches them afterwards.
+// File contents are stored apart from the blocks, which hold only their hashes. Contents are normally fetched
+// before the refs move, so that every visible row has its files. A new clone, a partial clone and a clone of
+// only some files fetch them afterwards.
 
-// ErrNetworkFiles says that too many delegates run versions that do not support files.
+// ErrNetworkFiles means that too many delegates run versions that do not support files.
 var ErrNetworkFiles = problem.New("remote.network-files", "the network takes no files yet")
 
-// FilesRequest asks for the contents of files.
+// FilesRequest selects the file contents to fetch.
 type FilesRequest struct {
 	Remote string           // a remote's name, or a path; empty for all remotes
-	Files  []object.FileRef // empty for those that this clone is to have
+	Files  []object.FileRef // empty for all that the configuration selects
 }
 
 // FilesFetched counts the files of a fetch.
 type FilesFetched struct {
-	Files   uint64 // that were not here
-	Missing uint64 // of them, those that no remote has
+	Files   uint64 // files that were absent
+	Missing uint64 // absent files that no remote has
 }
 
-// Filing keeps files as rows of tables, and fetches their contents.
+// FileAPI stores files as rows of tables, and fetches their contents.
 type Filing interface {
 	filetable.Door
 	FetchFiles(ctx context.Context, req FilesRequest) (FilesFetched, error)
 }
 
-// FileVerbs are the verbs about files, of this package and filetable, on one repository.
+// Files implements FileAPI for one repository.
 type FileVerbs struct {
 	filetable.Verbs
-	in *plumbing.Repository
+	repo *plumbing.Repository
 }
 
-// FilesOf returns the verbs on a repository.
+// FilesOf returns the file operations of r.
 func FilesOf(r *plumbing.Repository) FileVerbs { return FileVerbs{filetable.Of(r), r} }
 
 // FetchFiles fetches the contents of files from remotes.
@@ -60,11 +61,11 @@ func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetch
 	wanted := blobstore.SetOf(req.Files...)
 	if len(req.Files) == 0 {
 		var err error
-		if wanted, err = filesToHave(ctx, v.in); err != nil {
+		if wanted, err = wantedFiles(ctx, v.repo); err != nil {
 			return out, err
 		}
 	}
-	lacking, err := blobstore.Lacking(ctx, v.in, wanted)
+	lacking, err := blobstore.Lacking(ctx, v.repo, wanted)
 	if err != nil {
 		return out, err
 	}
@@ -73,7 +74,7 @@ func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetch
 	remotes := []string{req.Remote}
 	if req.Remote == "" {
 		remotes = nil
-		for name := range v.in.Config().Remotes {
+		for name := range v.repo.Config().Remotes {
 			remotes = append(remotes, string(name))
 		}
 		slices.Sort(remotes)
@@ -83,7 +84,7 @@ func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetch
 		if len(left) == 0 {
 			break
 		}
-		missing, err := v.from(ctx, name, left)
+		missing, err := v.fetchFrom(ctx, name, left)
 		if err != nil {
 			if ctx.Err() != nil {
 				return out, err
@@ -98,23 +99,23 @@ func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetch
 		return out, failed
 	}
 	if len(req.Files) == 0 && len(left) == 0 {
-		return out, blobstore.SetIncomplete(v.in, false)
+		return out, blobstore.SetIncomplete(v.repo, false)
 	}
 	return out, nil
 }
 
-// from takes files from one remote.
-func (v FileVerbs) from(ctx context.Context, name string, files blobstore.Set) ([]object.FileRef, error) {
-	other, _, err := dial(ctx, v.in, name)
+// fetchFrom fetches files from one remote, and returns the files that it lacks.
+func (v FileVerbs) fetchFrom(ctx context.Context, name string, files blobstore.Set) ([]object.FileRef, error) {
+	other, _, err := dial(ctx, v.repo, name)
 	if err != nil {
 		return nil, err
 	}
 	defer other.Close()
-	return blobstore.Fetch(ctx, v.in, other.Objects(), files)
+	return blobstore.Fetch(ctx, v.repo, other.Objects(), files)
 }
 
-// filesToHave returns the files whose contents a repository is to have.
-func filesToHave(ctx context.Context, r *plumbing.Repository) (blobstore.Set, error) {
+// wantedFiles returns the files whose contents Config.Files selects.
+func wantedFiles(ctx context.Context, r *plumbing.Repository) (blobstore.Set, error) {
 	pattern := r.Config().Files
 	switch pattern {
 	case plumbing.NoFiles:
@@ -158,12 +159,12 @@ func filesToHave(ctx context.Context, r *plumbing.Repository) (blobstore.Set, er
 
 func isFile(c table.Column) bool { return c.Type == value.TypeFile }
 
-// filesOfClone fetches the contents of the files that a new clone's blocks name. The clone is valid without
-// them: the next fetch gets what is left.
-func filesOfClone(ctx context.Context, r *plumbing.Repository, from exchange.Source, files blobstore.Set) {
+// fetchCloneFiles fetches the file contents of a new clone. A failure is only a warning: the clone is valid
+// without them, and the next fetch gets the rest.
+func fetchCloneFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, files blobstore.Set) {
 	var err error
 	if r.Config().Files != "" {
-		files, err = filesToHave(ctx, r)
+		files, err = wantedFiles(ctx, r)
 	}
 	if err == nil {
 		_, err = completeFiles(ctx, r, from, files)
@@ -173,23 +174,22 @@ func filesOfClone(ctx context.Context, r *plumbing.Repository, from exchange.Sou
 	}
 }
 
-// homeOf returns the repository below its overlays.
-func homeOf(r *plumbing.Repository) *plumbing.Repository {
+// baseRepository returns the repository underneath r's overlays, or r itself.
+func baseRepository(r *plumbing.Repository) *plumbing.Repository {
 	for r.Lower != nil {
 		r = r.Lower.Repository
 	}
 	return r
 }
 
-// TakePushed fetches the contents of the files that a pushed head names, and spreads them to the other
-// delegates. It runs before the turn in which a delegate merges the head, since a turn holds up everything
-// else.
+// FetchPushedFiles fetches the file contents that a pushed head refers to, and spreads them to the other
+// delegates. It runs before the delegate's turn to merge the head, because a turn blocks all other work.
 func TakePushed(ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash) error {
-	return filesAhead(ctx, r, from, true, head)
+	return prefetchFiles(ctx, r, from, true, head)
 }
 
-// SpreadMerged spreads to other delegates the files that a merge into the checked out branch would bring.
-// Like TakePushed it runs before the turn.
+// SpreadMerged sends the other delegates the file contents that merging source into the checked-out branch
+// would bring. Like FetchPushedFiles, it runs before the turn.
 func SpreadMerged(ctx context.Context, r *plumbing.Repository, source object.Hash) error {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -229,42 +229,41 @@ func SpreadMerged(ctx context.Context, r *plumbing.Repository, source object.Has
 	return blobstore.Spread(ctx, r, files)
 }
 
-// CheckFiles fails with an AbsentFilesError if the received blocks name files whose contents are not here.
+// CheckFiles fails with an *AbsentFilesError if the received blocks refer to file contents that are absent.
 func (rc *Receiver) CheckFiles(r *plumbing.Repository) error {
-	absent, err := blobstore.Absent(homeOf(r), rc.files)
+	absent, err := blobstore.Absent(baseRepository(r), rc.files)
 	if err == nil && len(absent) > 0 {
 		return &AbsentFilesError{absent}
 	}
 	return err
 }
 
-// LeaveFiles notes that contents have to be fetched later, if the received blocks name files that are
-// missing.
+// DeferFiles marks the repository as incomplete if the received blocks refer to absent file contents, so that
+// they are fetched later.
 func (rc *Receiver) LeaveFiles(r *plumbing.Repository) error {
 	err := rc.CheckFiles(r)
 	if errors.Is(err, blobstore.ErrNotHere) {
-		err = blobstore.SetIncomplete(homeOf(r), true)
+		err = blobstore.SetIncomplete(baseRepository(r), true)
 	}
 	return err
 }
 
-// CompleteFiles fetches the file contents that a repository lacks, and returns how many the source lacks,
-// too.
+// CompleteFiles fetches the file contents that r lacks, and returns the number that the source lacks too.
 func CompleteFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source) (missing int, err error) {
-	files, err := filesToHave(ctx, r)
+	files, err := wantedFiles(ctx, r)
 	if err != nil {
 		return 0, err
 	}
 	return completeFiles(ctx, r, from, files)
 }
 
-// FindLacking notes whether file contents have to be fetched. It does so once, for a repository that an
-// earlier version kept without any.
+// MarkLackingFiles marks a repository as incomplete if it needs file contents. It is a one-time migration for
+// repositories from a version that stored no contents.
 func FindLacking(ctx context.Context, r *plumbing.Repository) error {
 	if _, err := r.FS.Stat(plumbing.ContentsFolder); err == nil || !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	files, err := filesToHave(ctx, r)
+	files, err := wantedFiles(ctx, r)
 	if err == nil {
 		err = blobstore.SetIncomplete(r, true)
 	}
@@ -274,7 +273,8 @@ func FindLacking(ctx context.Context, r *plumbing.Repository) error {
 	return err
 }
 
-// AbsentFilesError says that blocks name files whose contents are not here. It wraps blobstore.ErrNotHere.
+// An AbsentFilesError means that blocks refer to file contents that are absent. It wraps
+// blobstore.ErrNotHere.
 type AbsentFilesError struct{ Files []object.FileRef }
 
 // Error implements error.
@@ -285,11 +285,11 @@ func (a *AbsentFilesError) Error() string {
 // Unwrap returns blobstore.ErrNotHere.
 func (a *AbsentFilesError) Unwrap() error { return blobstore.ErrNotHere }
 
-// filesAhead fetches the contents of the files named by the blocks that a repository lacks of some heads,
-// before those blocks are stored. Unless all is set, contents that the other side lacks are left to later
-// fetches.
-func filesAhead(ctx context.Context, r *plumbing.Repository, from exchange.Source, all bool, heads ...object.Hash) error {
-	home := homeOf(r)
+// prefetchFiles fetches the file contents that the new blocks under heads refer to, before those blocks are
+// stored. If all is set, a missing content is an error, and the contents are spread to the other delegates.
+// Otherwise missing contents are left to later fetches.
+func prefetchFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, all bool, heads ...object.Hash) error {
+	home := baseRepository(r)
 	if c := home.Config(); c.Files != "" || r.Lacking() != nil && !c.Network {
 		return nil
 	}
@@ -314,14 +314,14 @@ func filesAhead(ctx context.Context, r *plumbing.Repository, from exchange.Sourc
 	return err
 }
 
-// missingError says that another repository lacks files, too.
+// missingError returns the error for file contents that the other side lacks too.
 func missingError(missing []object.FileRef) error {
 	return fmt.Errorf("file %s, and %d more: %w, nor on the other side", missing[0].Hash.Short(), len(missing)-1, blobstore.ErrNotHere)
 }
 
-// filesAfter fetches the contents of files of which a fetch has brought only the names: in a partial clone,
-// or one with only some files.
-func filesAfter(ctx context.Context, r *plumbing.Repository, from exchange.Source) error {
+// fetchRemainingFiles runs after a fetch, and gets the contents that prefetchFiles skipped: in a partial
+// clone, in a clone of only some files, or after an incomplete transfer.
+func fetchRemainingFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source) error {
 	c := r.Config()
 	if c.Files == plumbing.NoFiles || c.Files == "" && r.Lacking() == nil && !blobstore.IsIncomplete(r) {
 		return nil
@@ -330,7 +330,8 @@ func filesAfter(ctx context.Context, r *plumbing.Repository, from exchange.Sourc
 	return err
 }
 
-// completeFiles fetches files, which are all that a repository should have, and notes when none is missing.
+// completeFiles fetches files, which must be all that r should have. If none is missing afterwards, it clears
+// the mark that r is incomplete.
 func completeFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, files blobstore.Set) (missing int, err error) {
 	left, err := blobstore.Fetch(ctx, r, from, files)
 	if err == nil && len(left) == 0 {

@@ -11,8 +11,7 @@ import (
 	"aergo/repo/object"
 )
 
-// distant is a remote whose objects are slow to get one by one. It notes what it is told
-// beforehand.
+// distant is a remote whose objects are slow to get one by one. It records the requests to prefetch.
 type distant struct {
 	repo.Remote
 	before func() // called when it is told
@@ -82,7 +81,7 @@ func TestSlowRemotesAreToldBeforehand(t *testing.T) {
 	if !free || len(f.Tags) != 1 || f.Transfer.Objects == 0 {
 		t.Errorf("fetched %+v; the lock was free: %v", f, free)
 	}
-	// Ahead of the lock, then under it, then of the record of the tag.
+	// One prefetch before the lock, one under it, and one for the tag object.
 	if told := *d.told; len(told) != 3 || told[0][0] != repotest.Head(t, up) || told[2][0] != f.Tags[0].Object {
 		t.Errorf("told %v", told)
 	}

@@ -14,48 +14,49 @@ import (
 
 // incomingFile exists while a repository receives objects.
 //
-// A repository that has an object has all objects to which that one leads, and has checked them: a fetch
-// relies on it, and asks for nothing below an object that is here. It holds because the objects of a transfer
-// become visible as a whole, except after a crash during a large transfer, which may leave some full packs.
-// So if a later transfer finds the file, it first removes all unreachable objects.
+// Fetching relies on an invariant: if an object is stored, then everything reachable from it is stored and
+// validated, so a fetch need not look below it. The invariant holds because the objects of a transfer become
+// visible together. But a crash during a large transfer can leave some full packs behind, such as a block
+// without its batches. So a transfer that finds this file first removes all unreachable objects.
 const incomingFile = "incoming"
 
-// isReceiving says whether a transfer is under way, or was stopped half way.
+// isReceiving reports whether a transfer is in progress or was interrupted.
 func isReceiving(fs billy.Filesystem) (bool, error) {
 	_, err := fs.Stat(incomingFile)
 	return err == nil, plumbing.Ignore(err, os.ErrNotExist)
 }
 
-// UpdateReceived is Repository.Update for an operation that receives objects.
-func UpdateReceived(ctx context.Context, r *plumbing.Repository, verb string, fn func(c *plumbing.Change) error) error {
+// UpdateReceived is like Repository.Update, for an operation that receives objects. It first cleans up after
+// an interrupted transfer.
+func UpdateReceived(ctx context.Context, r *plumbing.Repository, op string, fn func(c *plumbing.Change) error) error {
 	unlock, err := r.Acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	stopped, err := isReceiving(r.FS)
+	interrupted, err := isReceiving(r.FS)
 	if err != nil {
 		return err
 	}
-	if stopped {
+	if interrupted {
 		if err := cleanReceived(ctx, r); err != nil {
 			return err
 		}
 	}
-	err = r.UpdateLocked(ctx, verb, fn)
-	var left *plumbing.RollbackError
-	if errors.As(err, &left) {
-		return err // some objects may be left
+	err = r.UpdateLocked(ctx, op, fn)
+	var rollbackErr *plumbing.RollbackError
+	if errors.As(err, &rollbackErr) {
+		return err // objects may be left, so keep incomingFile
 	}
 	if marked, markErr := isReceiving(r.FS); marked && markErr == nil {
-		_ = r.FS.Remove(incomingFile) // at worst the next transfer collects garbage in vain
+		_ = r.FS.Remove(incomingFile) // if this fails, the next transfer merely collects garbage
 	}
 	return err
 }
 
-// receiveFrom is UpdateReceived with a Receiver of the objects of a source.
-func receiveFrom(ctx context.Context, r *plumbing.Repository, from exchange.Source, verb string, fn func(*plumbing.Change, *Receiver) error) error {
-	return UpdateReceived(ctx, r, verb, func(c *plumbing.Change) error {
+// receiveFrom calls UpdateReceived, and passes fn a Receiver for the objects of from.
+func receiveFrom(ctx context.Context, r *plumbing.Repository, from exchange.Source, op string, fn func(*plumbing.Change, *Receiver) error) error {
+	return UpdateReceived(ctx, r, op, func(c *plumbing.Change) error {
 		l, w, err := c.Begin(ctx)
 		if err != nil {
 			return err
@@ -64,8 +65,8 @@ func receiveFrom(ctx context.Context, r *plumbing.Repository, from exchange.Sour
 	})
 }
 
-// cleanReceived removes the objects of a transfer that was stopped. The refs of an overlay keep no objects,
-// so the repository below it is cleaned. The caller holds the lock.
+// cleanReceived removes the objects of an interrupted transfer. For an overlay it cleans the base repository,
+// whose refs decide which objects are retained. The caller must hold the lock.
 func cleanReceived(ctx context.Context, r *plumbing.Repository) error {
 	if r.Lower != nil {
 		return cleanReceived(ctx, r.Lower.Repository)

@@ -16,31 +16,33 @@ import (
 	"aergo/repo/store"
 )
 
-// Local returns a repository on this machine as a Remote. Closing it closes the repository.
-func Local(r *plumbing.Repository) exchange.Remote { return local{r} }
+// Local returns an open repository as an exchange.Remote. Closing the result closes r.
+func Local(r *plumbing.Repository) exchange.Remote { return localRemote{r} }
 
-// local is the Remote of a repository on this machine.
-type local struct{ repo *plumbing.Repository }
+// localRemote implements exchange.Remote for a repository on this machine.
+type localRemote struct{ repo *plumbing.Repository }
 
 var (
-	_ mempool.Submitter  = local{}
-	_ admin.Governor     = local{}
-	_ finality.Attester  = local{}
-	_ exchange.FileTaker = local{}
+	_ mempool.Submitter  = localRemote{}
+	_ admin.Governor     = localRemote{}
+	_ finality.Attester  = localRemote{}
+	_ exchange.FileTaker = localRemote{}
 )
 
 // Home implements Remote.
-func (l local) Home(ctx context.Context) (exchange.Home, error) { return Home(ctx, l.repo) }
+func (l localRemote) Home(ctx context.Context) (exchange.Home, error) { return Home(ctx, l.repo) }
 
 // Refs implements Remote.
-func (l local) Refs(ctx context.Context) (exchange.RemoteRefs, error) { return Offer(ctx, l.repo) }
+func (l localRemote) Refs(ctx context.Context) (exchange.RemoteRefs, error) {
+	return Offer(ctx, l.repo)
+}
 
 // Objects implements Remote.
-func (l local) Objects() exchange.Source { return offered(l) }
+func (l localRemote) Objects() exchange.Source { return localSource(l) }
 
 // Merge implements Remote.
-func (l local) Merge(ctx context.Context, from exchange.Source, req exchange.RemoteMerge) (exchange.RemoteMerged, error) {
-	refused, err := admitPusher(ctx, l.repo, &req)
+func (l localRemote) Merge(ctx context.Context, from exchange.Source, req exchange.RemoteMerge) (exchange.RemoteMerged, error) {
+	refused, err := authorizePush(ctx, l.repo, &req)
 	if err != nil {
 		return exchange.RemoteMerged{}, err
 	}
@@ -51,7 +53,7 @@ func (l local) Merge(ctx context.Context, from exchange.Source, req exchange.Rem
 }
 
 // TakeFiles implements FileTaker.
-func (l local) TakeFiles(ctx context.Context, from exchange.Source, _ ref.Name, files []object.FileRef) error {
+func (l localRemote) TakeFiles(ctx context.Context, from exchange.Source, _ ref.Name, files []object.FileRef) error {
 	missing, err := blobstore.Fetch(ctx, l.repo, from, blobstore.SetOf(files...))
 	if err == nil && len(missing) > 0 {
 		err = missingError(missing)
@@ -60,67 +62,68 @@ func (l local) TakeFiles(ctx context.Context, from exchange.Source, _ ref.Name, 
 }
 
 // Close implements Remote.
-func (l local) Close() error { return l.repo.Close() }
+func (l localRemote) Close() error { return l.repo.Close() }
 
 // Attest implements Attester.
-func (l local) Attest(ctx context.Context, known finality.AttestRequest) (finality.Attestation, error) {
+func (l localRemote) Attest(ctx context.Context, known finality.AttestRequest) (finality.Attestation, error) {
 	return finality.Attest(ctx, l.repo, known)
 }
 
 // Govern implements Governor.
-func (l local) Govern(ctx context.Context, s mempool.Submission) (admin.DirectoryChanged, error) {
+func (l localRemote) Govern(ctx context.Context, s mempool.Submission) (admin.DirectoryChanged, error) {
 	return admin.Govern(ctx, l.repo, s)
 }
 
-// Submit implements Submitter. If no process makes blocks of the batches that the repository accepts, Submit
-// makes one.
-func (l local) Submit(ctx context.Context, s mempool.Submission) (mempool.Submitted, error) {
+// Submit implements Submitter. If no process is making blocks from the accepted batches, Submit makes the
+// block itself.
+func (l localRemote) Submit(ctx context.Context, s mempool.Submission) (mempool.Submitted, error) {
 	out, err := mempool.Submit(ctx, l.repo, s)
 	if err != nil || out.Settled() || mempool.Of(l.repo).HasSealer() {
 		return out, err
 	}
 	after, err := mempool.Await(ctx, l.repo, s.Branch, out.Batch, mempool.UntilBlock)
 	if err != nil {
-		// The batch is accepted, and the next process to make a block takes it.
+		// The batch is accepted, and the next process that makes a block will include it.
 		return out, err
 	}
 	return after, nil
 }
 
 // Submission implements Submitter.
-func (l local) Submission(ctx context.Context, name ref.Name, batch object.Hash, until mempool.Until) (mempool.Submitted, error) {
+func (l localRemote) Submission(ctx context.Context, name ref.Name, batch object.Hash, until mempool.Until) (mempool.Submitted, error) {
 	return mempool.Await(ctx, l.repo, name, batch, until)
 }
 
-// offered reads a repository's objects for another repository. It opens the store at the first request.
-type offered struct{ repo *plumbing.Repository }
+// localSource serves a repository's objects and file contents to another repository. It opens the store at
+// the first request.
+type localSource struct{ repo *plumbing.Repository }
 
 // Get implements Source.
-func (o offered) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (o localSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	l, err := o.repo.Ledger(ctx)
 	if err != nil {
 		return nil, err
 	}
 	data, err := l.Objects.Get(ctx, h)
 	if errors.Is(err, store.ErrNotFound) {
-		held, failed := blobstore.Open(o.repo)
-		if failed != nil {
-			return nil, failed
+		contents, openErr := blobstore.Open(o.repo)
+		if openErr != nil {
+			return nil, openErr
 		}
-		if piece, failed := held.Get(ctx, h); !errors.Is(failed, store.ErrNotFound) {
-			return piece, failed
+		if piece, getErr := contents.Get(ctx, h); !errors.Is(getErr, store.ErrNotFound) {
+			return piece, getErr
 		}
 	}
 	return data, err
 }
 
 // Packed implements PackedSource.
-func (o offered) Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int) {
+func (o localSource) Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int) {
 	return store.OnlyZstd(o.Stored(ctx, h))
 }
 
 // Stored implements StoredSource.
-func (o offered) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
+func (o localSource) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
 	l, err := o.repo.Ledger(ctx)
 	if err != nil {
 		return nil, 0
@@ -132,16 +135,16 @@ func (o offered) Stored(ctx context.Context, h object.Hash) (packed []byte, size
 }
 
 // Seal implements Source.
-func (o offered) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+func (o localSource) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	l, err := o.repo.Ledger(ctx)
 	if err != nil {
 		return nil, err
 	}
 	seal, err := l.Objects.Seal(ctx, h)
 	if errors.Is(err, store.ErrNotFound) {
-		if held, failed := blobstore.Open(o.repo); failed == nil {
-			if has, failed := held.Has(ctx, h); has && failed == nil {
-				return nil, nil // pieces of files have none
+		if contents, openErr := blobstore.Open(o.repo); openErr == nil {
+			if has, hasErr := contents.Has(ctx, h); has && hasErr == nil {
+				return nil, nil // pieces of files have no seal
 			}
 		}
 	}
@@ -149,7 +152,7 @@ func (o offered) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 }
 
 // Frames implements FrameSource.
-func (o offered) Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error {
+func (o localSource) Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error {
 	packs, err := o.packs(ctx, fromBytes)
 	if packs == nil || err != nil {
 		return err
@@ -162,8 +165,9 @@ func (o offered) Frames(ctx context.Context, heads []object.Hash, fromBytes int6
 	return packs.Frames(ctx, found.Contains, fn)
 }
 
-// packs returns the store if whole frames of it can be taken, and it has so many bytes; else nil.
-func (o offered) packs(ctx context.Context, fromBytes int64) (store.FrameReader, error) {
+// packs returns the store for copying whole frames. It returns nil if the repository is a partial clone or
+// smaller than fromBytes.
+func (o localSource) packs(ctx context.Context, fromBytes int64) (store.FrameReader, error) {
 	if err := walk.EnsureExecuted(ctx, o.repo); err != nil {
 		return nil, err
 	}

@@ -21,19 +21,18 @@ import (
 )
 
 var (
-	// ErrNoName says that a network knows no repository by a name. UnknownNameError says which it
-	// knows.
+	// ErrNoName means that a network has no repository with the given name. See UnknownNameError.
 	ErrNoName = problem.New("repo.no-name", "the network knows no repository by this name")
-	// ErrNoAnswer says that no address of a named repository answers.
+	// ErrNoAnswer means that none of a named repository's addresses answers.
 	ErrNoAnswer = problem.New("repo.no-answer", "none of its addresses answers")
-	// ErrOtherLineage says that another repository answers at the address of a named one.
+	// ErrOtherLineage means that a different repository answers at a named repository's address.
 	ErrOtherLineage = problem.New("repo.other-lineage", "another repository answers at this address")
 )
 
-// UnknownNameError is ErrNoName with the names that the network knows.
+// An UnknownNameError matches ErrNoName, and lists the names that the network does have.
 type UnknownNameError struct {
-	Name  string   // as it was asked for
-	Known []string // as IDENTITY/NAME, ascending
+	Name  string   // as requested
+	Known []string // sorted, each as IDENTITY/NAME
 }
 
 // Error implements error.
@@ -45,16 +44,16 @@ func (e *UnknownNameError) Is(target error) bool { return target == ErrNoName }
 // Resolved is the repository to which a network resolves a name.
 type Resolved struct {
 	directory.Name
-	// Certified says that the network's delegates vouch for it. Otherwise it is newer than their last
-	// certificate, and only the node that was asked says so.
+	// Certified is set if the network's delegates have certified the entry. Otherwise it is newer than their
+	// last certificate, and rests only on the word of the node that answered.
 	Certified bool
 }
 
-// ResolveName asks a network, by the path or the address of its repository, to look up IDENTITY/NAME. Only
-// the network's Directory is transferred, into scratch: see OpenDirectory.
+// ResolveName looks up IDENTITY/NAME in the network at a path or URL. It transfers only the network's
+// Directory, into scratch; see OpenDirectory.
 //
-// The error wraps ErrNoName, directory.ErrNoNetwork if no network runs the repository, or
-// lightclient.ErrSplit if its Directory does not descend from the certified one.
+// The error wraps ErrNoName if the name is unknown, directory.ErrNoNetwork if no network runs the repository,
+// or lightclient.ErrSplit if its Directory does not descend from the certified one.
 func ResolveName(ctx context.Context, scratch billy.Filesystem, opts plumbing.Options, network, name string) (_ Resolved, err error) {
 	d, err := OpenDirectory(ctx, scratch, opts, network)
 	if err != nil {
@@ -83,56 +82,56 @@ func ResolveName(ctx context.Context, scratch billy.Filesystem, opts plumbing.Op
 
 func nameOf(n *directory.Name) string { return n.Identity + "/" + n.Name }
 
-// peer is an open remote with its Finality and its refs.
+// peer is an open remote, with the Finality and refs that it has presented.
 type peer struct {
-	address string
-	from    exchange.Remote // closed by the caller of connect
-	shown   finality.Attestation
-	refs    exchange.RemoteRefs
+	address     string
+	remote      exchange.Remote // closed by the caller of connect
+	attestation finality.Attestation
+	refs        exchange.RemoteRefs
 }
 
-// connect opens the repository at a path or an address, and asks for its refs.
+// connect opens the repository at a path or URL, and gets its refs.
 func connect(ctx context.Context, opts plumbing.Options, address string) (*peer, error) {
 	other, err := openRemote(ctx, opts, address)
 	if err != nil {
 		return nil, err
 	}
-	m := &peer{address: address, from: other}
-	if err := m.ask(ctx); err != nil {
+	p := &peer{address: address, remote: other}
+	if err := p.refresh(ctx); err != nil {
 		_ = other.Close()
 		return nil, err
 	}
-	return m, nil
+	return p, nil
 }
 
-// ask gets the current Finality and refs.
-func (m *peer) ask(ctx context.Context) (err error) {
-	if m.shown, err = askAttestation(ctx, m.from, finality.AttestRequest{}); err != nil { // before the refs: see attest
+// refresh gets the remote's current Finality and refs.
+func (p *peer) refresh(ctx context.Context) (err error) {
+	if p.attestation, err = requestAttestation(ctx, p.remote, finality.AttestRequest{}); err != nil { // before the refs; see fetchFinality
 		return err
 	}
-	if m.refs, err = m.from.Refs(ctx); err != nil {
+	if p.refs, err = p.remote.Refs(ctx); err != nil {
 		return fmt.Errorf("remote: %w", err)
 	}
 	return nil
 }
 
-// certified returns the newest Directory that the network's delegates have certified, nil for none.
-// The newest one that is shown has to descend from it. The ledger has all of it.
-func (m *peer) certified(ctx context.Context, l *branch.Ledger, newest *directory.Directory) (*directory.Directory, error) {
-	if m.shown.Finality == nil {
+// certifiedDirectory returns the newest Directory that the network's delegates have certified, or nil if
+// there is none. It checks that newest, whose blocks must be in l, descends from it.
+func (p *peer) certifiedDirectory(ctx context.Context, l *branch.Ledger, newest *directory.Directory) (*directory.Directory, error) {
+	if p.attestation.Finality == nil {
 		return nil, nil
 	}
-	trust, err := founders(ctx, l, newest)
+	trust, err := foundersOf(ctx, l, newest)
 	if err != nil {
 		return nil, err
 	}
-	shown, err := verifyAttested("", m.shown.Finality, trust)
+	verified, err := verifyFinality("", p.attestation.Finality, trust)
 	if err != nil {
 		return nil, err
 	}
 	split := fmt.Errorf("remote: %w: the delegates have certified block %s of the Directory, and the remote shows block %s, which does not descend from it",
-		lightclient.ErrSplit, shown.final.Tree.Service.Short(), newest.ID.Short())
-	final, err := l.Block(ctx, shown.final.Tree.Service)
+		lightclient.ErrSplit, verified.final.Tree.Service.Short(), newest.ID.Short())
+	final, err := l.Block(ctx, verified.final.Tree.Service)
 	if errors.Is(err, store.ErrNotFound) {
 		return nil, split
 	}
@@ -149,18 +148,18 @@ func (m *peer) certified(ctx context.Context, l *branch.Ledger, newest *director
 	return l.Directories.At(ctx, l.Objects, final.ID)
 }
 
-// connectNamed opens a named repository at the first of its addresses where one of its
-// lineage answers. The error wraps ErrOtherLineage, or ErrNoAnswer if nobody answers.
+// connectNamed opens a named repository at the first address that answers with the right lineage. The error
+// wraps ErrOtherLineage, or ErrNoAnswer if no address answers.
 func connectNamed(ctx context.Context, opts plumbing.Options, n *directory.Name) (*peer, error) {
 	var missed, other error
 	for _, address := range n.Addresses {
-		m, err := connect(ctx, opts, address)
+		p, err := connect(ctx, opts, address)
 		switch {
-		case err == nil && (n.Lineage.IsZero() || m.refs.Lineage == n.Lineage):
-			return m, nil
+		case err == nil && (n.Lineage.IsZero() || p.refs.Lineage == n.Lineage):
+			return p, nil
 		case err == nil:
-			_ = m.from.Close()
-			other = joinErrors(other, fmt.Errorf("%q: %w: its lineage is %s, not %s", address, ErrOtherLineage, m.refs.Lineage.Short(), n.Lineage.Short()))
+			_ = p.remote.Close()
+			other = joinErrors(other, fmt.Errorf("%q: %w: its lineage is %s, not %s", address, ErrOtherLineage, p.refs.Lineage.Short(), n.Lineage.Short()))
 		case ctx.Err() != nil:
 			return nil, err
 		default:
@@ -170,18 +169,18 @@ func connectNamed(ctx context.Context, opts plumbing.Options, n *directory.Name)
 	if other != nil {
 		return nil, fmt.Errorf("%s: %w", nameOf(n), other)
 	}
-	return nil, fmt.Errorf("%s: %w", nameOf(n), unanswered(missed))
+	return nil, fmt.Errorf("%s: %w", nameOf(n), noAnswerError(missed))
 }
 
-// unanswered is ErrNoAnswer with what each address has said instead, nil if there is none.
-func unanswered(missed error) error {
+// noAnswerError returns ErrNoAnswer, joined with the errors of the addresses if missed is not nil.
+func noAnswerError(missed error) error {
 	if missed == nil {
 		return ErrNoAnswer
 	}
 	return fmt.Errorf("%w: %w", ErrNoAnswer, missed)
 }
 
-// joinErrors joins errors on one line.
+// joinErrors is like errors.Join, but keeps the message on one line.
 func joinErrors(err, next error) error {
 	if err == nil {
 		return next
@@ -189,14 +188,14 @@ func joinErrors(err, next error) error {
 	return fmt.Errorf("%w; %w", err, next)
 }
 
-// LineageAt asks the repositories at some addresses for their lineage, so that they can be given a
-// name. The error wraps ErrOtherLineage if they are not one repository, and ErrNoAnswer if none
-// answers; that some do not is no error.
+// LineageAt returns the common lineage of the repositories at addresses, so that they can be registered under
+// a name. It ignores addresses that do not answer. The error wraps ErrOtherLineage if the lineages differ,
+// and ErrNoAnswer if no address answers.
 func LineageAt(ctx context.Context, opts plumbing.Options, addresses ...string) (object.Hash, error) {
 	var lineage object.Hash
 	var missed error
 	for _, address := range addresses {
-		m, err := connect(ctx, opts, address)
+		p, err := connect(ctx, opts, address)
 		if err != nil {
 			if ctx.Err() != nil {
 				return object.Hash{}, err
@@ -204,14 +203,14 @@ func LineageAt(ctx context.Context, opts plumbing.Options, addresses ...string) 
 			missed = joinErrors(missed, err)
 			continue
 		}
-		_ = m.from.Close()
-		if !lineage.IsZero() && lineage != m.refs.Lineage {
-			return object.Hash{}, fmt.Errorf("%q: %w: its lineage is %s, that of the others %s", address, ErrOtherLineage, m.refs.Lineage.Short(), lineage.Short())
+		_ = p.remote.Close()
+		if !lineage.IsZero() && lineage != p.refs.Lineage {
+			return object.Hash{}, fmt.Errorf("%q: %w: its lineage is %s, that of the others %s", address, ErrOtherLineage, p.refs.Lineage.Short(), lineage.Short())
 		}
-		lineage = m.refs.Lineage
+		lineage = p.refs.Lineage
 	}
 	if lineage.IsZero() {
-		return lineage, unanswered(missed)
+		return lineage, noAnswerError(missed)
 	}
 	return lineage, nil
 }

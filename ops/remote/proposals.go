@@ -10,11 +10,11 @@ import (
 	"aergo/repo/ref"
 )
 
-// checkHeads checks the received branches of a remote against what its delegates have certified, and against
-// the protections in the Directory that it has shown, if that is here, as it is in a clone.
-func (rc *Receiver) checkHeads(ctx context.Context, certified *attested, shown object.Hash, branches []ref.Branch) error {
+// checkHeads checks a remote's branches against the heads that its delegates have certified. It also checks
+// them against the branch protections in the remote's Directory, if that is stored here, as it is in a clone.
+func (rc *Receiver) checkHeads(ctx context.Context, certified *verifiedFinality, shown object.Hash, branches []ref.Branch) error {
 	for _, b := range branches {
-		if err := certified.covers(ctx, rc.Ledger.Chain, b); err != nil {
+		if err := certified.checkBranch(ctx, rc.Ledger.Chain, b); err != nil {
 			return err
 		}
 	}
@@ -35,8 +35,8 @@ func (rc *Receiver) checkHeads(ctx context.Context, certified *attested, shown o
 	return nil
 }
 
-// Deliver submits something to a remote that only a package above this one understands. A daemon knows that
-// package. With a repository on this machine Deliver calls accept instead.
+// Deliver sends a remote a submission that only a higher package can process, such as a proposal. A daemon
+// dispatches it itself. For a repository on this machine, Deliver calls accept.
 func Deliver(ctx context.Context, r *plumbing.Repository, remote string, s mempool.Submission,
 	accept func(context.Context, *plumbing.Repository, mempool.Submission) (mempool.Submitted, error)) error {
 	to, done, err := dialSubmitter(ctx, r, remote)
@@ -45,7 +45,7 @@ func Deliver(ctx context.Context, r *plumbing.Repository, remote string, s mempo
 	}
 	defer done()
 
-	if folder, isLocal := to.(local); isLocal {
+	if folder, isLocal := to.(localRemote); isLocal {
 		_, err = accept(ctx, folder.repo, s)
 	} else {
 		_, err = to.Submit(ctx, s)

@@ -20,18 +20,17 @@ import (
 	"aergo/repo/store"
 )
 
-// Proofs are the verbs that make proofs for others, on one repository.
-type Proofs struct{ in *plumbing.Repository }
+// Proofs makes proofs about one repository for readers who have no copy of it.
+type Proofs struct{ repo *plumbing.Repository }
 
-// ProofsOf returns the verbs on a repository.
+// ProofsOf returns the proof operations of r.
 func ProofsOf(r *plumbing.Repository) Proofs { return Proofs{r} }
 
-// Prove returns a lightclient.Proof, encoded, of what a row was at a revision, or that there was none.
-// Where a network runs the repository, or the one that this is a clone of, its delegates vouch for
-// the block: the error wraps ErrNoFinality if they have not agreed on it. Otherwise the block's producer
-// does.
+// Prove returns an encoded lightclient.Proof of a row's value, or of its absence, at a revision. If a network
+// runs the repository or its upstream, the delegates vouch for the block, and the error wraps
+// finality.ErrNoFinality if it is not final. Otherwise the block's producer vouches for it.
 func (v Proofs) Prove(ctx context.Context, rev, tableName, key string) ([]byte, error) {
-	r := v.in
+	r := v.repo
 	if err := r.MayRead(tableName); err != nil {
 		return nil, err
 	}
@@ -62,13 +61,13 @@ func (v Proofs) Prove(ctx context.Context, rev, tableName, key string) ([]byte, 
 	if p.State, err = s.Tree.Prove(ctx, k, schema); err != nil {
 		return nil, err
 	}
-	return vouched(ctx, r, l, b, p)
+	return finishProof(ctx, r, l, b, p)
 }
 
-// ProveCall returns a lightclient.Proof, encoded, of what a call of a contract has answered and emitted when
-// it was run last on the way to a revision. It is vouched for as a row is.
+// ProveCall returns an encoded lightclient.Proof of the result and events of a contract call, from its last
+// execution in the history of rev. The block is vouched for as in Prove.
 func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
-	r := v.in
+	r := v.repo
 	if err := r.MayExecute(); err != nil {
 		return nil, err
 	}
@@ -106,15 +105,15 @@ func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
 			if p.Told.Body, err = object.Join(ctx, l.Objects, b.Entries, object.MaxLargeBytes); err != nil {
 				return nil, err
 			}
-			return vouched(ctx, r, l, b, p)
+			return finishProof(ctx, r, l, b, p)
 		}
 	}
 	return nil, fmt.Errorf("transaction %s: %w: no call that has answered or emitted anything up to block %s", id, plumbing.ErrNothing, head.ID.Short())
 }
 
-// vouched adds to a proof why others should believe the block, and encodes it.
-func vouched(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block, p *lightclient.Proof) ([]byte, error) {
-	vouchers, isOurs, err := vouchers(ctx, r)
+// finishProof adds the evidence that b is authentic to p, and encodes p.
+func finishProof(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block, p *lightclient.Proof) ([]byte, error) {
+	finalities, isOurs, err := knownFinalities(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -122,10 +121,10 @@ func vouched(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b br
 	if err != nil {
 		return nil, err
 	}
-	err = vouchDelegates(ctx, l.Chain, vouchers, b, p)
-	// Where there are none, the owner answers for the blocks, and in a clone for those that were added there.
-	alone := cited.Network() == nil && (len(vouchers) == 0 || !isOurs && cited.Genesis == l.Directory.Genesis)
-	if errors.Is(err, finality.ErrNoFinality) && alone {
+	err = vouchDelegates(ctx, l.Chain, finalities, b, p)
+	// The owner vouches if there are no delegates, and in a clone for the blocks that were made there.
+	ownerVouches := cited.Network() == nil && (len(finalities) == 0 || !isOurs && cited.Genesis == l.Directory.Genesis)
+	if errors.Is(err, finality.ErrNoFinality) && ownerVouches {
 		err = vouchOwner(ctx, r, l, cited, b, p)
 	}
 	if err != nil {
@@ -134,9 +133,9 @@ func vouched(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b br
 	return p.Encode(), nil
 }
 
-// vouchers returns the newest record of the network that runs this repository, or those of its
-// remotes' networks; none if there are none.
-func vouchers(ctx context.Context, r *plumbing.Repository) (all []*lightclient.Finality, isOurs bool, err error) {
+// knownFinalities returns the newest Finality of the network that runs r, with isOurs set. If there is no
+// such network, it returns the stored Finality of each remote that has one.
+func knownFinalities(ctx context.Context, r *plumbing.Repository) (all []*lightclient.Finality, isOurs bool, err error) {
 	own, err := finality.Newest(ctx, r)
 	if err != nil {
 		return nil, false, err
@@ -160,9 +159,9 @@ func vouchers(ctx context.Context, r *plumbing.Repository) (all []*lightclient.F
 	return all, false, nil
 }
 
-// vouchDelegates looks for the way from a tree that delegates have agreed on to a block.
-func vouchDelegates(ctx context.Context, chain branch.Chain, vouchers []*lightclient.Finality, to branch.Block, p *lightclient.Proof) error {
-	for _, f := range vouchers {
+// vouchDelegates adds to p a chain of headers that leads from a certified branch or tag to the block.
+func vouchDelegates(ctx context.Context, chain branch.Chain, finalities []*lightclient.Finality, to branch.Block, p *lightclient.Proof) error {
+	for _, f := range finalities {
 		heads := map[ref.Name]object.Hash{}
 		for t := range f.Tree.Tags() {
 			heads[t.Name] = t.Block
@@ -172,7 +171,7 @@ func vouchDelegates(ctx context.Context, chain branch.Chain, vouchers []*lightcl
 		}
 		names := slices.Sorted(maps.Keys(heads))
 		for _, name := range append([]ref.Name{f.Tree.Default}, names...) {
-			headers, err := wayBack(ctx, chain, heads[name], to)
+			headers, err := headersBetween(ctx, chain, heads[name], to)
 			if err != nil {
 				return err
 			}
@@ -186,9 +185,9 @@ func vouchDelegates(ctx context.Context, chain branch.Chain, vouchers []*lightcl
 	return fmt.Errorf("block %s at height %d: %w, as far as is known here", to.ID.Short(), to.Height, finality.ErrNoFinality)
 }
 
-// wayBack returns the headers from a head down to a block, nil if none leads there. A clone may
-// lack the head.
-func wayBack(ctx context.Context, chain branch.Chain, head object.Hash, to branch.Block) ([][]byte, error) {
+// headersBetween returns the encoded headers from head back to a block. It returns nil if the block is not on
+// that chain or is too far back, or if head is not stored, as can happen in a clone.
+func headersBetween(ctx context.Context, chain branch.Chain, head object.Hash, to branch.Block) ([][]byte, error) {
 	var headers [][]byte
 	for id := head; len(headers) < lightclient.MaxHeaders; {
 		raw, err := chain.Objects.Get(ctx, id)
@@ -214,7 +213,7 @@ func wayBack(ctx context.Context, chain branch.Chain, head object.Hash, to branc
 	return nil, nil
 }
 
-// vouchOwner adds the word of the owner in whose repository a block was made.
+// vouchOwner adds to p the signature of the owner of the repository in which b was made.
 func vouchOwner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, d *directory.Directory, b branch.Block, p *lightclient.Proof) (err error) {
 	o := &lightclient.Ownership{}
 	if o.Genesis, err = l.Objects.Get(ctx, d.Genesis); err != nil {
@@ -236,7 +235,7 @@ func vouchOwner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, d
 		return err
 	}
 	for _, at := range branches {
-		for _, root := range [...]object.Hash{at.Root, {}} { // none for a branch that began with a block of its own
+		for _, root := range [...]object.Hash{at.Root, {}} { // the zero root is for a branch that began with its own root block
 			if at.ID == b.Branch && at.ID == object.BranchID(d.Genesis, root, string(at.Name), at.Nonce) {
 				p.Name, o.Root, o.Nonce = at.Name, root, at.Nonce
 			}
@@ -245,24 +244,25 @@ func vouchOwner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, d
 	return nil
 }
 
-// Checkpoint returns the log of final blocks as a note that the caller's identity signs (see
-// lightclient.SignCheckpoint): of the network that runs this repository, or its first remote that has
-// one. With the size of an earlier one, which may be 0, it is a lightclient.Request. The error wraps
-// ErrNoFinality if there is no network.
+// Checkpoint returns a note about the log of final blocks, signed by the caller's identity; see
+// lightclient.SignCheckpoint. It describes the network that runs this repository, or else the first remote
+// that has a network. The result is an encoded lightclient.Request. If since is not 0, it includes a proof of
+// consistency with the earlier log of that size. The error wraps finality.ErrNoFinality if there is no
+// network.
 func (v Proofs) Checkpoint(ctx context.Context, since uint64) ([]byte, error) {
-	r := v.in
-	vouchers, _, err := vouchers(ctx, r)
+	r := v.repo
+	finalities, _, err := knownFinalities(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	if len(vouchers) == 0 {
+	if len(finalities) == 0 {
 		return nil, fmt.Errorf("checkpoint: %w", finality.ErrNoFinality)
 	}
 	s, err := r.Signer(ctx, r.Opts.Identity)
 	if err != nil {
 		return nil, err
 	}
-	f := vouchers[0]
+	f := finalities[0]
 	q := &lightclient.Request{Size: since}
 	if q.Checkpoint, err = lightclient.SignCheckpoint(f, s.Private); err != nil || since == 0 {
 		return q.Encode(), err

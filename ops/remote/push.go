@@ -22,8 +22,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// lackingPushError returns the error of a push that needs objects that a partial clone lacks: this
-// repository, if it is one, else the remote.
+// lackingPushError returns the error for a push that needs objects which a partial clone lacks. It blames
+// this repository if that is partial, and the remote otherwise.
 func lackingPushError(r *plumbing.Repository, err error) error {
 	switch {
 	case r.Lacking() == nil:
@@ -34,52 +34,51 @@ func lackingPushError(r *plumbing.Repository, err error) error {
 	return fmt.Errorf("push: the remote lacks objects %w", plumbing.ErrBeyond)
 }
 
-// ofLaterVersion is in what aergo 0.1 says of a block whose rules it does not know: to it the block is
-// invalid.
-const ofLaterVersion = "is unknown to this version"
+// unknownVersionText occurs in the error with which aergo 0.1 rejects a block of a later edition as invalid.
+const unknownVersionText = "is unknown to this version"
 
-// cannotMerge begins the text of a merge.SchemaConflictError. The protocol has one code for all merges that a
-// remote cannot make.
-const cannotMerge = "cannot merge: "
+// schemaConflictText begins the message of a merge.SchemaConflictError. The protocol has only one error code
+// for all merges that a remote cannot make, so the text is needed to distinguish them.
+const schemaConflictText = "cannot merge: "
 
-// What to do if the other side of a push cannot read its blocks, and if it is of an earlier edition.
+// Hints for a remote that cannot read the pushed blocks, and for a remote of an earlier edition.
 const (
 	hintTooNew      = "the block is sound, and the other side runs an earlier version of aergo: a newer one has to be installed there first"
 	hintNotUpgraded = "its owner, or each of its delegates, types aergo upgrade there, with version 0.3 or later; then push again"
 )
 
-// PushRequest says what to push, and how it is to be merged.
+// PushRequest holds the options of a push.
 type PushRequest struct {
 	Remote  string   // a remote's name, or a path; empty for "origin"
-	Branch  ref.Name // there; empty for the name of the branch that is checked out
+	Branch  ref.Name // the remote's branch; empty for the name of the checked-out branch
 	Mode    object.Mode
 	Strict  bool
 	Message string
 }
 
-// Pushed is the result of a push. Merged is the remote's merge: Target is the remote's
-// branch, Block its head afterwards.
+// Pushed is the result of a push. Merged describes the remote's merge: Target is the remote's branch, and
+// Block is its new head.
 type Pushed struct {
 	exchange.Merged
-	Remote     ref.Name // empty for a repository that is named by its path only
-	Branch     ref.Name // there
-	Created    bool     // the branch was not there before
-	LocalMoved bool     // the local branch went forward to the merge that the remote made
-	// Behind says why the answer could not be stored here, though the remote has merged; the next fetch tries
-	// again. It is nil if all went well.
+	Remote     ref.Name // empty if the repository was given by a path that is not a remote
+	Branch     ref.Name // the remote's branch
+	Created    bool     // the push created that branch
+	LocalMoved bool     // the local branch was fast-forwarded to the remote's merge
+	// Behind, if not nil, is the reason why the remote's new head could not be stored locally. The push has
+	// succeeded, and the next fetch tries again.
 	Behind    error
 	Tags      []ref.Tag
 	Conflicts []exchange.TagConflict
 	Transfer  exchange.Transfer
-	// Left is where the push waits in the remote for somebody who may merge it, as in ben/master; empty if it
-	// is merged.
+	// Left, if not empty, is the ref in the remote at which the push waits for an authorized user to merge
+	// it, such as ben/master.
 	Left string
 }
 
-// Push asks a remote to merge what is checked out into a branch of its own. Only committed work is sent. If
-// the remote's branch of the same name then contains ours, ours is fast-forwarded to it. After a merge that
-// was made for this push, it takes the remote's verdicts even where they differ. Otherwise, and where earlier
-// decisions there overrule it, ours moves only if none of its verdicts is overturned.
+// Push asks a remote to merge the checked-out branch into one of its branches. Only committed work is sent.
+//
+// If the remote's branch has the same name, the local branch is then fast-forwarded to it where that is safe;
+// see followRemote.
 func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed, error) {
 	var out Pushed
 	b, err := r.CurrentBranch(ctx)
@@ -113,8 +112,8 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	if err != nil {
 		return out, err
 	}
-	// Our lock is not held meanwhile: two repositories may push to each other.
-	answer, err := other.Merge(ctx, offered{r}, exchange.RemoteMerge{
+	// Do not hold the local lock here: two repositories may push to each other.
+	answer, err := other.Merge(ctx, localSource{r}, exchange.RemoteMerge{
 		Branch: req.Branch, Head: b.Head, Tags: tags, Mode: req.Mode, Strict: req.Strict, Message: req.Message,
 	})
 	if err == nil {
@@ -129,13 +128,13 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	if plumbing.IsLacking(err) {
 		return out, lackingPushError(r, err)
 	}
-	if errors.Is(err, branch.ErrInvalid) && strings.Contains(err.Error(), ofLaterVersion) {
+	if errors.Is(err, branch.ErrInvalid) && strings.Contains(err.Error(), unknownVersionText) {
 		err = hint.With(err, hintTooNew)
 	}
 	if errors.Is(err, branch.ErrUpgrade) || branch.FaultOf(err) == branch.FaultLater && editions.Of(r.Config().Edition).NeedsUpgrade {
 		err = hint.With(err, hintNotUpgraded)
 	}
-	if errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), cannotMerge) {
+	if errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), schemaConflictText) {
 		err = hint.With(err, "merge it here first: aergo pull; then push again, once you have resolved what aergo excluded lists")
 	}
 	if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
@@ -147,7 +146,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	if out.Left != "" {
 		return out, nil
 	}
-	out.LocalMoved, out.Behind = takeAnswer(ctx, r, other, name, b, answer)
+	out.LocalMoved, out.Behind = fetchPushResult(ctx, r, other, name, b, answer)
 	if out.Behind == nil {
 		explain.MarkPartial(ctx, r, &out.Merged)
 		explain.CountOpen(ctx, r, &out.Merged, nil)
@@ -156,8 +155,8 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	return out, nil
 }
 
-// isRefusal reports whether an error proves that the remote has not merged a push. After other errors, such
-// as a lost connection, it may have.
+// isRefusal reports whether err proves that the remote has not merged a push. After other errors, such as a
+// lost connection, it may have.
 func isRefusal(err error) bool {
 	refusals := []error{
 		edit.ErrConflict, branch.ErrInvalid, branch.ErrUpgrade, branch.ErrStale, branch.ErrAhead, ref.ErrExists, ref.ErrBadName,
@@ -167,8 +166,8 @@ func isRefusal(err error) bool {
 	return plumbing.IsLacking(err) || slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) })
 }
 
-// describeRefusal adds to the answer of a strict push the cells that would be open, which the protocol does
-// not carry: it tries the remote's merge here, and keeps nothing. If that fails the answer stays as it is.
+// describeRefusal adds the conflicting cells to the report of a refused strict push. The protocol does not
+// carry them, so it repeats the remote's merge locally as a dry run. If that fails, the report is unchanged.
 func describeRefusal(ctx context.Context, r *plumbing.Repository, from exchange.Source, pushed object.Hash, theirs ref.Branch, m *exchange.Merged) {
 	if theirs.Head.IsZero() || GatherOfEdition(ctx, r, from, theirs.Head) != nil {
 		return
@@ -188,8 +187,8 @@ func describeRefusal(ctx context.Context, r *plumbing.Repository, from exchange.
 	})
 }
 
-// takeAnswer receives the head that the remote has made of a push.
-func takeAnswer(ctx context.Context, r *plumbing.Repository, other exchange.Remote, name ref.Name, pushed ref.Branch, answer exchange.RemoteMerged) (moved bool, err error) {
+// fetchPushResult receives the remote's new head after a push. It reports whether the local branch moved.
+func fetchPushResult(ctx context.Context, r *plumbing.Repository, other exchange.Remote, name ref.Name, pushed ref.Branch, answer exchange.RemoteMerged) (moved bool, err error) {
 	theirs := answer.Branch
 	if name == "" && pushed.Name != theirs.Name {
 		return false, nil
@@ -198,7 +197,7 @@ func takeAnswer(ctx context.Context, r *plumbing.Repository, other exchange.Remo
 	if err := GatherOfEdition(ctx, r, from, theirs.Head); err != nil {
 		return false, err
 	}
-	if err := filesAhead(ctx, r, from, false, theirs.Head); err != nil { // of others, with which the remote has merged it
+	if err := prefetchFiles(ctx, r, from, false, theirs.Head); err != nil { // files of other people's commits, merged in by the remote
 		return false, err
 	}
 	err = receiveFrom(ctx, r, from, "push", func(c *plumbing.Change, rc *Receiver) (err error) {
@@ -216,16 +215,22 @@ func takeAnswer(ctx context.Context, r *plumbing.Repository, other exchange.Remo
 		if pushed.Name != theirs.Name || pushed.Head == theirs.Head {
 			return nil
 		}
-		moved, err = follow(ctx, r, c, rc, pushed, answer)
+		moved, err = followRemote(ctx, r, c, rc, pushed, answer)
 		return err
 	})
 	return moved && err == nil, err
 }
 
-// follow moves a branch forward to where the remote's is, unless the branch has moved
-// meanwhile, the block is not our own, what is pending would no longer apply, or the block
-// overturns verdicts and is no answer to the push.
-func follow(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, b ref.Branch, answer exchange.RemoteMerged) (bool, error) {
+// followRemote fast-forwards b to the remote's head after a push, and reports whether it did. It leaves b
+// alone if:
+//
+//   - b has moved since the push began;
+//   - b would lose its merge logic;
+//   - the new head may not be adopted by this repository;
+//   - b's pending transactions would no longer apply; or
+//   - the new head overturns one of b's verdicts. Before edition 2, that is accepted if the remote made the
+//     merge for this push, and no earlier decision there overruled it.
+func followRemote(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, b ref.Branch, answer exchange.RemoteMerged) (bool, error) {
 	now, err := r.Refs.Branch(ctx, b.Name)
 	if err != nil || now != b {
 		return false, plumbing.Ignore(err, ref.ErrNotFound)
@@ -243,7 +248,7 @@ func follow(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc 
 	if err != nil || !keeps {
 		return false, err
 	}
-	// From edition 2 on a branch goes on showing its own values, whatever the remote has made of them.
+	// From edition 2 on, a branch keeps showing its own values, whatever the remote has made of them.
 	if answer.Merged.UpToDate || len(answer.Merged.Overruled) > 0 || editions.Of(rc.Ledger.Edition).CellMerge {
 		plan, err := merge.NewPlan(ctx, rc.Ledger.Chain, rc.Ledger.Edition, ours, head)
 		if err != nil {

@@ -17,15 +17,14 @@ import (
 	"aergo/repo/ref"
 )
 
-// Receive takes what a block leads to from another repository, and merges it into a
-// branch, which is made if there is none. It is the other side of Push, and checks as
-// Fetch does. The block that a merge makes is sealed by this repository's owner, or by the caller: see
-// plumbing.Repository.Sealer.
+// Receive is the remote's side of Push. It receives and validates the history of req.Head as Fetch does, and
+// merges it into req.Branch, which it creates if needed. The merge block is sealed by the repository's owner
+// or by the caller; see plumbing.Repository.Sealer.
 func Receive(ctx context.Context, r *plumbing.Repository, from exchange.Source, req exchange.RemoteMerge) (out exchange.RemoteMerged, err error) {
 	if r.Config().Network && r.Lower == nil {
 		return out, fmt.Errorf("%w: push to a daemon's address, not to its folder", plumbing.ErrDelegated)
 	}
-	if err := walk.EnsureExecuted(ctx, r); err != nil { // the answer is a merge with what is here
+	if err := walk.EnsureExecuted(ctx, r); err != nil { // the merge builds on the local history
 		return out, err
 	}
 	own, err := r.Ledger(ctx)
@@ -33,19 +32,19 @@ func Receive(ctx context.Context, r *plumbing.Repository, from exchange.Source, 
 		return out, err
 	}
 	var left []exchange.TagConflict
-	if r.Lower != nil { // a network erases together, as one of its delegates proposes
+	if r.Lower != nil { // a network erases only by agreement, on a delegate's proposal
 		req.Tags, left = withoutErasures(r, req.Tags)
 	}
-	erased, err := newErasures(ctx, r, own, from, req.Tags)
+	erased, err := readIncomingErasures(ctx, r, own, from, req.Tags)
 	if err != nil {
 		return out, err
 	}
-	defer func() { err = erased.settle(ctx, err) }()
+	defer func() { err = erased.finish(ctx, err) }()
 	if err := GatherOfEdition(ctx, r, from, req.Head); err != nil {
 		return out, err
 	}
-	if r.Lower == nil { // else TakePushed has taken them
-		if err := filesAhead(ctx, r, from, true, req.Head); err != nil {
+	if r.Lower == nil { // for an overlay, FetchPushedFiles has already run
+		if err := prefetchFiles(ctx, r, from, true, req.Head); err != nil {
 			return out, err
 		}
 	}
@@ -57,7 +56,7 @@ func Receive(ctx context.Context, r *plumbing.Repository, from exchange.Source, 
 	})
 	out.Refused = append(out.Refused, left...)
 	if err == nil && out.Left == "" {
-		// The pusher takes the new head from the answer. The push has succeeded even if this fails.
+		// The pusher learns the new head from the answer. The push has succeeded even if this fails.
 		_ = r.Publish(ctx, func() ([]ref.Branch, error) {
 			b, err := r.Refs.Branch(ctx, req.Branch)
 			return []ref.Branch{b}, err
@@ -66,11 +65,11 @@ func Receive(ctx context.Context, r *plumbing.Repository, from exchange.Source, 
 	return out, err
 }
 
-// admitPushed stores the blocks of a push and checks them. Afterwards the change reads them, too.
-func admitPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exchange.RemoteMerge, erased *erasures) error {
+// admitPushed stores and validates the blocks of a push, and makes them readable through c.
+func admitPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exchange.RemoteMerge, erased *incomingErasures) error {
 	r := c.Repo
 	c.Ledger = rc.Ledger
-	if err := erased.take(ctx, rc); err != nil {
+	if err := erased.receive(ctx, rc); err != nil {
 		return err
 	}
 	if err := Admit(ctx, r, c, rc, req.Head); err != nil {
@@ -85,25 +84,25 @@ func admitPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exch
 	if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
 		return err
 	}
-	rc.erasing = erased.final
-	c.Ledger, c.Writer = rc.executing(r)
+	rc.erasures = erased.final
+	c.Ledger, c.Writer = rc.executionView(r)
 	return nil
 }
 
-// recordPushed adds the merge of a pushed head, and the tags of the push, to the change.
+// recordPushed adds the merge of a pushed head, and the pushed tags, to c.
 func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exchange.RemoteMerge, out *exchange.RemoteMerged) error {
 	r := c.Repo
 	head, err := rc.Ledger.Block(ctx, req.Head)
 	if err != nil {
 		return err
 	}
-	if out.Branch, out.Created, err = receiving(ctx, r, rc.Ledger, req.Branch, head); err != nil {
+	if out.Branch, out.Created, err = pushTarget(ctx, r, rc.Ledger, req.Branch, head); err != nil {
 		return err
 	}
 	if err := mergeReceived(ctx, r, c, out, head, req); err != nil {
 		return err
 	}
-	if !plumbing.KnowsSlashes(rc.Ledger) { // they come with a later push
+	if !plumbing.KnowsSlashes(rc.Ledger) { // a later push brings these tags
 		req.Tags = slices.DeleteFunc(slices.Clone(req.Tags), func(t ref.Tag) bool { return strings.Contains(string(t.Name), "/") })
 	}
 	if out.Tags, out.Refused, err = rc.setTags(ctx, c, req.Tags); err != nil {
@@ -113,7 +112,7 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 	return nil
 }
 
-// mergeReceived merges the received head into the branch of the push.
+// mergeReceived merges the received head into the push's target branch.
 func mergeReceived(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMerged, head branch.Block, req exchange.RemoteMerge) error {
 	if req.Message == "" {
 		req.Message = fmt.Sprintf("Merge %s into %s", head.ID.Short(), req.Branch)
@@ -122,7 +121,7 @@ func mergeReceived(ctx context.Context, r *plumbing.Repository, c *plumbing.Chan
 	var err error
 	out.Merged, err = edit.MergeBlock(ctx, c, target, head, edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsPushed: true}, true)
 	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
-		return leave(ctx, r, c, out, head, err)
+		return parkPush(ctx, r, c, out, head, err)
 	}
 	if err != nil {
 		return err
@@ -134,9 +133,9 @@ func mergeReceived(ctx context.Context, r *plumbing.Repository, c *plumbing.Chan
 	return nil
 }
 
-// leave keeps a push for the owner to merge, if the pusher may push to the branch but may not seal: somebody
-// who pushes to a folder has only their own key.
-func leave(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMerged, head branch.Block, cause error) error {
+// parkPush records a push as a remote-tracking branch for the owner to merge. It handles a pusher who may
+// push to the branch but cannot seal a merge: a user who pushes to a folder has only their own key.
+func parkPush(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMerged, head branch.Block, cause error) error {
 	refused := fmt.Errorf("%w: only the owner of the repository may merge there: %w", plumbing.ErrNotPermitted, cause)
 	by, err := r.Signer(ctx, r.Opts.Identity)
 	if err != nil {
@@ -162,10 +161,9 @@ func leave(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out 
 	return nil
 }
 
-// receiving returns the branch that a push goes to. A new one starts at the newest block
-// of the pushed chain that may stand in a chain of this repository: at the pushed block
-// itself, if this repository's owner made it.
-func receiving(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name, head branch.Block) (b ref.Branch, created bool, err error) {
+// pushTarget returns the branch that a push goes to. A new branch starts at the newest block of the pushed
+// chain that this repository may adopt, which is head itself if the repository's owner made it.
+func pushTarget(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name, head branch.Block) (b ref.Branch, created bool, err error) {
 	b, err = r.Refs.Branch(ctx, name)
 	if !errors.Is(err, ref.ErrNotFound) {
 		return b, false, err
@@ -176,13 +174,13 @@ func receiving(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, na
 	if err := r.CheckNewName(ctx, name); err != nil {
 		return b, false, err
 	}
-	j, err := walk.NewValidator(ctx, r, l)
+	validator, err := walk.NewValidator(ctx, r, l)
 	if err != nil {
 		return b, false, err
 	}
 	start := head
 	for {
-		own, err := j.MayStand(ctx, start, r.Now)
+		own, err := validator.MayStand(ctx, start, r.Now)
 		if err != nil {
 			return b, false, err
 		}

@@ -17,42 +17,42 @@ import (
 	"aergo/repo/store"
 )
 
-// rebuilding checks blocks that were received without their states and accounts, and makes those by
-// executing the blocks, which saves the transfer.
+// A rebuilder validates blocks that were received without their states and verdict trees, and recreates those
+// by executing the blocks. That saves transferring them.
 //
-// A foreign block is executed by the rules of its own Directory. If the result differs from
-// its header, which is no fault here, its state and account are fetched,
-// and the block is checked as a foreign one.
-type rebuilding struct {
+// Runs of blocks that this repository may adopt are executed in a pipeline. Any other block is foreign, and
+// is executed alone under its own Directory. If that does not reproduce its header, the block is not invalid
+// here: its state and verdict tree are fetched, and it gets the weaker checks for foreign blocks.
+type rebuilder struct {
 	validator *walk.Validator
 	rc        *Receiver
-	to        store.Writer // through which blocks are executed
+	to        store.Writer // receives the results of execution
 	erased    *erasure.Set
-	left      []object.Hash    // to be checked, ancestors first
-	other     *walk.Classified // the next block, if it is not our own
-	done      func()           // called for each block
-	running   queue            // of our own blocks that are being executed
+	remaining []object.Hash    // blocks still to validate, ancestors first
+	foreign   *walk.Classified // the foreign block that ended the current run
+	done      func()           // reports progress after each block
+	running   blockQueue       // blocks in the pipeline, oldest first
 }
 
-// queue is shared by the goroutine that reads blocks ahead and the one that executes them.
-type queue struct {
+// blockQueue is shared by the goroutine that reads blocks ahead and the goroutine that executes them.
+type blockQueue struct {
 	mu     sync.Mutex
 	blocks []branch.Block
 }
 
-func (q *queue) add(b branch.Block) {
+func (q *blockQueue) add(b branch.Block) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.blocks = append(q.blocks, b)
 }
 
-func (q *queue) shift() {
+func (q *blockQueue) shift() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.blocks = q.blocks[1:]
 }
 
-func (q *queue) first() *branch.Block {
+func (q *blockQueue) first() *branch.Block {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.blocks) == 0 {
@@ -61,18 +61,18 @@ func (q *queue) first() *branch.Block {
 	return &q.blocks[0]
 }
 
-// rebuildAll checks all blocks that were received.
+// rebuildAll validates all blocks that rc has received.
 func rebuildAll(ctx context.Context, r *plumbing.Repository, rc *Receiver) error {
-	l, to := rc.executing(r)
-	j, err := walk.NewValidator(ctx, r, l)
+	l, to := rc.executionView(r)
+	validator, err := walk.NewValidator(ctx, r, l)
 	if err != nil {
 		return err
 	}
-	b := &rebuilding{validator: j, rc: rc, to: to, erased: cmp.Or(rc.erasing, r.Erasures()), left: rc.blocks, done: r.Counting("verifying", len(rc.blocks))}
+	b := &rebuilder{validator: validator, rc: rc, to: to, erased: cmp.Or(rc.erasures, r.Erasures()), remaining: rc.blocks, done: r.Counting("verifying", len(rc.blocks))}
 	return b.run(ctx)
 }
 
-func (b *rebuilding) run(ctx context.Context) error {
+func (b *rebuilder) run(ctx context.Context) error {
 	next := func() (branch.Block, bool, error) { return b.next(ctx) }
 	done := func(branch.Block) error {
 		b.running.shift()
@@ -86,40 +86,40 @@ func (b *rebuilding) run(ctx context.Context) error {
 			}
 			return err
 		}
-		if b.other == nil {
+		if b.foreign == nil {
 			return nil
 		}
-		if err := b.check(ctx, *b.other); err != nil {
+		if err := b.checkForeign(ctx, *b.foreign); err != nil {
 			return err
 		}
-		b.other = nil
+		b.foreign = nil
 		b.done()
 	}
 }
 
-// next returns the next block if it is our own, and can be executed. Otherwise it puts the block into other,
-// and ends the run.
-func (b *rebuilding) next(ctx context.Context) (branch.Block, bool, error) {
-	if len(b.left) == 0 {
+// next returns the next block for the pipeline. If that block is foreign or affected by an erasure, next
+// stores it in b.foreign and ends the run.
+func (b *rebuilder) next(ctx context.Context) (branch.Block, bool, error) {
+	if len(b.remaining) == 0 {
 		return branch.Block{}, false, nil
 	}
-	next, err := b.validator.Classify(ctx, b.left[0])
+	next, err := b.validator.Classify(ctx, b.remaining[0])
 	if err != nil {
 		return branch.Block{}, false, err
 	}
-	b.left = b.left[1:]
+	b.remaining = b.remaining[1:]
 	own := next.Own && b.erased.Of(next.ID) == nil
 	if own {
 		b.running.add(next.Block)
 	} else {
-		b.other = &next
+		b.foreign = &next
 	}
 	return next.Block, own, nil
 }
 
-// check checks a block that is not our own.
-func (b *rebuilding) check(ctx context.Context, other walk.Classified) error {
-	if other.Branch.IsZero() { // a block of a Directory, which was received whole
+// checkForeign validates a block that cannot go through the pipeline.
+func (b *rebuilder) checkForeign(ctx context.Context, other walk.Classified) error {
+	if other.Branch.IsZero() { // a Directory block, which was received with its state
 		return b.validator.Check(ctx, other)
 	}
 	foreign := *b.validator.Ledger
@@ -129,20 +129,20 @@ func (b *rebuilding) check(ctx context.Context, other walk.Classified) error {
 	err := foreign.Accept(ctx, b.to, other.Block)
 	if err == nil {
 		foreign.Executed.Add(other.ID)
-		return b.replaced(ctx, other.Block)
+		return b.fetchReplacement(ctx, other.Block)
 	}
 	if err := b.explain(ctx, other.Block, err); errors.Is(err, erase.ErrErased) && !b.validator.Ledger.Erased.Vouches(b.validator.Ledger.Directory, other.ID) {
 		return err
 	}
-	if err := b.fetch(ctx, other.Block); err != nil {
+	if err := b.fetchTrees(ctx, other.Block); err != nil {
 		return walk.InBlock(other.Block, err)
 	}
 	return b.validator.Check(ctx, other)
 }
 
-// explain returns erase.ErrErased if a block is not what execution gives because it was made on a state that
-// held an erased value then, and else the error that there was.
-func (b *rebuilding) explain(ctx context.Context, failed branch.Block, err error) error {
+// explain returns erase.ErrErased if a block failed validation and was made on a state that an erasure has
+// since replaced. Otherwise it returns err.
+func (b *rebuilder) explain(ctx context.Context, failed branch.Block, err error) error {
 	if !errors.Is(err, branch.ErrInvalid) {
 		return err
 	}
@@ -161,10 +161,10 @@ func (b *rebuilding) explain(ctx context.Context, failed branch.Block, err error
 	return err
 }
 
-// replaced receives the state that replaces a block's own, if there is one. A repository that still has the
-// erased value in earlier states recreates the original by executing the block, and the store does not accept
-// that.
-func (b *rebuilding) replaced(ctx context.Context, of branch.Block) error {
+// fetchReplacement receives the state that an erasure has put in place of a block's state, if any. Executing
+// the block cannot produce it: a repository that still has the erased value recreates the original state,
+// which the store rejects.
+func (b *rebuilder) fetchReplacement(ctx context.Context, of branch.Block) error {
 	by := b.erased.InPlaceOf(of.Header.State)
 	if by == of.Header.State {
 		return nil
@@ -172,15 +172,15 @@ func (b *rebuilding) replaced(ctx context.Context, of branch.Block) error {
 	if has, err := b.rc.to.Has(ctx, by); err != nil || has {
 		return err
 	}
-	return b.fetch(ctx, of)
+	return b.fetchTrees(ctx, of)
 }
 
-// fetch receives the state and the account of a block.
-func (b *rebuilding) fetch(ctx context.Context, of branch.Block) error {
+// fetchTrees receives the state and the verdict tree of a block.
+func (b *rebuilder) fetchTrees(ctx context.Context, of branch.Block) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	err := b.rc.gather(ctx, exchange.Walk{States: []object.Hash{of.Header.State}, Parts: []object.Hash{of.Header.Account}})
+	err := b.rc.prefetch(ctx, exchange.Walk{States: []object.Hash{of.Header.State}, Parts: []object.Hash{of.Header.Account}})
 	if err != nil {
 		return err
 	}

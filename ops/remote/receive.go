@@ -20,86 +20,86 @@ import (
 	"aergo/repo/store"
 )
 
-// Receiver receives the objects that this repository lacks from a source, and stores them through a writer.
-// It computes every hash and checks every seal. The objects become visible when the writer commits.
+// A Receiver copies the objects that this repository lacks from a source to a writer. It checks every hash
+// and signature. The objects become visible when the writer commits.
 type Receiver struct {
-	Ledger   *branch.Ledger // reads through the writer
+	Ledger   *branch.Ledger // also reads the received objects
 	From     CheckedSource
 	to       store.Writer
 	progress func(plumbing.Progress)
 	begin    func() error // called before the first object is stored
-	rows     []state.Span // the wanted rows of a filtered clone; nil for all
-	rebuild  bool         // executing the blocks makes states and accounts, which are not transferred
-	// holds says whether a tag may point to a block, nil if it may to every block that is here.
-	holds   func(object.Hash) bool
-	erasing *erasure.Set // the repository's erasures with those that come now; nil if none comes
+	rows     []state.Span // the key ranges of a filtered clone; nil for all
+	rebuild  bool         // skip states and verdict trees, which execution recreates
+	// canTag reports whether a tag may point to a block. If it is nil, any stored block qualifies.
+	canTag   func(object.Hash) bool
+	erasures *erasure.Set // the local erasures plus the incoming ones; nil if none are incoming
 
 	exchange.Transfer
-	blocks []object.Hash // that were received, ancestors first, except the genesis of Directories
-	files  blobstore.Set // that they name
+	blocks []object.Hash // received blocks, ancestors first, except each Directory's genesis
+	files  blobstore.Set // the files that they refer to
 }
 
-// NewReceiver returns a Receiver whose Ledger sees the new objects.
+// NewReceiver returns a Receiver that copies from a source to w.
 func NewReceiver(r *plumbing.Repository, l *branch.Ledger, w store.Writer, from exchange.Source) *Receiver {
 	return &Receiver{
-		Ledger: over(l, r.Reader(w)), From: CheckedSource{from, new(atomic.Bool), r.Erasures().InPlaceOf}, to: w, progress: r.Opts.Progress,
+		Ledger: withObjects(l, r.Reader(w)), From: CheckedSource{from, new(atomic.Bool), r.Erasures().InPlaceOf}, to: w, progress: r.Opts.Progress,
 		begin: func() error { return durable.Touch(r.FS, incomingFile) }, rows: r.Lacking().Rows(), files: blobstore.Set{},
 	}
 }
 
-// over returns a ledger like l that reads other objects.
-func over(l *branch.Ledger, objects store.Reader) *branch.Ledger {
+// withObjects returns a copy of l that reads from objects.
+func withObjects(l *branch.Ledger, objects store.Reader) *branch.Ledger {
 	out := *l
 	out.Chain = branch.Chain{Objects: objects}
 	return &out
 }
 
-// take receives all objects to which the heads lead.
-func (rc *Receiver) take(ctx context.Context, heads ...object.Hash) error {
-	if err := rc.gather(ctx, exchange.Walk{Heads: heads}); err != nil {
+// receiveAll receives all objects that are reachable from heads.
+func (rc *Receiver) receiveAll(ctx context.Context, heads ...object.Hash) error {
+	if err := rc.prefetch(ctx, exchange.Walk{Heads: heads}); err != nil {
 		return err
 	}
 	if err := rc.walker().Blocks(ctx, heads...); err != nil {
 		return fmt.Errorf("fetch: %w", err)
 	}
-	rc.report()
+	rc.reportProgress()
 	return nil
 }
 
-// walker returns a Walker that receives the objects that it finds.
+// walker returns a Walker that receives each missing object that it visits.
 func (rc *Receiver) walker() *walk.Walker {
-	return &walk.Walker{From: nearest{rc.to, rc.From}, Known: rc.to.Has, Found: rc.receive, File: rc.files.Add, Rows: rc.rows, Rebuilt: rc.rebuild}
+	return &walk.Walker{From: localFirst{rc.to, rc.From}, Known: rc.to.Has, Found: rc.receive, File: rc.files.Add, Rows: rc.rows, Rebuilt: rc.rebuild}
 }
 
-// nearest is a Source that asks another one for the objects that are not here.
-type nearest struct {
-	here  store.Reader
-	there exchange.Source
+// localFirst is a Source that reads an object locally if it is stored, and from the remote otherwise.
+type localFirst struct {
+	local  store.Reader
+	remote exchange.Source
 }
 
 // Get implements Source.
-func (n nearest) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	if has, err := n.here.Has(ctx, h); err != nil {
+func (n localFirst) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	if has, err := n.local.Has(ctx, h); err != nil {
 		return nil, err
 	} else if has {
-		return n.here.Get(ctx, h)
+		return n.local.Get(ctx, h)
 	}
-	return n.there.Get(ctx, h)
+	return n.remote.Get(ctx, h)
 }
 
 // Seal implements Source.
-func (n nearest) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
-	return n.there.Seal(ctx, h)
+func (n localFirst) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+	return n.remote.Seal(ctx, h)
 }
 
-// gather tells the source to prefetch the objects of a walk.
-func (rc *Receiver) gather(ctx context.Context, w exchange.Walk) error {
+// prefetch asks the source to download the objects of a walk in bulk.
+func (rc *Receiver) prefetch(ctx context.Context, w exchange.Walk) error {
 	w.Known, w.InPlaceOf, w.Rows, w.Rebuilt = rc.to.Has, rc.From.InPlaceOf, rc.rows, rc.rebuild
 	return rc.From.blame(exchange.Gather(ctx, rc.From.From, w))
 }
 
-// GatherAhead tells a source to prefetch the objects to which the heads lead. Callers use it before they take
-// the lock, so that no other command waits for a slow network.
+// Prefetch asks a source to download the objects that are reachable from heads. Callers use it before they
+// take the lock, so that other commands do not wait for a slow network.
 func GatherAhead(ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash) error {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -109,8 +109,8 @@ func GatherAhead(ctx context.Context, r *plumbing.Repository, from exchange.Sour
 	return exchange.Gather(ctx, from, exchange.Walk{Heads: heads, Known: l.Objects.Has, InPlaceOf: r.Erasures().InPlaceOf, Rows: p.Rows(), Headers: len(p.BoundarySet()) > 0, Rebuilt: p == nil})
 }
 
-// GatherOfEdition is GatherAhead that fails with branch.ErrUpgrade if a head is of a later edition than the
-// repository, before anything is stored.
+// PrefetchChecked is like Prefetch, but then fails with branch.ErrUpgrade if a head has a later edition than
+// the repository. Nothing has been stored at that point.
 func GatherOfEdition(ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash) error {
 	if err := GatherAhead(ctx, r, from, heads...); err != nil {
 		return err
@@ -119,44 +119,46 @@ func GatherOfEdition(ctx context.Context, r *plumbing.Repository, from exchange.
 	if err != nil {
 		return err
 	}
-	return r.CheckEditions(ctx, nearest{chain.Objects, CheckedSource{From: from}}, heads...)
+	return r.CheckEditions(ctx, localFirst{chain.Objects, CheckedSource{From: from}}, heads...)
 }
 
-// progressEvery is how many objects go by between two reports of progress.
+// progressEvery is the number of objects between two progress reports.
 const progressEvery = 256
 
-func (rc *Receiver) report() { rc.progress(plumbing.Progress{Phase: "fetching", Done: rc.Objects}) }
+func (rc *Receiver) reportProgress() {
+	rc.progress(plumbing.Progress{Phase: "fetching", Done: rc.Objects})
+}
 
-// receive receives one object.
+// receive checks and stores one object.
 func (rc *Receiver) receive(ctx context.Context, kind object.Kind, h object.Hash) error {
 	h = rc.From.inPlaceOf(h)
-	sizeBytes, err := rc.packed(ctx, kind, h)
+	sizeBytes, err := rc.receivePacked(ctx, kind, h)
 	if err == nil && sizeBytes == 0 {
-		sizeBytes, err = rc.plain(ctx, kind, h)
+		sizeBytes, err = rc.receivePlain(ctx, kind, h)
 	}
 	if err != nil {
 		return err
 	}
 	rc.Bytes += uint64(sizeBytes)
 	if rc.Objects++; rc.Objects%progressEvery == 0 {
-		rc.report()
+		rc.reportProgress()
 	}
 	return nil
 }
 
-// packed receives an object in compressed form, and returns its plain size. The size is 0 if the source has
-// no such form, or if it is damaged: then plain receives the object, and reports errors.
-func (rc *Receiver) packed(ctx context.Context, kind object.Kind, h object.Hash) (sizeBytes int, err error) {
-	from, given := rc.From.From.(exchange.StoredSource)
-	to, taken := rc.to.(store.PackedWriter)
-	if !given || !taken || kind != object.KindChunk && kind != object.KindBlob {
+// receivePacked receives an object in compressed form, and returns its uncompressed size. It returns 0 if the
+// source has no such form or the data is damaged; receivePlain then fetches the object and reports any error.
+func (rc *Receiver) receivePacked(ctx context.Context, kind object.Kind, h object.Hash) (sizeBytes int, err error) {
+	from, canSend := rc.From.From.(exchange.StoredSource)
+	to, canStore := rc.to.(store.PackedWriter)
+	if !canSend || !canStore || kind != object.KindChunk && kind != object.KindBlob {
 		return 0, nil
 	}
 	packed, sizeBytes := from.Stored(ctx, h)
 	if packed == nil {
 		return 0, nil
 	}
-	if err := rc.first(); err != nil {
+	if err := rc.beginOnce(); err != nil {
 		return 0, err
 	}
 	if err = to.PutPacked(kind, h, packed, sizeBytes); errors.Is(err, store.ErrRefused) {
@@ -165,8 +167,8 @@ func (rc *Receiver) packed(ctx context.Context, kind object.Kind, h object.Hash)
 	return sizeBytes, err
 }
 
-// plain receives an object uncompressed, and returns its size.
-func (rc *Receiver) plain(ctx context.Context, kind object.Kind, h object.Hash) (sizeBytes int, err error) {
+// receivePlain receives an uncompressed object, and returns its size.
+func (rc *Receiver) receivePlain(ctx context.Context, kind object.Kind, h object.Hash) (sizeBytes int, err error) {
 	data, err := rc.From.Get(ctx, h)
 	if err != nil {
 		return 0, fmt.Errorf("%s %s: %w", kind, h.Short(), err)
@@ -174,28 +176,28 @@ func (rc *Receiver) plain(ctx context.Context, kind object.Kind, h object.Hash) 
 	if got, err := object.KindOf(data); err != nil || got != kind {
 		return 0, fmt.Errorf("%s %s: %w: it is a %s", kind, h.Short(), branch.FaultKind, got)
 	}
-	seal, err := rc.seal(ctx, kind, h, data)
+	seal, err := rc.fetchSeal(ctx, kind, h, data)
 	if err != nil {
 		return 0, fmt.Errorf("%s %s: %w", kind, h.Short(), err)
 	}
-	if err := rc.first(); err != nil {
+	if err := rc.beginOnce(); err != nil {
 		return 0, err
 	}
 	return len(data), rc.to.PutSealed(kind, h, data, seal)
 }
 
-// first prepares for the first object.
-func (rc *Receiver) first() error {
+// beginOnce calls rc.begin if no object has been stored yet.
+func (rc *Receiver) beginOnce() error {
 	if rc.Objects > 0 {
 		return nil
 	}
 	return rc.begin()
 }
 
-// seal fetches and checks the seal of an object, if its kind has one. The first seal that
-// is stored stays, so a bad one must not come in.
-func (rc *Receiver) seal(ctx context.Context, kind object.Kind, h object.Hash, data []byte) ([]byte, error) {
-	lineage, who, domain, sealed, err := rc.sealer(kind, h, data)
+// fetchSeal fetches and verifies the signature of an object, if its kind has one. The store never replaces a
+// signature, so an invalid one must not get in.
+func (rc *Receiver) fetchSeal(ctx context.Context, kind object.Kind, h object.Hash, data []byte) ([]byte, error) {
+	lineage, who, domain, sealed, err := rc.expectedSigner(kind, h, data)
 	if err != nil || !sealed {
 		return nil, err
 	}
@@ -210,21 +212,21 @@ func (rc *Receiver) seal(ctx context.Context, kind object.Kind, h object.Hash, d
 	if err == nil {
 		err = rc.Ledger.Keys.Verify(key.Public(who.Key), domain, lineage, h, sig)
 	}
-	if err != nil { // no hash holds a seal: another source may have the right one
+	if err != nil { // hashes do not cover signatures, so another source may have a valid one
 		return nil, rc.From.blame(fmt.Errorf("%w: %w", branch.SignatureFault(domain), err))
 	}
 	return seal, nil
 }
 
-// CheckSeal checks the seal of an object that the ledger holds, as that of one that is received. Kinds
-// that have none pass.
+// CheckSeal verifies the signature of a stored object, as for a received object. Kinds without a signature
+// pass.
 func CheckSeal(ctx context.Context, l *branch.Ledger, kind object.Kind, h object.Hash, data []byte) error {
 	rc := Receiver{Ledger: l, From: CheckedSource{From: l.Objects}}
-	_, err := rc.seal(ctx, kind, h, data)
+	_, err := rc.fetchSeal(ctx, kind, h, data)
 	return err
 }
 
-// lineageFault is the fault of a record of a kind that is of another lineage.
+// lineageFault returns the fault for an object of the given kind that belongs to another lineage.
 func lineageFault(kind object.Kind) branch.Fault {
 	switch kind {
 	case object.KindBatch:
@@ -237,8 +239,9 @@ func lineageFault(kind object.Kind) branch.Fault {
 	return branch.FaultLineage
 }
 
-// sealer returns who must have sealed a record, and for which lineage.
-func (rc *Receiver) sealer(kind object.Kind, h object.Hash, data []byte) (lineage object.Hash, who object.Identity, domain key.Domain, sealed bool, err error) {
+// expectedSigner decodes who must have signed an object, and for which lineage and domain. As a side effect,
+// it records each block header in rc.blocks and rc.Blocks.
+func (rc *Receiver) expectedSigner(kind object.Kind, h object.Hash, data []byte) (lineage object.Hash, who object.Identity, domain key.Domain, sealed bool, err error) {
 	switch kind {
 	case object.KindHeader:
 		b, err := object.DecodeHeader(data)
@@ -275,8 +278,8 @@ func (rc *Receiver) sealer(kind object.Kind, h object.Hash, data []byte) (lineag
 	return lineage, who, domain, false, nil
 }
 
-// Tags receives the records of tags, and returns those that can be set here: their
-// block is here, and their name is free. held looks up the block that has a name here.
+// Tags receives tag objects, and returns the tags that can be set locally because their block is stored and
+// their name is free. held looks up the block of a local name.
 func (rc *Receiver) Tags(ctx context.Context, tags []ref.Tag, held func(ref.Name) (object.Hash, bool, error)) (set []ref.Tag, conflicts []exchange.TagConflict, err error) {
 	var records []object.Hash
 	for _, t := range tags {
@@ -284,43 +287,43 @@ func (rc *Receiver) Tags(ctx context.Context, tags []ref.Tag, held func(ref.Name
 		if err != nil {
 			return nil, nil, err
 		}
-		// An erasure names a block of a Directory, which every clone has whole.
-		if !has || rc.holds != nil && !isErasure(t) && !rc.holds(t.Block) {
+		// An erasure tag points to a Directory block, which every clone has in full.
+		if !has || rc.canTag != nil && !isErasure(t) && !rc.canTag(t.Block) {
 			continue
 		}
-		ours, taken, err := held(t.Name)
+		ours, canStore, err := held(t.Name)
 		switch {
 		case err != nil:
 			return nil, nil, err
-		case taken && ours == t.Block:
+		case canStore && ours == t.Block:
 			continue
-		case taken:
+		case canStore:
 			conflicts = append(conflicts, exchange.TagConflict{Name: t.Name, Ours: ours, Theirs: t.Block})
 			continue
 		}
 		set, records = append(set, t), append(records, t.Object)
 	}
-	if err := rc.gather(ctx, exchange.Walk{Heads: records}); err != nil {
+	if err := rc.prefetch(ctx, exchange.Walk{Heads: records}); err != nil {
 		return nil, nil, err
 	}
 	for _, t := range set {
-		if err := rc.tag(ctx, t); err != nil {
+		if err := rc.receiveTag(ctx, t); err != nil {
 			return nil, nil, fmt.Errorf("tag %s: %w", t.Name, err)
 		}
 	}
 	return set, conflicts, nil
 }
 
-// setTags is Tags that adds those to a change whose names are free in its repository.
+// setTags calls Tags, and adds the resulting tags to c.
 func (rc *Receiver) setTags(ctx context.Context, c *plumbing.Change, tags []ref.Tag) ([]ref.Tag, []exchange.TagConflict, error) {
-	set, conflicts, err := rc.Tags(ctx, tags, namesHere(ctx, c.Repo))
+	set, conflicts, err := rc.Tags(ctx, tags, localNames(ctx, c.Repo))
 	for _, t := range set {
 		c.SetTag(ref.Tag{}, t)
 	}
 	return set, conflicts, err
 }
 
-func (rc *Receiver) tag(ctx context.Context, t ref.Tag) error {
+func (rc *Receiver) receiveTag(ctx context.Context, t ref.Tag) error {
 	if err := rc.walker().Leaf(ctx, object.KindTag, t.Object); err != nil {
 		return err
 	}
@@ -338,14 +341,13 @@ func (rc *Receiver) tag(ctx context.Context, t ref.Tag) error {
 	return nil
 }
 
-// CheckedSource checks the hash of each object from a Source.
+// A CheckedSource verifies the hash of each object from a Source.
 type CheckedSource struct {
 	From exchange.Source
-	// Failed is set once the source has lacked an object or returned a wrong one, which another source
-	// may have. It may be nil.
+	// Failed, if not nil, is set once the source has lacked an object or returned a wrong one. Another source
+	// may then succeed.
 	Failed *atomic.Bool
-	// InPlaceOf returns the object that is stored in the place of another one; nil if there are none. See
-	// package erasure.
+	// InPlaceOf, if not nil, maps an erased object to its replacement. See package erasure.
 	InPlaceOf func(object.Hash) object.Hash
 }
 
@@ -356,7 +358,7 @@ func (c CheckedSource) inPlaceOf(h object.Hash) object.Hash {
 	return c.InPlaceOf(h)
 }
 
-// blame sets Failed if there is an error, and returns the error.
+// blame sets Failed if err is not nil, and returns err.
 func (c CheckedSource) blame(err error) error {
 	if err != nil && c.Failed != nil {
 		c.Failed.Store(true)
@@ -377,7 +379,7 @@ func (c CheckedSource) get(ctx context.Context, h object.Hash) ([]byte, error) {
 		return nil, fmt.Errorf("object %s: %w, and lacks it: %w", h.Short(), plumbing.ErrRemotePartial, err)
 	}
 	if errors.Is(err, store.ErrNotFound) {
-		// The remote has promised the object, so this is damage, and not the answer that it has none.
+		// The remote's refs lead to the object, so its absence is damage and not an ordinary miss.
 		return nil, fmt.Errorf("object %s: %w: it is missing on the other side", h.Short(), branch.FaultMissing.Of(store.ErrCorrupt))
 	}
 	if err != nil {

@@ -19,24 +19,24 @@ import (
 )
 
 var (
-	// ErrNoRemote says that no remote has this name, and that no repository is at this path.
+	// ErrNoRemote means that a name is neither a remote nor the path of a repository.
 	ErrNoRemote = problem.New("repo.no-remote", "remote not found")
-	// ErrRemoteExists says that a remote has this name already.
+	// ErrRemoteExists means that a remote with this name already exists.
 	ErrRemoteExists = problem.New("repo.remote-exists", "remote exists already")
 )
 
-// Info describes a remote of the configuration.
+// Info describes a configured remote.
 type Info struct {
 	Name     ref.Name
 	URL      string
 	Branches []ref.RemoteBranch // as last seen
 }
 
-// DefaultName is the name that a clone gives to the repository from which it was made. Fetch,
-// Pull and Push use the remote of this name if the request names none.
+// DefaultName is the name that a clone gives to the repository it was made from. It is the default remote of
+// Fetch, Pull and Push.
 const DefaultName ref.Name = "origin"
 
-// List returns the remotes, in the order of their names.
+// List returns the remotes, sorted by name.
 func List(ctx context.Context, r *plumbing.Repository) ([]Info, error) {
 	c, err := plumbing.ReadConfig(r.FS)
 	if err != nil {
@@ -53,7 +53,7 @@ func List(ctx context.Context, r *plumbing.Repository) ([]Info, error) {
 	return all, nil
 }
 
-// Add gives a repository elsewhere a name. It need not exist yet.
+// Add configures a remote. The repository at url need not exist yet.
 func Add(ctx context.Context, r *plumbing.Repository, name ref.Name, url string) error {
 	if err := name.CheckPart(); err != nil {
 		return err
@@ -72,7 +72,7 @@ func Add(ctx context.Context, r *plumbing.Repository, name ref.Name, url string)
 		if err := checkPrefix(ctx, r, name); err != nil {
 			return err
 		}
-		if err := forgetAttested(r, name); err != nil {
+		if err := removeFinality(r, name); err != nil {
 			return err
 		}
 		next.Remotes[name] = url
@@ -81,7 +81,7 @@ func Add(ctx context.Context, r *plumbing.Repository, name ref.Name, url string)
 	})
 }
 
-// checkPrefix checks that no branch or tag reads like a branch of a remote.
+// checkPrefix checks that no local branch or tag could be mistaken for a branch of remote.
 func checkPrefix(ctx context.Context, r *plumbing.Repository, remote ref.Name) error {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {
@@ -104,7 +104,7 @@ func checkPrefix(ctx context.Context, r *plumbing.Repository, remote ref.Name) e
 	return nil
 }
 
-// Remove removes a remote and its branches, and returns them.
+// Remove removes a remote and its remote-tracking branches, and returns what it removed.
 func Remove(ctx context.Context, r *plumbing.Repository, name ref.Name) (Info, error) {
 	var out Info
 	err := r.Update(ctx, "remote", func(c *plumbing.Change) error {
@@ -130,8 +130,8 @@ func Remove(ctx context.Context, r *plumbing.Repository, name ref.Name) (Info, e
 	return out, err
 }
 
-// dial opens a remote by its name, or a repository by its path. The name is empty if no
-// remote is at that path.
+// dial opens a repository given by a remote's name, a path or a URL. The returned name is empty if it is not
+// a configured remote.
 func dial(ctx context.Context, r *plumbing.Repository, remote string) (exchange.Remote, ref.Name, error) {
 	remote = cmp.Or(remote, string(DefaultName))
 	name, url, err := lookUp(r, remote)
@@ -146,8 +146,8 @@ func dial(ctx context.Context, r *plumbing.Repository, remote string) (exchange.
 	return opened, name, err
 }
 
-// lookUp returns the name and the address of a remote that is given by either. Anything else is taken for an
-// address without a name.
+// lookUp returns the name and URL of a remote, given either. Any other string is returned as a URL without a
+// name.
 func lookUp(r *plumbing.Repository, remote string) (name ref.Name, url string, err error) {
 	c, err := plumbing.ReadConfig(r.FS)
 	if url, named := c.Remotes[ref.Name(remote)]; named {
@@ -161,7 +161,7 @@ func lookUp(r *plumbing.Repository, remote string) (name ref.Name, url string, e
 	return "", remote, err
 }
 
-// openRemote opens a repository by an address with a scheme, or by a path.
+// openRemote opens a repository by URL or path.
 func openRemote(ctx context.Context, opts plumbing.Options, url string) (exchange.Remote, error) {
 	if scheme, _, ok := strings.Cut(url, "://"); ok && scheme != "file" && opts.Dial != nil {
 		other, err := opts.Dial(ctx, url)
@@ -180,10 +180,10 @@ func openRemote(ctx context.Context, opts plumbing.Options, url string) (exchang
 	if err != nil {
 		return nil, fmt.Errorf("%q: %w", url, err)
 	}
-	return local{other}, nil
+	return localRemote{other}, nil
 }
 
-// Home identifies this repository to another one.
+// Home returns the Directory and lineage that identify r to another repository.
 func Home(ctx context.Context, r *plumbing.Repository) (exchange.Home, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -192,7 +192,7 @@ func Home(ctx context.Context, r *plumbing.Repository) (exchange.Home, error) {
 	return exchange.Home{Directory: l.Directory.ID, Lineage: l.Directory.Lineage}, nil
 }
 
-// Offer returns the branches and tags of this repository for another one, which publishes the branches.
+// Offer returns the branches and tags of r for another repository, and records the branches as published.
 func Offer(ctx context.Context, r *plumbing.Repository) (out exchange.RemoteRefs, err error) {
 	if err := walk.EnsureExecuted(ctx, r); err != nil {
 		return exchange.RemoteRefs{}, err

@@ -14,11 +14,11 @@ import (
 	"aergo/repo/store"
 )
 
-// Replicate makes another node's copy of a repository that delegates run, in an empty folder: the
-// same Directory, the same branches and tags, and no fork of them. Everything is executed again,
-// or, if depth is above 0, only so many blocks of each branch, from states that their headers
-// name. The identity of opts makes blocks here if it is elected. A replication that fails
-// leaves the folder empty. The error wraps directory.ErrNoNetwork if the owner runs the repository alone.
+// Replicate creates a new node's copy of a delegate-run repository in an empty folder. Unlike a clone, it has
+// the same Directory, branches and tags as the original. opts.Identity makes blocks there if it is elected.
+//
+// All blocks are executed again or, if depth is not 0, only the last depth blocks of each branch. A failure
+// leaves the folder empty. The error wraps directory.ErrNoNetwork if no network runs the repository.
 func Replicate(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, from string, depth uint64) (*plumbing.Repository, Cloned, error) {
 	other, err := openRemote(ctx, opts, from)
 	if err != nil {
@@ -29,27 +29,28 @@ func Replicate(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, 
 	if err != nil {
 		return nil, Cloned{}, fmt.Errorf("remote: %w", err)
 	}
-	rp := replicating{cloning: cloning{peer: &peer{address: from, from: other, refs: refs}, req: CloneRequest{Depth: depth}}}
-	return rp.into(ctx, fs, opts)
+	rp := replicaJob{cloneJob: cloneJob{peer: &peer{address: from, remote: other, refs: refs}, req: CloneRequest{Depth: depth}}}
+	return rp.run(ctx, fs, opts)
 }
 
-// replicating is the Creation of a replica. It differs from a clone in the Directory and the refs.
-type replicating struct {
-	cloning
-	isShared bool // it is no node of a network, but a folder that takes the other repository's place
+// replicaJob is the plumbing.Initializer of a replica. Unlike a clone, it adopts the remote's Directory and
+// refs as its own.
+type replicaJob struct {
+	cloneJob
+	isShared bool // create a shared folder that replaces the original, not a node of a network
 }
 
-// into makes the repository in an empty folder.
-func (rp *replicating) into(ctx context.Context, fs billy.Filesystem, opts plumbing.Options) (*plumbing.Repository, Cloned, error) {
+// run creates the repository in an empty folder.
+func (rp *replicaJob) run(ctx context.Context, fs billy.Filesystem, opts plumbing.Options) (*plumbing.Repository, Cloned, error) {
 	if err := prepareFolder(ctx, fs, opts); err != nil {
 		return nil, Cloned{}, err
 	}
 	return rp.create(ctx, fs, opts, rp)
 }
 
-// Genesis implements Creation: the Directory is the other node's.
-func (rp *replicating) Genesis(ctx context.Context, r *plumbing.Repository, w store.Writer, _ branch.Signer) (branch.Block, error) {
-	upstream, err := rp.directory(ctx, r, w)
+// Genesis implements plumbing.Initializer. It returns the genesis of the remote's Directory.
+func (rp *replicaJob) Genesis(ctx context.Context, r *plumbing.Repository, w store.Writer, _ branch.Signer) (branch.Block, error) {
+	upstream, err := rp.fetchDirectory(ctx, r, w)
 	if err != nil {
 		return branch.Block{}, err
 	}
@@ -59,17 +60,17 @@ func (rp *replicating) Genesis(ctx context.Context, r *plumbing.Repository, w st
 	return branch.Chain{Objects: w}.Block(ctx, upstream.Genesis)
 }
 
-// Fill implements Creation.
-func (rp *replicating) Fill(ctx context.Context, r *plumbing.Repository, w store.Writer, l *branch.Ledger, _ branch.Signer) error {
+// Fill implements plumbing.Initializer.
+func (rp *replicaJob) Fill(ctx context.Context, r *plumbing.Repository, w store.Writer, l *branch.Ledger, _ branch.Signer) error {
 	service, err := r.Directories.At(ctx, w, rp.refs.Directory)
 	if err != nil {
 		return err
 	}
 	at := *l
 	at.Directory = service
-	rc := NewReceiver(r, &at, w, rp.from.Objects())
+	rc := NewReceiver(r, &at, w, rp.remote.Objects())
 	rc.Transfer = rp.out.Transfer
-	start, err := rp.branch()
+	start, err := rp.chooseBranch()
 	if err != nil {
 		return err
 	}
@@ -92,7 +93,7 @@ func (rp *replicating) Fill(ctx context.Context, r *plumbing.Repository, w store
 	c := r.Config()
 	c.Head, c.Network, c.Shared = service.ID, !rp.isShared, rp.isShared
 	if c.Network {
-		c.Remotes = map[ref.Name]string{DefaultName: rp.address} // which brings what came before a snapshot
+		c.Remotes = map[ref.Name]string{DefaultName: rp.address} // the source of the history before a snapshot
 	}
 	r.SetConfig(c)
 	for _, b := range rp.refs.Branches {

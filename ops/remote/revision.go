@@ -15,15 +15,15 @@ import (
 	"aergo/repo/store"
 )
 
-// at finds the block at which a clone ends, among those that the remote's refs lead to, and
-// returns the branch that ends there here. It has the name of the remote's branch that the
-// revision begins with, otherwise that of the one that would be checked out.
-func (cl *cloning) at(ctx context.Context, rc *Receiver) (ref.Branch, error) {
+// resolveAt resolves CloneRequest.At in the remote's history, and returns a branch that ends at that block.
+// The branch is named after the remote's branch in the revision, or else after the branch that a clone would
+// check out.
+func (cl *cloneJob) resolveAt(ctx context.Context, rc *Receiver) (ref.Branch, error) {
 	base, back, err := plumbing.SplitAncestor(cl.req.At)
 	if err != nil {
 		return ref.Branch{}, err
 	}
-	b, start, err := cl.named(ctx, rc, base)
+	b, start, err := cl.resolveBase(ctx, rc, base)
 	if err != nil {
 		return ref.Branch{}, err
 	}
@@ -37,23 +37,23 @@ func (cl *cloning) at(ctx context.Context, rc *Receiver) (ref.Branch, error) {
 	return b, nil
 }
 
-// chain reads the blocks that have been received, and asks the source for others.
+// chain returns a Chain that reads received blocks locally, and other blocks from the source.
 func (rc *Receiver) chain() branch.Chain { return rc.walker().Chain() }
 
-// named returns the branch that a clone ends on, and the block that the first part of a
-// revision names.
-func (cl *cloning) named(ctx context.Context, rc *Receiver, base string) (ref.Branch, branch.Block, error) {
+// resolveBase resolves a revision without ancestor suffixes. It returns the branch to check out, and the
+// block.
+func (cl *cloneJob) resolveBase(ctx context.Context, rc *Receiver, base string) (ref.Branch, branch.Block, error) {
 	name, height, counted := strings.Cut(base, "@")
-	b, head, err := cl.byName(name)
+	b, head, err := cl.findByName(name)
 	if err != nil && !counted && plumbing.IsHashPrefix(base) {
-		if head, err = cl.byPrefix(ctx, rc, base); err == nil {
-			b, err = cl.branch()
+		if head, err = cl.findByPrefix(ctx, rc, base); err == nil {
+			b, err = cl.chooseBranch()
 		}
 	}
 	if err != nil {
 		return b, branch.Block{}, err
 	}
-	if err := rc.gather(ctx, exchange.Walk{Heads: []object.Hash{head}, Headers: true}); err != nil {
+	if err := rc.prefetch(ctx, exchange.Walk{Heads: []object.Hash{head}, Headers: true}); err != nil {
 		return b, branch.Block{}, err
 	}
 	at, err := rc.chain().Block(ctx, head)
@@ -71,10 +71,10 @@ func (cl *cloning) named(ctx context.Context, rc *Receiver, base string) (ref.Br
 	return b, at, err
 }
 
-// byName finds a branch or a tag of the remote.
-func (cl *cloning) byName(name string) (b ref.Branch, head object.Hash, err error) {
+// findByName looks up a branch or tag of the remote.
+func (cl *cloneJob) findByName(name string) (b ref.Branch, head object.Hash, err error) {
 	if name == "HEAD" {
-		b, err = cl.branch()
+		b, err = cl.chooseBranch()
 		return b, b.Head, err
 	}
 	if b, err := branchNamed(cl.refs, ref.Name(name)); err == nil {
@@ -82,18 +82,17 @@ func (cl *cloning) byName(name string) (b ref.Branch, head object.Hash, err erro
 	}
 	for _, t := range cl.refs.Tags {
 		if string(t.Name) == name {
-			b, err = cl.branch()
+			b, err = cl.chooseBranch()
 			return b, t.Block, err
 		}
 	}
 	return b, head, fmt.Errorf("remote: %q: %w", name, plumbing.ErrNoRevision)
 }
 
-// byPrefix finds the one block with a hash that begins with some digits, among all that the
-// remote's branches and tags descend from.
-func (cl *cloning) byPrefix(ctx context.Context, rc *Receiver, prefix string) (found object.Hash, err error) {
+// findByPrefix returns the only block in the remote's history whose hash starts with prefix.
+func (cl *cloneJob) findByPrefix(ctx context.Context, rc *Receiver, prefix string) (found object.Hash, err error) {
 	open := append(headsOf(cl.refs.Branches), blocksOf(cl.refs.Tags)...)
-	if err := rc.gather(ctx, exchange.Walk{Heads: open, Headers: true}); err != nil {
+	if err := rc.prefetch(ctx, exchange.Walk{Heads: open, Headers: true}); err != nil {
 		return found, err
 	}
 	seen := map[object.Hash]bool{{}: true}

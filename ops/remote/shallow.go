@@ -16,28 +16,28 @@ import (
 // Unshallow is the depth of a clone with the whole history.
 const Unshallow = math.MaxUint64
 
-// DeepenRequest says how much more of its history a shallow clone is to have.
+// DeepenRequest holds the options of Deepen.
 type DeepenRequest struct {
 	Remote string // a remote's name, or a path; empty for "origin"
-	// Depth is how many blocks of each of the remote's branches are to be whole, from its
-	// head back; Unshallow for all.
+	// Depth is the number of blocks of each remote branch to have in full, counting back from its head, or
+	// Unshallow for all.
 	Depth uint64
 }
 
-// Deepen fetches more of the history of a shallow clone, and what is new on the remote. Every block that
-// becomes whole is executed. In a clone with the whole history it is a Fetch.
+// Deepen fetches more of a shallow clone's history, along with the remote's new blocks. Every block that
+// becomes complete is executed. In a clone with the whole history it is the same as Fetch.
 func Deepen(ctx context.Context, r *plumbing.Repository, req DeepenRequest) (Fetched, error) {
 	if req.Depth == 0 {
 		return Fetched{}, fmt.Errorf("depth 0: %w", plumbing.ErrDepth)
 	}
-	return (&fetching{repo: r, depth: req.Depth}).from(ctx, req.Remote)
+	return (&fetchJob{repo: r, depth: req.Depth}).run(ctx, req.Remote)
 }
 
-// takeWithin receives the blocks that are nearer to a head than depth, and those that are new here, back to
-// the blocks that are here. Their missing parents become the boundary. It returns the range received, and the
+// receiveWithin receives in full the blocks within depth of a head, and all blocks that are new since the
+// last fetch. Their incomplete parents become the boundary. It returns the received range and the new
 // boundary.
-func (rc *Receiver) takeWithin(ctx context.Context, before *walk.History, depth uint64, heads []object.Hash) (*walk.Range, map[object.Hash]bool, error) {
-	if err := rc.gather(ctx, exchange.Walk{Heads: heads, Headers: true}); err != nil {
+func (rc *Receiver) receiveWithin(ctx context.Context, before *walk.History, depth uint64, heads []object.Hash) (*walk.Range, map[object.Hash]bool, error) {
+	if err := rc.prefetch(ctx, exchange.Walk{Heads: heads, Headers: true}); err != nil {
 		return nil, nil, err
 	}
 	c := rc.walker()
@@ -45,7 +45,7 @@ func (rc *Receiver) takeWithin(ctx context.Context, before *walk.History, depth 
 		return nil, nil, fmt.Errorf("fetch: %w", err)
 	}
 	fresh := map[object.Hash]bool{}
-	if len(before.Whole) > 0 { // of a clone everything is new, and its depth counts
+	if len(before.Whole) > 0 { // in a new clone every block is new, and only the depth counts
 		for _, id := range rc.blocks {
 			fresh[id] = true
 		}
@@ -66,7 +66,7 @@ func (rc *Receiver) takeWithin(ctx context.Context, before *walk.History, depth 
 	}
 	w, err := s.AsWalk(ctx, rc.chain(), rc.rows != nil)
 	if err == nil {
-		err = rc.gather(ctx, w)
+		err = rc.prefetch(ctx, w)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -74,7 +74,7 @@ func (rc *Receiver) takeWithin(ctx context.Context, before *walk.History, depth 
 	if err := c.Range(ctx, s); err != nil {
 		return nil, nil, fmt.Errorf("fetch: %w", err)
 	}
-	rc.report()
+	rc.reportProgress()
 	boundary := map[object.Hash]bool{}
 	maps.Copy(boundary, before.Boundary)
 	for _, b := range s.Boundary {
@@ -86,10 +86,9 @@ func (rc *Receiver) takeWithin(ctx context.Context, before *walk.History, depth 
 	return s, boundary, nil
 }
 
-// admitWithin is Admit for a clone that is shallow or becomes so. It returns the new
-// boundary.
+// admitWithin implements Admit for a clone that is or becomes shallow. It returns the new boundary.
 func admitWithin(ctx context.Context, r *plumbing.Repository, rc *Receiver, before *walk.History, depth uint64, heads []object.Hash) (map[object.Hash]bool, error) {
-	s, boundary, err := rc.takeWithin(ctx, before, depth, heads)
+	s, boundary, err := rc.receiveWithin(ctx, before, depth, heads)
 	if err != nil {
 		return nil, err
 	}
@@ -97,22 +96,23 @@ func admitWithin(ctx context.Context, r *plumbing.Repository, rc *Receiver, befo
 	for _, b := range s.Whole {
 		taken[b.ID] = true
 	}
-	// Headers first: they come before what was executed on them.
+	// Validate the header-only blocks first, since the complete blocks build on them.
 	ids := slices.DeleteFunc(slices.Clone(rc.blocks), func(id object.Hash) bool { return taken[id] })
 	for _, b := range s.Whole {
 		ids = append(ids, b.ID)
 	}
-	rc.holds = func(id object.Hash) bool { return taken[id] || before.Whole[id] || boundary[id] }
+	rc.canTag = func(id object.Hash) bool { return taken[id] || before.Whole[id] || boundary[id] }
 	return boundary, validateAll(ctx, r, rc, ids, func(id object.Hash) bool { return !taken[id] && !before.Whole[id] })
 }
 
-// validateAll checks received blocks in their order, and of those that headersOnly selects only the headers.
+// validateAll validates received blocks in order. For the blocks that headersOnly selects, it checks only the
+// header.
 func validateAll(ctx context.Context, r *plumbing.Repository, rc *Receiver, ids []object.Hash, headersOnly func(object.Hash) bool) error {
-	l, _ := rc.executing(r)
-	j, err := walk.NewValidator(ctx, r, l)
+	l, _ := rc.executionView(r)
+	validator, err := walk.NewValidator(ctx, r, l)
 	if err != nil {
 		return err
 	}
-	j.HeadersOnly, j.ByProof = headersOnly, rc.rows != nil
-	return j.CheckAll(ctx, ids, walk.Reporting(r, len(ids)))
+	validator.HeadersOnly, validator.ByProof = headersOnly, rc.rows != nil
+	return validator.CheckAll(ctx, ids, walk.Reporting(r, len(ids)))
 }

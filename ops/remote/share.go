@@ -7,20 +7,19 @@ import (
 	"aergo/repo/store"
 )
 
-// A clone on the same file system hard-links the packs of the other repository, which never change. Nothing
-// is transferred, so nothing can be checked on the way. Instead all checksums are compared, the signatures
-// are checked, and each object is hashed when it is first read. The remaining checks run before the clone
-// gives anything to others: see plumbing.Unexecuted.
+// A clone on the same file system hard-links the other repository's packs, which never change. Nothing is
+// transferred, so nothing can be checked on the way. Instead all checksums are compared, the signatures are
+// checked, and each object is hashed when it is first read. The remaining checks run before the clone hands
+// out any data; see plumbing.Unexecuted.
 
-// share finds out what of the other repository's packs the clone can share. It comes before anything is
-// written.
-func (cl *cloning) share(ctx context.Context, w store.Writer) error {
-	near, ok := cl.from.Objects().(offered)
-	to, too := w.(store.SharedWriter)
-	if !ok || !too || !cl.mayCopy() {
+// linkPacks hard-links the remote's packs, if possible. It must run before anything is written.
+func (cl *cloneJob) linkPacks(ctx context.Context, w store.Writer) error {
+	source, ok := cl.remote.Objects().(localSource)
+	to, canLink := w.(store.SharedWriter)
+	if !ok || !canLink || !cl.canCopyPacks() {
 		return nil
 	}
-	packs, err := near.packs(ctx, cl.req.CopyFromBytes)
+	packs, err := source.packs(ctx, cl.req.CopyFromBytes)
 	if err != nil {
 		return err
 	}
@@ -28,19 +27,19 @@ func (cl *cloning) share(ctx context.Context, w store.Writer) error {
 		shared, err := from.Share()
 		if err == nil && shared != nil && to.Link(shared) == nil {
 			cl.shared = shared
-		} // else it is copied, which finds any damage that matters here
+		} // otherwise the packs are copied, which detects any damage that matters
 	}
 	return ctx.Err()
 }
 
-// take takes what is shared, and copies the rest. It says false, and has taken nothing of what is shared, if
-// that is damaged.
-func (c *copying) take(ctx context.Context, s *store.Shared, heads []object.Hash) (bool, error) {
+// adoptShared adds the linked packs to the store, and copies the remaining objects. If the linked packs are
+// damaged, it adopts none of them and returns false.
+func (c *packCopier) adoptShared(ctx context.Context, s *store.Shared, heads []object.Hash) (bool, error) {
 	to, ok := c.to.(store.SharedWriter)
 	if !ok || s == nil {
 		return false, nil
 	}
-	if err := c.frames(ctx, func(fn func([]byte) error) error { return s.Frames(ctx, fn) }); err != nil {
+	if err := c.storeFrames(ctx, func(fn func([]byte) error) error { return s.Frames(ctx, fn) }); err != nil {
 		return false, err
 	}
 	objects, sizeBytes, err := to.PutShared(ctx)

@@ -33,7 +33,7 @@ func fill(t *testing.T, up *repo.Repo) {
 	repotest.Put(t, up, "a", "n", 1)
 }
 
-// sharesPacks says whether two repositories have the same file for their first pack.
+// sharesPacks reports whether two repositories have the same file for their first pack.
 func sharesPacks(t *testing.T, w *repotest.World, a, b string) bool {
 	t.Helper()
 	var infos []os.FileInfo
@@ -71,7 +71,7 @@ func TestClonesInOneFileSystemSharePacks(t *testing.T) {
 	}
 }
 
-// Nobody has hashed what a clone shares. Whoever gives something of it to others does.
+// Shared packs are not hashed by the clone. They are hashed before any of their data is handed out.
 func TestSharedObjectsAreHashedBeforeOthersGetThem(t *testing.T) {
 	w := repotest.NewWorldOnDisk(t)
 	wrong := object.Sum([]byte("another"))

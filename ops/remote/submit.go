@@ -17,11 +17,13 @@ import (
 	"aergo/repo/words"
 )
 
-// SubmitLines reads operations as JSON lines, as ApplyLines does, signs them as one batch, and submits it to
-// a branch of a remote or of this repository. They are based on the remote's branch as of the last fetch, or
-// on the local branch with everything that it has accepted. Nothing changes locally unless the branch is
-// local. The answer is the verified receipt. If no process is sealing what the branch accepts, the batch is
-// sealed at once.
+// SubmitLines reads operations as JSON lines, like edit.ApplyLines, signs them as one batch, and submits the
+// batch to a branch of a remote or of r. The operations are based on the remote's branch as of the last
+// fetch, or on the local branch with all batches that it has accepted. Nothing changes locally unless the
+// branch is local.
+//
+// The result holds the verified receipt. If no process is making blocks for the branch, the batch is put into
+// a block at once.
 func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req mempool.SubmitRequest) (mempool.SubmittedLines, error) {
 	var out mempool.SubmittedLines
 	if len(req.Message) > object.MaxMessageBytes {
@@ -38,7 +40,7 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 	if err != nil {
 		return out, err
 	}
-	to, on, done, err := submitter(ctx, r, l, req.Remote, req.Branch)
+	to, on, done, err := openSubmitTarget(ctx, r, l, req.Remote, req.Branch)
 	if err != nil {
 		return out, err
 	}
@@ -54,7 +56,7 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 		out.Signed = &s
 		return out, nil
 	}
-	if err := bringFiles(ctx, r, to, s); err != nil {
+	if err := sendFiles(ctx, r, to, s); err != nil {
 		return out, err
 	}
 
@@ -77,11 +79,11 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 	return out, err
 }
 
-// bringFiles sends another repository the files that a submission names. An earlier version accepts none, and
-// may have them already.
-func bringFiles(ctx context.Context, r *plumbing.Repository, to mempool.Submitter, s mempool.Submission) error {
+// sendFiles sends another repository the file contents that a submission refers to. An older version accepts
+// none, which is not an error because it may already have them.
+func sendFiles(ctx context.Context, r *plumbing.Repository, to mempool.Submitter, s mempool.Submission) error {
 	taker, ok := to.(exchange.FileTaker)
-	if own, same := to.(local); !ok || same && own.repo == r {
+	if own, same := to.(localRemote); !ok || same && own.repo == r {
 		return nil
 	}
 	b, err := object.DecodeBatch(s.Batch)
@@ -92,12 +94,12 @@ func bringFiles(ctx context.Context, r *plumbing.Repository, to mempool.Submitte
 	if err != nil || len(files) == 0 {
 		return err
 	}
-	err = taker.TakeFiles(ctx, offered{r}, s.Branch, slices.Collect(maps.Keys(files)))
+	err = taker.TakeFiles(ctx, localSource{r}, s.Branch, slices.Collect(maps.Keys(files)))
 	return plumbing.Ignore(err, exchange.ErrTakesNoFiles)
 }
 
-// Submission returns the status of a batch that was submitted to a branch: of a remote, or of this repository
-// if remote is empty. It waits until the status is as far as until says.
+// Submission returns the status of a batch that was submitted to a branch of a remote, or of r if remote is
+// empty. It waits until the batch has reached the stage until.
 func Submission(ctx context.Context, r *plumbing.Repository, remote string, name ref.Name, batch object.Hash, until mempool.Until) (mempool.Submitted, error) {
 	if name == "" {
 		b, err := r.CurrentBranch(ctx)
@@ -114,11 +116,12 @@ func Submission(ctx context.Context, r *plumbing.Repository, remote string, name
 	return to.Submission(ctx, name, batch, until)
 }
 
-// submitter returns where a batch goes, and what it is written on.
-func submitter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, remote string, name ref.Name) (to mempool.Submitter, on mempool.Ground, done func(), err error) {
+// openSubmitTarget returns the destination of a batch, the state to base it on, and a function that closes
+// the destination.
+func openSubmitTarget(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, remote string, name ref.Name) (to mempool.Submitter, on mempool.Ground, done func(), err error) {
 	if remote == "" {
 		on, err = mempool.GroundOf(ctx, r, name)
-		return local{r}, on, func() {}, err
+		return localRemote{r}, on, func() {}, err
 	}
 	tracked, _, err := lookUp(r, remote)
 	if err == nil && tracked == "" {
@@ -139,10 +142,10 @@ func submitter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, re
 	return to, on, done, err
 }
 
-// dialSubmitter opens a remote that takes submissions; this repository if its name is empty.
+// dialSubmitter opens a remote that accepts submissions, or r itself if remote is empty.
 func dialSubmitter(ctx context.Context, r *plumbing.Repository, remote string) (mempool.Submitter, func(), error) {
 	if remote == "" {
-		return local{r}, func() {}, nil
+		return localRemote{r}, func() {}, nil
 	}
 	other, _, err := dial(ctx, r, remote)
 	if err != nil {

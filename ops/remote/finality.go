@@ -17,27 +17,26 @@ import (
 	"aergo/repo/ref"
 )
 
-// attestedFolder holds, in a file of the remote's name, the newest Finality that each remote has shown. Later
-// ones must descend from it.
+// attestedFolder has a file for each remote with the newest Finality that it has presented. A later Finality
+// must descend from the stored one.
 const attestedFolder = "finality"
 
-// evidenceFolder holds, in a file of the remote's name, the evidence that the delegates of a remote have
-// certified two histories.
+// evidenceFolder has a file for each remote whose delegates have certified two conflicting histories.
 const evidenceFolder = "evidence"
 
 // AttestedFile returns the file with the newest Finality of a remote.
 func AttestedFile(remote ref.Name) string { return attestedFolder + "/" + string(remote) }
 
-// attested is the verified Finality of a remote.
-type attested struct {
+// verifiedFinality is a remote's proof of its final blocks, after verification.
+type verifiedFinality struct {
 	remote   ref.Name
-	finality *lightclient.Finality // whole
+	finality *lightclient.Finality // complete, not just the changes since the last one
 	final    lightclient.Final
 }
 
-// founders returns the keys that a clone trusts as founders of the network that runs a Directory's
-// repository: its first delegates or, if there was no network yet, its owner.
-func founders(ctx context.Context, l *branch.Ledger, d *directory.Directory) (lightclient.Trust, error) {
+// foundersOf returns the root of trust for the network that runs d's repository: its first delegates or, if
+// there was no network yet, its owner.
+func foundersOf(ctx context.Context, l *branch.Ledger, d *directory.Directory) (lightclient.Trust, error) {
 	if d.Network() == nil {
 		return lightclient.TrustKeys(d.Lineage, d.Owner.Key), nil
 	}
@@ -48,13 +47,13 @@ func founders(ctx context.Context, l *branch.Ledger, d *directory.Directory) (li
 	return lightclient.Trust{Lineage: d.Lineage, Delegates: protocol.Genesis().Delegates}, nil
 }
 
-// attest asks a remote what its network has certified, and checks that against what it has shown before. It
-// returns nil if no network runs the remote. Call it before asking for the remote's refs, so that the
-// certified heads are not newer than those.
+// fetchFinality asks a remote what its network has certified, and checks the answer against the last stored
+// one. It returns nil if no network runs the remote. Call it before asking for the remote's refs, so that the
+// certified heads are not newer than the refs.
 //
-// A remote that has shown nothing yet is held to the founders of the Directories that this one was
-// forked from. The network of somebody else's fork is trusted on first use.
-func attest(ctx context.Context, r *plumbing.Repository, other exchange.Remote, remote ref.Name) (*attested, error) {
+// On first contact, the remote is checked against the founders of this repository's Directory and its
+// upstreams. The network of an unrelated fork is trusted on first use.
+func fetchFinality(ctx context.Context, r *plumbing.Repository, other exchange.Remote, remote ref.Name) (*verifiedFinality, error) {
 	var saved *lightclient.Finality
 	var err error
 	if remote != "" {
@@ -63,9 +62,9 @@ func attest(ctx context.Context, r *plumbing.Repository, other exchange.Remote, 
 		}
 	}
 	if saved != nil {
-		return attestAgain(ctx, r, other, remote, saved)
+		return updateFinality(ctx, r, other, remote, saved)
 	}
-	got, err := askAttestation(ctx, other, finality.AttestRequest{})
+	got, err := requestAttestation(ctx, other, finality.AttestRequest{})
 	if got.Finality == nil || err != nil {
 		return nil, err
 	}
@@ -75,7 +74,7 @@ func attest(ctx context.Context, r *plumbing.Repository, other exchange.Remote, 
 	}
 	trust := got.Finality.Claim()
 	for d := l.Directory; d != nil; d = d.Upstream {
-		known, err := founders(ctx, l, d)
+		known, err := foundersOf(ctx, l, d)
 		if err != nil {
 			return nil, err
 		}
@@ -85,13 +84,13 @@ func attest(ctx context.Context, r *plumbing.Repository, other exchange.Remote, 
 		}
 	}
 	trust.Lineage = l.Directory.Lineage
-	return verifyAttested(remote, got.Finality, trust)
+	return verifyFinality(remote, got.Finality, trust)
 }
 
-// attestAgain is attest of a remote that has shown something before.
-func attestAgain(ctx context.Context, r *plumbing.Repository, other exchange.Remote, remote ref.Name, saved *lightclient.Finality) (*attested, error) {
+// updateFinality implements fetchFinality for a remote whose earlier Finality is saved.
+func updateFinality(ctx context.Context, r *plumbing.Repository, other exchange.Remote, remote ref.Name, saved *lightclient.Finality) (*verifiedFinality, error) {
 	trust, was := saved.Follow(), saved.Log()
-	got, err := askAttestation(ctx, other, finality.AttestRequest{Changes: trust.Height, Size: was.Size})
+	got, err := requestAttestation(ctx, other, finality.AttestRequest{Changes: trust.Height, Size: was.Size})
 	if err != nil {
 		return nil, err
 	}
@@ -99,17 +98,17 @@ func attestAgain(ctx context.Context, r *plumbing.Repository, other exchange.Rem
 		return nil, fmt.Errorf("remote %s: %w: %s was final, and the remote now shows nothing final", remote, lightclient.ErrRolledBack, was)
 	}
 	now := got.Finality.Log()
-	if now.Size < was.Size { // whatever it is, it is less than was final
+	if now.Size < was.Size { // a shorter log is a rollback, whatever it contains
 		return nil, fmt.Errorf("remote %s: %w", remote, lightclient.Compare(was, now, lightclient.Consistency{}))
 	}
-	out, err := verifyAttested(remote, got.Finality, trust)
+	out, err := verifyFinality(remote, got.Finality, trust)
 	if err != nil {
 		return nil, err
 	}
 	out.finality = got.Finality.After(saved)
 	err = lightclient.Compare(was, now, got.Then)
 	if errors.Is(err, lightclient.ErrSplit) {
-		err = errors.Join(err, keepEvidence(r, remote, &lightclient.Evidence{Old: saved.WithoutTree(), New: out.finality.WithoutTree(), Then: got.Then}))
+		err = errors.Join(err, saveEvidence(r, remote, &lightclient.Evidence{Old: saved.WithoutTree(), New: out.finality.WithoutTree(), Then: got.Then}))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("remote %s: %w", remote, err)
@@ -117,15 +116,15 @@ func attestAgain(ctx context.Context, r *plumbing.Repository, other exchange.Rem
 	return out, nil
 }
 
-// keepEvidence stores evidence that the user can show to others.
-func keepEvidence(r *plumbing.Repository, remote ref.Name, e *lightclient.Evidence) error {
+// saveEvidence stores evidence of a split history, which the user can show to others.
+func saveEvidence(r *plumbing.Repository, remote ref.Name, e *lightclient.Evidence) error {
 	if err := r.FS.MkdirAll(evidenceFolder, 0o777); err != nil {
 		return err
 	}
 	return durable.Replace(r.FS, evidenceFolder+"/"+string(remote), e.Encode(), 0o644)
 }
 
-func askAttestation(ctx context.Context, other exchange.Remote, known finality.AttestRequest) (finality.Attestation, error) {
+func requestAttestation(ctx context.Context, other exchange.Remote, known finality.AttestRequest) (finality.Attestation, error) {
 	a, ok := other.(finality.Attester)
 	if !ok {
 		return finality.Attestation{}, nil
@@ -140,17 +139,17 @@ func askAttestation(ctx context.Context, other exchange.Remote, known finality.A
 	return got, nil
 }
 
-func verifyAttested(remote ref.Name, f *lightclient.Finality, trust lightclient.Trust) (*attested, error) {
+func verifyFinality(remote ref.Name, f *lightclient.Finality, trust lightclient.Trust) (*verifiedFinality, error) {
 	final, err := f.Verify(trust)
 	if err != nil {
 		return nil, fmt.Errorf("remote: %w", err)
 	}
-	return &attested{remote: remote, finality: f, final: final}, nil
+	return &verifiedFinality{remote: remote, finality: f, final: final}, nil
 }
 
-// covers checks that a remote's branch descends from the head that its delegates have agreed on. The blocks
-// are here by now.
-func (a *attested) covers(ctx context.Context, chain branch.Chain, b ref.Branch) error {
+// checkBranch checks that a remote's branch descends from the head that its delegates have certified. The
+// blocks must have been received. A nil receiver accepts any branch.
+func (a *verifiedFinality) checkBranch(ctx context.Context, chain branch.Chain, b ref.Branch) error {
 	if a == nil {
 		return nil
 	}
@@ -175,7 +174,7 @@ func (a *attested) covers(ctx context.Context, chain branch.Chain, b ref.Branch)
 	return nil
 }
 
-// descends says whether a block is on the chain that ends in a head.
+// descends reports whether from is on the first-parent chain of head.
 func descends(ctx context.Context, chain branch.Chain, head, from branch.Block) (bool, error) {
 	if from.Height > head.Height {
 		return false, nil
@@ -184,9 +183,9 @@ func descends(ctx context.Context, chain branch.Chain, head, from branch.Block) 
 	return err == nil && below.ID == from.ID, err
 }
 
-// save stores the Finality, if the remote has a name. It runs before the received blocks become visible: so
-// the remote is held to at least what this repository has taken from it.
-func (a *attested) save(r *plumbing.Repository) error {
+// save stores the Finality, if the remote has a name. It must run before the received blocks become visible,
+// so that the remote can never roll back past blocks that this repository has taken from it.
+func (a *verifiedFinality) save(r *plumbing.Repository) error {
 	if a == nil || a.remote == "" {
 		return nil
 	}
@@ -195,7 +194,7 @@ func (a *attested) save(r *plumbing.Repository) error {
 		return err
 	}
 	if known != nil && known.Height() >= a.finality.Height() {
-		return nil // or another fetch was faster
+		return nil // nothing new, or a concurrent fetch was faster
 	}
 	if err := r.FS.MkdirAll(attestedFolder, 0o777); err != nil {
 		return err
@@ -203,12 +202,12 @@ func (a *attested) save(r *plumbing.Repository) error {
 	return durable.Replace(r.FS, AttestedFile(a.remote), a.finality.Encode(), 0o644)
 }
 
-// forgetAttested removes the Finality of an earlier remote of the same name.
-func forgetAttested(r *plumbing.Repository, remote ref.Name) error {
+// removeFinality removes the stored Finality of a former remote with this name.
+func removeFinality(r *plumbing.Repository, remote ref.Name) error {
 	return plumbing.Ignore(r.FS.Remove(AttestedFile(remote)), os.ErrNotExist)
 }
 
-// Attested returns the newest Finality that a remote has shown, nil if it has shown none.
+// Attested returns the newest Finality that a remote has presented, or nil if there is none.
 func Attested(_ context.Context, r *plumbing.Repository, remote ref.Name) (*lightclient.Finality, error) {
 	if err := remote.CheckPart(); err != nil {
 		return nil, err

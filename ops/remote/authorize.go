@@ -15,13 +15,13 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrWaits says that a push has reached a folder and not its branch: it waits there for somebody who may seal
-// a merge. Push reports that by Pushed.Left, and leaves it to its caller to fail.
+// ErrWaits means that a push has reached a folder, but waits there for a user who may seal the merge. Push
+// reports this in Pushed.Left; it is up to the caller to return the error.
 var ErrWaits = problem.New("remote.waits", "the push is not on the branch")
 
-// admitPusher checks a push into a shared folder against the Directory, as a daemon does, even if it needs no
-// merge and so no seal. It removes the tags that the caller may not write from the request.
-func admitPusher(ctx context.Context, r *plumbing.Repository, req *exchange.RemoteMerge) (refused []exchange.TagConflict, err error) {
+// authorizePush checks a push to a shared folder against the Directory, as a daemon would, even if it needs
+// no merge and so no seal. It removes the tags that the caller may not write from req, and returns them.
+func authorizePush(ctx context.Context, r *plumbing.Repository, req *exchange.RemoteMerge) (refused []exchange.TagConflict, err error) {
 	if !r.Config().Shared {
 		return nil, nil
 	}
@@ -37,12 +37,12 @@ func admitPusher(ctx context.Context, r *plumbing.Repository, req *exchange.Remo
 
 	k, now := by.Identity.Key, r.Now()
 	if err := admin.MayPush(ctx, r, k, string(req.Branch)); err != nil {
-		return nil, turnedAway(d, by.Identity.Name, k, err)
+		return nil, pushDeniedError(d, by.Identity.Name, k, err)
 	}
 
 	var tags []ref.Tag
 	for _, t := range req.Tags {
-		// Erasures are judged by their signers, and a tag that exists already is not the caller's doing.
+		// An erasure is authorized by its own signer, and an existing tag is not written.
 		_, absent := r.Refs.Tag(ctx, t.Name)
 		if absent == nil || isErasure(t) || d.MayPush(k, string(t.Name), now) {
 			tags = append(tags, t)
@@ -54,8 +54,8 @@ func admitPusher(ctx context.Context, r *plumbing.Repository, req *exchange.Remo
 	return refused, nil
 }
 
-// turnedAway says why a Directory refuses a push, and what its owner can type about it.
-func turnedAway(d *directory.Directory, name string, k directory.Key, cause error) error {
+// pushDeniedError explains why d refuses a push, with a hint for the command that its owner can run.
+func pushDeniedError(d *directory.Directory, name string, k directory.Key, cause error) error {
 	owner := d.Owner.Name
 	record, isKnown := d.Record(k)
 	switch {
@@ -69,7 +69,7 @@ func turnedAway(d *directory.Directory, name string, k directory.Key, cause erro
 			fmt.Errorf("%w: your key is %s there", plumbing.ErrNotPermitted, record.State),
 			fmt.Sprintf("%s can give you another one: aergo directory rotate %s --key KEY --of origin", owner, record.Identity),
 		)
-	case errors.Is(cause, plumbing.ErrNoRepository): // somebody with the folder knows that it exists
+	case errors.Is(cause, plumbing.ErrNoRepository): // a user who can read the folder already knows that it exists
 		cause = fmt.Errorf("%w: nothing is granted to %s now", plumbing.ErrNotPermitted, record.Identity)
 	}
 	return hint.With(cause, fmt.Sprintf("ask %s to type: aergo share add %s", owner, record.Identity))
