@@ -32,6 +32,7 @@ func ReadAccepted(record, seal []byte, data [][]byte) (*Accepted, error) {
 	if len(data) != len(batch.Chunks) {
 		return nil, fmt.Errorf("batch %s: %w: %d chunks came, it has %d", a.Batch.ID.Short(), FaultChunk, len(data), len(batch.Chunks))
 	}
+
 	for i, ref := range batch.Chunks {
 		if object.Sum(data[i]) != ref.Hash {
 			return nil, fmt.Errorf("batch %s, chunk %d: %w: another one came", a.Batch.ID.Short(), i, FaultChunk)

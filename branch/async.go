@@ -35,7 +35,17 @@ func (l *Ledger) NewAhead(ctx context.Context, w store.Writer, p *Pending, head 
 	if err != nil {
 		return nil, err
 	}
-	a := &Ahead{ledger: l, fresh: chain.NewFreshChunks(w), pending: p, x: x, before: x.tree, sent: len(p.Closed), chunks: make(chan Batch), done: make(chan error, 1)}
+	a := &Ahead{
+		ledger:  l,
+		fresh:   chain.NewFreshChunks(w),
+		pending: p,
+		x:       x,
+		before:  x.tree,
+		sent:    len(p.Closed),
+		chunks:  make(chan Batch),
+		done:    make(chan error, 1),
+	}
+
 	x.chain.Objects = a.fresh
 	go func(first uint64) {
 		defer close(a.done)

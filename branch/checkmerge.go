@@ -25,6 +25,7 @@ func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Side
 		}
 		order = uint64(i + 1)
 	}
+
 	horizon, err := Horizon(p.Block)
 	if err != nil {
 		return nil, err
@@ -51,7 +52,8 @@ func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Side
 		for i := range found.Spans {
 			found.Spans[i].Order = order
 		}
-		p.reconciliation, all = found, slices.Concat(found.Spans, all[others:])
+		p.reconciliation = found
+		all = slices.Concat(found.Spans, all[others:])
 	}
 	if horizon != found.HorizonMillis {
 		return nil, fmt.Errorf("%w: its horizon is %d, and the law reads back to %d", FaultExtensionForm, horizon, found.HorizonMillis)
@@ -101,7 +103,8 @@ func checkSameTransactions(wanted, taken []Span) error {
 		}
 		delete(left, id)
 	}
-	if at := slices.IndexFunc(want, func(id TxID) bool { return left[id] }); at >= 0 {
+	at := slices.IndexFunc(want, func(id TxID) bool { return left[id] })
+	if at >= 0 {
 		return fmt.Errorf("%w: the merge decides nothing of transaction %s.%d", FaultUndecided, want[at].Batch.Short(), want[at].Index)
 	}
 	return fmt.Errorf("%w: the merge takes its transactions in another order than the source", FaultEntryForm)

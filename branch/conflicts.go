@@ -77,7 +77,9 @@ func watchedEffects(set *conflicts.Book, effects []execution.Effect) (out []exec
 		if !set.Watches(e.Key) {
 			continue
 		}
-		e.Key, e.Row, e.Fields = bytes.Clone(e.Key), bytes.Clone(e.Row), slices.Clone(e.Fields)
+		e.Key = bytes.Clone(e.Key)
+		e.Row = bytes.Clone(e.Row)
+		e.Fields = slices.Clone(e.Fields)
 		for i := range e.Fields {
 			e.Fields[i].Value = bytes.Clone(e.Fields[i].Value)
 		}
@@ -98,14 +100,18 @@ func (x *Executor) recordOutcome(span *Span, i int) {
 	if x.conflicts == nil || span.Merged && span.Decided || span.ruling(it.index) != nil {
 		return // the Merger has already written the records
 	}
-	switch id := (TxID{Batch: span.Batch.ID, Index: it.index}); {
+
+	id := TxID{Batch: span.Batch.ID, Index: it.index}
+	switch {
 	case d.verdict == object.VerdictDropped:
 		x.conflicts.Decide(id, cellmerge.GivenUp)
 	case d.exclusion != nil:
 		waits := conflicts.Standing{Decision: x.conflicts.Standing(id).Decision, IsAbsent: true}
 		if len(d.exclusion.Key) > 0 {
 			cell := s.conflictCells(i, d.exclusion)[0]
-			waits.Row, waits.Field, waits.EndsByEdit = cell.Key, cell.Field, !span.Merged
+			waits.Row = cell.Key
+			waits.Field = cell.Field
+			waits.EndsByEdit = !span.Merged
 		}
 		if !span.Replayed {
 			x.conflicts.SetStanding(id, waits)
@@ -113,6 +119,7 @@ func (x *Executor) recordOutcome(span *Span, i int) {
 	case span.Replayed:
 		x.conflicts.Decide(id, cellmerge.Done)
 	}
+
 	for j := range d.watched {
 		if it.tx.Kind == object.TransactionCall {
 			x.conflicts.Call(&d.watched[j])

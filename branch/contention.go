@@ -40,7 +40,8 @@ func countContention(ctx context.Context, in *feed, tree dtt.Tree, top, stageTra
 	s, counter, count := newStage(in.runtime, 1), contention.NewCounter(tree, top), 0
 	err := in.each(ctx, func(it *stageTx, declared []execution.Access) error {
 		s.add(*it, declared)
-		if count++; count%stageTransactions != 0 {
+		count++
+		if count%stageTransactions != 0 {
 			return nil
 		}
 		return s.flushTo(counter)
@@ -66,6 +67,7 @@ func (s *stage) flushTo(counter *contention.Counter) error {
 		r, ok := s.accessNamed(name)
 		return r.slot, ok
 	}
+
 	for _, sl := range s.table.all() {
 		described.Rows = append(described.Rows, contention.Row{Key: sl.key, IsContended: sl.contended()})
 	}
@@ -78,6 +80,7 @@ func (s *stage) flushTo(counter *contention.Counter) error {
 			accesses[i].Mode = execution.Write
 		}
 	}
+
 	for i := range s.txs {
 		described.Transactions[i] = contention.Transaction{Accesses: accesses[s.starts[i]:s.starts[i+1]], IsAlone: s.txs[i].alone}
 	}

@@ -32,8 +32,11 @@ func (l *Ledger) SignPending(w store.Writer, p *Pending, c Commitment, scope obj
 		}
 	}
 	record := unnamed.Batch
-	record.Lineage, record.Message, record.TimeMillis = l.Directory.Lineage, c.Message, c.Authored
-	record.Mark, record.Scope = c.Head.Mark(), scope
+	record.Lineage = l.Directory.Lineage
+	record.Message = c.Message
+	record.TimeMillis = c.Authored
+	record.Mark = c.Head.Mark()
+	record.Scope = scope
 	if c.IsByMerge {
 		record.Extensions = append(record.Extensions, object.Extension{ID: object.ExtensionMerge, Critical: true})
 	}
@@ -45,7 +48,9 @@ func (l *Ledger) SignPending(w store.Writer, p *Pending, c Commitment, scope obj
 //
 // A batch that may not enter, or that would make the Directory invalid, is skipped, and refused has an error
 // that wraps ErrInvalid at its index. If all are skipped, the zero Block is returned.
-func (l *Ledger) SealDirectory(ctx context.Context, w store.Writer, head Block, batches []Batch, now uint64, producer Signer) (block Block, refused []error, err error) {
+func (l *Ledger) SealDirectory(
+	ctx context.Context, w store.Writer, head Block, batches []Batch, now uint64, producer Signer,
+) (block Block, refused []error, err error) {
 	s := l.newDirectoryBuilder(ctx, w, head)
 	refused = make([]error, len(batches))
 	for i, batch := range batches {
@@ -58,6 +63,7 @@ func (l *Ledger) SealDirectory(ctx context.Context, w store.Writer, head Block, 
 	if len(s.spans) == 0 {
 		return Block{}, refused, nil
 	}
+
 	x := s.NewExecutor(w, After(head, now))
 	if err := x.Propose(ctx, s.spans); err != nil {
 		return Block{}, nil, err
@@ -79,7 +85,13 @@ func (l *Ledger) CheckDirectory(ctx context.Context, w store.Writer, head Block,
 func (l *Ledger) newDirectoryBuilder(ctx context.Context, w store.Writer, head Block) *directoryBuilder {
 	here := *l
 	here.Chain = Chain{Objects: w}
-	return &directoryBuilder{Ledger: &here, rehearsal: here.Rehearse(ctx, object.Hash{}, head), writer: w, root: head.Header.State, taken: map[object.Hash]bool{}}
+	return &directoryBuilder{
+		Ledger:    &here,
+		rehearsal: here.Rehearse(ctx, object.Hash{}, head),
+		writer:    w,
+		root:      head.Header.State,
+		taken:     map[object.Hash]bool{},
+	}
 }
 
 // directoryBuilder collects the batches for a block of the Directory.
@@ -104,6 +116,7 @@ func (s *directoryBuilder) addBatch(ctx context.Context, batch Batch, now uint64
 	case s.count+runset.Count(runs) > MaxDirectoryTransactions:
 		return fmt.Errorf("batch %s: %w: the block is full", batch.ID.Short(), FaultDirectorySize)
 	}
+
 	if err := s.rehearsal.checkAuthor(ctx, batch, now); err != nil {
 		return fmt.Errorf("batch %s: %w", batch.ID.Short(), err)
 	}
@@ -111,6 +124,7 @@ func (s *directoryBuilder) addBatch(ctx context.Context, batch Batch, now uint64
 	for _, run := range runs {
 		spans = append(spans, Span{Batch: batch, First: run.First, Count: run.Count})
 	}
+
 	x := s.NewExecutor(s.writer, After(s.rehearsal.head, now))
 	x.tree = state.New(x.nodes, s.root)
 	if err := x.Propose(ctx, spans); err != nil {
@@ -119,12 +133,16 @@ func (s *directoryBuilder) addBatch(ctx context.Context, batch Batch, now uint64
 	if err := checkNoneExcluded(x.Entries()); err != nil {
 		return err
 	}
+
 	if _, err := nextDelegate(ctx, s.Directory, s.Edition, x.next.TimeMillis(), x.State(), object.Identity{}); err != nil {
 		if FaultOf(err) != "" {
 			return fmt.Errorf("batch %s: %w: %w", batch.ID.Short(), ErrInvalid, err)
 		}
 		return err
 	}
-	s.root, s.spans, s.count, s.taken[batch.ID] = x.State().Root(), append(s.spans, spans...), s.count+runset.Count(runs), true
+	s.root = x.State().Root()
+	s.spans = append(s.spans, spans...)
+	s.count = s.count + runset.Count(runs)
+	s.taken[batch.ID] = true
 	return nil
 }

@@ -28,7 +28,8 @@ const MaxDirectoryTransactions = 1024
 
 // checkDirectoryHeader is checkProducer for a block of a Directory.
 func (l *Ledger) checkDirectoryHeader(ctx context.Context, p *preparedBlock) error {
-	if p.Parent.IsZero() || p.Directory != p.Parent || p.MergeMode != object.ModeExclude || slices.ContainsFunc(p.Extensions, isBranchOnly) {
+	if p.Parent.IsZero() || p.Directory != p.Parent || p.MergeMode != object.ModeExclude ||
+		slices.ContainsFunc(p.Extensions, isBranchOnly) {
 		return fmt.Errorf("%w: it has no branch, and is no block of a Directory", FaultDirectoryForm)
 	}
 	var err error
@@ -62,7 +63,8 @@ func (l *Ledger) checkFollowed(ctx context.Context, p *preparedBlock) error {
 			return err
 		}
 	}
-	return fmt.Errorf("%w: it absorbs what no block of a Directory does: only a clone's follows the one that it came from", FaultDirectoryForm)
+	return fmt.Errorf("%w: it absorbs what no block of a Directory does: only a clone's follows the one that it came from",
+		FaultDirectoryForm)
 }
 
 // FollowDirectory seals an empty block on head, the Directory's head, that absorbs source, a block of the
@@ -81,7 +83,8 @@ func isBranchOnly(e object.Extension) bool {
 
 // checkDirectory checks the body of a Directory block and the state after it.
 func (p *preparedBlock) checkDirectory(ctx context.Context, after state.Tree) error {
-	if n := p.body.Transactions(); n > MaxDirectoryTransactions {
+	n := p.body.Transactions()
+	if n > MaxDirectoryTransactions {
 		return fmt.Errorf("%w: a block of a Directory with %d transactions, at most %d", FaultDirectorySize, n, MaxDirectoryTransactions)
 	}
 	if err := checkNoneExcluded(p.body.Entries); err != nil {
@@ -103,7 +106,8 @@ func checkNoneExcluded(entries []object.Entry) error {
 	for _, e := range entries {
 		if len(e.Excluded) > 0 {
 			x := &e.Excluded[0]
-			return fmt.Errorf("%w: change %d of batch %s contradicts what was changed meanwhile: %s", FaultDirectoryConflict, x.Index, e.Batch.Short(), x.Reason)
+			return fmt.Errorf("%w: change %d of batch %s contradicts what was changed meanwhile: %s",
+				FaultDirectoryConflict, x.Index, e.Batch.Short(), x.Reason)
 		}
 	}
 	return nil
@@ -112,7 +116,9 @@ func checkNoneExcluded(entries []object.Entry) error {
 // nextDelegate checks after, the state of a Directory block of the given edition and time on top of d. It
 // returns the identity that the header must name as the next delegate: the owner in that state, or producer
 // if a network runs the repository, since consensus then picks the next producer.
-func nextDelegate(ctx context.Context, d *directory.Directory, edition, atMillis uint64, after state.Tree, producer object.Identity) (object.Identity, error) {
+func nextDelegate(
+	ctx context.Context, d *directory.Directory, edition, atMillis uint64, after state.Tree, producer object.Identity,
+) (object.Identity, error) {
 	view, err := directory.ReadView(ctx, after)
 	if err != nil {
 		return object.Identity{}, FaultDirectoryRows.Of(err)
@@ -152,6 +158,7 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 	if d.Permission(author, directory.AnyBranch, atMillis) >= directory.Admin {
 		return nil
 	}
+
 	isOwn := d.WritesOwn(author, atMillis)
 	if isOwn == nil {
 		return fmt.Errorf("%w: its author may not change the Directory", FaultDirectoryAuthor)
@@ -166,7 +173,8 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 			own = own && (isOwn(a.Key) || readsSchema(&a))
 		})
 		if !own {
-			return fmt.Errorf("%w: transaction %d touches what is not %s's own", FaultDirectoryAuthor, index, d.Holder(author, atMillis).Name)
+			return fmt.Errorf("%w: transaction %d touches what is not %s's own",
+				FaultDirectoryAuthor, index, d.Holder(author, atMillis).Name)
 		}
 		return nil
 	}))
@@ -183,12 +191,14 @@ func readsSchema(a *execution.Access) bool {
 // the transactions would make the Directory invalid.
 func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *Pending, c Commitment) (Block, Batch, error) {
 	if p.Count() > MaxDirectoryTransactions {
-		return Block{}, Batch{}, fmt.Errorf("directory: %w: %d changes at once, at most %d", FaultDirectorySize, p.Count(), MaxDirectoryTransactions)
+		return Block{}, Batch{}, fmt.Errorf("directory: %w: %d changes at once, at most %d",
+			FaultDirectorySize, p.Count(), MaxDirectoryTransactions)
 	}
 	x, err := l.runPending(ctx, p.atTime(c.Now), c.Head, w, c.Author.Identity)
 	if err != nil {
 		return Block{}, Batch{}, err
 	}
+
 	next, err := nextDelegate(ctx, l.Directory, l.Edition, x.next.TimeMillis(), x.State(), c.Sealer.Identity)
 	if err != nil {
 		return Block{}, Batch{}, err
@@ -197,6 +207,7 @@ func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *Pending
 	if err != nil {
 		return Block{}, Batch{}, err
 	}
+
 	if err := l.checkDirectoryAuthor(ctx, Chain{Objects: w}, l.Directory, batch, x.next.TimeMillis()); err != nil {
 		return Block{}, Batch{}, err
 	}

@@ -75,7 +75,8 @@ func (x *Executor) isWorthDiscovery() bool {
 	}
 	calls := 0
 	for i := range s.txs {
-		if it := &s.txs[i]; it.alone && it.tx.Kind == object.TransactionCall {
+		it := &s.txs[i]
+		if it.alone && it.tx.Kind == object.TransactionCall {
 			calls++
 		}
 	}
@@ -99,7 +100,8 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 	}
 	listed, note := x.relistStage(spans)
 	rows, err := accesslist.Run(ctx, x.pool, x.tree, len(s.txs), execute, note)
-	if *s = *listed; err != nil {
+	*s = *listed
+	if err != nil {
 		return err
 	}
 
@@ -125,8 +127,10 @@ func (x *Executor) discover(ctx context.Context, spans []Span) error {
 // read.
 func (x *Executor) relistStage(spans []Span) (*stage, func(i int, t *accesslist.Touched) error) {
 	s, listed := x.stage, *x.stage
-	listed.txs, listed.starts = make([]stageTx, 0, len(s.txs)), make([]uint32, 1, len(s.starts))
-	listed.accesses, listed.alone = make([]slotAccess, 0, 2*usualAccesses*len(s.txs)), 0
+	listed.txs = make([]stageTx, 0, len(s.txs))
+	listed.starts = make([]uint32, 1, len(s.starts))
+	listed.accesses = make([]slotAccess, 0, 2*usualAccesses*len(s.txs))
+	listed.alone = 0
 
 	var declared []execution.Access
 	return &listed, func(i int, t *accesslist.Touched) error {
@@ -134,10 +138,12 @@ func (x *Executor) relistStage(spans []Span) (*stage, func(i int, t *accesslist.
 		if it.runsCall(&spans[it.span]) && !it.changesDependency { // a list would hide the dependency from later transactions
 			it.list = x.discovered.Add(x.count+i, t)
 		}
-		if declared = declared[:0]; it.list == nil {
+		declared = declared[:0]
+		if it.list == nil {
 			listed.accesses = append(listed.accesses, s.accesses[s.starts[i]:s.starts[i+1]]...)
 		} else {
-			it.alone, it.prefixes = false, nil
+			it.alone = false
+			it.prefixes = nil
 			x.discovered.Declare(it.list, func(a execution.Access) { declared = append(declared, a) })
 		}
 		listed.add(it, declared)

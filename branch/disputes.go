@@ -38,7 +38,8 @@ func (s *stage) recordDisputes(disputes *conflictsv1.Book, span *Span, i int) {
 		}
 	case !span.Merged && !span.Batch.ByMerge() && (disputes.Count() > 0 || span.Replayed):
 		for _, at := range s.accesses[s.starts[i]:s.starts[i+1]] {
-			if k := s.slot(at.slot).key; len(k) > 0 && key.Kind(k[0]) == key.KindSystem {
+			k := s.slot(at.slot).key
+			if len(k) > 0 && key.Kind(k[0]) == key.KindSystem {
 				continue // system rows are derived from table rows, and have no conflicts
 			}
 			disputes.Touch(s.slot(at.slot).key, at.part, at.field, at.mode)
@@ -58,7 +59,8 @@ func (s *stage) conflictCells(i int, x *object.Exclusion) []conflictsv1.Cell {
 	}
 	var rules []conflictsv1.Cell
 	for _, r := range s.accesses[s.starts[i]:s.starts[i+1]] {
-		switch k := string(s.slot(r.slot).key); {
+		k := string(s.slot(r.slot).key)
+		switch {
 		case r.mode == execution.Read:
 		case k == at.Key:
 			return []conflictsv1.Cell{at}

@@ -38,7 +38,8 @@ func EditionOf(b Block) (uint64, error) {
 	case !editions.Of(edition).NamedInHeader:
 		return 0, fmt.Errorf("%w: it names edition 0, which a block has that names none", FaultEdition)
 	case edition > Edition:
-		return 0, FaultLater.Of(fmt.Errorf("%w: its rules are those of edition %d, this version knows them up to edition %d", object.ErrLater, edition, Edition))
+		return 0, FaultLater.Of(fmt.Errorf("%w: its rules are those of edition %d, this version knows them up to edition %d",
+			object.ErrLater, edition, Edition))
 	}
 	return edition, nil
 }
@@ -58,11 +59,13 @@ func (l *Ledger) EditionFor(parent, absorbed *Block) (uint64, error) {
 			return 0, atBlock(*b, err)
 		}
 		if b == absorbed && theirs > max(edition, l.Directory.Edition()) {
-			err := fmt.Errorf("%w: its rules are those of edition %d, and the delegates here know them up to edition %d", object.ErrLater, theirs, l.Directory.Edition())
+			err := fmt.Errorf("%w: its rules are those of edition %d, and the delegates here know them up to edition %d",
+				object.ErrLater, theirs, l.Directory.Edition())
 			return 0, atBlock(*b, FaultLater.Of(err))
 		}
 		if theirs > max(l.Edition, directory.AutomaticEdition) {
-			return 0, fmt.Errorf("block %s is of edition %d, and this repository of edition %d: %w", b.ID.Short(), theirs, l.Edition, ErrUpgrade)
+			return 0, fmt.Errorf("block %s is of edition %d, and this repository of edition %d: %w",
+				b.ID.Short(), theirs, l.Edition, ErrUpgrade)
 		}
 		edition = max(edition, theirs)
 	}
@@ -79,8 +82,10 @@ func (l *Ledger) RuntimeOf(edition uint64) Runtime {
 
 // useEdition makes the executor follow the rules of the given edition.
 func (x *Executor) useEdition(l *Ledger, edition uint64) {
-	x.edition, x.runtime = edition, l.RuntimeOf(edition)
-	x.stage.runtime, x.stage.rowBytes = x.runtime, rowBytesOf(edition)
+	x.edition = edition
+	x.runtime = l.RuntimeOf(edition)
+	x.stage.runtime = x.runtime
+	x.stage.rowBytes = rowBytesOf(edition)
 }
 
 // rowBytesOf returns the maximum size of a row in the given edition.
@@ -128,5 +133,6 @@ func (p *preparedBlock) checkDelegatesKnowEdition() error {
 			return err
 		}
 	}
-	return fmt.Errorf("%w: it is of edition %d, and its network's delegates know them up to edition %d", FaultEdition, edition, p.cited.Edition())
+	return fmt.Errorf("%w: it is of edition %d, and its network's delegates know them up to edition %d",
+		FaultEdition, edition, p.cited.Edition())
 }

@@ -39,7 +39,8 @@ type admittedBatch struct {
 // batchesOf returns the distinct batches of a body, and for each entry the index of its batch in ids.
 func batchesOf(body *object.Body) (ids []object.Hash, batchOf []int32) {
 	numbers := make(map[object.Hash]int32, len(body.Entries))
-	ids, batchOf = make([]object.Hash, 0, len(body.Entries)), make([]int32, len(body.Entries))
+	ids = make([]object.Hash, 0, len(body.Entries))
+	batchOf = make([]int32, len(body.Entries))
 	for i := range body.Entries {
 		id := body.Entries[i].Batch
 		n, known := numbers[id]
@@ -64,6 +65,7 @@ func (l *Ledger) checkEntries(ctx context.Context, p *preparedBlock) ([]Span, er
 	if p.parent != nil {
 		a.verdicts = l.AccountAt(*p.parent)
 	}
+
 	if err := a.load(ctx); err != nil {
 		return nil, err
 	}
@@ -99,12 +101,14 @@ func (a *admission) load(ctx context.Context) error {
 		}
 		a.admitted[i] = admittedBatch{Batch: batch, have: have[i]}
 	}
+
 	for _, order := range a.orders {
 		if order.Kind != object.OrderMerge {
 			byBatch, all := make(map[object.Hash][]object.Run, len(order.Items)), make([]object.Run, len(order.Items))
 			for i, item := range order.Items {
 				all[i] = object.Run{First: item.First, Count: item.Count}
-				if before := byBatch[item.Batch]; before != nil {
+				before := byBatch[item.Batch]
+				if before != nil {
 					byBatch[item.Batch] = append(before, all[i])
 				} else {
 					byBatch[item.Batch] = all[i : i+1 : i+1]
@@ -140,9 +144,11 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 	if len(runs) > 1 {
 		runs = runset.Sorted(runs)
 	}
-	if end := runset.End(runs[len(runs)-1]); end > batch.Count {
+	end := runset.End(runs[len(runs)-1])
+	if end > batch.Count {
 		return fmt.Errorf("%w: it has no transaction %d", FaultNoTransaction, end-1)
 	}
+
 	both := runs
 	if len(batch.taken) > 0 {
 		both = runset.Sorted(slices.Concat(runs, batch.taken))
@@ -150,6 +156,7 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 	if index, twice := runset.Overlap(both); twice {
 		return fmt.Errorf("%w: transaction %d is taken twice", FaultTwice, index)
 	}
+
 	batch.taken = both
 	if len(both) > 1 {
 		batch.taken = runset.Union(both)
@@ -157,9 +164,11 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 	if e.Order == 0 {
 		return a.admitDirect(ctx, batch, e, runs)
 	}
+
 	order := a.orders[e.Order-1]
 	allows := a.coveredByOrder(batch, e.Order)
-	if left := runset.SubtractSorted(runs, allows); len(left) > 0 {
+	left := runset.SubtractSorted(runs, allows)
+	if len(left) > 0 {
 		return fmt.Errorf("%w: transaction %d is not what the order to %s is about", FaultOrderItems, left[0].First, order.Kind)
 	}
 	switch order.Kind {
@@ -188,7 +197,8 @@ func (a *admission) coveredByOrder(batch *admittedBatch, number uint64) []object
 
 // checkUndecided fails if a transaction of runs has a verdict in have. Both must be ascending.
 func checkUndecided(runs, have []object.Run) error {
-	if open := runset.SubtractSorted(runs, have); runset.Count(open) != runset.Count(runs) {
+	open := runset.SubtractSorted(runs, have)
+	if runset.Count(open) != runset.Count(runs) {
 		index := runset.SubtractSorted(runs, open)[0].First
 		verdict, _ := runset.VerdictOf(have, index)
 		return fmt.Errorf("%w: transaction %d is %s here already", FaultDecided, index, verdict)
@@ -198,7 +208,8 @@ func checkUndecided(runs, have []object.Run) error {
 
 // checkExcluded fails unless have excludes every transaction of runs. Both must be ascending.
 func checkExcluded(runs, have []object.Run) error {
-	if left := runset.SubtractSorted(runs, runset.Only(have, object.VerdictExcluded)); len(left) > 0 {
+	left := runset.SubtractSorted(runs, runset.Only(have, object.VerdictExcluded))
+	if len(left) > 0 {
 		return fmt.Errorf("%w: transaction %d is not excluded here", FaultNotExcluded, left[0].First)
 	}
 	return nil
@@ -223,22 +234,27 @@ func (a *admission) admitUnmerged(batch *admittedBatch, e *object.Entry, order *
 	span := Span{Batch: batch.Batch, Order: e.Order}
 	drops := order != nil && order.Kind == object.OrderDrop
 	if order != nil {
-		span.Mode, span.Replayed = order.Mode, order.Kind == object.OrderReplay
+		span.Mode = order.Mode
+		span.Replayed = order.Kind == object.OrderReplay
 	}
 	if !drops && a.isRevoked(batch) {
 		return a.admitRevoked(span, e)
 	}
+
 	for _, run := range e.Runs {
 		if drops != (run.Verdict == object.VerdictDropped) {
 			return fmt.Errorf("%w: transaction %d is %s, and not by the order for it", FaultVerdictOrder, run.First, run.Verdict)
 		}
 		one := span
-		one.First, one.Count, one.Decided = run.First, run.Count, drops
+		one.First = run.First
+		one.Count = run.Count
+		one.Decided = drops
 		if drops {
 			one.Verdict = run.Verdict
 		}
 		a.add(one)
 	}
+
 	for i := range e.Excluded {
 		if e.Excluded[i].Reason == object.ReasonInherited {
 			return fmt.Errorf("%w: transaction %d is inherited without a merge", FaultInherited, e.Excluded[i].Index)
@@ -249,13 +265,16 @@ func (a *admission) admitUnmerged(batch *admittedBatch, e *object.Entry, order *
 
 // admitMerged adds the spans of an entry of a merge. Transactions that the source applied run again; those
 // that it excluded or dropped inherit that verdict. source holds the source's verdicts, ascending.
-func (a *admission) admitMerged(ctx context.Context, batch *admittedBatch, e *object.Entry, order *object.Order, source []object.Run) error {
+func (a *admission) admitMerged(
+	ctx context.Context, batch *admittedBatch, e *object.Entry, order *object.Order, source []object.Run,
+) error {
 	have := batch.have
 	if editions.Of(a.edition).CellMerge { // the merger says which are decided again; see reconcileAndCheck
 		have = nil
 	} else if editions.Of(a.edition).RevisitsExclusions { // excluded transactions may be decided again; see checkRetried
 		have = runset.Subtract(have, slices.Concat(runset.Only(have, object.VerdictExcluded), runset.Only(have, object.VerdictPartial)))
 	}
+
 	if err := checkUndecided(runset.Sorted(e.Runs), have); err != nil {
 		return err
 	}
@@ -287,7 +306,8 @@ func (a *admission) admitMerged(ctx context.Context, batch *admittedBatch, e *ob
 			case there.Verdict.Applied() && run.Verdict != object.VerdictDropped:
 				a.add(span)
 			default:
-				err = fmt.Errorf("%w: transaction %d is %s, and %s on the source", FaultVerdictSource, there.First, run.Verdict, there.Verdict)
+				err = fmt.Errorf("%w: transaction %d is %s, and %s on the source",
+					FaultVerdictSource, there.First, run.Verdict, there.Verdict)
 			}
 			if err != nil {
 				return err
@@ -303,7 +323,8 @@ func (a *admission) admitInherited(ctx context.Context, span Span, reasons []obj
 	for i := range reasons {
 		x := &reasons[i]
 		if x.Reason != object.ReasonInherited {
-			return fmt.Errorf("%w: transaction %d is excluded as %s, but was on the source already", FaultInheritedReason, x.Index, x.Reason)
+			return fmt.Errorf("%w: transaction %d is excluded as %s, but was on the source already",
+				FaultInheritedReason, x.Index, x.Reason)
 		}
 		by, err := a.exclusionsOf(ctx, x.Block)
 		if err != nil {
@@ -313,7 +334,11 @@ func (a *admission) admitInherited(ctx context.Context, span Span, reasons []obj
 			return fmt.Errorf("%w: block %s did not exclude transaction %d", FaultInheritedBlock, x.Block.Short(), x.Index)
 		}
 		one := span
-		one.First, one.Count, one.Decided, one.Verdict, one.Block = x.Index, 1, true, object.VerdictExcluded, x.Block
+		one.First = x.Index
+		one.Count = 1
+		one.Decided = true
+		one.Verdict = object.VerdictExcluded
+		one.Block = x.Block
 		a.add(one)
 	}
 	return nil
@@ -357,7 +382,8 @@ func (a *admission) admitRevokedRun(span Span, run object.Run, reasons []object.
 
 // exclusionsOf returns the transactions that a block excludes, with the reasons.
 func (a *admission) exclusionsOf(ctx context.Context, block object.Hash) (map[TxID]object.Reason, error) {
-	if known := a.exclusions[block]; known != nil {
+	known := a.exclusions[block]
+	if known != nil {
 		return known, nil
 	}
 	b, err := a.Ledger.Block(ctx, block)
@@ -383,7 +409,8 @@ func (a *admission) add(s Span) { a.spans = AppendSpan(a.spans, s) }
 
 // AppendSpan appends s to spans, or extends the last span in place if s continues it.
 func AppendSpan(spans []Span, s Span) []Span {
-	if n := len(spans); n > 0 && spans[n-1].GoesOn(&s) {
+	n := len(spans)
+	if n > 0 && spans[n-1].GoesOn(&s) {
 		spans[n-1].Count += s.Count
 		return spans
 	}
@@ -393,7 +420,8 @@ func AppendSpan(spans []Span, s Span) []Span {
 // IsContinuedBy reports whether next directly follows s in its batch and enters the block in the same way.
 func (s *Span) GoesOn(next *Span) bool {
 	return s.Batch.ID == next.Batch.ID && s.First+s.Count == next.First && s.Order == next.Order && s.Mode == next.Mode &&
-		s.Merged == next.Merged && s.Partly == next.Partly && s.Again == next.Again && s.Decided == next.Decided && s.Verdict == next.Verdict && s.Block == next.Block
+		s.Merged == next.Merged && s.Partly == next.Partly && s.Again == next.Again &&
+		s.Decided == next.Decided && s.Verdict == next.Verdict && s.Block == next.Block
 }
 
 // CountTransactions returns the number of transactions in spans. The counts are not verified, so the result
@@ -409,7 +437,8 @@ func CountOf(spans []Span) int {
 // ExcludeRevoked marks the spans whose author's key is revoked as excluded.
 func (l *Ledger) LeaveOut(spans []Span) {
 	for i := range spans {
-		if s := &spans[i]; !s.Decided && l.Directory.KeyState(s.Batch.Author.Key) == directory.Revoked {
+		s := &spans[i]
+		if !s.Decided && l.Directory.KeyState(s.Batch.Author.Key) == directory.Revoked {
 			s.Decided, s.Verdict = true, object.VerdictExcluded
 		}
 	}

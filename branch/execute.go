@@ -109,9 +109,19 @@ func (l *Ledger) NewExecutor(w store.Writer, next Next) *Executor {
 // executor may still be using.
 func (l *Ledger) newExecutor(chain Chain, w store.Writer, next Next, scratch *stage) *Executor {
 	x := &Executor{
-		next: next, chain: chain, pool: l.Workers, writer: w, stageTransactions: StageTransactions, cutTransactions: cutTransactions,
-		stage: scratch, marks: map[object.Hash]uint64{}, dependencies: map[string]execution.Premise{}, directory: l.Directory, discoveryCalls: discoveryCalls,
+		next:              next,
+		chain:             chain,
+		pool:              l.Workers,
+		writer:            w,
+		stageTransactions: StageTransactions,
+		cutTransactions:   cutTransactions,
+		stage:             scratch,
+		marks:             map[object.Hash]uint64{},
+		dependencies:      map[string]execution.Premise{},
+		directory:         l.Directory,
+		discoveryCalls:    discoveryCalls,
 	}
+
 	x.useEdition(l, l.Edition)
 	if l.Nodes == nil {
 		x.nodes = state.NewBriefCache(w, executorCacheBytes)
@@ -195,7 +205,9 @@ func ownTree(int) (*dtt.Tree, error) { return nil, nil }
 //
 // ranges, if not nil, supplies the transactions as they become available, in place of the chunks of spans.
 // treeFor returns the published tree of a stage, or nil to have one planned.
-func (x *Executor) run(ctx context.Context, spans []Span, ranges func() (chunkRange, bool, error), treeFor func(stage int) (*dtt.Tree, error)) error {
+func (x *Executor) run(
+	ctx context.Context, spans []Span, ranges func() (chunkRange, bool, error), treeFor func(stage int) (*dtt.Tree, error),
+) error {
 	s, stages := x.stage, 0
 	s.reset()
 	flush := func() error {
@@ -210,6 +222,7 @@ func (x *Executor) run(ctx context.Context, spans []Span, ranges func() (chunkRa
 		s.reset()
 		return err
 	}
+
 	if len(x.marks) == 0 {
 		x.marks = make(map[object.Hash]uint64, len(spans))
 	}
@@ -223,13 +236,19 @@ func (x *Executor) run(ctx context.Context, spans []Span, ranges func() (chunkRa
 	if x.declarer == nil { // declarations for the whole block are based on the state before it
 		x.declarer = DeclarerOver(ctx, x.runtime, x.tree, x.directory)
 	}
-	s.declarer, s.directory, s.conflicts, s.block = x.declarer, x.directory, x.conflicts, x.next.runtimeBlock()
+
+	s.declarer = x.declarer
+	s.directory = x.directory
+	s.conflicts = x.conflicts
+	s.block = x.next.runtimeBlock()
 	in := newFeed(x.chain, x.runtime, x.declarer, spans, x.pool.Workers())
-	in.lists, s.published = &x.published, &x.published
+	in.lists = &x.published
+	s.published = &x.published
 	if ranges != nil {
 		in.nextRange = ranges
 	}
 	defer in.drain()
+
 	left := CountOf(spans)
 	checksUnseen := x.resumed != nil && left >= minParallelTransactions // fewer run serially anyway
 	for {
@@ -280,6 +299,7 @@ func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) 
 	if err != nil {
 		return err
 	}
+
 	var tree dtt.Tree
 	if given == nil {
 		tree, err = x.planAndRun(ctx, spans, lists)
@@ -314,9 +334,11 @@ const claimedRowBytes = 4 << 10
 func (x *Executor) planAndRun(ctx context.Context, spans []Span, lists *dtt.Lists) (dtt.Tree, error) {
 	s := x.stage
 	tree := x.planner.Build(lists, nil, x.options)
-	if path := tree.CriticalPath(nil); int(path) < x.cutTransactions || int(path) < len(s.txs)/4 {
+	path := tree.CriticalPath(nil)
+	if int(path) < x.cutTransactions || int(path) < len(s.txs)/4 {
 		return tree, x.runTree(ctx, spans, tree, 0)
 	}
+
 	offset := x.count % x.stageTransactions
 	s.classifyChanges(0, len(s.txs))
 	options := x.options
@@ -327,6 +349,7 @@ func (x *Executor) planAndRun(ctx context.Context, spans []Span, lists *dtt.List
 		_, err := s.nameOfUnit(u, offset)
 		return err == nil
 	}
+
 	cut := x.planner.Checkpoint(tree, lists, nil, options)
 	if cut.Cuts() == 0 {
 		return tree, x.runTree(ctx, spans, tree, 0)
@@ -359,7 +382,8 @@ func (x *Executor) recordResults(spans []Span, tree dtt.Tree) error {
 	for i := range s.txs {
 		it, d := &s.txs[i], &s.results[i]
 		if it.list != nil && x.hasDisputes() {
-			return fmt.Errorf("access lists: %w: transaction %s has one while disputes of edition 1 are open", FaultAccess, s.txName(spans, i))
+			return fmt.Errorf("access lists: %w: transaction %s has one while disputes of edition 1 are open",
+				FaultAccess, s.txName(spans, i))
 		}
 		receipt := object.Receipt{Verdict: d.verdict, Cost: d.cost}
 		if d.resultHash != nil {
@@ -368,7 +392,8 @@ func (x *Executor) recordResults(spans []Span, tree dtt.Tree) error {
 		x.receipts.Add(1, receipt)
 		span := &spans[it.span]
 		e := x.entryFor(span.Batch.ID, span.Order)
-		if n := len(e.Runs); n > 0 && e.Runs[n-1].First+e.Runs[n-1].Count == it.index && e.Runs[n-1].Verdict == d.verdict {
+		n := len(e.Runs)
+		if n > 0 && e.Runs[n-1].First+e.Runs[n-1].Count == it.index && e.Runs[n-1].Verdict == d.verdict {
 			e.Runs[n-1].Count++
 		} else {
 			e.Runs = append(e.Runs, object.Run{First: it.index, Count: 1, Verdict: d.verdict})
@@ -386,7 +411,8 @@ func (x *Executor) recordResults(spans []Span, tree dtt.Tree) error {
 
 // entryFor returns the last entry if it has the given batch and order, and otherwise appends a new one.
 func (x *Executor) entryFor(batch object.Hash, order uint64) *object.Entry {
-	if n := len(x.entries); n > 0 && x.entries[n-1].Batch == batch && x.entries[n-1].Order == order {
+	n := len(x.entries)
+	if n > 0 && x.entries[n-1].Batch == batch && x.entries[n-1].Order == order {
 		return &x.entries[n-1]
 	}
 	x.entries = append(x.entries, object.Entry{Batch: batch, Order: order})

@@ -57,7 +57,15 @@ const portionTransactions = 512
 const usualAccesses = 8
 
 func newFeed(chain Chain, runtime Runtime, touches execution.Declarer, spans []Span, workers int) *feed {
-	return &feed{chain: chain, runtime: runtime, declarer: touches, lists: &accesslist.Lists{}, spans: spans, nextRange: chunkRanges(spans), workers: workers}
+	return &feed{
+		chain:     chain,
+		runtime:   runtime,
+		declarer:  touches,
+		lists:     &accesslist.Lists{},
+		spans:     spans,
+		nextRange: chunkRanges(spans),
+		workers:   workers,
+	}
 }
 
 // chunkRanges returns an iterator over the parts of chunks that the spans cover, in block order.
@@ -76,7 +84,14 @@ func chunkRanges(spans []Span) func() (chunkRange, bool, error) {
 				start += s.Batch.Chunks[chunk].Count
 				chunk++
 				if first, last := max(s.First, from), min(end, start); first < last {
-					return chunkRange{span: span, batch: s.Batch, chunk: at, first: first, skip: first - from, count: last - first}, true, nil
+					return chunkRange{
+						span:  span,
+						batch: s.Batch,
+						chunk: at,
+						first: first,
+						skip:  first - from,
+						count: last - first,
+					}, true, nil
 				}
 			}
 		}
@@ -87,7 +102,8 @@ func chunkRanges(spans []Span) func() (chunkRange, bool, error) {
 // next returns the next portion, or nil after the last. The portion is valid until the next call.
 func (f *feed) next(ctx context.Context) (*portion, error) {
 	if f.last != nil {
-		f.free, f.last = append(f.free, f.last), nil
+		f.free = append(f.free, f.last)
+		f.last = nil
 	}
 	for len(f.ahead) < f.workers+1 {
 		p, err := f.newPortion()
@@ -110,6 +126,7 @@ func (f *feed) next(ctx context.Context) (*portion, error) {
 	if len(f.ahead) == 0 {
 		return nil, nil
 	}
+
 	p := f.ahead[0]
 	f.ahead = slices.Delete(f.ahead, 0, 1)
 	if p.done == nil {
@@ -138,10 +155,13 @@ func (f *feed) drain() {
 // newPortion assigns the next chunk ranges to an unread portion. It returns nil if none are left.
 func (f *feed) newPortion() (*portion, error) {
 	p := &portion{}
-	if n := len(f.free); n > 0 {
+	n := len(f.free)
+	if n > 0 {
 		p, f.free = f.free[n-1], f.free[:n-1]
-		p.ranges, p.done = p.ranges[:0], nil
+		p.ranges = p.ranges[:0]
+		p.done = nil
 	}
+
 	for p.first = f.assigned; f.assigned-p.first < portionTransactions; {
 		next, ok, err := f.nextRange()
 		if err != nil {
@@ -169,7 +189,9 @@ func (p *portion) read(ctx context.Context, f *feed) {
 	for _, piece := range p.ranges {
 		n += piece.count
 	}
-	p.txs, p.ends = slices.Grow(p.txs[:0], int(n)), slices.Grow(p.ends[:0], int(n))
+
+	p.txs = slices.Grow(p.txs[:0], int(n))
+	p.ends = slices.Grow(p.ends[:0], int(n))
 	p.accesses = slices.Grow(p.accesses[:0], usualAccesses*int(n))
 	keys := p.keys[:0]
 	defer func() { p.keys = keys[:0] }()
@@ -188,15 +210,18 @@ func (p *portion) read(ctx context.Context, f *feed) {
 		}
 		p.accesses = append(p.accesses, a)
 	}
+
 	for _, at := range p.ranges {
-		if ref := at.batch.Chunks[at.chunk]; chunk == nil || ref.Hash != last || ref.Count != uint64(len(chunk.Transactions)) {
+		ref := at.batch.Chunks[at.chunk]
+		if chunk == nil || ref.Hash != last || ref.Count != uint64(len(chunk.Transactions)) {
 			if chunk, p.err = f.chain.Chunk(ctx, at.batch, at.chunk); p.err != nil {
 				return
 			}
 			last = ref.Hash
 			// Small batches mostly have the same dictionary.
 			if dict == nil || !slices.Equal(names, chunk.Names) {
-				names, dict = chunk.Names, f.runtime.Prepare(chunk.Names)
+				names = chunk.Names
+				dict = f.runtime.Prepare(chunk.Names)
 			}
 		}
 		for i := range at.count {
@@ -216,7 +241,8 @@ func (f *feed) declare(it *stageTx, take func(execution.Access)) error {
 	span := &f.spans[it.span]
 	switch {
 	case it.list != nil && !it.runsCall(span):
-		return fmt.Errorf("access lists: %w: transaction %s.%d has one, and is no call that runs", FaultAccess, span.Batch.ID.Short(), it.index)
+		return fmt.Errorf("access lists: %w: transaction %s.%d has one, and is no call that runs",
+			FaultAccess, span.Batch.ID.Short(), it.index)
 	case it.list != nil:
 		f.lists.Declare(it.list, take)
 		return nil

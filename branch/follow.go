@@ -21,9 +21,11 @@ func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree)
 	if err != nil {
 		return err
 	}
-	if beyond := x.published.From(published.Len()); len(beyond) > 0 {
+	beyond := x.published.From(published.Len())
+	if len(beyond) > 0 {
 		return fmt.Errorf("access lists: %w: one is of transaction %d, the block has %d", FaultAccess, beyond[0].Place, published.Len())
 	}
+
 	x.publishedCount = published.Len()
 	err = x.run(ctx, spans, nil, func(stage int) (*dtt.Tree, error) {
 		if stage >= len(stages) {
@@ -77,6 +79,7 @@ func (x *Executor) runPublishedTree(ctx context.Context, spans []Span, lists *dt
 	if err := x.checkTree(spans, lists, tree, 0); err != nil {
 		return err
 	}
+
 	s := x.stage
 	if !s.anyMayOverflow() {
 		return x.runTree(ctx, spans, tree, 0)
@@ -108,7 +111,8 @@ func seriesOf(t dtt.Tree) []dtt.Node {
 // from in the stage.
 func (x *Executor) checkTree(spans []Span, lists *dtt.Lists, tree dtt.Tree, from int) error {
 	err := x.checker.Check(lists, tree)
-	if conflict := new(dtt.ConflictError); errors.As(err, &conflict) && conflict.First >= 0 {
+	conflict := new(dtt.ConflictError)
+	if errors.As(err, &conflict) && conflict.First >= 0 {
 		s := x.stage
 		return fmt.Errorf("tree: %w: transactions %s and %s run side by side: %w", FaultTreeConflict,
 			s.txName(spans, from+conflict.First), s.txName(spans, from+conflict.Second), dtt.ErrConflict)

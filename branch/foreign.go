@@ -61,7 +61,8 @@ func (l *Ledger) CheckForeign(ctx context.Context, common []ancestry.Block, alon
 			return err
 		}
 	}
-	for _, at := range slices.SortedFunc(maps.Values(alone), func(a, b ancestry.Block) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }) {
+	byTime := func(a, b ancestry.Block) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }
+	for _, at := range slices.SortedFunc(maps.Values(alone), byTime) {
 		b, home, err := l.loadWithForkDirectory(ctx, at.ID)
 		if err != nil {
 			return err
@@ -100,7 +101,8 @@ func (l *Ledger) checkFork(ctx context.Context, id object.Hash, foreign map[obje
 		if home == nil {
 			break
 		}
-		chain, id = append(chain, b), b.Parent
+		chain = append(chain, b)
+		id = b.Parent
 	}
 	for _, b := range slices.Backward(chain) {
 		foreign[b.ID] = true

@@ -19,11 +19,13 @@ func (l *Ledger) checkHeader(ctx context.Context, p *preparedBlock) error {
 		return err
 	}
 	if b.Lineage != l.Directory.Lineage {
-		return fmt.Errorf("%w: %w: lineage %s, this repository is of %s", FaultLineage, ErrForeign, b.Lineage.Short(), l.Directory.Lineage.Short())
+		return fmt.Errorf("%w: %w: lineage %s, this repository is of %s",
+			FaultLineage, ErrForeign, b.Lineage.Short(), l.Directory.Lineage.Short())
 	}
 	if b.Slot != 0 || len(b.Consensus) != 0 {
 		return fmt.Errorf("%w: it uses what a repository of one delegate does not", FaultReserved)
 	}
+
 	if err := CheckAccess(b); err != nil {
 		return err
 	}
@@ -33,6 +35,7 @@ func (l *Ledger) checkHeader(ctx context.Context, p *preparedBlock) error {
 	if err := l.checkProducer(ctx, p); err != nil {
 		return err
 	}
+
 	if err := l.addSignature(ctx, p.signatures, key.DomainBlock, b.Producer, b.ID); err != nil {
 		return err
 	}
@@ -54,6 +57,7 @@ func (l *Ledger) checkHeader(ctx context.Context, p *preparedBlock) error {
 	if b.Parent.IsZero() {
 		return p.checkDelegatesKnowEdition()
 	}
+
 	parent, err := l.Block(ctx, b.Parent)
 	if err != nil {
 		return err
@@ -64,6 +68,7 @@ func (l *Ledger) checkHeader(ctx context.Context, p *preparedBlock) error {
 	if b.Branch.IsZero() != parent.Branch.IsZero() {
 		return fmt.Errorf("%w: one of it and its parent is a block of a Directory", FaultParent)
 	}
+
 	p.parent = &parent
 	if err := p.checkDelegatesKnowEdition(); err != nil {
 		return err
@@ -95,7 +100,8 @@ func (l *Ledger) checkProducer(ctx context.Context, p *preparedBlock) error {
 		return fmt.Errorf("%w: producer %x may not make blocks here", FaultProducer, p.Producer.Key[:4])
 	}
 	if l.Directory.Answers(p.cited.Genesis) != nil {
-		if want := directory.Delegates(p.Producer); p.Delegates != want || p.NextDelegates != want {
+		want := directory.Delegates(p.Producer)
+		if p.Delegates != want || p.NextDelegates != want {
 			return fmt.Errorf("%w: its delegates are not its producer", FaultDelegates)
 		}
 	}
@@ -128,7 +134,8 @@ func (l *Ledger) checkCitation(ctx context.Context, p *preparedBlock) error {
 	}
 	follows, err := p.cited.Follows(ctx, l.Objects, before)
 	if err == nil && !follows {
-		err = fmt.Errorf("%w: it cites the Directory at height %d, its parent at height %d", FaultCitationBack, p.cited.Height, before.Height)
+		err = fmt.Errorf("%w: it cites the Directory at height %d, its parent at height %d",
+			FaultCitationBack, p.cited.Height, before.Height)
 	}
 	return err
 }

@@ -120,7 +120,8 @@ func (x *Executor) proposeAt(ctx context.Context, part Batch, offset uint64) err
 func joinEntries(entries []object.Entry) []object.Entry {
 	out := entries[:0]
 	for _, e := range entries {
-		if n := len(out); n > 0 && out[n-1].Batch == e.Batch && out[n-1].Order == e.Order {
+		n := len(out)
+		if n > 0 && out[n-1].Batch == e.Batch && out[n-1].Order == e.Order {
 			out[n-1].Runs = runset.Join(append(out[n-1].Runs, e.Runs...))
 			out[n-1].Excluded = append(out[n-1].Excluded, e.Excluded...)
 			continue

@@ -77,31 +77,42 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 		}
 		return nil
 	}
+
 	h.out.Reset()
 	h.out.HasDeltas = false
 	var seen execution.View = &h.view
 	by := txContext{directory: s.directory, author: authorOf(&span.Batch), block: s.block}
-	h.view, h.exclusive = view{stage: s, space: at, declared: s.accesses[s.starts[i]:s.starts[i+1]], ctx: ctx, prefixes: it.prefixes, txContext: by}, nil
+	h.view = view{stage: s, space: at, declared: s.accesses[s.starts[i]:s.starts[i+1]], ctx: ctx, prefixes: it.prefixes, txContext: by}
+	h.exclusive = nil
 	apply := (*stage).apply
 	switch {
 	case h.discovery.View != nil:
 		h.discovery.txContext = by
-		seen, apply = &h.discovery, (*stage).applyDiscovered
+		seen = &h.discovery
+		apply = (*stage).applyDiscovered
 	case it.alone:
 		h.exclusive = &exclusiveView{ctx: ctx, stage: s, txContext: by}
 		seen = h.exclusive
 	}
+
 	if err := s.runtime.Run(it.tx, it.dict, seen, span.mergeContext(it.index, &h.merging), &h.out); err != nil {
 		return err
 	}
-	d.cost, d.hasDeltas, d.isTimed = h.out.CostUnits, h.out.HasDeltas, h.out.Timed
+	d.cost = h.out.CostUnits
+	d.hasDeltas = h.out.HasDeltas
+	d.isTimed = h.out.Timed
 	if len(h.out.Effects) > 0 {
 		if err := apply(s, h); err != nil {
 			return err
 		}
 	}
-	d.verdict, d.exclusion, d.resultHash, d.watched = h.out.Verdict, h.out.Exclusion, nil, watchedEffects(s.conflicts, h.out.Effects)
-	if output := h.out.Told(); output != nil {
+
+	d.verdict = h.out.Verdict
+	d.exclusion = h.out.Exclusion
+	d.resultHash = nil
+	d.watched = watchedEffects(s.conflicts, h.out.Effects)
+	output := h.out.Told()
+	if output != nil {
 		hash := object.Sum(output.Encode())
 		d.resultHash = &hash
 	}
@@ -136,6 +147,7 @@ func (s *stage) apply(h *workerState) error {
 		}
 		h.ids = append(h.ids, id)
 	}
+
 	// Parallel transactions may change different fields of one row. The locks make each row update atomic,
 	// and are taken in slot order to avoid deadlock. The tree ensures that the order of updates does not
 	// matter.
@@ -150,7 +162,8 @@ func (s *stage) apply(h *workerState) error {
 			s.cell(at, id).mu.Unlock()
 		}
 	}()
-	h.after, h.cells = h.after[:0], h.cells[:0]
+	h.after = h.after[:0]
+	h.cells = h.cells[:0]
 	for i, id := range h.ids {
 		c, e := s.cell(at, id), &h.out.Effects[i]
 		row, exists, err := applyEffect(s.runtime, c.row, c.exists, e)
@@ -161,8 +174,10 @@ func (s *stage) apply(h *workerState) error {
 		if err != nil {
 			return err
 		}
-		h.after, h.cells = append(h.after, dirtyrows.Row{Data: row, Exists: exists}), append(h.cells, c)
+		h.after = append(h.after, dirtyrows.Row{Data: row, Exists: exists})
+		h.cells = append(h.cells, c)
 	}
+
 	for i, c := range h.cells {
 		c.row, c.exists = h.after[i].Data, h.after[i].Exists
 	}

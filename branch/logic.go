@@ -78,6 +78,7 @@ func (l *Ledger) Found(ctx context.Context, w store.Writer, parent Block, f Foun
 	if err := ready.Close(); err != nil {
 		return Block{}, err
 	}
+
 	if edition, err := l.EditionFor(&parent, nil); err != nil || logic.Language != 0 && !editions.Of(edition).LogicLanguages {
 		return Block{}, errors.Join(err, fmt.Errorf("merge logic %q: %w: edition 0 does not know its language", logic.Name, ErrNoLogic))
 	}

@@ -112,7 +112,8 @@ func formatTime(millis uint64) string {
 func formatDuration(millis uint64) string {
 	const minute, hour, day = 60, 60 * 60, 24 * 60 * 60
 
-	switch seconds := (millis-1)/1000 + 1; {
+	seconds := (millis-1)/1000 + 1
+	switch {
 	case seconds >= 2*day:
 		return fmt.Sprintf("%d days", (seconds+day/2)/day)
 	case seconds >= 2*hour:

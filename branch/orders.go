@@ -132,6 +132,7 @@ func (l *Ledger) checkBatchRecord(ctx context.Context, batch Batch, edition uint
 	if editions.Of(edition).BatchExtensions {
 		known = append(known, object.ExtensionValues, object.ExtensionMerge)
 	}
+
 	if id, found := object.UnknownCritical(batch.Extensions, known...); found {
 		return fmt.Errorf("%w: critical extension %d is unknown to this version", FaultBatchExtension, id)
 	}

@@ -44,13 +44,15 @@ func (d *Overlay) Over(c *dirtyrows.Rows) *Overlay {
 // WithAuthor sets the signer of subsequent transactions, zero if not known yet, and the Directory that
 // identifies the signer.
 func (d *Overlay) By(author [object.PublicSize]byte, known *directory.Directory) *Overlay {
-	d.directory, d.author = known, author
+	d.directory = known
+	d.author = author
 	return d
 }
 
 // WithBlock sets the block in which subsequent transactions run. Without it, calls see no height or time.
 func (d *Overlay) In(next Next) *Overlay {
-	d.next, d.block = next, next.runtimeBlock()
+	d.next = next
+	d.block = next.runtimeBlock()
 	return d
 }
 

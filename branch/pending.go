@@ -122,14 +122,17 @@ func (l *Ledger) runPending(ctx context.Context, p *Pending, head Block, w store
 			return nil, err
 		}
 	}
+
 	done := p.Done
-	if p.Base != head.ID || !(&txContext{directory: l.Directory, author: author.Key}).Administers() || p.Calls != nil && p.Calls.Directory != l.Directory.ID {
+	if p.Base != head.ID || !(&txContext{directory: l.Directory, author: author.Key}).Administers() ||
+		p.Calls != nil && p.Calls.Directory != l.Directory.ID {
 		done = Done{}
 	}
 	x := l.NewExecutor(w, p.Next(head))
 	x.resume(done, batch)
 	x.isTimed = p.IsTimed && done.Count > 0
-	if left := batch.Count - done.Count; left > 0 {
+	left := batch.Count - done.Count
+	if left > 0 {
 		if err := x.Propose(ctx, []Span{{Batch: batch, First: done.Count, Count: left}}); err != nil {
 			return nil, err
 		}
@@ -167,7 +170,8 @@ func (x *Executor) checkAllApplied() error {
 
 // storeResult stores the result of x, which has executed all pending transactions.
 func (p *Pending) storeResult(x *Executor, l *Ledger) error {
-	p.Done, p.IsTimed = x.pendingResult(), x.isTimed
+	p.Done = x.pendingResult()
+	p.IsTimed = x.isTimed
 	if p.Calls != nil {
 		p.Calls = &Callers{p.Calls.Key, l.Directory.ID}
 	}
@@ -219,8 +223,10 @@ func (x *Executor) resume(d Done, batch Batch) {
 	}
 	x.tree = state.New(x.nodes, d.State)
 	x.resumed.stored = x.tree
-	x.count, x.isOpaque = int(d.Count), d.IsOpaque
-	x.stageTrees, x.discovered = []dtt.Tree{d.Tree}, accesslist.ListsOf(d.Access)
+	x.count = int(d.Count)
+	x.isOpaque = d.IsOpaque
+	x.stageTrees = []dtt.Tree{d.Tree}
+	x.discovered = accesslist.ListsOf(d.Access)
 	x.receipts.Runs = append(x.receipts.Runs, d.Receipts.Runs...)
 	x.entries = []object.Entry{{Runs: append([]object.Run(nil), d.Runs...)}}
 }
@@ -229,7 +235,8 @@ func (x *Executor) resume(d Done, batch Batch) {
 func (x *Executor) setBatchID(batch Batch, order uint64) {
 	for i := range x.entries {
 		if x.entries[i].Batch.IsZero() {
-			x.entries[i].Batch, x.entries[i].Order = batch.ID, order
+			x.entries[i].Batch = batch.ID
+			x.entries[i].Order = order
 		}
 	}
 	delete(x.marks, object.Hash{})
@@ -314,14 +321,19 @@ func (l *Ledger) Commit(ctx context.Context, w store.Writer, p *Pending, c Commi
 	if err != nil {
 		return Block{}, Batch{}, err
 	}
+
 	unnamed, _ := p.unsignedBatch()
 	mark := c.Head.Mark()
 	record := unnamed.Batch
-	record.Lineage, record.Message, record.TimeMillis, record.Mark = l.Directory.Lineage, c.Message, c.Authored, mark
+	record.Lineage = l.Directory.Lineage
+	record.Message = c.Message
+	record.TimeMillis = c.Authored
+	record.Mark = mark
 	batch, err := PutBatch(w, record, c.Author)
 	if err != nil {
 		return Block{}, Batch{}, err
 	}
+
 	d := Draft{Branch: c.Branch, Run: x}
 	order := uint64(0)
 	if !l.Directory.MayWrite(c.Author.Identity.Key, x.next.TimeMillis()) && batch.Count > 0 {
@@ -332,7 +344,8 @@ func (l *Ledger) Commit(ctx context.Context, w store.Writer, p *Pending, c Commi
 		if err != nil {
 			return Block{}, Batch{}, err
 		}
-		d.Orders, order = []object.Hash{id}, 1
+		d.Orders = []object.Hash{id}
+		order = 1
 	}
 	x.setBatchID(batch, order)
 	block, err := l.Seal(ctx, w, d, c.Sealer)

@@ -43,7 +43,8 @@ func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Recon
 	if editions.Of(edition).CellMerge && edition != l.Edition {
 		// A clone in progress has no edition yet, and the Merger must try calls with the block's runtime.
 		later := *l
-		later.Edition, later.Runtime = edition, l.RuntimeOf(edition)
+		later.Edition = edition
+		later.Runtime = l.RuntimeOf(edition)
 		l = &later
 	}
 	return l.Mergers(edition).Reconcile(ctx, l, m)

@@ -49,7 +49,8 @@ func (l *Ledger) Rehearse(ctx context.Context, branch object.Hash, head Block) *
 
 // CheckSteps returns a *StepsError if the calls of the last batch alone exceed the step limit of a block.
 func (r *Rehearsal) CheckSteps() error {
-	if limit := r.ledger.Directory.Limits().BlockSteps; editions.Of(r.ledger.Edition).StepLimits && r.steps > limit {
+	limit := r.ledger.Directory.Limits().BlockSteps
+	if editions.Of(r.ledger.Edition).StepLimits && r.steps > limit {
 		return &StepsError{Steps: r.steps, Limit: limit}
 	}
 	return nil
@@ -90,6 +91,7 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 			return nil, err
 		}
 	}
+
 	open := undecidedRuns(batch, have)
 	if len(open) == 0 {
 		return nil, nil
@@ -98,6 +100,7 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 	if scope.IsZero() {
 		scope = l.Directory.Genesis
 	}
+
 	if err := MayEnter(batch, scope, r.head.Height+1); err != nil {
 		return nil, err
 	}
@@ -108,6 +111,7 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 	if at, ok := r.marks[batch.Mark]; ok {
 		blocks[at.ID] = at
 	}
+
 	if err := l.checkBatchRecord(ctx, batch, l.Edition, blocks); err != nil {
 		return nil, fmt.Errorf("batch %s: %w", batch.ID.Short(), err)
 	}
@@ -159,13 +163,17 @@ func undecidedRuns(batch Batch, have []object.Run) []object.Run {
 
 // Run executes the ascending runs which of batch, on top of all earlier batches. chunks are the batch's
 // chunks, and now is the time to assume for the block. After an error the rehearsal must be discarded.
-func (r *Rehearsal) Run(batch Batch, chunks []*object.Chunk, which []object.Run, now uint64) (verdicts []object.Run, excluded []object.Exclusion, err error) {
+func (r *Rehearsal) Run(
+	batch Batch, chunks []*object.Chunk, which []object.Run, now uint64,
+) (verdicts []object.Run, excluded []object.Exclusion, err error) {
 	r.overlay.By(batch.Author.Key, r.ledger.Directory).In(After(r.head, now))
 	trace := &dirtyrows.Trace{}
 	if runset.Count(which) == batch.Count {
 		r.traces[batch.ID] = trace
 	}
-	r.steps, r.overlay.trace = 0, trace
+
+	r.steps = 0
+	r.overlay.trace = trace
 	defer func() { r.overlay.trace = nil }()
 
 	first := uint64(0)

@@ -139,7 +139,8 @@ func (s *Span) mergeContext(index uint64, m *execution.Merging) *execution.Mergi
 		return nil
 	}
 	*m = execution.Merging{IsMoved: isMoved, Ruling: s.ruling(index), Settled: s.Settled, TimeMillis: s.Batch.TimeMillis}
-	if r := s.Resolving; r != nil {
+	r := s.Resolving
+	if r != nil {
 		m.Resolver = r.Logic
 		m.Sides = r.sides[TxID{Batch: s.Batch.ID, Index: index}]
 		m.Author = r.Author(&s.Batch)
@@ -167,6 +168,7 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 			merged = append(merged, spans[i])
 		}
 	}
+
 	contested, err := l.contestedRows(ctx, from.Target, from.Grounds, merged)
 	if err != nil || len(contested) == 0 {
 		return err
@@ -177,6 +179,7 @@ func (l *Ledger) findSides(ctx context.Context, r *Resolving, from Resolve, span
 			return err
 		}
 	}
+
 	for _, base := range from.Grounds {
 		overlay := NewOverlay(ctx, l.Runtime, l.State(base)).In(from.Next)
 		err := l.eachDeclared(ctx, merged, func(it *stageTx, _ []execution.Access) error {
@@ -217,7 +220,8 @@ func (l *Ledger) contestedRows(ctx context.Context, target Block, bases []Block,
 	written := map[string]bool{}
 	err := l.eachDeclared(ctx, merged, func(_ *stageTx, declared []execution.Access) error {
 		for i := range declared {
-			if a := &declared[i]; a.Mode == execution.Write && !written[string(a.Key)] {
+			a := &declared[i]
+			if a.Mode == execution.Write && !written[string(a.Key)] {
 				written[string(a.Key)] = true
 			}
 		}
@@ -226,6 +230,7 @@ func (l *Ledger) contestedRows(ctx context.Context, target Block, bases []Block,
 	if err != nil {
 		return nil, err
 	}
+
 	var keys [][]byte
 	for _, k := range slices.Sorted(maps.Keys(written)) {
 		keys = append(keys, []byte(k))
@@ -234,6 +239,7 @@ func (l *Ledger) contestedRows(ctx context.Context, target Block, bases []Block,
 	if err != nil {
 		return nil, err
 	}
+
 	out := map[string]bool{}
 	for _, base := range bases {
 		before, err := l.State(base).GetAll(ctx, keys, l.Workers.Workers())
@@ -252,7 +258,9 @@ func (l *Ledger) contestedRows(ctx context.Context, target Block, bases []Block,
 // LastChanges finds when the target last changed each field of the contested rows, going by the times of the
 // batches that it has applied and the source has not seen. It stores them in times by row and field; the
 // empty field name stands for the whole row.
-func (l *Ledger) LastChanges(ctx context.Context, target, source Block, contested map[string]bool, times map[string]map[string]uint64) error {
+func (l *Ledger) LastChanges(
+	ctx context.Context, target, source Block, contested map[string]bool, times map[string]map[string]uint64,
+) error {
 	var spans []Span
 	err := Missing(ctx, l.Account(source), l.Account(target), func(e AccountEntry) error {
 		batch, err := l.Batch(ctx, e.Batch)
@@ -270,7 +278,8 @@ func (l *Ledger) LastChanges(ctx context.Context, target, source Block, conteste
 		at := spans[it.span].Batch.TimeMillis
 		for i := range declared {
 			a := &declared[i]
-			if a.Mode == execution.Read || a.Part == execution.PartExistence || !contested[string(a.Key)] || a.Part == execution.PartRow && a.Mode == execution.Delta {
+			if a.Mode == execution.Read || a.Part == execution.PartExistence || !contested[string(a.Key)] ||
+				a.Part == execution.PartRow && a.Mode == execution.Delta {
 				continue
 			}
 			row := times[string(a.Key)]

@@ -44,12 +44,15 @@ type Runtime interface {
 
 // WithNames adapts fn to ChunkReader.Transactions. fn receives the prepared dictionary instead of the chunk;
 // the dictionary is prepared once per chunk. The returned function is not safe for concurrent use.
-func WithNames(runtime Runtime, fn func(index uint64, tx *object.Transaction, dict any) error) func(uint64, *object.Transaction, *object.Chunk) error {
+func WithNames(
+	runtime Runtime, fn func(index uint64, tx *object.Transaction, dict any) error,
+) func(uint64, *object.Transaction, *object.Chunk) error {
 	var last *object.Chunk
 	var dict any
 	return func(index uint64, tx *object.Transaction, chunk *object.Chunk) error {
 		if chunk != last {
-			last, dict = chunk, runtime.Prepare(chunk.Names)
+			last = chunk
+			dict = runtime.Prepare(chunk.Names)
 		}
 		return fn(index, tx, dict)
 	}

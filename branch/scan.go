@@ -127,7 +127,9 @@ func (s *txContext) Member(name string) (execution.Member, bool) {
 	m := execution.Member{IsTimed: who.Since != 0 || who.Until != 0}
 	may, counts := who.At(s.block.TimeMillis)
 	if counts {
-		m.Key, m.Roles, m.Permission = who.Key, who.Roles, may.String()
+		m.Key = who.Key
+		m.Roles = who.Roles
+		m.Permission = may.String()
 	}
 	return m, counts
 }

@@ -86,10 +86,18 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 		return Block{}, err
 	}
 	h := &object.Header{
-		Lineage: l.Directory.Lineage, Branch: d.Branch, Directory: l.Directory.ID, Height: x.next.Height(), TimeMillis: x.next.TimeMillis(),
-		MergeMode: d.Mode, Resolver: d.Resolver, Extensions: withEdition(d.Extensions, edition),
-		Producer: producer.Identity, Delegates: directory.Delegates(producer.Identity), NextDelegates: directory.Delegates(producer.Identity),
-		State: x.State().Root(),
+		Lineage:       l.Directory.Lineage,
+		Branch:        d.Branch,
+		Directory:     l.Directory.ID,
+		Height:        x.next.Height(),
+		TimeMillis:    x.next.TimeMillis(),
+		MergeMode:     d.Mode,
+		Resolver:      d.Resolver,
+		Extensions:    withEdition(d.Extensions, edition),
+		Producer:      producer.Identity,
+		Delegates:     directory.Delegates(producer.Identity),
+		NextDelegates: directory.Delegates(producer.Identity),
+		State:         x.State().Root(),
 	}
 	if x.isOpaque { // this extension has the highest ID, so the list stays sorted
 		h.Extensions = append(h.Extensions, object.Extension{ID: object.ExtensionOpaque, Critical: true})
@@ -97,13 +105,16 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 	if d.Branch.IsZero() {
 		h.NextDelegates = directory.Delegates(d.next)
 	}
+
 	base := state.EmptyRoot()
 	if parent != nil {
-		h.Parent, base = parent.ID, parent.Header.Account
+		h.Parent = parent.ID
+		base = parent.Header.Account
 	}
 	if absorbed != nil {
 		h.Absorbed = absorbed.ID
 	}
+
 	verdicts, err := x.Account(ctx, base)
 	if err != nil {
 		return Block{}, err
@@ -123,7 +134,9 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 			return Block{}, err
 		}
 	}
-	if lists := x.Access(); lists != nil {
+
+	lists := x.Access()
+	if lists != nil {
 		if h.Access, err = putLarge(w, object.KindAccess, lists.Encode()); err != nil {
 			return Block{}, err
 		}
@@ -220,7 +233,10 @@ func PutBatch(w store.Writer, b *object.Batch, author Signer) (Batch, error) {
 
 // SignBatch signs a batch in the name of its author, and returns its record and the seal.
 func SignBatch(b *object.Batch, author Signer) (batch Batch, record []byte, seal key.Signature, err error) {
-	err = cmp.Or(CheckText("message", b.Message, object.MaxMessageBytes), CheckText("author's name", author.Identity.Name, object.MaxNameBytes))
+	err = cmp.Or(
+		CheckText("message", b.Message, object.MaxMessageBytes),
+		CheckText("author's name", author.Identity.Name, object.MaxNameBytes),
+	)
 	if err != nil {
 		return Batch{}, nil, seal, err
 	}

@@ -11,19 +11,23 @@ import (
 // attaches the resulting settlement to the spans. base is the state before the block.
 func SettleSpans(ctx context.Context, c Chain, runtime Runtime, base state.Tree, spans []Span, workers int) error {
 	settler := runtime.Settle()
-	if err := EachMerged(ctx, c, runtime, spans, func(_ *Span, _ uint64, tx *object.Transaction, dict any) { settler.Count(tx, dict) }); err != nil {
+	count := func(_ *Span, _ uint64, tx *object.Transaction, dict any) { settler.Count(tx, dict) }
+	if err := EachMerged(ctx, c, runtime, spans, count); err != nil {
 		return err
 	}
 	if !settler.Repeats() {
 		return nil
 	}
-	if err := EachMerged(ctx, c, runtime, spans, func(_ *Span, _ uint64, tx *object.Transaction, dict any) { settler.Observe(tx, dict) }); err != nil {
+
+	observe := func(_ *Span, _ uint64, tx *object.Transaction, dict any) { settler.Observe(tx, dict) }
+	if err := EachMerged(ctx, c, runtime, spans, observe); err != nil {
 		return err
 	}
 	keys := settler.Keys()
 	if len(keys) == 0 {
 		return nil
 	}
+
 	rows, err := base.GetAll(ctx, keys, workers)
 	if err != nil {
 		return err
@@ -52,7 +56,8 @@ func EachMerged(ctx context.Context, c Chain, runtime Runtime, spans []Span,
 
 	chunks := ChunkReader{Chain: c}
 	for i := range spans {
-		if span = &spans[i]; !span.RunsMerged() {
+		span = &spans[i]
+		if !span.RunsMerged() {
 			continue
 		}
 		if err := chunks.Transactions(ctx, span.Batch, span.First, span.Count, each); err != nil {

@@ -35,7 +35,8 @@ func (s *signatureBatch) start(ctx context.Context, workers int) {
 // wait waits for the verification. The error names the first bad signature, in the order of addition.
 func (s *signatureBatch) wait() error {
 	err := <-s.done
-	if bad := new(key.BatchError); errors.As(err, &bad) {
+	bad := new(key.BatchError)
+	if errors.As(err, &bad) {
 		return fmt.Errorf("%w: %s: %w", SignatureFault(bad.Domain), bad.ID.Short(), err)
 	}
 	return err

@@ -124,10 +124,18 @@ func (t *slotTable) add(k []byte) {
 		t.slots = append(t.slots, &t.fresh[0])
 		t.fresh = t.fresh[1:]
 	}
+
 	sl := t.slots[t.count]
 	sl.key = append(sl.key[:0], k...)
-	sl.before, sl.row, sl.existed, sl.exists = nil, nil, false, false
-	sl.written, sl.shared, sl.claimed, sl.lastTx, sl.touches = false, false, false, -1, 0
+	sl.before = nil
+	sl.row = nil
+	sl.existed = false
+	sl.exists = false
+	sl.written = false
+	sl.shared = false
+	sl.claimed = false
+	sl.lastTx = -1
+	sl.touches = 0
 	sl.growth.Reset()
 	t.count++
 }

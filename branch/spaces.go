@@ -44,7 +44,8 @@ func (s *stage) cell(at dtt.Space, id uint32) *cell {
 	if sl.claimed {
 		for at != 0 {
 			in := &s.spaces[at]
-			if c := in.find(id); c != nil {
+			c := in.find(id)
+			if c != nil {
 				return c
 			}
 			at = in.outer
@@ -190,10 +191,12 @@ func (c checkpointer) Install(at, outer dtt.Space, claims []dtt.Claim) error {
 	in.copies = make([]rowCopy, 0, len(claims))
 	for _, claim := range claims {
 		id := c.unitInfo[claim.Unit].slot
-		if there := in.find(id); there == nil {
+		there := in.find(id)
+		if there == nil {
 			in.copies = append(in.copies, rowCopy{slot: id})
 			fresh := in.find(id)
-			if fresh.exists = len(claim.Value) > 0; fresh.exists {
+			fresh.exists = len(claim.Value) > 0
+			if fresh.exists {
 				fresh.row = claim.Value
 			}
 		} else if !bytes.Equal(there.row, claim.Value) {

@@ -88,7 +88,13 @@ type stage struct {
 }
 
 func newStage(runtime Runtime, workers int) *stage {
-	s := &stage{runtime: runtime, table: newSlotTable(), units: map[unitKey]dtt.Unit{}, workers: make([]workerState, workers), rowBytes: state.MaxValueBytes}
+	s := &stage{
+		runtime:  runtime,
+		table:    newSlotTable(),
+		units:    map[unitKey]dtt.Unit{},
+		workers:  make([]workerState, workers),
+		rowBytes: state.MaxValueBytes,
+	}
 	s.reset()
 	return s
 }
@@ -97,11 +103,15 @@ func (s *stage) reset() {
 	clear(s.txs)
 	clear(s.results)
 	clear(s.units)
-	s.unitInfo, s.spaces = s.unitInfo[:0], s.spaces[:0]
-	s.txs, s.results = s.txs[:0], s.results[:0]
-	s.starts, s.accesses = append(s.starts[:0], 0), s.accesses[:0]
+	s.unitInfo = s.unitInfo[:0]
+	s.spaces = s.spaces[:0]
+	s.txs = s.txs[:0]
+	s.results = s.results[:0]
+	s.starts = append(s.starts[:0], 0)
+	s.accesses = s.accesses[:0]
 	s.table.reset()
-	s.lastKey, s.alone = nil, 0
+	s.lastKey = nil
+	s.alone = 0
 	clear(s.prefixes)
 	s.prefixLengths = s.prefixLengths[:0]
 }
@@ -145,7 +155,8 @@ func (s *stage) addAccess(a *execution.Access) {
 		s.lastKey = s.slot(s.lastSlot).key
 	}
 	sl := s.slot(s.lastSlot)
-	if tx := int32(len(s.txs)); sl.lastTx != tx {
+	tx := int32(len(s.txs))
+	if sl.lastTx != tx {
 		sl.lastTx = tx
 		sl.touches++
 	}
@@ -183,7 +194,8 @@ func (s *stage) sortSlots(workers int) [][]byte {
 	keys := make([][]byte, s.table.count)
 	s.sorted = s.sorted[:0]
 	for i, sl := range s.table.all() {
-		keys[i], s.sorted = sl.key, append(s.sorted, uint32(i))
+		keys[i] = sl.key
+		s.sorted = append(s.sorted, uint32(i))
 	}
 	if slices.IsSortedFunc(keys, bytes.Compare) {
 		return keys
@@ -283,6 +295,7 @@ func (s *stage) overflowLists(first, count int) (*dtt.Lists, error) {
 			return nil, err
 		}
 	}
+
 	s.builder.Reset()
 	for i := first; i < first+count; i++ {
 		s.builder.Begin()

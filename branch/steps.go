@@ -50,7 +50,9 @@ func (l *Ledger) Steps(ctx context.Context, b Block) (uint64, error) {
 
 // sumSteps adds up the costs of the calls in entries. If after is not nil, it is called after each entry with
 // the entry's batch and the sum so far.
-func sumSteps(ctx context.Context, c Chain, entries []object.Entry, receipts *object.Receipts, after func(batch object.Hash, steps uint64)) (steps uint64, err error) {
+func sumSteps(
+	ctx context.Context, c Chain, entries []object.Entry, receipts *object.Receipts, after func(batch object.Hash, steps uint64),
+) (steps uint64, err error) {
 	left, used := receipts.Runs, uint64(0) // used counts the transactions consumed from left[0]
 	add := func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {
 		if len(left) == 0 {
@@ -59,7 +61,8 @@ func sumSteps(ctx context.Context, c Chain, entries []object.Entry, receipts *ob
 		if tx.Kind == object.TransactionCall {
 			steps += left[0].Receipt.Cost
 		}
-		if used++; used == left[0].Count {
+		used++
+		if used == left[0].Count {
 			left, used = left[1:], 0
 		}
 		return nil
@@ -107,7 +110,8 @@ func (x *Executor) checkSteps(ctx context.Context, c Chain) error {
 			many.Batch = batch
 		}
 	})
-	if many.Steps = steps; err == nil && steps > limit {
+	many.Steps = steps
+	if err == nil && steps > limit {
 		return many
 	}
 	return err
@@ -116,7 +120,8 @@ func (x *Executor) checkSteps(ctx context.Context, c Chain) error {
 // validateSteps is checkSteps for a validator: exceeding the limit is a fault of the block.
 func (x *Executor) validateSteps(ctx context.Context, c Chain) error {
 	err := x.checkSteps(ctx, c)
-	if many := new(StepsError); errors.As(err, &many) {
+	many := new(StepsError)
+	if errors.As(err, &many) {
 		return fmt.Errorf("%w: its calls take %d steps, and its Directory allows %d", FaultSteps, many.Steps, many.Limit)
 	}
 	return err

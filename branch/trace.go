@@ -30,6 +30,7 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 	if err := p.signatures.wait(); err != nil {
 		return err
 	}
+
 	spans, err := l.checkEntries(ctx, p)
 	if err != nil {
 		return err
@@ -58,7 +59,7 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(Traced) error) erro
 }
 
 func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn func(Traced) error) error {
-	return l.Transactions(ctx, span.Batch, span.First, span.Count, WithNames(overlay.runtime, func(index uint64, tx *object.Transaction, dict any) error {
+	trace := func(index uint64, tx *object.Transaction, dict any) error {
 		out := &execution.Outcome{}
 		if err := overlay.run(tx, dict, span.mergeContext(index, &execution.Merging{}), out); err != nil {
 			return fmt.Errorf("transaction %s.%d: %w", span.Batch.ID.Short(), index, err)
@@ -74,7 +75,8 @@ func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn
 		}
 		overlay.commitEffects(out)
 		return fn(t)
-	}))
+	}
+	return l.Transactions(ctx, span.Batch, span.First, span.Count, WithNames(overlay.runtime, trace))
 }
 
 func rowOrNil(row []byte, exists bool) []byte {

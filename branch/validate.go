@@ -108,6 +108,7 @@ func (l *Ledger) AcceptAll(ctx context.Context, w store.Writer, next func() (Blo
 			cancel()
 		}
 	}
+
 	cancel()
 	if err != nil {
 		return err
@@ -164,6 +165,7 @@ func (l *Ledger) prepare(ctx context.Context, b Block) (*preparedBlock, error) {
 	if p.orders, err = l.checkOrders(ctx, p); err != nil {
 		return nil, err
 	}
+
 	ids, batchOf := batchesOf(p.body)
 	p.batchOf = batchOf
 	if p.batches, err = l.loadBatches(ctx, ids, p.edition, p.signatures); err != nil {
@@ -193,8 +195,8 @@ func (l *Ledger) finishValidation(ctx context.Context, p *preparedBlock, executo
 			err = l.execute(ctx, x, p, spans)
 		}
 	}
-	if bad := p.signatures.wait(); bad != nil {
-		return bad
+	if err := p.signatures.wait(); err != nil {
+		return err
 	}
 	return err
 }
@@ -202,12 +204,24 @@ func (l *Ledger) finishValidation(ctx context.Context, p *preparedBlock, executo
 // prepareMerge repeats the analysis that the producer made before running the block's merge or replay, if it
 // has one. It returns the spans to run and the resolver session, which may be nil. base is the state before
 // the block, and nodes reads other states.
-func (l *Ledger) prepareMerge(ctx context.Context, p *preparedBlock, base state.Tree, nodes state.NodeReader, spans []Span) ([]Span, *Resolving, error) {
+func (l *Ledger) prepareMerge(
+	ctx context.Context, p *preparedBlock, base state.Tree, nodes state.NodeReader, spans []Span,
+) ([]Span, *Resolving, error) {
 	resolving, err := l.prepareResolver(ctx, p, base, spans)
 	if err != nil || !editions.Of(p.edition).ComparesStates || p.parent == nil {
 		return spans, resolving, err
 	}
-	m := Sides{Next: p.next(), Target: *p.parent, Source: *p.parent, Mode: p.MergeMode, Spans: spans, Resolving: resolving, Nodes: nodes, Directory: p.cited}
+
+	m := Sides{
+		Next:      p.next(),
+		Target:    *p.parent,
+		Source:    *p.parent,
+		Mode:      p.MergeMode,
+		Spans:     spans,
+		Resolving: resolving,
+		Nodes:     nodes,
+		Directory: p.cited,
+	}
 	if p.isMerge() {
 		m.Source, err = l.mergeSource(ctx, p)
 	}
@@ -246,7 +260,8 @@ func checkRetried(want, spans []Span) error {
 		}
 	}
 	for id := range open {
-		return fmt.Errorf("%w: the source has decided what transaction %s.%d was excluded for, and the merge leaves it out", FaultUndecided, id.Batch.Short(), id.Index)
+		return fmt.Errorf("%w: the source has decided what transaction %s.%d was excluded for, and the merge leaves it out",
+			FaultUndecided, id.Batch.Short(), id.Index)
 	}
 	return nil
 }
@@ -265,6 +280,7 @@ func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base sta
 	if p.parent == nil {
 		return nil, fmt.Errorf("%w: a first block merges nothing", FaultResolver)
 	}
+
 	logic, err := l.MergeLogic(ctx, *p.parent, p.Branch)
 	switch {
 	case err != nil:
@@ -274,6 +290,7 @@ func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base sta
 	case logic.Hash() != p.Resolver:
 		return nil, fmt.Errorf("%w: it merges by resolver %s, its branch has %s", FaultResolver, p.Resolver.Short(), logic.Hash().Short())
 	}
+
 	source, err := l.mergeSource(ctx, p)
 	if err != nil {
 		return nil, err
@@ -282,8 +299,16 @@ func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base sta
 	if err != nil {
 		return nil, err
 	}
+
 	owner := p.cited.OwnerFor(p.Producer, p.edition)
-	return l.PrepareResolving(ctx, Resolve{Next: p.next(), Logic: logic, Owner: owner, Target: *p.parent, Source: source, Grounds: bases}, spans)
+	return l.PrepareResolving(ctx, Resolve{
+		Next:    p.next(),
+		Logic:   logic,
+		Owner:   owner,
+		Target:  *p.parent,
+		Source:  source,
+		Grounds: bases,
+	}, spans)
 }
 
 // mergeSource returns the source head of the block's merge order.
@@ -308,6 +333,7 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *preparedBlock, spa
 	if p.parent != nil {
 		parentVerdicts = p.parent.Header.Account
 	}
+
 	f, err := l.checkFounding(p)
 	if err != nil {
 		return err
@@ -317,6 +343,7 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *preparedBlock, spa
 			return err
 		}
 	}
+
 	spans, resolving, err := l.prepareMerge(ctx, p, x.State(), x.Nodes(l.Objects), spans)
 	if errors.Is(err, execution.ErrResolver) && editions.Of(p.edition).CellMerge {
 		return fmt.Errorf("%w: %w", FaultLogic, err)
@@ -345,6 +372,7 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *preparedBlock, spa
 		}
 		return err
 	}
+
 	if err := l.compareResults(ctx, p.Block, p.body, x, after); err != nil || !p.Branch.IsZero() {
 		return err
 	}
@@ -368,6 +396,7 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 	if got := x.State().Root(); got != b.Header.State && got != l.Erased.Now().InPlaceOf(b.Header.State) {
 		return fmt.Errorf("%w: state root is %s, execution gives %s", FaultStateRoot, b.Header.State.Short(), got.Short())
 	}
+
 	pieces, err := object.Split(object.KindReceipts, x.Receipts().Encode())
 	if err != nil {
 		return err
@@ -375,6 +404,7 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 	if got := pieces[len(pieces)-1].Hash; got != b.Receipts && !erased {
 		return fmt.Errorf("%w: receipts are %s, execution gives %s", FaultReceipts, b.Receipts.Short(), got.Short())
 	}
+
 	if err := cmp.Or(made.err, checkOpaque(b, x.isOpaque), x.validateSteps(ctx, l.Chain)); err != nil {
 		return err
 	}
@@ -384,12 +414,14 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 	if b.Absorbed.IsZero() || b.Branch.IsZero() { // a Directory takes no transactions from the Directory that it follows
 		return nil
 	}
+
 	source, err := l.Block(ctx, b.Absorbed)
 	if err != nil {
 		return err
 	}
 	return Missing(ctx, made.tree, l.Account(source), func(e AccountEntry) error {
-		return fmt.Errorf("%w: it absorbs %s but decides nothing of transaction %s.%d", FaultUndecided, source.ID.Short(), e.Batch.Short(), e.Runs[0].First)
+		return fmt.Errorf("%w: it absorbs %s but decides nothing of transaction %s.%d",
+			FaultUndecided, source.ID.Short(), e.Batch.Short(), e.Runs[0].First)
 	})
 }
 
@@ -402,15 +434,18 @@ func compareBodies(want, got *object.Body) error {
 		w, g := &want.Entries[i], &got.Entries[i]
 		for j := range w.Runs {
 			if j >= len(g.Runs) || w.Runs[j] != g.Runs[j] {
-				return fmt.Errorf("%w: transaction %s.%d: its verdict is not what execution gives", FaultVerdict, w.Batch.Short(), w.Runs[j].First)
+				return fmt.Errorf("%w: transaction %s.%d: its verdict is not what execution gives",
+					FaultVerdict, w.Batch.Short(), w.Runs[j].First)
 			}
 		}
 		for j := range w.Excluded {
 			if j >= len(g.Excluded) || !sameExclusion(&w.Excluded[j], &g.Excluded[j]) {
-				return fmt.Errorf("%w: transaction %s.%d: it is not excluded for the reason given", FaultExclusion, w.Batch.Short(), w.Excluded[j].Index)
+				return fmt.Errorf("%w: transaction %s.%d: it is not excluded for the reason given",
+					FaultExclusion, w.Batch.Short(), w.Excluded[j].Index)
 			}
 		}
 	}
+
 	if wantHash, gotHash := object.Sum(want.Encode()), object.Sum(got.Encode()); wantHash != gotHash {
 		return fmt.Errorf("%w: its entries are not in the form that execution gives", FaultEntryForm)
 	}

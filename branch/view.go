@@ -174,6 +174,7 @@ func (v *view) writableSlot(e *execution.Effect) (uint32, error) {
 	if !v.declares(id, execution.PartRow, "", execution.Delta) {
 		return 0, undeclared(e.Key, "row")
 	}
+
 	for i := range e.Fields {
 		f := &e.Fields[i]
 		need := execution.Delta

@@ -10,7 +10,9 @@ import (
 
 // findBases returns the best common ancestors of two heads, latest first, and the blocks that only the source
 // has.
-func findBases(ctx context.Context, c branch.Chain, target, source branch.Block) (bases []branch.Block, sourceOnly map[object.Hash]ancestry.Block, err error) {
+func findBases(
+	ctx context.Context, c branch.Chain, target, source branch.Block,
+) (bases []branch.Block, sourceOnly map[object.Hash]ancestry.Block, err error) {
 	common, sourceOnly, err := ancestry.Common(ctx, c.Node, ancestry.Head{Block: target.Node()}, ancestry.Head{Block: source.Node()})
 	for _, b := range common {
 		at, err := c.Block(ctx, b.ID)

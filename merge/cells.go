@@ -46,6 +46,7 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 	if (p.hasBase(p.Target) || p.hasBase(p.Source)) && len(found.Spans)+len(found.Edits)+len(found.Carried) == 0 {
 		return errDecided
 	}
+
 	if err := m.checkScopes(found.Spans); err != nil {
 		return err
 	}
@@ -63,7 +64,9 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 	if sides.Source.ID == sides.Target.ID { // a replay, whose target may not be committed yet
 		reader.Objects = m.writer
 	}
-	sides.Next, sides.Nodes, sides.Directory = x.Next(), x.Nodes(reader.Objects), reader.Directory
+	sides.Next = x.Next()
+	sides.Nodes = x.Nodes(reader.Objects)
+	sides.Directory = reader.Directory
 
 	joins := joinWatcher{runtime: m.ledger.Runtime}
 	sides.OnListJoin = joins.observe

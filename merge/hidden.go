@@ -81,6 +81,7 @@ func (d *columnDrop) findConflict(ctx context.Context, before []byte) (*SchemaCo
 	if !isDropped(theirs, d.field.Field) {
 		return nil, nil
 	}
+
 	row, err := d.findEdit(ctx)
 	if err != nil || row == nil {
 		return nil, err

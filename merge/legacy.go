@@ -22,6 +22,7 @@ func (m *orderBuilder) mergeLegacy(ctx context.Context, p *Plan) error {
 	for i := range spans {
 		spans[i].Mode = m.Mode
 	}
+
 	l.LeaveOut(spans)
 
 	if !editions.Of(l.Edition).ComparesStates {
@@ -58,7 +59,9 @@ func (m *orderBuilder) mergeLegacy(ctx context.Context, p *Plan) error {
 
 // reconcileEdition1 compares the two sides by the rules of edition 1, and returns the spans to run. It fails
 // with ErrNothing if the block would add nothing to the target.
-func (m *orderBuilder) reconcileEdition1(ctx context.Context, p *Plan, spans []branch.Span, resolving *branch.Resolving) ([]branch.Span, *branch.Reconciled, error) {
+func (m *orderBuilder) reconcileEdition1(
+	ctx context.Context, p *Plan, spans []branch.Span, resolving *branch.Resolving,
+) ([]branch.Span, *branch.Reconciled, error) {
 	l, x := m.ledger, m.draft.Run
 	found, err := l.Reconcile(ctx, l.Edition, branch.Sides{
 		Next: x.Next(), Target: p.Target, Source: p.Source, Mode: m.Mode, Spans: spans, Resolving: resolving, Nodes: x.Nodes(l.Objects),
@@ -66,6 +69,7 @@ func (m *orderBuilder) reconcileEdition1(ctx context.Context, p *Plan, spans []b
 	if err != nil {
 		return nil, nil, err
 	}
+
 	for i := range found.Again {
 		found.Again[i].Mode = m.Mode
 	}

@@ -52,27 +52,33 @@ func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source
 	if err != nil {
 		return nil, err
 	}
+
 	p.Overruled = disputed.overruled
 	if len(sourceOnly) == 0 {
 		// The source is an ancestor of the target. From edition 1 on, a merge can still bring in transactions
 		// that the source applied and the target excluded. Edition 1 tries that once per source, and later
 		// editions at every merge.
-		if p.UpToDate = !editions.Of(edition).RevisitsExclusions || len(p.Overruled) == 0; !p.UpToDate && !editions.Of(edition).RetriesWaiting {
+		canRetry := editions.Of(edition).RevisitsExclusions && len(p.Overruled) > 0
+		p.UpToDate = !canRetry
+		if canRetry && !editions.Of(edition).RetriesWaiting {
 			p.UpToDate, err = hasMerged(ctx, c, target, source)
 		}
 		return p, err
 	}
+
 	g := spanCollector{
 		chain: c, plan: p, missing: map[object.Hash][]object.Run{}, needed: map[object.Hash][]object.Run{},
 		counted: map[object.Hash][]object.Run{}, loaded: map[object.Hash]branch.Batch{},
 	}
 	err = branch.Missing(ctx, c.Account(target), c.Account(source), func(e branch.AccountEntry) error {
-		g.missing[e.Batch], g.needed[e.Batch] = e.Runs, e.Runs
+		g.missing[e.Batch] = e.Runs
+		g.needed[e.Batch] = e.Runs
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	for _, e := range p.Overruled {
 		g.missing[e.Batch] = slices.Concat(g.missing[e.Batch], e.Runs)
 	}
@@ -80,10 +86,12 @@ func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source
 		p.FastForward = !disputed.any || editions.Of(edition).CellMerge
 		// Excluded transactions can still come in if the source has resolved their conflicts.
 		mayDecide := editions.Of(edition).RevisitsExclusions
-		if p.UpToDate = disputed.any && len(g.needed) == 0 && !mayDecide; p.UpToDate {
+		p.UpToDate = disputed.any && len(g.needed) == 0 && !mayDecide
+		if p.UpToDate {
 			return p, nil
 		}
 	}
+
 	if err := g.walkBack(ctx, sourceOnly); err != nil {
 		return nil, err
 	}
@@ -139,8 +147,10 @@ func (g *spanCollector) walkBack(ctx context.Context, sourceOnly map[object.Hash
 		}
 		b = parent
 	}
+
 	for batch := range g.needed {
-		return fmt.Errorf("block %s: %w: its account decides batch %s, which none of its blocks took", g.plan.Source.ID.Short(), branch.FaultAccountRoot, batch.Short())
+		return fmt.Errorf("block %s: %w: its account decides batch %s, which none of its blocks took",
+			g.plan.Source.ID.Short(), branch.FaultAccountRoot, batch.Short())
 	}
 	return nil
 }
@@ -159,6 +169,7 @@ func (g *spanCollector) visitBlock(ctx context.Context, b branch.Block, only boo
 		}
 		merges[1+i] = o.Kind == object.OrderMerge
 	}
+
 	for i := len(body.Entries) - 1; i >= 0; i-- {
 		e := &body.Entries[i]
 		if runset.Count(runset.Union(e.Runs)) != runset.Count(e.Runs) {
@@ -191,6 +202,7 @@ func (g *spanCollector) visitEntry(ctx context.Context, b branch.Block, e *objec
 	if err != nil {
 		return err
 	}
+
 	excluded := len(e.Excluded)
 	for i := len(e.Runs) - 1; i >= 0; i-- {
 		run := e.Runs[i]
@@ -204,7 +216,9 @@ func (g *spanCollector) visitEntry(ctx context.Context, b branch.Block, e *objec
 			g.addSpans(b, batch, took[j], run, reasons)
 		}
 	}
-	if needed = runset.Subtract(needed, e.Runs); len(needed) == 0 {
+
+	needed = runset.Subtract(needed, e.Runs)
+	if len(needed) == 0 {
 		delete(g.needed, e.Batch)
 	} else {
 		g.needed[e.Batch] = needed
@@ -215,7 +229,15 @@ func (g *spanCollector) visitEntry(ctx context.Context, b branch.Block, e *objec
 // addSpans appends, in reverse order, the spans for took, which is part of run. reasons are the exclusions of
 // run.
 func (g *spanCollector) addSpans(b branch.Block, batch branch.Batch, took, run object.Run, reasons []object.Exclusion) {
-	span := branch.Span{Batch: batch, Order: 1, First: took.First, Count: took.Count, Merged: true, Partly: run.Verdict != object.VerdictApplied}
+	span := branch.Span{
+		Batch:  batch,
+		Order:  1,
+		First:  took.First,
+		Count:  took.Count,
+		Merged: true,
+		Partly: run.Verdict != object.VerdictApplied,
+	}
+
 	switch run.Verdict {
 	case object.VerdictDropped:
 		span.Decided, span.Verdict = true, run.Verdict
@@ -225,7 +247,9 @@ func (g *spanCollector) addSpans(b branch.Block, batch branch.Batch, took, run o
 			x := reasons[took.First+i-1-run.First]
 			one := span
 			one.First, one.Count = x.Index, 1
-			one.Decided, one.Verdict, one.Block = true, run.Verdict, b.ID
+			one.Decided = true
+			one.Verdict = run.Verdict
+			one.Block = b.ID
 			if x.Reason == object.ReasonInherited {
 				one.Block = x.Block
 			}

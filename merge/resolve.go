@@ -25,6 +25,7 @@ func (p *Plan) resolverBases(ctx context.Context, c branch.Chain) ([]branch.Bloc
 	if len(common) == 0 {
 		return nil, nil
 	}
+
 	var out []branch.Block
 	up := ancestry.NewAncestors(c.Node, p.Source.Node())
 	for at, n := p.Target, 0; n < maxResolverBaseDepth; n++ {

@@ -143,7 +143,13 @@ func (m *orderBuilder) runEffects(ctx context.Context, effects []execution.Effec
 // signAndRun signs p as a batch of the order's signer, and runs it. Its applied transactions count as
 // Result.Forced.
 func (m *orderBuilder) signAndRun(ctx context.Context, p *branch.Pending, message string) error {
-	signed := branch.Commitment{Head: m.target, Author: m.Signer, Message: message, Authored: m.Now, IsByMerge: editions.Of(m.ledger.Edition).BatchExtensions}
+	signed := branch.Commitment{
+		Head:      m.target,
+		Author:    m.Signer,
+		Message:   message,
+		Authored:  m.Now,
+		IsByMerge: editions.Of(m.ledger.Edition).BatchExtensions,
+	}
 	batch, err := m.ledger.SignPending(m.writer, p, signed, object.Hash{})
 	if err != nil {
 		return err
@@ -162,8 +168,12 @@ func (m *orderBuilder) signAndRun(ctx context.Context, p *branch.Pending, messag
 
 // seal completes and signs the order, and seals the block.
 func (m *orderBuilder) seal(ctx context.Context, o *object.Order) (*Result, error) {
-	o.Lineage, o.Branch, o.Mark = m.ledger.Directory.Lineage, m.Branch, m.target.Mark()
-	o.Message, o.TimeMillis, o.Extensions = m.Message, m.Now, m.Extensions
+	o.Lineage = m.ledger.Directory.Lineage
+	o.Branch = m.Branch
+	o.Mark = m.target.Mark()
+	o.Message = m.Message
+	o.TimeMillis = m.Now
+	o.Extensions = m.Extensions
 	order, err := branch.PutOrder(m.writer, o, m.Signer)
 	if err != nil {
 		return nil, err
@@ -179,7 +189,8 @@ func (m *orderBuilder) seal(ctx context.Context, o *object.Order) (*Result, erro
 func retriedIn(spans []branch.Span) []object.Selection {
 	var out []object.Selection
 	for i := range spans {
-		if s := &spans[i]; s.Again {
+		s := &spans[i]
+		if s.Again {
 			out = append(out, object.Selection{Batch: s.Batch.ID, First: s.First, Count: s.Count})
 		}
 	}

@@ -170,7 +170,9 @@ func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j cellmerge.L
 	ours, isOurs := table.ParseColumn(j.Field, j.Ours)
 	theirs, isTheirs := table.ParseColumn(j.Field, j.Theirs)
 	if !isOurs || !isTheirs {
-		c.Before, c.Ours, c.Theirs = nil, nil, nil
+		c.Before = nil
+		c.Ours = nil
+		c.Theirs = nil
 		c.Problem = table.DescribeSchemaField(j.Field) + " cannot be read"
 		c.Advice = "run aergo fsck --repair, and merge again"
 		return
@@ -181,7 +183,8 @@ func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j cellmerge.L
 	cell := plain.Cell().Enc
 	joined, isJoined := value.MergeLists(j.Base, cell, j.Theirs)
 	if isJoined && table.IsValidSchemaField(j.Field, joined) {
-		c.Before, c.Expected = cell, joined
+		c.Before = cell
+		c.Expected = joined
 	}
 
 	merged, isCompatible := table.MergeColumn(j.Field, j.Base, j.Ours, j.Theirs)

@@ -32,6 +32,7 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selected, r
 	case len(spans) == 0:
 		return &left, fmt.Errorf("%s: %w: all of it has been decided here", s.Kind, ErrNothing)
 	}
+
 	order := &object.Order{Kind: s.Kind}
 	for _, span := range spans {
 		order.Items = append(order.Items, object.Selection{Batch: span.Batch.ID, First: span.First, Count: span.Count})
@@ -44,6 +45,7 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selected, r
 	} else if found, err = m.reconcile(ctx, branch.Sides{Target: s.Target, Source: s.Target, Spans: spans}); err != nil {
 		return nil, err
 	}
+
 	if err := m.runReconciled(ctx, found); err != nil {
 		return nil, err
 	}

@@ -37,7 +37,8 @@ func findDisagreements(ctx context.Context, target, source branch.Account) (disa
 }
 
 func (d *disagreements) add(mark uint64, batch object.Hash, run object.Run) {
-	if n := len(d.overruled); n == 0 || d.overruled[n-1].Batch != batch {
+	n := len(d.overruled)
+	if n == 0 || d.overruled[n-1].Batch != batch {
 		d.overruled = append(d.overruled, branch.AccountEntry{MarkHeight: mark, Batch: batch})
 	}
 	last := &d.overruled[len(d.overruled)-1]

@@ -151,7 +151,8 @@ type chunkRead struct {
 func (r *ChunkReader) Transactions(ctx context.Context, b Batch, first, count uint64,
 	fn func(index uint64, tx *object.Transaction, chunk *object.Chunk) error) error {
 	if first+count > b.Count || first+count < first {
-		return fmt.Errorf("batch %s: %w: it has %d transactions, not %d from the one numbered %d", b.ID.Short(), FaultNoTransaction, b.Count, count, first)
+		return fmt.Errorf("batch %s: %w: it has %d transactions, not %d from the one numbered %d",
+			b.ID.Short(), FaultNoTransaction, b.Count, count, first)
 	}
 	var ahead *chunkRead
 	defer func() {
@@ -173,7 +174,8 @@ func (r *ChunkReader) Transactions(ctx context.Context, b Batch, first, count ui
 		if err != nil {
 			return err
 		}
-		if ahead = nil; end < first+count && i+1 < len(b.Chunks) {
+		ahead = nil
+		if end < first+count && i+1 < len(b.Chunks) {
 			ahead = r.Chain.readAhead(ctx, b, i+1)
 		}
 		for at := max(first, start); at < min(end, first+count); at++ {
@@ -202,14 +204,16 @@ func (r *ChunkReader) read(ctx context.Context, b Batch, i int, ahead *chunkRead
 	switch {
 	case ahead != nil:
 		<-ahead.done
-		chunk, err = ahead.chunk, ahead.err
+		chunk = ahead.chunk
+		err = ahead.err
 	case r.chunk != nil && r.last == ref.Hash && uint64(len(r.chunk.Transactions)) == ref.Count:
 		return r.chunk, nil
 	default:
 		chunk, err = r.Chain.Chunk(ctx, b, i)
 	}
 	if err == nil {
-		r.last, r.chunk = ref.Hash, chunk
+		r.last = ref.Hash
+		r.chunk = chunk
 	}
 	return chunk, err
 }

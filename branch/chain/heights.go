@@ -33,7 +33,8 @@ func (l *Line) At(ctx context.Context, height uint64) (object.Hash, error) {
 		if err != nil {
 			return object.Hash{}, err
 		}
-		l.lowest, l.ids = next, append(l.ids, next.ID)
+		l.lowest = next
+		l.ids = append(l.ids, next.ID)
 	}
 	return l.ids[steps], nil
 }

@@ -121,6 +121,7 @@ func (a Account) RunsOf(ctx context.Context, batches []Batch, workers int) ([][]
 			return nil, err
 		}
 	}
+
 	keys := make([][]byte, len(small))
 	slices.SortFunc(small, func(i, j int) int {
 		return cmp.Or(cmp.Compare(batches[i].Mark.Height, batches[j].Mark.Height), bytes.Compare(batches[i].ID[:], batches[j].ID[:]))
@@ -130,6 +131,7 @@ func (a Account) RunsOf(ctx context.Context, batches []Batch, workers int) ([][]
 		memory = appendVerdictKey(memory, batches[i].Mark.Height, batches[i].ID, 0)
 		keys[k] = memory[k*verdictKeySize : len(memory) : len(memory)]
 	}
+
 	err := a.GetMany(ctx, keys, workers, func(k int, value []byte, ok bool) (err error) {
 		if ok {
 			out[small[k]], err = decodeRuns(value, 0)
@@ -158,6 +160,7 @@ func Missing(ctx context.Context, target, source Account, fn func(AccountEntry) 
 		last.Runs = runset.Join(last.Runs)
 		return fn(last)
 	}
+
 	err := state.Diff(ctx, target.Tree, source.Tree, func(k, ours, theirs []byte) error {
 		if theirs == nil {
 			return nil
@@ -194,7 +197,9 @@ func Missing(ctx context.Context, target, source Account, fn func(AccountEntry) 
 
 // Add returns the tree with the verdicts of a block's entries added. marks maps each batch to its mark
 // height.
-func (a Account) Add(ctx context.Context, w state.NodeWriter, entries []object.Entry, marks map[object.Hash]uint64, workers int) (Account, error) {
+func (a Account) Add(
+	ctx context.Context, w state.NodeWriter, entries []object.Entry, marks map[object.Hash]uint64, workers int,
+) (Account, error) {
 	changes := make([]verdictChange, 0, len(entries))
 	memory := make([]byte, 0, len(entries)*(verdictKeySize+usualValueBytes)) // arena for keys and values
 	for i := range entries {
@@ -206,6 +211,7 @@ func (a Account) Add(ctx context.Context, w state.NodeWriter, entries []object.E
 			changes = append(changes, verdictChange{memory[from:len(memory):len(memory)], span, runs})
 		})
 	}
+
 	changes = joinChanges(sortChanges(changes))
 	keys, edits := make([][]byte, len(changes)), make([]state.Edit, len(changes))
 	for i := range changes {
@@ -226,6 +232,7 @@ func (a Account) Add(ctx context.Context, w state.NodeWriter, entries []object.E
 	if err != nil {
 		return Account{}, err
 	}
+
 	for i := range changes {
 		from := len(memory)
 		memory = object.AppendRuns(memory, changes[i].runs)
@@ -280,6 +287,7 @@ func sortChanges(changes []verdictChange) []verdictChange {
 		k := changes[i].key
 		order[i] = sortKey{binary.BigEndian.Uint64(k), binary.BigEndian.Uint64(k[8:]), int32(i)}
 	}
+
 	slices.SortFunc(order, func(x, y sortKey) int {
 		if x.mark != y.mark {
 			return cmp.Compare(x.mark, y.mark)
@@ -287,7 +295,8 @@ func sortChanges(changes []verdictChange) []verdictChange {
 		if x.batch != y.batch {
 			return cmp.Compare(x.batch, y.batch)
 		}
-		if c := bytes.Compare(changes[x.number].key, changes[y.number].key); c != 0 {
+		c := bytes.Compare(changes[x.number].key, changes[y.number].key)
+		if c != 0 {
 			return c
 		}
 		return cmp.Compare(x.number, y.number)
@@ -303,7 +312,8 @@ func sortChanges(changes []verdictChange) []verdictChange {
 func joinChanges(changes []verdictChange) []verdictChange {
 	out := changes[:0]
 	for _, c := range changes {
-		if n := len(out); n > 0 && bytes.Equal(out[n-1].key, c.key) {
+		n := len(out)
+		if n > 0 && bytes.Equal(out[n-1].key, c.key) {
 			out[n-1].runs = append(out[n-1].runs, c.runs...)
 			continue
 		}
