@@ -8,7 +8,7 @@ import (
 	"aergo/consensus/directory"
 )
 
-// Weight says whether an approval counts, or why it does not.
+// Weight is Counts for an approval that counts, and otherwise the reason why it does not.
 type Weight string
 
 // The weights. Their values are stable, since programs read them.
