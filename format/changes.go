@@ -68,7 +68,7 @@ func newComparison(a, b *Table) *comparison {
 	return c
 }
 
-// sameCells says whether two rows have the same cells.
+// sameCells reports whether two rows have the same cells.
 func sameCells(a *Table, i int, b *Table, j int) bool {
 	_, x := arena.TakeLine(a.rows.At(a.rows.Starts[i]))
 	_, y := arena.TakeLine(b.rows.At(b.rows.Starts[j]))
@@ -109,13 +109,13 @@ func (c *comparison) next(i, j *int) (Change, error) {
 	switch {
 	case order < 0:
 		*i++
-		return Change{Tuple: bytes.Clone(c.a.tuple), Removed: true, Fields: differing(left, nil, nil)}, nil
+		return Change{Tuple: bytes.Clone(c.a.tuple), Removed: true, Fields: diffFields(left, nil, nil)}, nil
 	case order > 0:
 		*j++
-		return Change{Tuple: bytes.Clone(c.b.tuple), Added: true, Fields: differing(nil, right, nil)}, nil
+		return Change{Tuple: bytes.Clone(c.b.tuple), Added: true, Fields: diffFields(nil, right, nil)}, nil
 	}
 	*i, *j = *i+1, *j+1
-	return Change{Tuple: bytes.Clone(c.a.tuple), Fields: differing(left, right, c.common)}, nil
+	return Change{Tuple: bytes.Clone(c.a.tuple), Fields: diffFields(left, right, c.common)}, nil
 }
 
 // fields returns the fields of row i that are not empty.
@@ -130,8 +130,8 @@ func (e *rowEncoder) fields(i int) ([]value.Field, error) {
 	}), nil
 }
 
-// differing returns the fields in which two rows differ, of all if no names are given.
-func differing(a, b []value.Field, names []string) []FieldChange {
+// diffFields returns the fields in which two rows differ, of all if no names are given.
+func diffFields(a, b []value.Field, names []string) []FieldChange {
 	var out []FieldChange
 	for len(a) > 0 || len(b) > 0 {
 		var order int

@@ -36,15 +36,15 @@ func changesOf(t *testing.T, a, b *Table) []Change {
 	return all
 }
 
-// manner is how somebody saves a table.
-type manner struct {
+// saveStyle is how a program saves a table.
+type saveStyle struct {
 	separator, ending, above string
 	comma, german, shuffled  bool
 	encode                   func(string) (string, error)
 }
 
-func manners(r *rand.Rand) manner {
-	m := manner{separator: []string{",", ";", "\t", ", "}[r.IntN(4)], ending: []string{"\n", "\r\n", "\r"}[r.IntN(3)], shuffled: r.IntN(2) == 0}
+func randomSaveStyle(r *rand.Rand) saveStyle {
+	m := saveStyle{separator: []string{",", ";", "\t", ", "}[r.IntN(4)], ending: []string{"\n", "\r\n", "\r"}[r.IntN(3)], shuffled: r.IntN(2) == 0}
 	m.comma, m.german = m.separator == ";", m.separator == ";" && r.IntN(2) == 0
 	if r.IntN(3) == 0 {
 		m.above = "List of things" + m.ending + m.ending
@@ -59,7 +59,7 @@ func manners(r *rand.Rand) manner {
 }
 
 // write writes rows of id, name, price and on.
-func (m manner) write(t *testing.T, r *rand.Rand, rows map[int][3]string) []byte {
+func (m saveStyle) write(t *testing.T, r *rand.Rand, rows map[int][3]string) []byte {
 	t.Helper()
 	lines := []string{strings.Join([]string{"name", "id", "on", "price"}, m.separator)}
 	for id := range 40 {
@@ -102,7 +102,7 @@ func randomRows(r *rand.Rand) map[int][3]string {
 func TestEditedFilesHoldTheOtherTable(t *testing.T) {
 	r := random.New(t)
 	for range 400 {
-		m := manners(r)
+		m := randomSaveStyle(r)
 		before, after := randomRows(r), randomRows(r)
 		for id, row := range before { // most stay
 			if r.IntN(3) > 0 {

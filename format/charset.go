@@ -9,7 +9,7 @@ import (
 )
 
 // This file knows encodings of text by the names that people, Windows and the Web give them, and what
-// ends its lines. It refuses to guess at the encoding of a text.
+// ends its lines. It does not guess the encoding of a text.
 
 // UTF8 is the usual name of UTF-8.
 const UTF8 = "utf-8"
@@ -17,7 +17,7 @@ const UTF8 = "utf-8"
 // codePages are names that Windows and DOS have for encodings, and the Web has not.
 var codePages = map[string]string{"cp932": "shift_jis", "cp936": "gbk", "cp949": "euc-kr", "cp950": "big5", "ansi": "windows-1252"}
 
-// Named returns an encoding and its usual name, nil for UTF-8, and false if none is called so.
+// LookupEncoding returns an encoding and its usual name, nil for UTF-8, and false if none is called so.
 func Named(name string) (e encoding.Encoding, usual string, ok bool) {
 	label := strings.ToLower(strings.TrimSpace(name))
 	if usual, ok := codePages[label]; ok {

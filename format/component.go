@@ -11,9 +11,9 @@ import (
 	"aergo/table/value"
 )
 
-// isNothing says whether a cell stands for null though there is no word for it: an empty one in a column
-// of numbers, bools, dates, lists or files.
-func isNothing(t value.Type, c []byte) bool {
+// isImplicitNull reports whether a cell stands for null though there is no word for it: an empty one in a
+// column of numbers, bools, dates, lists or files.
+func isImplicitNull(t value.Type, c []byte) bool {
 	return len(c) == 0 && (t.HasExceptions() || t == value.TypeList || t == value.TypeFile)
 }
 
@@ -143,8 +143,8 @@ func keyFromJSON(t value.Type, enc []byte) (key.Component, error) {
 	return c, nil
 }
 
-// wanted says what a value of a type is, for people.
-func wanted(t value.Type) string {
+// describeType says what a value of a type is, for people.
+func describeType(t value.Type) string {
 	switch t {
 	case value.TypeBool:
 		return "true or false"
@@ -170,7 +170,7 @@ func wanted(t value.Type) string {
 	return "a value"
 }
 
-// Misfit returns the error for a cell that is not of its column's type. It wraps ErrType; see WiderType.
+// TypeError returns the error for a cell that is not of its column's type. It wraps ErrType; see WiderType.
 func Misfit(t value.Type, c []byte) error {
 	hint := ""
 	switch t {
@@ -181,7 +181,7 @@ func Misfit(t value.Type, c []byte) error {
 	case value.TypeFile:
 		hint = ": want HASH/SIZE"
 	}
-	err := Because(ErrType, "%s is not %s%s", Short(fmt.Sprintf("%q", c)), wanted(t), hint)
+	err := Because(ErrType, "%s is not %s%s", Short(fmt.Sprintf("%q", c)), describeType(t), hint)
 	return &misfitError{error: err, wider: t.Join(table.Infer(c))}
 }
 
@@ -207,11 +207,11 @@ func WiderType(err error) value.Type {
 
 // misfitJSON says that a JSON value is not of its column's type.
 func misfitJSON(t value.Type, enc []byte) error {
-	err := Because(ErrType, "%s is not %s", Short(string(value.AppendJSON(nil, enc))), wanted(t))
+	err := Because(ErrType, "%s is not %s", Short(string(value.AppendJSON(nil, enc))), describeType(t))
 	return &misfitError{error: err, wider: t.Join(value.TypeOf(enc))}
 }
 
-// Short truncates a long text for an error message.
+// Abbreviate truncates a long text for an error message.
 func Short(s string) string {
 	const most = 60
 	runes := 0

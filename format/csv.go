@@ -32,7 +32,7 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 			return nil, err
 		}
 	}
-	if err := c.lay(); err != nil {
+	if err := c.detectLayout(); err != nil {
 		return nil, err
 	}
 
@@ -41,7 +41,7 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 	} else if !more {
 		return nil, &Error{Line: s.line, Err: Because(ErrHeader, "input is empty, want a header line with the columns' names")}
 	}
-	if err := c.takeHeader(); err != nil {
+	if err := c.readHeader(); err != nil {
 		return nil, err
 	}
 
@@ -53,14 +53,14 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 		if !more || opt.LastRow > 0 && s.line > opt.LastRow {
 			break
 		}
-		if err := c.row(); err != nil {
+		if err := c.storeRow(); err != nil {
 			return nil, err
 		}
 	}
 	return c.finish()
 }
 
-// checkNull says whether a null word can stand in a cell without quotes.
+// checkNull checks that a null word can stand in a cell without quotes.
 func checkNull(word string) error {
 	if strings.ContainsAny(word, "\",\n\r") || !utf8.ValidString(word) {
 		return Because(ErrSyntax, "null word %q would need quotes", word)
@@ -87,14 +87,14 @@ type csvReader struct {
 	checked  []byte
 }
 
-// takeHeader takes the columns' names from the current record.
-func (c *csvReader) takeHeader() error {
-	names := c.opt.known(c.names(c.opt.Types))
+// readHeader takes the columns' names from the current record.
+func (c *csvReader) readHeader() error {
+	names := c.opt.canonicalNames(c.names(c.opt.Types))
 	if c.dialect.ShortHeader {
 		names = append([]string{""}, names...)
 	}
 	if above := c.scanner.line - 1; above > 0 && strings.TrimSpace(c.dialect.Preamble) != "" {
-		c.note("the column names are on line %d; what is above them is left out", above+1)
+		c.addNote("the column names are on line %d; what is above them is left out", above+1)
 	}
 
 	first := make(map[string]int, len(names))
@@ -114,7 +114,7 @@ func (c *csvReader) takeHeader() error {
 	if c.opt.keyIsIndex(names) {
 		return c.nameIndex()
 	}
-	return c.layOut(names)
+	return c.orderCells(names)
 }
 
 // names returns the names in the current record. Spaces behind a name are no part of it; those in
@@ -123,7 +123,7 @@ func (c *csvReader) takeHeader() error {
 func (c *csvReader) names(known map[string]value.Type) []string {
 	names, spaced := []string{}, len(c.scanner.cells) > 1
 	for i, cell := range c.scanner.cells {
-		name := string(c.content(cell))
+		name := string(c.cellText(cell))
 		if _, ok := known[name]; !ok && !cell.quoted {
 			name = strings.TrimRight(name, " \t\u00a0")
 		} else if ok {
@@ -141,12 +141,12 @@ func (c *csvReader) names(known map[string]value.Type) []string {
 	return names
 }
 
-// note keeps something that people should know.
-func (c *csvReader) note(format string, args ...any) {
+// addNote keeps something that people should know.
+func (c *csvReader) addNote(format string, args ...any) {
 	c.notes = append(c.notes, fmt.Sprintf(format, args...))
 }
 
-// checkColumns says whether columns can have these names.
+// checkColumns checks that columns can have these names.
 func checkColumns(names []string) error {
 	first := make(map[string]int, len(names))
 	for i, name := range names {
@@ -157,7 +157,7 @@ func checkColumns(names []string) error {
 	return nil
 }
 
-// checkColumn says whether column i can have a name. first has the columns before it by their names.
+// checkColumn checks that column i can have a name. first has the columns before it by their names.
 func checkColumn(name string, i int, first map[string]int) error {
 	if name == "" {
 		return Because(ErrSyntax, "column has no name")
@@ -169,14 +169,14 @@ func checkColumn(name string, i int, first map[string]int) error {
 	return value.CheckName(name)
 }
 
-// layOut decides how rows lie in the table: the key's cells first, then the others by name.
-func (c *csvReader) layOut(names []string) error {
+// orderCells decides how rows lie in the table: the key's cells first, then the others by name.
+func (c *csvReader) orderCells(names []string) error {
 	opt := &c.opt
 	t := &Table{keys: len(opt.Key)}
 	for _, name := range opt.Key {
 		i := slices.Index(names, name)
 		if i < 0 {
-			return &Error{Line: c.scanner.line, Err: noKeyColumn(name, names)}
+			return &Error{Line: c.scanner.line, Err: missingKeyError(name, names)}
 		}
 		t.columns = append(t.columns, Column{Name: name, Position: i, Key: true})
 	}
@@ -199,19 +199,19 @@ func (c *csvReader) layOut(names []string) error {
 	return nil
 }
 
-// content returns what a cell holds.
-func (c *csvReader) content(cell cell) []byte {
+// cellText returns what a cell holds.
+func (c *csvReader) cellText(cell cell) []byte {
 	if c.trim && !cell.quoted {
 		return bytes.Trim(cell.data, " \t")
 	}
 	return cell.data
 }
 
-// row keeps the scanner's current record.
-func (c *csvReader) row() error {
+// storeRow keeps the scanner's current record.
+func (c *csvReader) storeRow() error {
 	s := c.scanner
 	if len(s.cells) != c.width || len(c.nameless) > 0 {
-		if isRow, err := c.fit(); !isRow || err != nil {
+		if isRow, err := c.fitToHeader(); !isRow || err != nil {
 			return err
 		}
 	}
@@ -223,7 +223,7 @@ func (c *csvReader) row() error {
 		return nil
 	}
 	if c.t.keys > 0 && len(s.cells[c.order[0]].data) == 0 {
-		if isRow, err := c.keyed(sizeBytes); !isRow || err != nil {
+		if isRow, err := c.checkEmptyKey(sizeBytes); !isRow || err != nil {
 			return err
 		}
 	}
@@ -231,20 +231,20 @@ func (c *csvReader) row() error {
 	dst = arena.AppendLine(dst, s.line)
 	for i, at := range c.order {
 		cell := s.cells[at]
-		data := c.content(cell)
+		data := c.cellText(cell)
 		null := c.hasNull && !cell.quoted && bytes.Equal(data, c.null)
 		if s.isSheet || cell.isText {
-			null = null || c.told(i, cell)
+			null = null || c.observeTypeHint(i, cell)
 		}
 		if (cell.isError || len(data) > 0 && data[0] == '#') && !null && c.isError(cell) {
 			if null = true; i < c.t.keys {
-				return s.fault(at, Because(ErrType, "key is %s, an error of a spreadsheet", data))
+				return s.cellError(at, Because(ErrType, "key is %s, an error of a spreadsheet", data))
 			}
 			c.seen[i].errors.Add(s.line, data)
 		}
 		if !null || i < c.t.keys {
 			if err := c.observe(i, data, null); err != nil {
-				return s.fault(at, err)
+				return s.cellError(at, err)
 			}
 		}
 		dst = arena.AppendCell(dst, data, null)
@@ -253,9 +253,9 @@ func (c *csvReader) row() error {
 	return nil
 }
 
-// fit holds the record against the header where they may differ: it leaves out empty cells that
+// fitToHeader holds the record against the header where they may differ: it leaves out empty cells that
 // have no column. It returns false if the record is no row but a line of spaces.
-func (c *csvReader) fit() (isRow bool, err error) {
+func (c *csvReader) fitToHeader() (isRow bool, err error) {
 	s := c.scanner
 	blank := func(cell cell) bool { return !cell.quoted && len(bytes.TrimSpace(cell.data)) == 0 }
 	for len(s.cells) > c.width && blank(s.cells[len(s.cells)-1]) {
@@ -277,15 +277,15 @@ func (c *csvReader) fit() (isRow bool, err error) {
 	}
 	for _, i := range c.nameless {
 		if !blank(s.cells[i]) {
-			return false, s.fault(i, Because(ErrHeader, "column has no name, and holds %s", Short(fmt.Sprintf("%q", s.cells[i].data))))
+			return false, s.cellError(i, Because(ErrHeader, "column has no name, and holds %s", Short(fmt.Sprintf("%q", s.cells[i].data))))
 		}
 	}
 	return true, nil
 }
 
-// keyed looks at a record whose first cell of the key is empty. It returns false if all cells are,
+// checkEmptyKey looks at a record whose first cell of the key is empty. It returns false if all cells are,
 // as spreadsheets write empty rows, and an error if the whole key is. In quotes an empty key is one.
-func (c *csvReader) keyed(sizeBytes int) (isRow bool, err error) {
+func (c *csvReader) checkEmptyKey(sizeBytes int) (isRow bool, err error) {
 	s := c.scanner
 	for _, at := range c.order[:c.t.keys] {
 		if cell := s.cells[at]; cell.quoted || len(cell.data) > 0 {
@@ -295,5 +295,5 @@ func (c *csvReader) keyed(sizeBytes int) (isRow bool, err error) {
 	if sizeBytes == 0 && !slices.ContainsFunc(s.cells, func(c cell) bool { return c.quoted }) {
 		return false, nil
 	}
-	return false, s.fault(c.order[0], Because(ErrLayout, "key is empty"))
+	return false, s.cellError(c.order[0], Because(ErrLayout, "key is empty"))
 }

@@ -281,7 +281,7 @@ func TestScannerAgreesWithEncodingCSV(t *testing.T) {
 
 func scanAll(t *testing.T, in []byte) [][]string {
 	s := newCSVScanner(bytes.NewReader(in), Options{})
-	err := s.in.begin("")
+	err := s.in.detectEncoding("")
 	var records [][]string
 	for more := true; more && err == nil; {
 		if more, err = s.scan(); more {

@@ -28,9 +28,9 @@ func EditCSV(file []byte, t *Table, changes []Change) ([]byte, error) {
 			e.starts[t.Line(at)] = 0
 		}
 	}
-	e.measure()
+	e.indexLines()
 	for i := range changes {
-		if err := e.change(&changes[i]); err != nil {
+		if err := e.changeRow(&changes[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -43,7 +43,7 @@ type Shape struct {
 	Drop, Add []string          // columns to take out, and to put, without content, behind the last
 }
 
-// IsNone says whether there is nothing to change.
+// IsNone reports whether there is nothing to change.
 func (s *Shape) IsNone() bool { return len(s.Names)+len(s.Drop)+len(s.Add) == 0 }
 
 // ReshapeCSV is like EditCSV, but changes the file's columns.
@@ -55,7 +55,7 @@ func ReshapeCSV(file []byte, t *Table, s Shape) ([]byte, error) {
 	for i := range t.Len() {
 		e.starts[t.Line(i)] = 0
 	}
-	e.measure()
+	e.indexLines()
 	e.reshape(e.first, s)
 	s.Names, s.Add = nil, make([]string, len(s.Add))
 	for i := range t.Len() {
@@ -131,8 +131,8 @@ func (e *csvEditor) encode() ([]byte, error) {
 	return append(bytes.Clone(e.mark), out...), nil
 }
 
-// measure finds where the lines begin that matter, and what a record looks like.
-func (e *csvEditor) measure() {
+// indexLines finds where the lines begin that matter, and what a record looks like.
+func (e *csvEditor) indexLines() {
 	last := 0
 	for i := range e.t.Len() {
 		last = max(last, e.t.Line(i))
@@ -182,7 +182,7 @@ func (e *csvEditor) record(from int) span {
 // text's end.
 func (e *csvEditor) cellEnd(at int) int {
 	s := csvScanner{comma: e.comma}
-	if from := at + s.spaces(e.text[at:]); from < len(e.text) && e.text[from] == '"' {
+	if from := at + s.countSpaces(e.text[at:]); from < len(e.text) && e.text[from] == '"' {
 		_, length := s.quotedCell(e.text[from:])
 		at = from + length
 	}
@@ -208,10 +208,10 @@ func (e *csvEditor) cells(record span) []span {
 	return cells
 }
 
-func (e *csvEditor) change(c *Change) error {
+func (e *csvEditor) changeRow(c *Change) error {
 	row, there := e.t.Find(c.Tuple)
 	if !there || c.Added {
-		return e.add(row, c)
+		return e.insertRow(row, c)
 	}
 	record := e.record(e.starts[e.t.Line(row)])
 	if c.Removed {
@@ -225,7 +225,7 @@ func (e *csvEditor) change(c *Change) error {
 			return Because(ErrHeader, "no column is called %q", f.Name)
 		}
 		at := cells[e.t.columns[i].Position]
-		with := e.cell(i, f.After, bytes.HasPrefix(bytes.TrimLeft(at.of(e.text), " "), quoteMark))
+		with := e.formatCell(i, f.After, bytes.HasPrefix(bytes.TrimLeft(at.of(e.text), " "), quoteMark))
 		if isTextFormula(at.of(e.text)) && len(with) > 0 && with[0] != '"' && value.KindOf(f.After) == value.KindText {
 			with = append([]byte("="), appendQuoted(nil, with)...)
 		}
@@ -247,20 +247,20 @@ func (e *csvEditor) reshape(record span, s Shape) {
 	short := 0                                                             // cells that the record lacks in front
 	if d := e.t.dialect; d.ShortHeader && record == e.first {
 		if short = 1; s.Names[d.Nameless] != "" {
-			kept = append(kept, e.quoted([]byte(s.Names[d.Nameless]), false))
+			kept = append(kept, e.quoteCell([]byte(s.Names[d.Nameless]), false))
 		}
 	}
 	for i, at := range cells {
 		c := slices.IndexFunc(e.t.columns, func(c Column) bool { return c.Position == i+short })
 		switch {
 		case c >= 0 && s.Names[e.t.columns[c].Name] != "":
-			kept = append(kept, e.quoted([]byte(s.Names[e.t.columns[c].Name]), quoted))
+			kept = append(kept, e.quoteCell([]byte(s.Names[e.t.columns[c].Name]), quoted))
 		case c < 0 || !slices.Contains(s.Drop, e.t.columns[c].Name):
 			kept = append(kept, at.of(e.text))
 		}
 	}
 	for _, text := range s.Add {
-		cell := e.quoted([]byte(text), quoted && text != "")
+		cell := e.quoteCell([]byte(text), quoted && text != "")
 		if e.t.dialect.SpaceAfter {
 			cell = append([]byte(" "), cell...)
 		}
@@ -269,8 +269,8 @@ func (e *csvEditor) reshape(record span, s Shape) {
 	e.edits = append(e.edits, edit{e.content(record), bytes.Join(kept, []byte{e.comma})})
 }
 
-// add writes a new row in front of row next.
-func (e *csvEditor) add(next int, c *Change) error {
+// insertRow writes a new row in front of row next.
+func (e *csvEditor) insertRow(next int, c *Change) error {
 	comps, err := key.Decode(c.Tuple)
 	if err != nil {
 		return err
@@ -283,11 +283,11 @@ func (e *csvEditor) add(next int, c *Change) error {
 		isName := k.Position == 0 && e.t.dialect.ShortHeader && e.t.dialect.Quotes != QuoteNeeded
 		if k.Key {
 			written := e.t.dialect.Notations[k.Name]
-			cells[k.Position] = e.quoted(appendWrittenKey(nil, &written, comps[i]), comps[i].String() == "" && i == 0 || isName)
+			cells[k.Position] = e.quoteCell(appendFormattedKey(nil, &written, comps[i]), comps[i].String() == "" && i == 0 || isName)
 			continue
 		}
 		if f := slices.IndexFunc(c.Fields, func(f FieldChange) bool { return f.Name == k.Name }); f >= 0 {
-			cells[k.Position] = e.cell(i, c.Fields[f].After, isName)
+			cells[k.Position] = e.formatCell(i, c.Fields[f].After, isName)
 		}
 	}
 	separator := string(e.comma)
@@ -306,15 +306,15 @@ func (e *csvEditor) add(next int, c *Change) error {
 	return nil
 }
 
-// cell writes a value of column i in the column's way.
-func (e *csvEditor) cell(i int, enc []byte, quoted bool) []byte {
+// formatCell writes a value of column i in the column's way.
+func (e *csvEditor) formatCell(i int, enc []byte, quoted bool) []byte {
 	written := e.t.dialect.Notations[e.t.columns[i].Name]
-	text := appendWritten(nil, &written, e.t.columns[i].Type, enc)
-	return e.quoted(text, quoted || locale.IsFailure(text))
+	text := appendFormatted(nil, &written, e.t.columns[i].Type, enc)
+	return e.quoteCell(text, quoted || locale.IsFailure(text))
 }
 
-// quoted puts a text in quotes if it has to be, or shall.
-func (e *csvEditor) quoted(text []byte, always bool) []byte {
+// quoteCell puts a text in quotes if it has to be, or shall.
+func (e *csvEditor) quoteCell(text []byte, always bool) []byte {
 	if always || bytes.IndexByte(text, e.comma) >= 0 || bytes.ContainsAny(text, "\"\r\n") || needsQuotes(string(text)) && strings.TrimSpace(string(text)) != string(text) {
 		return appendQuoted(nil, text)
 	}

@@ -18,8 +18,8 @@ import (
 // ErrNoColumn says that a row has a field that is none of the columns which are written.
 var ErrNoColumn = errors.New("is not a column")
 
-// csvLines makes lines of rows. A copy of it can make others at the same time.
-type csvLines struct {
+// csvLineEncoder makes lines of rows. A copy of it can make others at the same time.
+type csvLineEncoder struct {
 	dialect   Dialect
 	comma     byte
 	lineEnd   string
@@ -38,8 +38,8 @@ type csvLines struct {
 	text    []byte // that cells hold
 }
 
-func newCSVLines(columns []Column, opt CSVOptions) (*csvLines, error) {
-	c := &csvLines{null: opt.Null, columns: columns, dialect: opt.Dialect}
+func newCSVLineEncoder(columns []Column, opt CSVOptions) (*csvLineEncoder, error) {
+	c := &csvLineEncoder{null: opt.Null, columns: columns, dialect: opt.Dialect}
 	c.comma, c.lineEnd = cmp.Or(c.dialect.Delimiter, ",")[0], cmp.Or(c.dialect.LineEnd, "\n")
 	c.special = "\"\r\n" + string(rune(c.comma))
 	if opt.Null != nil {
@@ -58,12 +58,12 @@ func newCSVLines(columns []Column, opt CSVOptions) (*csvLines, error) {
 		}
 	}
 	slices.SortFunc(c.byName, func(a, b int) int { return strings.Compare(columns[a].Name, columns[b].Name) })
-	c.arrange()
+	c.orderColumns()
 	return c, nil
 }
 
 // header returns what stands before the first row.
-func (c *csvLines) header() []byte {
+func (c *csvLineEncoder) header() []byte {
 	var text []byte
 	if c.dialect.Mark {
 		text = append(text, byteOrderMark...)
@@ -84,7 +84,7 @@ func (c *csvLines) header() []byte {
 		case i < 0, place == 0 && nameless:
 			text = c.appendCell(text, place, outCell{}, nil)
 		case needsQuotes(c.columns[i].Name):
-			text = appendQuoted(c.separate(text, place), []byte(c.columns[i].Name))
+			text = appendQuoted(c.appendSeparator(text, place), []byte(c.columns[i].Name))
 		default:
 			text = c.appendCell(text, place, outCell{state: cellText, isText: true}, []byte(c.columns[i].Name))
 		}
@@ -95,8 +95,8 @@ func (c *csvLines) header() []byte {
 	return text
 }
 
-// arrange puts the columns in the order of the dialect, new ones behind it. -1 has no name.
-func (c *csvLines) arrange() {
+// orderColumns puts the columns in the order of the dialect, new ones behind it. -1 has no name.
+func (c *csvLineEncoder) orderColumns() {
 	for _, name := range c.dialect.Columns {
 		i := Place(c.columns, name)
 		if i >= 0 || name == "" {
@@ -119,7 +119,7 @@ func (c *csvLines) arrange() {
 	}
 }
 
-// needsQuotes says whether spaces around a name would be taken for padding.
+// needsQuotes reports whether spaces around a name would be taken for padding.
 func needsQuotes(name string) bool {
 	return strings.TrimRight(name, " \t\u00a0") != name || len(name) > 1 && name[0] == ' ' && name[1] != ' '
 }
@@ -152,13 +152,13 @@ const (
 	cellText
 )
 
-// fill makes the lines of a batch.
-func (c csvLines) fill(b *csvBatch) {
+// encodeBatch makes the lines of a batch.
+func (c csvLineEncoder) encodeBatch(b *csvBatch) {
 	c.cells, c.text = make([]outCell, len(c.columns)), nil
 	from := 0
 	for i := 0; i < len(b.ends); i += 2 {
 		tuple, row := b.data[from:b.ends[i]], b.data[b.ends[i]:b.ends[i+1]]
-		if b.err = c.read(tuple, row); b.err != nil {
+		if b.err = c.loadCells(tuple, row); b.err != nil {
 			return
 		}
 		from = b.ends[i+1]
@@ -167,7 +167,7 @@ func (c csvLines) fill(b *csvBatch) {
 		}
 		for place, at := range c.order {
 			if at < 0 {
-				b.lines = c.separate(b.lines, place)
+				b.lines = c.appendSeparator(b.lines, place)
 				continue
 			}
 			b.lines = c.appendCell(b.lines, place, c.cells[at], c.cells[at].text.of(c.text))
@@ -178,8 +178,8 @@ func (c csvLines) fill(b *csvBatch) {
 	}
 }
 
-// read puts the plain forms of a row into the cells.
-func (c *csvLines) read(tuple, row []byte) error {
+// loadCells puts the plain forms of a row into the cells.
+func (c *csvLineEncoder) loadCells(tuple, row []byte) error {
 	comps, err := key.Decode(tuple)
 	if err != nil {
 		return err
@@ -190,7 +190,7 @@ func (c *csvLines) read(tuple, row []byte) error {
 		c.cells[i] = outCell{}
 		if c.columns[i].Key && len(comps) > 0 {
 			from := len(c.text)
-			c.text = appendWrittenKey(c.text, c.notations[i], comps[0])
+			c.text = appendFormattedKey(c.text, c.notations[i], comps[0])
 			c.cells[i] = outCell{cellText, comps[0].Type() == key.TypeText, span{from, len(c.text)}}
 			c.keyless = c.keyless && from == len(c.text)
 			comps = comps[1:]
@@ -202,10 +202,10 @@ func (c *csvLines) read(tuple, row []byte) error {
 			at++
 		}
 		if at == len(c.byName) || c.columns[c.byName[at]].Name != string(name) {
-			return fmt.Errorf("key %s: field %q %w", describe(tuple), name, ErrNoColumn)
+			return fmt.Errorf("key %s: field %q %w", describeKey(tuple), name, ErrNoColumn)
 		}
 		if value.IsLong(enc) {
-			return fmt.Errorf("key %s: field %q: %w: its long value has not been read", describe(tuple), name, ErrType)
+			return fmt.Errorf("key %s: field %q: %w: its long value has not been read", describeKey(tuple), name, ErrType)
 		}
 		cell := &c.cells[c.byName[at]]
 		if cell.state = cellNull; value.KindOf(enc) != value.KindNull {
@@ -213,7 +213,7 @@ func (c *csvLines) read(tuple, row []byte) error {
 			n, small := value.AsUint(enc)
 			switch written := c.notations[c.byName[at]]; {
 			case written != nil:
-				c.text = appendWritten(c.text, written, c.columns[c.byName[at]].Type, enc)
+				c.text = appendFormatted(c.text, written, c.columns[c.byName[at]].Type, enc)
 			case small:
 				c.text = strconv.AppendUint(c.text, n, 10)
 			default:
@@ -234,8 +234,8 @@ func keyFor(comps []key.Component, columns int) []key.Component {
 	return []key.Component{key.Text(FormatKey(comps))}
 }
 
-// separate appends what stands before the cell at a place of the line.
-func (c *csvLines) separate(dst []byte, place int) []byte {
+// appendSeparator appends what stands before the cell at a place of the line.
+func (c *csvLineEncoder) appendSeparator(dst []byte, place int) []byte {
 	if place == 0 {
 		return dst
 	}
@@ -246,8 +246,8 @@ func (c *csvLines) separate(dst []byte, place int) []byte {
 }
 
 // appendCell appends a cell of a row, in quotes if it would else be read as something else.
-func (c *csvLines) appendCell(dst []byte, place int, cell outCell, text []byte) []byte {
-	dst = c.separate(dst, place)
+func (c *csvLineEncoder) appendCell(dst []byte, place int, cell outCell, text []byte) []byte {
+	dst = c.appendSeparator(dst, place)
 	alone := len(c.order) == 1 // then an empty cell makes a blank line, which is no row
 	switch {
 	case cell.state == cellNull && c.null != nil && !(alone && *c.null == ""):

@@ -71,7 +71,7 @@ func (s *csvScanner) scan() (bool, error) {
 			err = s.split(raw)
 		}
 		if err == nil && (!utf8.Valid(raw) || s.in.decoded && bytes.Contains(raw, replacement)) {
-			err = s.foreign()
+			err = s.encodingError()
 		}
 		return err == nil, err
 	}
@@ -107,8 +107,8 @@ func (s *csvScanner) record() (raw []byte, quotes bool, err error) {
 		case s.in.eof:
 			s.in.from, s.unended = s.in.to, true
 			return w, quotes || bytes.IndexByte(w[lineStart:], '"') >= 0, nil
-		case s.in.full():
-			return nil, false, s.overlong(w)
+		case s.in.isFull():
+			return nil, false, s.overlongError(w)
 		}
 		if err := s.in.fill(); err != nil {
 			return nil, false, err
@@ -116,9 +116,9 @@ func (s *csvScanner) record() (raw []byte, quotes bool, err error) {
 	}
 }
 
-// endsInQuotes says whether a line ends within a quoted cell. first is its first quote, and open says whether
-// it begins within one. A quote opens a cell only at its beginning: elsewhere it is a character, as in Rack
-// 19" wide.
+// endsInQuotes reports whether a line ends within a quoted cell. first is its first quote, and open reports
+// whether it begins within one. A quote opens a cell only at its beginning: elsewhere it is a character, as
+// in Rack 19" wide.
 func (s *csvScanner) endsInQuotes(line []byte, first int, open bool) bool {
 	for i := first; i < len(line); i++ {
 		next := bytes.IndexByte(line[i:], '"')
@@ -168,15 +168,15 @@ func (s *csvScanner) splitQuoted(raw []byte) error {
 	for pos := 0; ; pos++ {
 		var c cell
 		var end int
-		if from := pos + s.spaces(raw[pos:]); from < len(raw) && raw[from] == '"' {
+		if from := pos + s.countSpaces(raw[pos:]); from < len(raw) && raw[from] == '"' {
 			data, length := s.quotedCell(raw[from:])
 			if length == 0 {
-				return s.syntax(raw[:from], fmt.Sprintf("quoted cell has no closing quote in %d bytes", len(raw)-from))
+				return s.syntaxError(raw[:from], fmt.Sprintf("quoted cell has no closing quote in %d bytes", len(raw)-from))
 			}
 			c = cell{data: data, quoted: true}
 			end = from + length
-			if end += s.spaces(raw[end:]); end < len(raw) && raw[end] != s.comma {
-				return s.unclosed(raw[:from], raw[from:end])
+			if end += s.countSpaces(raw[end:]); end < len(raw) && raw[end] != s.comma {
+				return s.unclosedQuoteError(raw[:from], raw[from:end])
 			}
 		} else {
 			if i := bytes.IndexByte(raw[pos:], s.comma); i >= 0 {
@@ -196,24 +196,24 @@ func (s *csvScanner) splitQuoted(raw []byte) error {
 	}
 }
 
-// isTextFormula says whether a cell is like ="00123", which programs write so that spreadsheets keep the
+// isTextFormula reports whether a cell is like ="00123", which programs write so that spreadsheets keep the
 // text.
 func isTextFormula(c []byte) bool {
 	return len(c) > 2 && c[0] == '=' && c[1] == '"' && bytes.IndexByte(c[2:], '"') == len(c)-3
 }
 
-// unclosed reports a quoted cell behind which text follows. If it has run over lines, its own quote is
-// missing.
-func (s *csvScanner) unclosed(before, quoted []byte) error {
+// unclosedQuoteError reports a quoted cell behind which text follows. If it has run over lines, its own quote
+// is missing.
+func (s *csvScanner) unclosedQuoteError(before, quoted []byte) error {
 	if lines := bytes.Count(quoted, []byte{s.lineEnd}); lines > 0 {
 		next := s.line + bytes.Count(before, []byte{s.lineEnd}) + lines
-		return s.syntax(before, fmt.Sprintf("quoted cell has no closing quote: the one on line %d does not end a cell", next))
+		return s.syntaxError(before, fmt.Sprintf("quoted cell has no closing quote: the one on line %d does not end a cell", next))
 	}
-	return s.syntax(before, "text after the closing quote: a quote inside a quoted cell is doubled")
+	return s.syntaxError(before, "text after the closing quote: a quote inside a quoted cell is doubled")
 }
 
-// spaces counts the spaces and tabs that text begins with, unless they separate cells.
-func (s *csvScanner) spaces(text []byte) int {
+// countSpaces counts the spaces and tabs that text begins with, unless they separate cells.
+func (s *csvScanner) countSpaces(text []byte) int {
 	for i, c := range text {
 		if c != ' ' && c != '\t' || c == s.comma {
 			return i
@@ -246,8 +246,8 @@ func (s *csvScanner) quotedCell(raw []byte) (data []byte, length int) {
 	}
 }
 
-// syntax reports a mistake in the cell after those already split, right behind before.
-func (s *csvScanner) syntax(before []byte, why string) error {
+// syntaxError reports a mistake in the cell after those already split, right behind before.
+func (s *csvScanner) syntaxError(before []byte, why string) error {
 	column := len(s.cells) + 1
 	return &Error{
 		Line: s.line + bytes.Count(before, []byte{s.lineEnd}), Column: column, Name: s.name(column - 1),
@@ -255,8 +255,8 @@ func (s *csvScanner) syntax(before []byte, why string) error {
 	}
 }
 
-// fault reports what is wrong with cell i of the current record.
-func (s *csvScanner) fault(i int, err error) error {
+// cellError reports what is wrong with cell i of the current record.
+func (s *csvScanner) cellError(i int, err error) error {
 	line := s.line
 	for _, c := range s.cells[:i] {
 		if !s.isSheet {
@@ -276,24 +276,24 @@ func (s *csvScanner) name(i int) string {
 func (s *csvScanner) checkSizes() error {
 	for i, c := range s.cells {
 		if len(c.data) > s.longest {
-			return s.fault(i, Because(ErrLimit, "cell of %d bytes is above the limit of %d", len(c.data), s.longest))
+			return s.cellError(i, Because(ErrLimit, "cell of %d bytes is above the limit of %d", len(c.data), s.longest))
 		}
 	}
 	return nil
 }
 
-// foreign finds the cell that is not in the encoding of the input.
-func (s *csvScanner) foreign() error {
+// encodingError finds the cell that is not in the encoding of the input.
+func (s *csvScanner) encodingError() error {
 	for i, c := range s.cells {
 		if !utf8.Valid(c.data) || s.in.decoded && bytes.Contains(c.data, replacement) {
-			return s.fault(i, s.in.foreign("cell", c.data))
+			return s.cellError(i, s.in.encodingError("cell", c.data))
 		}
 	}
 	return &Error{Line: s.line, Err: Because(ErrEncoding, "row is not valid UTF-8")}
 }
 
-// overlong tells why a record that begins with w does not end.
-func (s *csvScanner) overlong(w []byte) error {
+// overlongError tells why a record that begins with w does not end.
+func (s *csvScanner) overlongError(w []byte) error {
 	if err := s.splitQuoted(w); err != nil {
 		return err
 	}

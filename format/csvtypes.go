@@ -12,7 +12,7 @@ import (
 )
 
 // csvColumn is what the first pass over the rows learns of a column. Where that is not enough, it becomes a
-// suspect.
+// columnGuess.
 type csvColumn struct {
 	stated bool
 	guess  table.ColumnGuess
@@ -47,7 +47,7 @@ func (c *csvReader) observe(i int, data []byte, null bool) error {
 		}
 	}
 	var err error
-	if c.checked, err = parseCell(c.checked[:0], t, data); err == nil || isNothing(t, data) && !isKey {
+	if c.checked, err = parseCell(c.checked[:0], t, data); err == nil || isImplicitNull(t, data) && !isKey {
 		return nil
 	}
 	// What may be a number in another notation, or no value, waits until the column has shown its own.
@@ -57,8 +57,9 @@ func (c *csvReader) observe(i int, data []byte, null bool) error {
 	return Misfit(t, data)
 }
 
-// told learns from what the file says of a cell of column i, beside its text, and returns whether it is null.
-func (c *csvReader) told(i int, cell cell) bool {
+// observeTypeHint learns from what the file says of a cell of column i, beside its text, and returns whether
+// it is null.
+func (c *csvReader) observeTypeHint(i int, cell cell) bool {
 	col := &c.seen[i]
 	if cell.isText && !col.stated && (value.IsDecimal(cell.data) || value.IsBool(cell.data)) {
 		col.texts++
@@ -67,17 +68,17 @@ func (c *csvReader) told(i int, cell cell) bool {
 	return cell.isEmpty && c.blanks
 }
 
-// isError says whether a cell is an error of a spreadsheet, whatever its column holds. In quotes it is a
+// isError reports whether a cell is an error of a spreadsheet, whatever its column holds. In quotes it is a
 // text.
 func (c *csvReader) isError(cell cell) bool {
 	return c.opt.Typed && (cell.isError || !cell.quoted && !cell.isText && locale.IsFailure(cell.data))
 }
 
-// finish settles the types and checks what could not be checked before.
+// finish determines the types and checks what could not be checked before.
 func (c *csvReader) finish() (*Table, error) {
 	t := c.t
-	t.notes, t.dialect = c.notes, c.describe()
-	var suspects, plain []*suspect
+	t.notes, t.dialect = c.notes, c.detectDialect()
+	var guesses, plain []*columnGuess
 	for i := range t.columns {
 		col, seen := &t.columns[i], &c.seen[i]
 		if !seen.stated {
@@ -90,24 +91,24 @@ func (c *csvReader) finish() (*Table, error) {
 		hasPoints := seen.marked || col.Type == value.TypeDecimal || col.Type == value.TypeInteger && seen.guess.Type() == value.TypeDecimal
 		switch {
 		case seen.odd, col.Type.IsDate(), !seen.stated && col.Type == value.TypeText && c.opt.Found[col.Name] != value.TypeText:
-			suspects = append(suspects, t.suspect(i, &c.opt, known))
+			guesses = append(guesses, t.newColumnGuess(i, &c.opt, known))
 		case hasPoints && !seen.exact:
 			known.Plain = true
-			plain = append(plain, t.suspect(i, &c.opt, known))
+			plain = append(plain, t.newColumnGuess(i, &c.opt, known))
 		}
 	}
 
 	e := infer.Evidence{CommaLikely: c.scanner.comma == ';' || c.opt.Decimal == ','}
-	if t.examine(suspects, &e); e.CommaLikely {
-		t.examine(plain, &e) // 1.234 looks plain, and may have been meant as thousands
-		suspects = append(suspects, plain...)
-		slices.SortFunc(suspects, func(a, b *suspect) int { return a.at - b.at })
+	if t.surveyColumns(guesses, &e); e.CommaLikely {
+		t.surveyColumns(plain, &e) // 1.234 looks plain, and may have been meant as thousands
+		guesses = append(guesses, plain...)
+		slices.SortFunc(guesses, func(a, b *columnGuess) int { return a.at - b.at })
 	}
-	if err := t.settle(suspects, e); err != nil {
+	if err := t.resolveColumns(guesses, e); err != nil {
 		return nil, err
 	}
 	c.finishColumns(e)
-	return t, c.checkTotal(suspects)
+	return t, c.checkTotal(guesses)
 }
 
 // guessedType returns the type of a column that is not stated, if its cells are in plain form.
@@ -133,7 +134,7 @@ func (c *csvReader) finishColumns(e infer.Evidence) {
 		}
 		// Whole numbers do not show the mark that the first one with decimals is to get.
 		if _, shown := t.dialect.Notations[col.Name]; !shown && e.HasComma() && col.Type.IsNumber() && !col.Key {
-			t.setWritten(col.Name, locale.Written{Decimal: ","})
+			t.setNotation(col.Name, locale.Written{Decimal: ","})
 		}
 		if errs := &c.seen[i].errors; errs.Len() > 0 {
 			t.notes = append(t.notes, errs.AsErrors(col.Name))
@@ -142,7 +143,7 @@ func (c *csvReader) finishColumns(e infer.Evidence) {
 }
 
 // checkTotal looks at the key of the last row, which may sum up the others.
-func (c *csvReader) checkTotal(suspects []*suspect) error {
+func (c *csvReader) checkTotal(guesses []*columnGuess) error {
 	t, n := c.t, c.t.Len()
 	if n < 3 || t.keys != 1 {
 		return nil
@@ -152,9 +153,9 @@ func (c *csvReader) checkTotal(suspects []*suspect) error {
 	if !locale.IsTotal(cell) {
 		return nil
 	}
-	if len(suspects) > 0 && suspects[0].at == 0 && suspects[0].IsNumbersButOne() {
-		return t.fault(line, 0, Because(ErrLayout, "%q is below numbers, and seems to be their total", cell))
+	if len(guesses) > 0 && guesses[0].at == 0 && guesses[0].IsNumbersButOne() {
+		return t.cellError(line, 0, Because(ErrLayout, "%q is below numbers, and seems to be their total", cell))
 	}
-	t.note("%s %q on line %d is a row of the table; if it sums up the others, line %d is the last", t.columns[0].Name, cell, line, line-1)
+	t.addNote("%s %q on line %d is a row of the table; if it sums up the others, line %d is the last", t.columns[0].Name, cell, line, line-1)
 	return nil
 }

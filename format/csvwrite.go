@@ -39,12 +39,12 @@ type CSVOptions struct {
 // the components of the key. A row with a field that is no column is refused with ErrNoColumn: by a later
 // call than its own, if there are many rows.
 func NewCSVWriter(w io.Writer, columns []Column, opt CSVOptions) (RowWriter, error) {
-	l, err := newCSVLines(columns, opt)
+	l, err := newCSVLineEncoder(columns, opt)
 	if err != nil {
 		return nil, err
 	}
 	c := &csvWriter{lines: l}
-	c.sent = inorder.New(l.fill, c.write)
+	c.sent = inorder.New(l.encodeBatch, c.write)
 	enc, _, err := encodingOf(opt.Dialect.Encoding)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func NewCSVWriter(w io.Writer, columns []Column, opt CSVOptions) (RowWriter, err
 type csvWriter struct {
 	w       *bufio.Writer
 	encoded *transform.Writer // what w writes to, unless that is UTF-8
-	lines   *csvLines
+	lines   *csvLineEncoder
 	written int       // bytes of lines
 	rows    *csvBatch // that came last
 	sent    *inorder.Queue[*csvBatch]
@@ -97,7 +97,7 @@ func (c *csvWriter) WriteRow(tuple, row []byte) error {
 	b.data = append(b.data, row...)
 	b.ends = append(b.ends, len(b.data))
 	if len(b.data) >= batchBytes || c.written < batchBytes {
-		c.send()
+		c.submitBatch()
 	}
 	return c.err
 }
@@ -113,8 +113,8 @@ func (c *csvWriter) newBatch() *csvBatch {
 	return b
 }
 
-// send has lines made of the rows that came last.
-func (c *csvWriter) send() {
+// submitBatch has lines made of the rows that came last.
+func (c *csvWriter) submitBatch() {
 	b := c.rows
 	c.rows = nil
 	if len(b.data) < batchBytes || len(b.data) >= largeBatchBytes {
@@ -139,7 +139,7 @@ func (c *csvWriter) write(b *csvBatch) {
 
 func (c *csvWriter) Close() error {
 	if c.rows != nil {
-		c.send()
+		c.submitBatch()
 	}
 	c.sent.Finish()
 	if c.err == nil {

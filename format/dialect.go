@@ -49,14 +49,14 @@ func (d *Dialect) Layouts() map[string]locale.Layout {
 // others as they are.
 func (t *Table) InLayout(column string, enc []byte) []byte {
 	if w := t.dialect.Notations[column]; w.Date != "" && value.KindOf(enc) == value.KindText {
-		return value.AppendText(nil, string(appendWritten(nil, &w, t.columns[Place(t.columns, column)].Type, enc)))
+		return value.AppendText(nil, string(appendFormatted(nil, &w, t.columns[Place(t.columns, column)].Type, enc)))
 	}
 	return enc
 }
 
-// appendWritten appends a value as a column writes it. An exception stays as it is; a timestamp among
+// appendFormatted appends a value as a column writes it. An exception stays as it is; a timestamp among
 // dates is none, since the table has grown by it.
-func appendWritten(dst []byte, w *locale.Written, t value.Type, enc []byte) []byte {
+func appendFormatted(dst []byte, w *locale.Written, t value.Type, enc []byte) []byte {
 	if text, isText := value.AsText(enc); isText && w.Date != "" && t.IsDate() && (t.Fits(enc) || t.Join(value.TypeTimestamp).IsDate() && value.TypeTimestamp.Fits(enc)) {
 		return w.Date.Append(dst, text)
 	}
@@ -66,8 +66,8 @@ func appendWritten(dst []byte, w *locale.Written, t value.Type, enc []byte) []by
 	return value.AppendPlain(dst, enc)
 }
 
-// appendWrittenKey is appendWritten for a component of a key.
-func appendWrittenKey(dst []byte, w *locale.Written, c key.Component) []byte {
+// appendFormattedKey is appendFormatted for a component of a key.
+func appendFormattedKey(dst []byte, w *locale.Written, c key.Component) []byte {
 	switch {
 	case w != nil && c.Type() == key.TypeInt:
 		return w.Append(dst, []byte(c.String()))
@@ -77,7 +77,7 @@ func appendWrittenKey(dst []byte, w *locale.Written, c key.Component) []byte {
 	return append(dst, c.String()...)
 }
 
-// Quoting says which cells stand in quotes.
+// QuoteStyle says which cells stand in quotes.
 type Quoting string
 
 // The ways to quote. Cells that need quotes have them in each.
@@ -87,8 +87,8 @@ const (
 	QuoteAll    Quoting = "all"
 )
 
-// quotingOf looks at the first rows of a text.
-func quotingOf(text []byte, comma, lineEnd byte) Quoting {
+// detectQuoting looks at the first rows of a text.
+func detectQuoting(text []byte, comma, lineEnd byte) Quoting {
 	s := scanText(text, comma, lineEnd)
 	bareNumbers, bareTexts, quotedTexts := 0, 0, 0
 	for range maxTitleLines {
@@ -116,8 +116,8 @@ func quotingOf(text []byte, comma, lineEnd byte) Quoting {
 	return QuoteAll
 }
 
-// describe returns how the file is written.
-func (c *csvReader) describe() Dialect {
+// detectDialect returns how the file is written.
+func (c *csvReader) detectDialect() Dialect {
 	d, in := c.dialect, c.scanner.in
 	if in.encoding != utf8Name {
 		d.Encoding = in.encoding

@@ -36,10 +36,10 @@ var marks = []struct {
 // headBytes is how much of an input shows its encoding.
 const headBytes = 64
 
-// begin reads the first bytes, skips a byte order mark, and from then on gives UTF-8. The
+// detectEncoding reads the first bytes, skips a byte order mark, and from then on gives UTF-8. The
 // encoding is the one that is asked for, or else what the first bytes say: a mark, or the zeros
 // that UTF-16 has in every other place. Without either it is UTF-8.
-func (in *input) begin(asked string) error {
+func (in *input) detectEncoding(asked string) error {
 	for in.to < headBytes && !in.eof {
 		if err := in.fill(); err != nil {
 			return err
@@ -58,7 +58,7 @@ func (in *input) begin(asked string) error {
 		}
 	}
 	if found == "" && asked == "" {
-		found = zerosOf(head)
+		found = detectUTF16(head)
 	}
 	if found != "" && found != name {
 		if asked != "" {
@@ -78,8 +78,8 @@ func (in *input) begin(asked string) error {
 	return nil
 }
 
-// zerosOf tells UTF-16 without a mark by its zeros; empty if it is not.
-func zerosOf(head []byte) string {
+// detectUTF16 tells UTF-16 without a mark by its zeros; empty if it is not.
+func detectUTF16(head []byte) string {
 	head = head[:min(len(head), headBytes)&^1]
 	var zeros [2]int
 	for i, b := range head {
@@ -96,8 +96,8 @@ func zerosOf(head []byte) string {
 	return ""
 }
 
-// foreign says what is wrong with bytes that are not UTF-8, or that the encoding does not have.
-func (in *input) foreign(what string, text []byte) error {
+// encodingError says what is wrong with bytes that are not UTF-8, or that the encoding does not have.
+func (in *input) encodingError(what string, text []byte) error {
 	if in.decoded {
 		return Because(ErrEncoding, "%s has bytes that %s does not have", what, in.encoding)
 	}

@@ -42,14 +42,14 @@ func (t *Table) InputOrder() []int {
 	return order
 }
 
-// Twice returns the error that two rows have one key, written differently: an *Error wrapping
+// DuplicateKeyError returns the error that two rows have one key, written differently: an *Error wrapping
 // ErrDuplicate, at the one that comes second in the input.
 func (t *Table) Twice(i, j int) error {
 	if t.Line(i) > t.Line(j) {
 		i, j = j, i
 	}
 	name := func(row int) (key string) {
-		_ = t.EachIn(row, row+1, func(_ int, tuple, _ []byte) error { key = describe(tuple); return nil })
+		_ = t.EachIn(row, row+1, func(_ int, tuple, _ []byte) error { key = describeKey(tuple); return nil })
 		return key
 	}
 	return &Error{Line: t.Line(j), Err: Because(ErrDuplicate, "key %s is already on line %d, written as %s", name(j), t.Line(i), name(i))}

@@ -33,8 +33,8 @@ func newInput(r io.Reader, limit int) *input {
 // window returns what has been read and not consumed. It is valid until fill.
 func (in *input) window() []byte { return in.buf[in.from:in.to] }
 
-// full says whether the window is as long as it can be.
-func (in *input) full() bool { return in.to-in.from == in.limit }
+// isFull reports whether the window is as long as it can be.
+func (in *input) isFull() bool { return in.to-in.from == in.limit }
 
 // fill lengthens the window, or sets eof. It must not be called when the window is full.
 func (in *input) fill() error {
@@ -93,7 +93,7 @@ func (in *input) line(lineEnd byte) ([]byte, bool, error) {
 		case in.eof:
 			in.from = in.to
 			return w, len(w) > 0, nil
-		case in.full():
+		case in.isFull():
 			return nil, false, Because(ErrLimit, "line is above the limit of %d bytes", in.limit-1)
 		}
 		if err := in.fill(); err != nil {

@@ -58,8 +58,8 @@ func Join(parts []Part) (*Table, error) {
 	return t, nil
 }
 
-// place returns the part that a line stands in, and its number there.
-func (t *Table) place(line int) (part string, number int) {
+// locateLine returns the part that a line stands in, and its number there.
+func (t *Table) locateLine(line int) (part string, number int) {
 	i := len(t.parts) - 1
 	for i > 0 && t.parts[i].from >= line {
 		i--
@@ -67,12 +67,12 @@ func (t *Table) place(line int) (part string, number int) {
 	return t.parts[i].Name, line - t.parts[i].from
 }
 
-// twice says that the key on a line stands on an earlier one already.
-func (t *Table) twice(line, first int, key, more string) error {
+// duplicateError says that the key on a line stands on an earlier one already.
+func (t *Table) duplicateError(line, first int, key, more string) error {
 	if t.parts == nil {
 		return &Error{Line: line, Err: Because(ErrDuplicate, "key %s is already on line %d%s", key, first, more)}
 	}
-	name, line := t.place(line)
-	other, first := t.place(first)
+	name, line := t.locateLine(line)
+	other, first := t.locateLine(first)
 	return fmt.Errorf("%s: %w", name, &Error{Line: line, Err: Because(ErrDuplicate, "key %s is already on line %d of %s%s", key, first, other, more)})
 }

@@ -9,9 +9,9 @@ import (
 	"aergo/table/value"
 )
 
-// recognise finds out how objects stand in an input that begins with one: each on a line, one
+// detectLayout finds out how objects stand in an input that begins with one: each on a line, one
 // after the other over several lines, or in an array that is a member of the first.
-func (s *jsonSplitter) recognise(opt Options) error {
+func (s *jsonSplitter) detectLayout(opt Options) error {
 	text, err := s.in.sample(layoutBytes)
 	if err != nil {
 		return err
@@ -45,7 +45,7 @@ func (s *jsonSplitter) recognise(opt Options) error {
 	return nil
 }
 
-// hasKey says whether an object is a row: it has the members of the key, or is an exported row.
+// hasKey reports whether an object is a row: it has the members of the key, or is an exported row.
 func hasKey(text []byte, opt Options) bool {
 	text, _ = jsonscan.RoundTiny(text)
 	jsonscan.BlankCommas(text)

@@ -8,7 +8,7 @@ import (
 	"aergo/table/value"
 )
 
-// FaultJSON puts what is wrong in a text that begins here to its place.
+// WrapJSONError puts what is wrong in a text that begins here to its place.
 func (p Position) FaultJSON(text []byte, err error) error {
 	var fault *value.JSONError
 	if !errors.As(err, &fault) {
@@ -17,15 +17,15 @@ func (p Position) FaultJSON(text []byte, err error) error {
 	err = fault.Err
 	switch cause := jsonscan.Foreign(text[min(fault.Offset, len(text)):]); {
 	case errors.Is(err, value.ErrSyntax) && cause != "":
-		err = &reason{cause, errors.Join(ErrSyntax, err)}
+		err = &sentinelError{cause, errors.Join(ErrSyntax, err)}
 	case errors.Is(err, value.ErrSyntax) && !utf8.Valid(text):
-		err = &reason{err.Error(), errors.Join(ErrEncoding, err)}
+		err = &sentinelError{err.Error(), errors.Join(ErrEncoding, err)}
 	case errors.Is(err, value.ErrSyntax):
-		err = &reason{err.Error(), errors.Join(ErrSyntax, err)}
+		err = &sentinelError{err.Error(), errors.Join(ErrSyntax, err)}
 	case errors.Is(err, value.ErrRange):
 		err = Because(err, "a number has 77 digits at most, %d of them behind the point; in quotes it is a text", value.MaxScale)
 	case errors.Is(err, value.ErrLimit):
-		err = &reason{err.Error(), errors.Join(ErrLimit, err)}
+		err = &sentinelError{err.Error(), errors.Join(ErrLimit, err)}
 	}
 	return p.At(text, fault.Offset).Fault("", err)
 }

@@ -41,14 +41,14 @@ func ReadJSON(r io.Reader, opt Options) (*Table, error) {
 			}
 			return j.finish()
 		}
-		err = j.row(text, at)
+		err = j.readRow(text, at)
 		if err != nil && jsonscan.BlankCommas(text) {
-			err = j.row(text, at)
+			err = j.readRow(text, at)
 		}
 		if errors.Is(err, value.ErrRange) {
 			if rounded, tiny := jsonscan.RoundTiny(text); tiny != "" {
 				j.tiny.Add(at.Line, []byte(tiny))
-				err = j.row(rounded, at)
+				err = j.readRow(rounded, at)
 			}
 		}
 		if err != nil {
@@ -89,20 +89,20 @@ func newJSONReader(opt Options) *jsonReader {
 	return j
 }
 
-// row keeps the row that text, which begins at the place, stands for.
-func (j *jsonReader) row(text []byte, at Position) error {
+// readRow keeps the row that text, which begins at the place, stands for.
+func (j *jsonReader) readRow(text []byte, at Position) error {
 	if !j.decided {
 		jsonscan.BlankCommas(text)
 		j.decided, j.exported = true, j.isExported(text)
 	}
 	j.reader.Begin(text)
 	if j.exported {
-		return j.exportedRow(text, at)
+		return j.readExportedRow(text, at)
 	}
-	return j.plainRow(text, at)
+	return j.readPlainRow(text, at)
 }
 
-// isExported says whether text is an object of the form {"key":K,"fields":{...}}.
+// isExported reports whether text is an object of the form {"key":K,"fields":{...}}.
 func (j *jsonReader) isExported(text []byte) bool {
 	members, known := 0, 0
 	j.reader.Begin(text)
@@ -116,8 +116,8 @@ func (j *jsonReader) isExported(text []byte) bool {
 	return err == nil && members == 2 && known == 2
 }
 
-// plainRow keeps a row whose key is among its fields.
-func (j *jsonReader) plainRow(text []byte, at Position) error {
+// readPlainRow keeps a row whose key is among its fields.
+func (j *jsonReader) readPlainRow(text []byte, at Position) error {
 	fields, err := j.reader.Fields()
 	if err == nil {
 		err = j.reader.End()
@@ -125,18 +125,18 @@ func (j *jsonReader) plainRow(text []byte, at Position) error {
 	if err != nil {
 		return at.FaultJSON(text, err)
 	}
-	if j.t.Len() == 0 && len(j.opt.Key) == 0 && byColumns(fields) {
+	if j.t.Len() == 0 && len(j.opt.Key) == 0 && isColumnOriented(fields) {
 		return at.Fault("", errByColumns())
 	}
-	return j.fieldsRow(text, at, fields)
+	return j.readFieldsRow(text, at, fields)
 }
 
-// fieldsRow keeps the row of a text, which is nil if there is none.
-func (j *jsonReader) fieldsRow(text []byte, at Position, fields []value.Field) error {
+// readFieldsRow keeps the row of a text, which is nil if there is none.
+func (j *jsonReader) readFieldsRow(text []byte, at Position, fields []value.Field) error {
 	j.comps = j.comps[:0]
 	for i, name := range j.opt.Key {
 		n, ok := slices.BinarySearchFunc(fields, name, func(f value.Field, name string) int { return strings.Compare(f.Name, name) })
-		if !ok && j.t.Len() == 0 && (byColumns(fields) || hasColumn(fields, name)) {
+		if !ok && j.t.Len() == 0 && (isColumnOriented(fields) || hasColumn(fields, name)) {
 			return at.Fault("", errByColumns())
 		} else if !ok {
 			return at.Fault("", Because(ErrHeader, "object has no member %q, the key", name))
@@ -148,13 +148,13 @@ func (j *jsonReader) fieldsRow(text []byte, at Position, fields []value.Field) e
 		j.comps = append(j.comps, c)
 		fields = slices.Delete(fields, n, n+1)
 	}
-	return j.keep(text, at, fields)
+	return j.storeRow(text, at, fields)
 }
 
 var errNotExported = Because(ErrSyntax, `object is not of the form {"key":K,"fields":{...}}, which the first is`)
 
-// exportedRow keeps a row of the form {"key":K,"fields":{...}}.
-func (j *jsonReader) exportedRow(text []byte, at Position) error {
+// readExportedRow keeps a row of the form {"key":K,"fields":{...}}.
+func (j *jsonReader) readExportedRow(text []byte, at Position) error {
 	var fields []value.Field
 	hasFields, keyAt := false, -1
 	j.k = j.k[:0]
@@ -183,13 +183,13 @@ func (j *jsonReader) exportedRow(text []byte, at Position) error {
 	if j.comps, err = KeyOfJSON(j.keyTypes, j.k); err != nil {
 		return at.At(text, keyAt).Fault("key", err)
 	}
-	return j.keep(text, at, fields)
+	return j.storeRow(text, at, fields)
 }
 
 // checkFields holds the fields of a row against the stated types, and notes what the others are.
 func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field) error {
 	for _, f := range fields {
-		if t := j.opt.Types[f.Name]; !suits(t, f.Enc) {
+		if t := j.opt.Types[f.Name]; !isAcceptable(t, f.Enc) {
 			path := value.SplitPath(f.Name)
 			if j.exported {
 				path = append([]string{"fields"}, path...)
@@ -202,7 +202,7 @@ func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field)
 			j.columns[f.Name] = seen
 		}
 		kind := value.KindOf(f.Enc)
-		if j.opt.Found[f.Name] == value.TypeInteger && suits(value.TypeInteger, f.Enc) {
+		if j.opt.Found[f.Name] == value.TypeInteger && isAcceptable(value.TypeInteger, f.Enc) {
 			kind = value.KindInteger // 7.00 is no reason to grow
 		}
 		seen.observe(kind, f.Enc)
@@ -210,8 +210,8 @@ func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field)
 	return nil
 }
 
-// keep puts the row of j.comps and the fields into the table.
-func (j *jsonReader) keep(text []byte, at Position, fields []value.Field) error {
+// storeRow puts the row of j.comps and the fields into the table.
+func (j *jsonReader) storeRow(text []byte, at Position, fields []value.Field) error {
 	err := j.checkFields(text, at, fields)
 	if err != nil {
 		return err
@@ -243,7 +243,7 @@ func kindOfComponent(c key.Component) value.Kind {
 	return value.KindText
 }
 
-// finish settles the types.
+// finish determines the types.
 func (j *jsonReader) finish() (*Table, error) {
 	t := j.t
 	for i, name := range j.opt.Key {
@@ -293,12 +293,12 @@ func (j *jsonReader) finish() (*Table, error) {
 	if j.tiny.N > 0 {
 		t.notes = append(t.notes, infer.CutNote(j.tiny))
 	}
-	return t, j.examine()
+	return t, j.surveyColumns()
 }
 
-// suits says whether a value may be written in a column of a type: a number or a bool in one of texts, too,
-// 7.00 in one of integers, and any text in one of dates until its layout is known.
-func suits(t value.Type, enc []byte) bool {
+// isAcceptable reports whether a value may be written in a column of a type: a number or a bool in one of
+// texts, too, 7.00 in one of integers, and any text in one of dates until its layout is known.
+func isAcceptable(t value.Type, enc []byte) bool {
 	if t.IsDate() && value.KindOf(enc) == value.KindText || t.Fits(enc) || t.Join(value.TypeOf(enc)) == t {
 		return true
 	}

@@ -26,7 +26,7 @@ type jsonSplitter struct {
 // newJSONLines returns a splitter of JSON lines of at most so many bytes each.
 func newJSONLines(r io.Reader, encoding string, objectBytes int) (*jsonSplitter, error) {
 	s := &jsonSplitter{in: newInput(r, objectBytes+1), at: Position{Line: 1, Column: 1}}
-	return s, s.in.begin(encoding)
+	return s, s.in.detectEncoding(encoding)
 }
 
 // Lines cuts JSON lines apart without reading them. Blank lines are skipped.
@@ -53,7 +53,7 @@ func newJSONSplitter(r io.Reader, opt Options) (*jsonSplitter, error) {
 		s.array = true
 		s.consume(1)
 	case err == nil && c == '{':
-		err = s.recognise(opt)
+		err = s.detectLayout(opt)
 	}
 	return s, err
 }
@@ -101,7 +101,7 @@ func (s *jsonSplitter) nextLine() ([]byte, Position, error) {
 		at := s.at
 		switch {
 		case err != nil:
-			return nil, at, lineFault(at, err)
+			return nil, at, lineError(at, err)
 		case !ok:
 			return nil, at, nil
 		}
@@ -112,9 +112,9 @@ func (s *jsonSplitter) nextLine() ([]byte, Position, error) {
 	}
 }
 
-// lineFault puts a line to the limit that it exceeds; errors of the reader stay as they are.
-func lineFault(at Position, err error) error {
-	var why *reason
+// lineError puts a line to the limit that it exceeds; errors of the reader stay as they are.
+func lineError(at Position, err error) error {
+	var why *sentinelError
 	if errors.As(err, &why) {
 		return &Error{Line: at.Line, Err: err}
 	}
@@ -159,7 +159,7 @@ func (s *jsonSplitter) element() ([]byte, Position, error) {
 		switch {
 		case s.in.eof:
 			return nil, s.at, s.at.Fault("", Because(ErrSyntax, "object has no end"))
-		case s.in.full():
+		case s.in.isFull():
 			return nil, s.at, s.at.Fault("", Because(ErrLimit, "object is above the limit of %d bytes", s.in.limit-1))
 		}
 		if err := s.in.fill(); err != nil {

@@ -29,11 +29,11 @@ func (c *jsonColumn) observe(kind value.Kind, enc []byte) {
 	}
 }
 
-// examine looks again at the columns that have texts, which may be dates or exceptions.
-func (j *jsonReader) examine() error {
+// surveyColumns looks again at the columns that have texts, which may be dates or exceptions.
+func (j *jsonReader) surveyColumns() error {
 	const scalars = 1<<value.KindNull | 1<<value.KindBool | 1<<value.KindInteger | 1<<value.KindDecimal | 1<<value.KindText
 	t := j.t
-	var suspects []*suspect
+	var guesses []*columnGuess
 	for i, col := range t.columns {
 		var seen jsonColumn
 		if col.Key {
@@ -57,11 +57,11 @@ func (j *jsonReader) examine() error {
 			continue
 		}
 		known := infer.Column{Exact: true, Texts: seen.texts, OnlyDates: onlyTexts && had == value.TypeAny}
-		suspects = append(suspects, t.suspect(i, &j.opt, known))
+		guesses = append(guesses, t.newColumnGuess(i, &j.opt, known))
 	}
 	var e infer.Evidence
-	t.examine(suspects, &e)
-	if err := t.settle(suspects, e); err != nil {
+	t.surveyColumns(guesses, &e)
+	if err := t.resolveColumns(guesses, e); err != nil {
 		return err
 	}
 
@@ -85,16 +85,16 @@ func (e *rowEncoder) recast(dst, body []byte) []byte {
 	for _, i := range e.t.recast {
 		at, there := slices.BinarySearchFunc(fields, e.t.columns[i].Name, func(f value.Field, name string) int { return strings.Compare(f.Name, name) })
 		if there && value.KindOf(fields[at].Enc) != value.KindNull {
-			// settle has refused what cannot be read.
+			// resolveColumns has rejected unreadable cells.
 			fields[at].Enc, _ = e.appendRead(nil, &e.t.readings[i], value.AppendPlain(nil, fields[at].Enc))
 		}
 	}
 	return largevalue.AppendGiven(dst, fields)
 }
 
-// byColumns says whether the fields of a file's first object are whole columns, as pandas writes them
-// unasked: {"name":{"0":"Ada","1":"Bo"}}, or with orient="split".
-func byColumns(fields []value.Field) bool {
+// isColumnOriented reports whether the fields of a file's first object are whole columns, as pandas writes
+// them unasked: {"name":{"0":"Ada","1":"Bo"}}, or with orient="split".
+func isColumnOriented(fields []value.Field) bool {
 	if len(fields) == 3 && fields[0].Name == "columns" && fields[1].Name == "data" && fields[2].Name == "index" {
 		return true
 	}
@@ -104,7 +104,7 @@ func byColumns(fields []value.Field) bool {
 	})
 }
 
-// hasColumn says whether a member that is to be a key holds an object instead.
+// hasColumn reports whether a member that is to be a key holds an object instead.
 func hasColumn(fields []value.Field, name string) bool {
 	return slices.ContainsFunc(fields, func(f value.Field) bool { return strings.HasPrefix(f.Name, name+".") })
 }

@@ -32,7 +32,7 @@ func ParseKey(text string, types []value.Type) ([]key.Component, error) {
 		return []key.Component{key.Text(text)}, nil
 	}
 	enc, err := value.ParseJSON([]byte(text))
-	if len(types) == 0 && (err != nil || !keyLike(enc)) {
+	if len(types) == 0 && (err != nil || !isKeyList(enc)) {
 		return []key.Component{key.Text(text)}, nil
 	}
 	if !isArray || err != nil {
@@ -41,8 +41,8 @@ func ParseKey(text string, types []value.Type) ([]key.Component, error) {
 	return KeyOfJSON(types, enc)
 }
 
-// keyLike says whether a value is a list that can be a key.
-func keyLike(list []byte) bool {
+// isKeyList reports whether a value is a list that can be a key.
+func isKeyList(list []byte) bool {
 	n := 0
 	for e := range value.Elements(list) {
 		if _, ok := componentOf(e); !ok {

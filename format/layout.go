@@ -21,8 +21,8 @@ const (
 // delimiters are what may stand between cells if the file and the caller do not say it.
 const delimiters = ",;\t|"
 
-// Character returns the single character in text, or 0 if text is empty. Unless allowed is empty, it must
-// contain the character. what names it in errors.
+// ParseCharacter returns the single character in text, or 0 if text is empty. Unless allowed is empty, it
+// must contain the character. what names it in errors.
 func Character(what, text, allowed string) (byte, error) {
 	switch {
 	case text == "":
@@ -33,12 +33,12 @@ func Character(what, text, allowed string) (byte, error) {
 	return text[0], nil
 }
 
-// lay finds out how the file is laid out: its line ends, what separates its cells, and where the
+// detectLayout finds out how the file is laid out: its line ends, what separates its cells, and where the
 // columns' names stand. It leaves the scanner at them. The names of the key's columns tell:
 // among the lines at the top and the usual separators, the first with which they are cells.
-func (c *csvReader) lay() error {
+func (c *csvReader) detectLayout() error {
 	s, opt := c.scanner, &c.opt
-	if err := s.in.begin(opt.Encoding); err != nil {
+	if err := s.in.detectEncoding(opt.Encoding); err != nil {
 		return err
 	}
 	sample, err := s.in.sample(layoutBytes)
@@ -51,8 +51,8 @@ func (c *csvReader) lay() error {
 		c.dialect.LineEnd = "\r\n"
 	}
 	candidates := delimiters
-	if told := c.separatorLine(sample); told != 0 {
-		candidates, c.dialect.SeparatorLine = string(told), true
+	if declared := c.separatorLine(sample); declared != 0 {
+		candidates, c.dialect.SeparatorLine = string(declared), true
 		if _, _, err := s.in.line(s.lineEnd); err != nil {
 			return err
 		}
@@ -106,12 +106,12 @@ func (c *csvReader) findHeader(sample []byte, candidates string, lines int) erro
 			if more, err := record.scan(); !more || err != nil || record.line > 1 {
 				continue // a blank line, or one that is no row
 			}
-			names := record.texts()
+			names := record.cellTexts()
 			isShort := opt.isShortHeader(record)
 			if opt.isHeader(candidates[i], names) || isShort && opt.isHeader(candidates[i], append([]string{""}, names...)) {
 				c.dialect.ShortHeader = isShort
 				s.comma, c.dialect.Preamble = candidates[i], string(sample[:at])
-				c.dialect.Quotes = quotingOf(sample[at:], s.comma, s.lineEnd)
+				c.dialect.Quotes = detectQuoting(sample[at:], s.comma, s.lineEnd)
 				s.in.from += at
 				s.next = line
 				return nil
@@ -128,8 +128,8 @@ func (c *csvReader) findHeader(sample []byte, candidates string, lines int) erro
 	return nil
 }
 
-// texts returns what the cells of the current record hold, without spaces around it.
-func (s *csvScanner) texts() []string {
+// cellTexts returns what the cells of the current record hold, without spaces around it.
+func (s *csvScanner) cellTexts() []string {
 	texts := make([]string, len(s.cells))
 	for i, c := range s.cells {
 		texts[i] = strings.TrimSpace(string(c.data))
@@ -137,8 +137,8 @@ func (s *csvScanner) texts() []string {
 	return texts
 }
 
-// namesKey says whether all columns of the key are among the names.
-func namesKey(names, key []string) bool {
+// hasKeyColumns reports whether all columns of the key are among the names.
+func hasKeyColumns(names, key []string) bool {
 	for _, k := range key {
 		if !slices.Contains(names, strings.TrimSpace(k)) {
 			return false
@@ -147,8 +147,8 @@ func namesKey(names, key []string) bool {
 	return true
 }
 
-// known returns names as the table has them.
-func (opt *Options) known(names []string) []string {
+// canonicalNames returns names as the table has them.
+func (opt *Options) canonicalNames(names []string) []string {
 	var known []string
 	for _, types := range []map[string]value.Type{opt.Types, opt.Found} {
 		for name := range types {
@@ -160,8 +160,8 @@ func (opt *Options) known(names []string) []string {
 	return normalize.KnownNames(names, known)
 }
 
-// noKeyColumn says that a header does not have a column of the key.
-func noKeyColumn(name string, names []string) error {
+// missingKeyError says that a header does not have a column of the key.
+func missingKeyError(name string, names []string) error {
 	for _, n := range names {
 		if strings.EqualFold(strings.TrimSpace(n), name) {
 			return Because(ErrHeader, "no column is called %q, the key, but one is called %q", name, n)

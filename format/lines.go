@@ -2,7 +2,7 @@ package format
 
 import "bytes"
 
-// EndsInCR says whether the lines of a text end in CR alone. Cells in quotes may have line ends of another
+// EndsInCR reports whether the lines of a text end in CR alone. Cells in quotes may have line ends of another
 // kind.
 func EndsInCR(sample []byte) bool {
 	found, quote := false, []byte{'"'}

@@ -23,9 +23,9 @@ func indexName(names []string) string {
 	return name
 }
 
-// keyIsIndex says whether names are a header whose first column has no name and is one of the key. As nothing
-// in it is called like the key, it has to look like a header: all other columns have names, and the table
-// knows one.
+// keyIsIndex reports whether names are a header whose first column has no name and is one of the key. As
+// nothing in it is called like the key, it has to look like a header: all other columns have names, and the
+// table knows one.
 func (opt *Options) keyIsIndex(names []string) bool {
 	if len(names) < 2 || names[0] != "" || slices.Contains(names[1:], "") || !slices.Contains(opt.Key, indexName(names)) {
 		return false
@@ -49,13 +49,13 @@ func (c *csvReader) nameIndex() error {
 	names[0], c.nameless = indexName(names), c.nameless[1:]
 	c.dialect.Nameless = names[0]
 	if _, known := c.opt.Found[names[0]]; !known && !c.opt.AnyCase {
-		c.note("the first column has no name, and is called %q", names[0])
+		c.addNote("the first column has no name, and is called %q", names[0])
 	}
-	return c.layOut(names)
+	return c.orderCells(names)
 }
 
-// isShortHeader says whether the scanner's record is a header that lacks the first cell of the rows below it,
-// and reads on to find out. But for tabs, R's quotes must show it, since 1,8,70 has one cell too many as
+// isShortHeader reports whether the scanner's record is a header that lacks the first cell of the rows below
+// it, and reads on to find out. But for tabs, R's quotes must show it, since 1,8,70 has one cell too many as
 // well.
 func (opt *Options) isShortHeader(s *csvScanner) bool {
 	_, isStated := opt.Types[IndexName]

@@ -21,7 +21,7 @@ var (
 	ErrDuplicate = problem.New("format.duplicate", "key stands twice")
 )
 
-// Sentinels for errors that an option of the import can settle. All but ErrRefused wrap ErrSyntax.
+// Sentinels for errors that an option of the import can resolve. All but ErrRefused wrap ErrSyntax.
 var (
 	// ErrEncoding is wrapped when the input is not in the encoding that it is read in.
 	ErrEncoding = problem.Register("format.encoding", fmt.Errorf("%w: encoding", ErrSyntax))
@@ -77,18 +77,18 @@ func (e *Error) Error() string {
 // Unwrap returns what is wrong.
 func (e *Error) Unwrap() error { return e.Err }
 
-// reason is an error whose text is its own and which is one of the sentinels.
-type reason struct {
+// sentinelError is an error whose text is its own and which is one of the sentinels.
+type sentinelError struct {
 	text string
 	is   error
 }
 
-func (r *reason) Error() string { return r.text }
-func (r *reason) Unwrap() error { return r.is }
+func (r *sentinelError) Error() string { return r.text }
+func (r *sentinelError) Unwrap() error { return r.is }
 
-// Because returns an error that wraps a sentinel without repeating its text.
+// NewError returns an error that wraps a sentinel without repeating its text.
 func Because(is error, format string, args ...any) error {
-	return &reason{text: fmt.Sprintf(format, args...), is: is}
+	return &sentinelError{text: fmt.Sprintf(format, args...), is: is}
 }
 
 // Position says where a piece of the input begins.
@@ -108,7 +108,7 @@ func (p Position) At(text []byte, offset int) Position {
 
 var newline = []byte{'\n'}
 
-// Fault returns an *Error at the position.
+// WrapError returns an *Error at the position.
 func (p Position) Fault(name string, err error) error {
 	return &Error{Line: p.Line, Column: p.Column, Name: name, Err: err}
 }

@@ -9,15 +9,15 @@ import (
 	"aergo/table/value"
 )
 
-// isHeader says whether cells are the columns' names.
+// isHeader reports whether cells are the columns' names.
 func (opt *Options) isHeader(separator byte, cells []string) bool {
 	if len(opt.Key) == 0 {
-		return opt.Heads(separator, opt.known(cells))
+		return opt.Heads(separator, opt.canonicalNames(cells))
 	}
-	if cells = opt.known(cells); opt.keyIsIndex(cells) {
+	if cells = opt.canonicalNames(cells); opt.keyIsIndex(cells) {
 		cells = append([]string{indexName(cells)}, cells[1:]...)
 	}
-	return namesKey(cells, opt.Key)
+	return hasKeyColumns(cells, opt.Key)
 }
 
 // SetKeys gives a table that was read without a key a column of texts for one, and row i the key keys[i]. The

@@ -43,7 +43,7 @@ func NewSheet(opt Options) (*Sheet, error) {
 // Note adds something that people should know of how the table was read.
 func (s *Sheet) Note(text string) { s.c.notes = append(s.c.notes, text) }
 
-// HasKey says whether cells are the columns' names: those of the key are among them.
+// HasKey reports whether cells are the columns' names: those of the key are among them.
 func (s *Sheet) HasKey(cells []SheetCell) bool {
 	names := make([]string, len(cells))
 	for i, c := range cells {
@@ -52,7 +52,7 @@ func (s *Sheet) HasKey(cells []SheetCell) bool {
 	return s.c.opt.isHeader(0, names)
 }
 
-// Add takes the next row, which has this number, and says whether more are wanted.
+// Add takes the next row, which has this number, and reports whether more are wanted.
 func (s *Sheet) Add(number int, cells []SheetCell) (more bool, err error) {
 	scanner := s.c.scanner
 	scanner.line, scanner.cells = number, scanner.cells[:0]
@@ -63,16 +63,16 @@ func (s *Sheet) Add(number int, cells []SheetCell) (more bool, err error) {
 		return false, nil
 	}
 	if !s.begun {
-		return true, s.above(number, cells)
+		return true, s.scanPreamble(number, cells)
 	}
 	for len(scanner.cells) < s.c.width {
 		scanner.cells = append(scanner.cells, cell{isEmpty: true})
 	}
-	return true, s.c.row()
+	return true, s.c.storeRow()
 }
 
-// above looks at a row above the first of the table.
-func (s *Sheet) above(number int, cells []SheetCell) error {
+// scanPreamble looks at a row above the first of the table.
+func (s *Sheet) scanPreamble(number int, cells []SheetCell) error {
 	if s.c.opt.HeaderRow > number {
 		return nil
 	}
@@ -80,25 +80,25 @@ func (s *Sheet) above(number int, cells []SheetCell) error {
 		if s.line > 0 {
 			s.c.dialect.Preamble = "rows"
 		}
-		return s.c.takeHeader()
+		return s.c.readHeader()
 	}
-	names := s.c.scanner.texts()
+	names := s.c.scanner.cellTexts()
 	if len(names) > len(s.widest) {
 		s.widest, s.line = names, number
 	}
 	if number > maxTitleLines || s.c.opt.HeaderRow > 0 {
-		return s.noHeader()
+		return s.noHeaderError()
 	}
 	return nil
 }
 
-func (s *Sheet) noHeader() error {
+func (s *Sheet) noHeaderError() error {
 	if s.widest == nil {
 		return &Error{Line: 1, Err: Because(ErrHeader, "sheet is empty, want a row with the columns' names")}
 	}
 	for _, name := range s.c.opt.Key {
-		if !namesKey(s.widest, []string{name}) {
-			return &Error{Line: s.line, Err: noKeyColumn(name, s.widest)}
+		if !hasKeyColumns(s.widest, []string{name}) {
+			return &Error{Line: s.line, Err: missingKeyError(name, s.widest)}
 		}
 	}
 	return &Error{Line: s.line, Err: Because(ErrHeader, "no row has the names of all columns of the key")}
@@ -107,7 +107,7 @@ func (s *Sheet) noHeader() error {
 // Table returns the table after the last row.
 func (s *Sheet) Table() (*Table, error) {
 	if !s.begun {
-		return nil, s.noHeader()
+		return nil, s.noHeaderError()
 	}
 	t, err := s.c.finish()
 	if err == nil {
@@ -129,8 +129,8 @@ func NewTypedRows(names []string, opt Options) (*TypedRows, error) {
 		return nil, err
 	}
 	for _, name := range opt.Key {
-		if !namesKey(names, []string{name}) {
-			return nil, noKeyColumn(name, names)
+		if !hasKeyColumns(names, []string{name}) {
+			return nil, missingKeyError(name, names)
 		}
 	}
 	return &TypedRows{j: newJSONReader(opt), names: names}, checkColumns(names)
@@ -163,13 +163,13 @@ func (t *TypedRows) Add(number int, fields []value.Field) error {
 			fields[i].Enc = enc
 		}
 	}
-	return t.j.fieldsRow(nil, Position{Line: number}, fields)
+	return t.j.readFieldsRow(nil, Position{Line: number}, fields)
 }
 
 // Table returns the table after the last row. It has all columns, with or without values.
 func (t *TypedRows) Table() (*Table, error) {
 	for _, name := range t.names {
-		if t.j.columns[name] == nil && !namesKey(t.j.opt.Key, []string{name}) {
+		if t.j.columns[name] == nil && !hasKeyColumns(t.j.opt.Key, []string{name}) {
 			t.j.columns[name] = new(jsonColumn)
 		}
 	}

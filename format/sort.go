@@ -16,13 +16,13 @@ func (t *Table) Sort() error {
 	})
 	t.dialect.Unsorted = t.dialect.Unsorted || sorted
 	if twice != nil {
-		return t.twice(twice.Line, twice.First, describe(twice.Key), "")
+		return t.duplicateError(twice.Line, twice.First, describeKey(twice.Key), "")
 	}
 	return err
 }
 
-// describe returns a row's key for people.
-func describe(tuple []byte) string {
+// describeKey returns a row's key for people.
+func describeKey(tuple []byte) string {
 	comps, err := key.Decode(tuple)
 	if err != nil {
 		return fmt.Sprintf("%x", tuple)

@@ -6,7 +6,7 @@ import (
 	"io"
 )
 
-// Head returns the first n bytes of an input, or as many as there are, and a reader of all of it.
+// Peek returns the first n bytes of an input, or as many as there are, and a reader of all of it.
 func Head(in io.Reader, n int) ([]byte, io.Reader, error) {
 	head := make([]byte, n)
 	if whole, ok := in.(randomAccess); ok {
@@ -29,7 +29,8 @@ type randomAccess interface {
 	io.Seeker
 }
 
-// Whole returns an input to be read at any place: the file itself, or what a pipe gives, in memory.
+// OpenRandomAccess returns an input to be read at any place: the file itself, or what a pipe gives, in
+// memory.
 func Whole(in io.Reader) (*io.SectionReader, error) {
 	if file, ok := in.(randomAccess); ok {
 		from, err := file.Seek(0, io.SeekCurrent)

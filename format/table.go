@@ -30,7 +30,7 @@ type Options struct {
 	Typed bool
 	// DateOrder says whether the day or the month comes first; NoOrder if the cells are to tell.
 	DateOrder locale.Order
-	// Layouts are how the file wrote the dates of columns before. One settles the order of day and month
+	// Layouts are how the file wrote the dates of columns before. A layout decides the order of day and month
 	// unless the cells contradict it.
 	Layouts map[string]locale.Layout
 	// AnyCase matches names with the columns in Types and Found regardless of case, as is always done for the
@@ -103,7 +103,9 @@ type Table struct {
 // on one column begins with its name and a colon.
 func (t *Table) Notes() []string { return slices.Clone(t.notes) }
 
-func (t *Table) note(text string, args ...any) { t.notes = append(t.notes, fmt.Sprintf(text, args...)) }
+func (t *Table) addNote(text string, args ...any) {
+	t.notes = append(t.notes, fmt.Sprintf(text, args...))
+}
 
 // Dialect returns how the file was written.
 func (t *Table) Dialect() Dialect { return t.dialect }
@@ -198,8 +200,8 @@ func (e *rowEncoder) encode(ref arena.Ref) (tuple, row []byte, err error) {
 	return e.tuple, e.row, err
 }
 
-// plain returns the plain form of cell i of a row, in the notation of its column.
-func (t *Table) plain(i int, c []byte) []byte {
+// plainCell returns the plain form of cell i of a row, in the notation of its column.
+func (t *Table) plainCell(i int, c []byte) []byte {
 	if t.readings == nil || t.readings[i].Type == value.TypeAny {
 		return c
 	}
@@ -222,7 +224,7 @@ func (e *rowEncoder) appendRow(dst []byte, line int, rest []byte) ([]byte, error
 		if !e.valuesOnly {
 			dst = append(dst, name...)
 		}
-		if null && !(t.blanks && t.types[t.keys+i] == value.TypeText) || isNothing(t.types[t.keys+i], c) {
+		if null && !(t.blanks && t.types[t.keys+i] == value.TypeText) || isImplicitNull(t.types[t.keys+i], c) {
 			dst = value.AppendNull(dst)
 			continue
 		}
@@ -235,7 +237,7 @@ func (e *rowEncoder) appendRow(dst []byte, line int, rest []byte) ([]byte, error
 			ok = err == nil
 		}
 		if !ok {
-			return dst, t.fault(line, t.keys+i, Misfit(t.types[t.keys+i], c))
+			return dst, t.cellError(line, t.keys+i, Misfit(t.types[t.keys+i], c))
 		}
 	}
 	return dst, nil
@@ -253,8 +255,8 @@ func (t *Table) appendTuple(dst []byte, line int, rest []byte) ([]byte, []byte, 
 		var c []byte
 		c, _, rest = arena.TakeCell(rest)
 		var ok bool
-		if dst, ok = appendComponent(dst, t.types[i], t.plain(i, c)); !ok {
-			return dst, rest, t.fault(line, i, Misfit(t.types[i], c))
+		if dst, ok = appendComponent(dst, t.types[i], t.plainCell(i, c)); !ok {
+			return dst, rest, t.cellError(line, i, Misfit(t.types[i], c))
 		}
 	}
 	if n := len(dst) - start; n > key.MaxTupleBytes {
@@ -278,15 +280,15 @@ func (t *Table) appendRetyped(dst []byte, line int, tuple []byte) ([]byte, error
 		}
 		var ok bool
 		s := comps[i].String()
-		if comps[i], ok = parseComponent(t.retyped[i], t.plain(i, []byte(s))); !ok {
-			return dst, t.fault(line, i, Misfit(t.retyped[i], []byte(s)))
+		if comps[i], ok = parseComponent(t.retyped[i], t.plainCell(i, []byte(s))); !ok {
+			return dst, t.cellError(line, i, Misfit(t.retyped[i], []byte(s)))
 		}
 	}
 	return key.Append(dst, comps...), nil
 }
 
-// fault reports what is wrong with cell i of the rows' own order.
-func (t *Table) fault(line, i int, err error) error {
+// cellError reports what is wrong with cell i of the rows' own order.
+func (t *Table) cellError(line, i int, err error) error {
 	c := t.columns[i]
 	e := &Error{Line: line, Name: c.Name, Err: err}
 	if !t.bodied {
@@ -295,7 +297,7 @@ func (t *Table) fault(line, i int, err error) error {
 	return e
 }
 
-// checkKey says whether the names can be those of a key.
+// checkKey checks that the names can be those of a key.
 func (opt *Options) checkKey() error {
 	names := opt.Key
 	if len(names) == 0 && opt.Heads == nil {

@@ -54,22 +54,22 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 	for name, enc := range table.Fields(row) {
 		i, ok := v.places[string(name)]
 		if !ok {
-			return nil, fmt.Errorf("key %s: field %q %w", describe(tuple), name, ErrNoColumn)
+			return nil, fmt.Errorf("key %s: field %q %w", describeKey(tuple), name, ErrNoColumn)
 		}
 		v.out[i] = enc
 	}
 	return v.out, nil
 }
 
-// Refuse says that a format cannot hold a value of a row.
+// UnsupportedValueError says that a format cannot hold a value of a row.
 func Refuse(tuple []byte, column, why string, args ...any) error {
-	return Because(ErrRefused, "key %s, column %s: %s", describe(tuple), column, fmt.Sprintf(why, args...))
+	return Because(ErrRefused, "key %s, column %s: %s", describeKey(tuple), column, fmt.Sprintf(why, args...))
 }
 
-// IsTotal says whether the key of a row seems to sum up the others.
+// IsTotal reports whether the key of a row seems to sum up the others.
 func IsTotal(text string) bool { return locale.IsTotal([]byte(text)) }
 
-// Place returns the number of the column with a name, -1 if there is none.
+// ColumnIndex returns the number of the column with a name, -1 if there is none.
 func Place(columns []Column, name string) int {
 	return slices.IndexFunc(columns, func(c Column) bool { return c.Name == name })
 }

@@ -1,7 +1,7 @@
-// Package arena keeps the rows of a table as bytes: so that a million rows are neither a million objects nor
-// copied as their number grows, and so that those that do not fit in memory go to a temporary file.
+// Package arena stores the rows of a table in large byte slabs. A million rows thus need few allocations and
+// are never copied as the table grows, and rows that do not fit in memory spill to a temporary file.
 //
-// It knows nothing of what the cells mean, and refuses no row.
+// It does not interpret or validate cells.
 package arena
 
 import "encoding/binary"
@@ -16,7 +16,7 @@ const (
 	restRows = 1 << 16
 )
 
-// Rows has room for as many rows as there come. It may be read by several goroutines at once.
+// Rows is an append-only store of rows. Several goroutines may read it at once.
 type Rows struct {
 	Starts []Ref // of the rows, in the order in which they are to be read
 	pieces [][]byte
@@ -27,41 +27,41 @@ type Rows struct {
 // refs.
 type Ref uint64
 
-// Room returns a slice of length 0 and a capacity of at least n, where the next row is put by
-// appending. Nothing is kept before Commit. A row that is longer than a piece gets one of its own.
+// Reserve returns a slice of length 0 and a capacity of at least n, where the next row is put by appending.
+// Nothing is kept before Commit. A row that is longer than a piece gets one of its own.
 func (a *Rows) Room(n int) []byte {
 	last := len(a.pieces) - 1
 	if last < 0 || cap(a.pieces[last])-len(a.pieces[last]) < n || len(a.pieces[last]) >= pieceBytes {
-		a.pieces = append(a.pieces, a.piece(max(pieceBytes, n)))
+		a.pieces = append(a.pieces, a.allocPiece(max(pieceBytes, n)))
 		last++
 	}
 	p := a.pieces[last]
 	return p[len(p):]
 }
 
-// piece returns room for n bytes.
-func (a *Rows) piece(n int) []byte {
+// allocPiece returns an empty slice with a capacity of at least n bytes.
+func (a *Rows) allocPiece(n int) []byte {
 	if len(a.pieces) >= memoryPieces {
 		if a.spill == nil {
 			a.spill = newSpill()
 		}
-		a.spill.rest()
-		if p := a.spill.piece(n); p != nil {
+		a.spill.releasePages()
+		if p := a.spill.allocPiece(n); p != nil {
 			return p
 		}
 	}
 	return make([]byte, 0, n)
 }
 
-// Passed is called after row i was read, counted from 0: now and then it gives the memory back that this
-// took.
+// ReleaseBehind is called after row i was read, counted from 0: now and then it gives the memory back that
+// this took.
 func (a *Rows) Passed(i int) {
 	if i%restRows == restRows-1 && a.spill != nil {
-		a.spill.rest()
+		a.spill.releasePages()
 	}
 }
 
-// Commit keeps a row that was appended to what Room returned.
+// Commit stores a row that was appended to the slice from Reserve.
 func (a *Rows) Commit(row []byte) {
 	last := len(a.pieces) - 1
 	from := len(a.pieces[last])

@@ -34,7 +34,7 @@ func TestRows(t *testing.T) {
 // TestDiskIsFull asks for more than any disk has: there are no pieces then, and rows stay in memory.
 func TestDiskIsFull(t *testing.T) {
 	s := newSpill()
-	if s.piece(math.MaxInt) != nil || s.piece(1) != nil {
+	if s.allocPiece(math.MaxInt) != nil || s.allocPiece(1) != nil {
 		t.Error("a full disk has room")
 	}
 	a := Rows{spill: s, pieces: make([][]byte, memoryPieces)}

@@ -45,7 +45,7 @@ func (f *file) grow(n int) []byte {
 		return nil
 	}
 	fd := int(f.fd.Fd())
-	// Without room of its own a page could not be written later, which would end the process.
+	// Without reserved disk space, a later write to a mapped page could crash the process.
 	if err := unix.Fallocate(fd, 0, f.bytes, int64(n)); err != nil {
 		return nil
 	}
@@ -59,7 +59,7 @@ func (f *file) grow(n int) []byte {
 	return b
 }
 
-func (f *file) rest() {
+func (f *file) releasePages() {
 	for _, b := range f.regions {
 		_ = unix.Madvise(b, unix.MADV_DONTNEED) // advice: where it is not taken more memory is in use
 	}

@@ -9,4 +9,4 @@ func newFile(*spill) *file { return &file{} }
 
 func (*file) grow(int) []byte { return nil }
 
-func (*file) rest() {}
+func (*file) releasePages() {}

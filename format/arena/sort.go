@@ -10,24 +10,24 @@ import (
 // AppendKey appends the key of a row, whose first line and what follows it are given.
 type AppendKey func(dst []byte, line int, row []byte) ([]byte, error)
 
-// Twice is a duplicate key. Of several, it is the one whose second row comes first.
+// Duplicate is a duplicate key. Of several, it is the one whose second row comes first.
 type Twice struct {
 	Key         []byte
 	Line, First int // of the second row, and of the first
 }
 
-// Sort puts the rows in the order of their keys, and says whether they had another one. Of rows in order
+// Sort puts the rows in the order of their keys, and reports whether they had another one. Of rows in order
 // already it reads the keys once. If a key stands twice it returns that, and leaves the rows as they are.
 func (a *Rows) Sort(key AppendKey) (sorted bool, twice *Twice, err error) {
-	total, common, ascending, err := a.survey(key)
+	total, common, ascending, err := a.measureKeys(key)
 	if err != nil || ascending {
 		return false, nil, err
 	}
-	order, keys, err := a.order(key, total, common)
+	order, keys, err := a.sortedOrder(key, total, common)
 	if err != nil {
 		return false, nil, err
 	}
-	if twice = a.duplicate(order, keys); twice != nil {
+	if twice = a.findDuplicate(order, keys); twice != nil {
 		return true, twice, nil
 	}
 	for i, o := range order {
@@ -36,9 +36,9 @@ func (a *Rows) Sort(key AppendKey) (sorted bool, twice *Twice, err error) {
 	return true, nil, nil
 }
 
-// survey returns the total length of the keys, the length of the prefix that they all share, and whether they
-// ascend strictly.
-func (a *Rows) survey(key AppendKey) (total, common int, ascending bool, err error) {
+// measureKeys returns the total length of the keys, the length of the prefix that they all share, and whether
+// they ascend strictly.
+func (a *Rows) measureKeys(key AppendKey) (total, common int, ascending bool, err error) {
 	ascending = true
 	var first, last, next []byte
 	for i, ref := range a.Starts {
@@ -77,9 +77,9 @@ type keyOrder struct {
 	ref    Ref
 }
 
-// order returns the rows in the order of their keys, those of one key in the order of the input, and the
-// memory that holds the keys.
-func (a *Rows) order(key AppendKey, total, common int) ([]keyOrder, []byte, error) {
+// sortedOrder returns the rows in the order of their keys, those of one key in the order of the input, and
+// the memory that holds the keys.
+func (a *Rows) sortedOrder(key AppendKey, total, common int) ([]keyOrder, []byte, error) {
 	order := make([]keyOrder, len(a.Starts))
 	keys := make([]byte, 0, total+2*len(a.Starts)) // a key is shorter than 2^14 bytes
 	var next []byte
@@ -114,9 +114,9 @@ func (o keyOrder) key(keys []byte) []byte {
 	return keys[from : from+n]
 }
 
-// duplicate returns, of the keys that stand twice, the one whose second place comes first in the input; nil
-// if there is none.
-func (a *Rows) duplicate(order []keyOrder, keys []byte) *Twice {
+// findDuplicate returns, of the keys that stand twice, the one whose second place comes first in the input;
+// nil if there is none.
+func (a *Rows) findDuplicate(order []keyOrder, keys []byte) *Twice {
 	second := -1
 	for i := 1; i < len(order); i++ {
 		a, b := order[i-1], order[i]

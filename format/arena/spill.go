@@ -18,9 +18,9 @@ func newSpill() *spill {
 	return s
 }
 
-// piece returns a slice of length 0 with room for n bytes, and nil if the disk has no room for it or if the
+// allocPiece returns a slice of length 0 with a capacity of n bytes, or nil if the disk is full or if the
 // system has no such files.
-func (s *spill) piece(n int) []byte {
+func (s *spill) allocPiece(n int) []byte {
 	if len(s.free) < n && !s.full {
 		s.free = s.file.grow(max(regionBytes, n))
 		s.full = s.free == nil
@@ -33,6 +33,6 @@ func (s *spill) piece(n int) []byte {
 	return piece
 }
 
-// rest lets the system take back the memory that pieces have taken by being read and written. What they hold
-// stays.
-func (s *spill) rest() { s.file.rest() }
+// releasePages lets the system take back the memory that pieces have taken by being read and written. What
+// they hold stays.
+func (s *spill) releasePages() { s.file.releasePages() }

@@ -17,7 +17,7 @@ const inDays = "days"
 
 func firstDay() time.Time { return time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC) }
 
-// IsCodes says whether a layout is that of codes.
+// IsCodes reports whether a layout is that of codes.
 func IsCodes(layout string) bool { return layout != "" && strings.Trim(layout, "0") == "" }
 
 // Plain returns a text in a layout as tables have it, 2024-01-13 or 00150, and false if it is not in it.
@@ -34,7 +34,7 @@ func Plain(layout, text string) (string, bool) {
 	return at.Format(time.DateOnly), err == nil
 }
 
-// In returns a date or a code in a layout, and any other text as it is.
+// Format returns a date or a code in a layout, and any other text as it is.
 func In(layout, plain string) string {
 	at, err := time.Parse(time.DateOnly, plain)
 	switch {
@@ -52,7 +52,7 @@ func In(layout, plain string) string {
 // Width is the number of digits that a column's codes have: 0 before any is seen, and -1 if they differ.
 type Width int
 
-// See looks at a text, which may be a code.
+// Observe looks at a text, which may be a code.
 func (w *Width) See(text string) {
 	switch {
 	case !normalize.IsCode(text):

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Kind is the texts of a column that a spreadsheet may write in one manner.
+// Kind identifies the texts of one column that are subject to one conversion.
 type Kind struct {
 	Column string
 	Manner Manner
@@ -16,19 +16,19 @@ type Kind struct {
 // Count is what has become of the texts of a kind.
 type Count struct {
 	Touched       int    // have changed, or are gone
-	Same          int    // of those, are only written in the spreadsheet's manner
+	Same          int    // changed cells that the conversion explains
 	Before, After string // the first of these
 
 	layouts map[string]int // how many of the first dates each one explains
 }
 
-// Tally counts the changed cells of a file that a spreadsheet may only have written in its own manner.
+// Tally counts the changed cells of a file that may be due to a spreadsheet's conversions.
 type Tally map[Kind]*Count
 
 // someDates is how many dates show how a column writes them.
 const someDates = 100
 
-// See counts a cell that has changed. after is empty if it is gone.
+// Observe counts a cell that has changed. after is empty if it is gone.
 func (t Tally) See(column, before, after string) {
 	for _, m := range All(before) {
 		c := t[Kind{column, m}]

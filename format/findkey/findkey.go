@@ -1,8 +1,8 @@
-// Package findkey finds the column of a file that names its rows: one whose name suggests a key, in any of
-// several languages, or else the first in which no value occurs twice.
+// Package findkey guesses the key column of a file: a column whose name suggests a key in one of several
+// languages, or else the first column without duplicate values.
 //
-// It refuses to take amounts for a key, since each correction would make another row of them. Where no column
-// fits, the key is that of package keyless.
+// It never picks a column of amounts, since correcting an amount would then create a different row. If no
+// column fits, the table gets the generated key of package keyless.
 package findkey
 
 import (
@@ -18,7 +18,7 @@ import (
 	"aergo/table/value"
 )
 
-// Found is the key of a file.
+// Result is the key of a file.
 type Found struct {
 	Key   string // keyless.Column if no column fits
 	Sheet string // that has the table, in a workbook
@@ -30,8 +30,8 @@ type Found struct {
 	cells int // of the table
 }
 
-// In finds the key of a file that is to become the table tableName. opt.Key is ignored. Of several sheets it
-// takes the first with a column named like a key, or else the largest. It fails only if the file cannot be
+// Find finds the key of a file that is to become the table tableName. opt.Key is ignored. Of several sheets
+// it takes the first with a column named like a key, or else the largest. It fails only if the file cannot be
 // read.
 func In(formatName string, data []byte, opt format.Options, tableName string) (Found, error) {
 	sheets, err := formats.Headings(formatName, data)
@@ -48,7 +48,7 @@ func In(formatName string, data []byte, opt format.Options, tableName string) (F
 		opt.Sheet = s.Sheet
 		found, err := inSheet(formatName, data, opt, tableName)
 		// A sheet that has such a name and cannot be read is more likely the table than the notes behind it.
-		if found.Named || err != nil && slices.ContainsFunc(s.Texts, func(name string) bool { return rank(name, tableName) == 0 }) {
+		if found.Named || err != nil && slices.ContainsFunc(s.Texts, func(name string) bool { return rankName(name, tableName) == 0 }) {
 			return found, err
 		}
 		if fault = cmp.Or(fault, err); err == nil && (best.Key == "" || found.cells > best.cells) {
@@ -85,17 +85,17 @@ func inSheet(formatName string, data []byte, opt format.Options, tableName strin
 	if len(names) > 0 {
 		first = names[0]
 	}
-	slices.SortStableFunc(names, func(a, b string) int { return rank(a, tableName) - rank(b, tableName) })
+	slices.SortStableFunc(names, func(a, b string) int { return rankName(a, tableName) - rankName(b, tableName) })
 	for _, name := range names {
-		r := rank(name, tableName)
+		r := rankName(name, tableName)
 		if r == unnamed && isAmount(name) {
 			continue
 		}
-		c, err := survey(t, name)
+		c, err := surveyColumn(t, name)
 		if err != nil {
 			return Found{}, err
 		}
-		why := c.objection(r, name == first)
+		why := c.rejectReason(r, name == first)
 		if why == "" {
 			out.Key, out.Named = name, r != unnamed
 			break
@@ -105,14 +105,14 @@ func inSheet(formatName string, data []byte, opt format.Options, tableName strin
 		}
 	}
 	if out.Key == keyless.Column {
-		out.Note = cmp.Or(out.Note, totals(t))
+		out.Note = cmp.Or(out.Note, totalsNote(t))
 	}
 	return out, nil
 }
 
-// totals returns a note if the last row seems to sum up the others. With a key, whoever reads the file sees
-// that.
-func totals(t *format.Table) (note string) {
+// totalsNote returns a note if the last row seems to sum up the others. With a key, whoever reads the file
+// sees that.
+func totalsNote(t *format.Table) (note string) {
 	_ = t.EachIn(max(t.Len()-1, 0), t.Len(), func(i int, _, row []byte) error { // whoever reads the file meets the same error
 		for _, enc := range table.Fields(row) {
 			if text, _ := value.AsText(enc); format.IsTotal(string(text)) {

@@ -41,9 +41,9 @@ const (
 	unnamed
 )
 
-// rank says how much the name of a column speaks for it being the key of a table.
-func rank(name, tableName string) int {
-	name, single := plain(name), strings.TrimSuffix(plain(tableName), "s")
+// rankName rates how strongly a column's name suggests that it is the table's key.
+func rankName(name, tableName string) int {
+	name, single := foldName(name), strings.TrimSuffix(foldName(tableName), "s")
 	if name == "id" {
 		return 0
 	}
@@ -78,19 +78,19 @@ func rank(name, tableName string) int {
 
 func has(list, name string) bool { return name != "" && strings.Contains(list, " "+name+" ") }
 
-// IsCount says whether a column is called like a number that people add to and take from, such as a stock.
+// IsCount reports whether a column is called like a number that people add to and take from, such as a stock.
 func IsCount(name string) bool { return isIn(counts, name) }
 
 func isAmount(name string) bool { return isIn(counts, name) || isIn(amounts, name) }
 
-// isIn says whether a list has a name, or one of its words.
+// isIn reports whether a list has a name, or one of its words.
 func isIn(list, name string) bool {
 	words := strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) })
-	return slices.ContainsFunc(append(words, name), func(word string) bool { return has(list, plain(word)) })
+	return slices.ContainsFunc(append(words, name), func(word string) bool { return has(list, foldName(word)) })
 }
 
-// plain returns the letters and digits of a name, small and without accents.
-func plain(name string) string {
+// foldName returns the letters and digits of a name, small and without accents.
+func foldName(name string) string {
 	const accented, bare = "àáâãäçèéêëìíîïłñòóôõöùúûüº°", "aaaaaceeeeiiiilnooooouuuuoo"
 	name = strings.NewReplacer("#", "no", "№", "no").Replace(strings.ToLower(name))
 	return strings.Map(func(r rune) rune {

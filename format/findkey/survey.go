@@ -15,8 +15,8 @@ import (
 	"aergo/table/value"
 )
 
-// column is what the cells of a column are.
-type column struct {
+// columnStats is what the cells of a column are.
+type columnStats struct {
 	fault    string // why it can be no key, whatever it is called
 	empty    int    // line of the first empty cell
 	onlyLast bool   // no other than that of the last row is empty
@@ -31,8 +31,8 @@ const longestKey = 200
 
 var errEnough = errors.New("column is no key")
 
-// survey looks at the cells of a column, up to the first that rules it out.
-func survey(t *format.Table, name string) (c column, err error) {
+// surveyColumn looks at the cells of a column, up to the first that rules it out.
+func surveyColumn(t *format.Table, name string) (c columnStats, err error) {
 	seed, seen := maphash.MakeSeed(), map[uint64]struct{}{}
 	var text, tuple []byte
 	var in table.Finder
@@ -68,9 +68,9 @@ func survey(t *format.Table, name string) (c column, err error) {
 	return c, err
 }
 
-func (c *column) count(cell []byte) {
+func (c *columnStats) count(cell []byte) {
 	c.cells++
-	isNumeral, isDecimal := numeral(cell)
+	isNumeral, isDecimal := classifyNumber(cell)
 	switch {
 	case isDecimal:
 		c.decimals++
@@ -79,15 +79,15 @@ func (c *column) count(cell []byte) {
 		c.numerals++
 	default:
 		bare := bytes.TrimRightFunc(bytes.TrimPrefix(cell, []byte("+")), func(r rune) bool { return !unicode.IsDigit(r) })
-		if _, isDecimal = numeral(bare); isDecimal {
+		if _, isDecimal = classifyNumber(bare); isDecimal {
 			c.measures++
 		}
 	}
 }
 
-// numeral says whether a cell is a number, and one with decimals, by either mark: a wrong refusal costs one
-// option, and a wrong key the table.
-func numeral(cell []byte) (is, isDecimal bool) {
+// classifyNumber reports whether a cell is a number, and one with decimals, by either mark: a wrong refusal
+// costs one option, and a wrong key the table.
+func classifyNumber(cell []byte) (is, isDecimal bool) {
 	for _, mark := range []byte(".,") {
 		n, ok := locale.ReadNumeral(cell, mark)
 		if is, isDecimal = is || ok, isDecimal || ok && n.Scale > 0; ok && !bytes.ContainsAny(cell, ".,") {
@@ -97,9 +97,9 @@ func numeral(cell []byte) (is, isDecimal bool) {
 	return is, isDecimal
 }
 
-// objection returns why a column whose name has this rank is no key, and nothing if it is one. The less its
-// name says, the less is enough.
-func (c *column) objection(rank int, isFirst bool) string {
+// rejectReason returns why a column whose name has this rank is no key, and nothing if it is one. The less
+// its name says, the less is enough.
+func (c *columnStats) rejectReason(rank int, isFirst bool) string {
 	mostlyDecimals := c.decimals+c.measures > 0 && 2*(c.numerals+c.measures) >= c.cells
 	switch {
 	case c.fault != "":

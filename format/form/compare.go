@@ -27,7 +27,7 @@ func Compare(a, b File, inA, inB map[string]string) (d Difference, err error) {
 		before, after := orderOf(a, inA), orderOf(b, inB)
 		// A column that is left out is no change, nor is a new one behind the last.
 		before = slices.DeleteFunc(before, func(name string) bool { return !slices.Contains(after, name) })
-		d.Before, d.After = gistOf(a, before), gistOf(b, after[:min(len(before), len(after))])
+		d.Before, d.After = digestLayout(a, before), digestLayout(b, after[:min(len(before), len(after))])
 		d.Changed = d.Before != d.After
 		return d, nil
 	}
@@ -63,9 +63,9 @@ func orderOf(file File, names map[string]string) (order []string) {
 	return order
 }
 
-// gistOf returns a digest of an order of columns, and of the words above them. Spreadsheets fill up titles
-// with separators, and put them in quotes.
-func gistOf(file File, order []string) string {
+// digestLayout returns a digest of an order of columns, and of the words above them. Spreadsheets fill up
+// titles with separators, and put them in quotes.
+func digestLayout(file File, order []string) string {
 	words := strings.FieldsFunc(file.Rows.Dialect().Preamble, func(r rune) bool {
 		return unicode.IsSpace(r) || strings.ContainsRune(`,;|"`, r)
 	})

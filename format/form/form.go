@@ -1,9 +1,9 @@
-// Package form describes everything in a file except its table's values: how CSV is written, with its titles
-// and its order of columns, and a workbook with its formulas, looks and other sheets. A form is stored in two
-// fields of a row, so that every clone can write the file as its authors know it.
+// Package form describes everything in a file except its table's values: a CSV file's dialect, titles and
+// column order, or a workbook's formulas, styles and other sheets. A form is stored in two fields of a row,
+// so that every clone can write the file as its authors know it.
 //
-// A file that a program has merely saved in its own way does not count as having another form. The package
-// knows no repository.
+// Differences that arise merely from saving a file with another program do not count as a change of form. The
+// package does not access a repository.
 package form
 
 import (
@@ -50,12 +50,12 @@ type File struct {
 	Options format.Options
 }
 
-// Has says whether files of a format have a form.
+// Has reports whether files of a format have a form.
 func Has(formatName string) bool {
 	return formats.IsSeparated(formatName) || formats.HasForm(formatName)
 }
 
-// Of returns the form of a file, whose columns have the names of the schema.
+// FromFile returns the form of a file, whose columns have the names of the schema.
 func Of(file File, schema *table.Schema) (f Form, err error) {
 	switch opt := file.Options; {
 	case formats.IsSeparated(file.Format):
@@ -63,7 +63,7 @@ func Of(file File, schema *table.Schema) (f Form, err error) {
 		if opt.Decimal != 0 {
 			f.Decimal = string(opt.Decimal)
 		}
-		if slices.Equal(f.Columns, shown(schema)) {
+		if slices.Equal(f.Columns, visibleColumns(schema)) {
 			f.Columns = nil
 		}
 		if file.Format == "tsv" && f.Delimiter == "\t" {
@@ -75,7 +75,7 @@ func Of(file File, schema *table.Schema) (f Form, err error) {
 			return f, nil
 		}
 	case formats.HasForm(file.Format):
-		if err := f.takeWorkbook(file); err != nil {
+		if err := f.loadWorkbook(file); err != nil {
 			return f, err
 		}
 	default:
@@ -91,7 +91,7 @@ func Of(file File, schema *table.Schema) (f Form, err error) {
 	return f, nil
 }
 
-func (f *Form) takeWorkbook(file File) error {
+func (f *Form) loadWorkbook(file File) error {
 	book, err := file.workbook()
 	if err != nil {
 		return err
@@ -114,8 +114,8 @@ func (file File) workbook() (formats.Form, error) {
 	return formats.FormOf(file.Format, file.Data, file.Rows, opt)
 }
 
-// shown returns the columns that a new file of a table has.
-func shown(schema *table.Schema) (names []string) {
+// visibleColumns returns the columns that a new file of a table has.
+func visibleColumns(schema *table.Schema) (names []string) {
 	for _, c := range format.SchemaColumns(schema) {
 		if c.Name != keyless.Column || !c.Key {
 			names = append(names, c.Name)
@@ -144,7 +144,7 @@ func (f *Form) Store(put *table.Spec, row []byte) error {
 	return err
 }
 
-// In returns the form that a row holds. whole returns all of a value that may be a long one.
+// FromRow returns the form that a row holds. whole returns all of a value that may be a long one.
 func In(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err error) {
 	for _, name := range []string{LayoutField, WorkbookField} {
 		enc, there := table.Lookup(row, name)

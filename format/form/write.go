@@ -18,7 +18,7 @@ import (
 func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, schema *table.Schema) (format.RowWriter, error) {
 	return keyless.Hide(t, func(t format.Output) (format.RowWriter, error) {
 		if f.Workbook != nil && formats.HasForm(formatName) {
-			return formats.Fill(formatName, out, f.Workbook, t, f.renamed(schema))
+			return formats.Fill(formatName, out, f.Workbook, t, f.renamedColumns(schema))
 		}
 		if !formats.IsSeparated(formatName) {
 			plain, err := formats.Named(formatName)
@@ -35,8 +35,9 @@ func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, sche
 	})
 }
 
-// renamed returns the names that columns have now, by those that they have in the form, where the two differ.
-func (f *Form) renamed(schema *table.Schema) map[string]string {
+// renamedColumns returns the names that columns have now, by those that they have in the form, where the two
+// differ.
+func (f *Form) renamedColumns(schema *table.Schema) map[string]string {
 	then := map[string]string{}
 	for name, field := range f.Fields {
 		then[field] = name
@@ -56,7 +57,7 @@ func (f *Form) renamed(schema *table.Schema) map[string]string {
 
 // dialect returns how CSV is written, by the present names of columns.
 func (f *Form) dialect(schema *table.Schema) format.Dialect {
-	d, renamed := f.Dialect, f.renamed(schema)
+	d, renamed := f.Dialect, f.renamedColumns(schema)
 	d.Columns, d.Notations = slices.Clone(d.Columns), map[string]locale.Written{}
 	for i, name := range d.Columns {
 		d.Columns[i] = cmp.Or(renamed[name], name)

@@ -19,7 +19,7 @@ type Database interface {
 // Updated says what an update has done to a table.
 type Updated = sqlite.Updated
 
-// DatabaseNamed returns the format of a name if its files are changed where they lie, else nil.
+// DatabaseByName returns the format of a name if its files are changed where they lie, else nil.
 func DatabaseNamed(name string) Database {
 	if f := (sqlite.Format{}); name == f.Name() {
 		return f

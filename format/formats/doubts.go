@@ -19,12 +19,12 @@ const (
 	someRows = 200
 )
 
-// Doubts returns notes on columns that are named like dates and hold numbers, which may be a spreadsheet's
-// serial days.
+// DateWarnings returns notes on columns that are named like dates and hold numbers, which may be a
+// spreadsheet's serial days.
 func Doubts(t *format.Table) (notes []string) {
 	for _, c := range t.Columns() {
 		if !c.Key && isDateName(c.Name) {
-			if days, ok := onlyDays(t, c.Name); ok {
+			if days, ok := hasOnlyDays(t, c.Name); ok {
 				at := time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC).AddDate(0, 0, days)
 				notes = append(notes, fmt.Sprintf("%s: %d may be the date %s, which spreadsheets write that way unless the cells are formatted as dates", c.Name, days, at.Format(time.DateOnly)))
 			}
@@ -33,7 +33,7 @@ func Doubts(t *format.Table) (notes []string) {
 	return notes
 }
 
-// isDateName says whether a column is called like one that holds dates.
+// isDateName reports whether a column is called like one that holds dates.
 func isDateName(name string) bool {
 	name = strings.ToLower(name)
 	for _, part := range []string{"date", "datum", "fecha", "birth", "since", "until"} {
@@ -52,8 +52,8 @@ func isDateName(name string) bool {
 
 var errOther = errors.New("value is no day")
 
-// onlyDays says whether the first rows have nothing but days in a column, and returns the first.
-func onlyDays(t *format.Table, name string) (first int, ok bool) {
+// hasOnlyDays reports whether the first rows have nothing but days in a column, and returns the first.
+func hasOnlyDays(t *format.Table, name string) (first int, ok bool) {
 	err := t.EachIn(0, min(t.Len(), someRows), func(_ int, _, row []byte) error {
 		enc, there := table.Lookup(row, name)
 		if plain := string(value.AppendPlain(nil, enc)); there && plain != "" && value.KindOf(enc) != value.KindNull {

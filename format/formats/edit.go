@@ -15,56 +15,56 @@ type editor interface {
 	Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error)
 }
 
-// as returns the format of a name if it can do what T asks.
-func as[T any](name string) (can T, ok bool) {
+// formatAs returns the format of a name if it can do what T asks.
+func formatAs[T any](name string) (can T, ok bool) {
 	f, _ := Named(name)
 	can, ok = f.(T)
 	return can, ok
 }
 
-// separated makes an editor of a format with separators between its cells.
-type separated struct{ format.Format }
+// delimitedEditor makes an editor of a format with separators between its cells.
+type delimitedEditor struct{ format.Format }
 
-func (separated) Edit(file []byte, rows *format.Table, changes []format.Change, _ format.Options) ([]byte, []string, error) {
+func (delimitedEditor) Edit(file []byte, rows *format.Table, changes []format.Change, _ format.Options) ([]byte, []string, error) {
 	data, err := format.EditCSV(file, rows, changes)
 	return data, nil, err
 }
 
-func (separated) Reshape(file []byte, rows *format.Table, s format.Shape, _ format.Options) ([]byte, error) {
+func (delimitedEditor) Reshape(file []byte, rows *format.Table, s format.Shape, _ format.Options) ([]byte, error) {
 	return format.ReshapeCSV(file, rows, s)
 }
 
-// objects makes an editor of a format whose rows are objects of JSON.
-type objects struct{ format.Format }
+// jsonEditor makes an editor of a format whose rows are objects of JSON.
+type jsonEditor struct{ format.Format }
 
-func (objects) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
+func (jsonEditor) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
 	data, err := jsonedit.Edit(file, rows, changes, opt)
 	return data, nil, err
 }
 
-func (objects) Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
+func (jsonEditor) Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
 	return jsonedit.Reshape(file, rows, s, opt)
 }
 
-// IsSeparated says whether a format is text with separators between its cells, like CSV.
+// IsSeparated reports whether a format is text with separators between its cells, like CSV.
 func IsSeparated(name string) bool {
-	_, ok := as[separated](name)
+	_, ok := formatAs[delimitedEditor](name)
 	return ok
 }
 
-// IsJSON says whether the rows of a format are JSON objects.
+// IsJSON reports whether the rows of a format are JSON objects.
 func IsJSON(name string) bool {
-	_, ok := as[objects](name)
+	_, ok := formatAs[jsonEditor](name)
 	return ok
 }
 
-// CanEdit says whether rows of a file in a format can be changed while the rest of it stays as it is.
+// CanEdit reports whether rows of a file in a format can be changed while the rest of it stays as it is.
 func CanEdit(name string) bool {
-	_, ok := as[editor](name)
+	_, ok := formatAs[editor](name)
 	return ok
 }
 
-func writtenWhole(name string) error {
+func notEditableError(name string) error {
 	return format.Because(format.ErrRefused, "files of format %s are written as a whole", name)
 }
 
@@ -74,18 +74,18 @@ func Edit(name string, file []byte, rows *format.Table, changes []format.Change,
 	if len(changes) == 0 {
 		return file, nil, nil
 	}
-	e, ok := as[editor](name)
+	e, ok := formatAs[editor](name)
 	if !ok {
-		return nil, nil, writtenWhole(name)
+		return nil, nil, notEditableError(name)
 	}
 	return e.Edit(file, rows, changes, opt)
 }
 
 // Reshape is like Edit, but changes the file's columns.
 func Reshape(name string, file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
-	e, ok := as[editor](name)
+	e, ok := formatAs[editor](name)
 	if !ok {
-		return nil, writtenWhole(name)
+		return nil, notEditableError(name)
 	}
 	return e.Reshape(file, rows, s, opt)
 }
@@ -103,7 +103,7 @@ type Heading = workbook.Heading
 
 // Headings returns the first rows of each sheet of a workbook, and nothing for other formats.
 func Headings(name string, file []byte) ([]Heading, error) {
-	w, ok := as[workbook.Format](name)
+	w, ok := formatAs[workbook.Format](name)
 	if !ok {
 		return nil, nil
 	}
@@ -117,7 +117,7 @@ func Headings(name string, file []byte) ([]Heading, error) {
 // LastLine returns the number of the last line, or row of a sheet, that has anything on it: 0 where a format
 // has none.
 func LastLine(name, sheet string, file []byte) (int, error) {
-	if w, ok := as[workbook.Format](name); ok {
+	if w, ok := formatAs[workbook.Format](name); ok {
 		b, err := w.OpenBytes(file)
 		if err != nil {
 			return 0, err
@@ -137,17 +137,17 @@ func LastLine(name, sheet string, file []byte) (int, error) {
 // Form is a workbook without the values of its table, from which a colleague's file is made.
 type Form = workbook.Form
 
-// HasForm says whether files of a format are workbooks, and so have a Form.
+// HasForm reports whether files of a format are workbooks, and so have a Form.
 func HasForm(name string) bool {
-	_, ok := as[workbook.Format](name)
+	_, ok := formatAs[workbook.Format](name)
 	return ok
 }
 
 // FormOf returns the form of a file. The arguments are as for Edit.
 func FormOf(name string, file []byte, rows *format.Table, opt format.Options) (Form, error) {
-	f, ok := as[workbook.Format](name)
+	f, ok := formatAs[workbook.Format](name)
 	if !ok {
-		return Form{}, writtenWhole(name)
+		return Form{}, notEditableError(name)
 	}
 	return f.Form(file, rows, opt)
 }
@@ -156,9 +156,9 @@ func FormOf(name string, file []byte, rows *format.Table, opt format.Options) (F
 // below them; columns come and go with those of the table. renamed has the present names of columns by those
 // in the form.
 func Fill(name string, out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
-	f, ok := as[workbook.Format](name)
+	f, ok := formatAs[workbook.Format](name)
 	if !ok {
-		return nil, writtenWhole(name)
+		return nil, notEditableError(name)
 	}
 	return f.Fill(out, form, t, renamed)
 }

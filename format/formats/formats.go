@@ -1,5 +1,5 @@
-// Package formats knows all formats in which tables are read from files and written to them. Each is a
-// format.Format of its own; this list is the only place that names them. The package refuses to open files.
+// Package formats is the registry of the file formats in which tables are read and written. It selects a
+// format.Format by name, suffix or content, and dispatches edits to it. The caller opens the files.
 package formats
 
 import (
@@ -18,7 +18,7 @@ import (
 // All returns the formats, the usual one first, and those whose beginning says more before others.
 func All() []format.Format {
 	return []format.Format{
-		separated{format.CSV{}}, separated{format.TSV{}}, objects{format.JSON{}}, objects{format.JSONLines{}},
+		delimitedEditor{format.CSV{}}, delimitedEditor{format.TSV{}}, jsonEditor{format.JSON{}}, jsonEditor{format.JSONLines{}},
 		workbook.Format{Kind: ods.Kind{}}, workbook.Format{Kind: xlsx.Kind{}}, parquet.Format{}, sqlite.Format{},
 	}
 }
@@ -32,7 +32,7 @@ func Names() []string {
 	return names
 }
 
-// Named returns the format of a name.
+// ByName returns the format of a name.
 func Named(name string) (format.Format, error) {
 	for _, f := range All() {
 		if f.Name() == name {
@@ -42,7 +42,7 @@ func Named(name string) (format.Format, error) {
 	return nil, format.Because(format.ErrFormat, "no format is called %q", name)
 }
 
-// OfFile returns the format that a file's name tells, nil if it tells none.
+// ByFileName returns the format that a file's name tells, nil if it tells none.
 func OfFile(name string) format.Format {
 	name = strings.ToLower(name)
 	for _, f := range All() {
@@ -62,13 +62,13 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 	if err != nil {
 		return nil, err
 	}
-	if kind := foreign(string(head)); kind != "" {
+	if kind := detectUnsupported(string(head)); kind != "" {
 		return nil, &format.Error{Err: format.Because(format.ErrForeign, "file is %s, which is not read", kind)}
 	}
 	if strings.HasPrefix(string(head), "version https://git-lfs.github.com/spec/") {
 		return nil, &format.Error{Line: 1, Err: format.Because(format.ErrSyntax, "file is a pointer of Git LFS; git lfs pull fetches its content")}
 	}
-	shown := shows(head)
+	shown := detectFormat(head)
 	if name == "" && shown != nil {
 		return shown.Read(in, opt)
 	}
@@ -88,8 +88,8 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 	return f.Read(in, opt)
 }
 
-// foreign names the unsupported file type that head indicates, or returns "".
-func foreign(head string) string {
+// detectUnsupported names the unsupported file type that head indicates, or returns "".
+func detectUnsupported(head string) string {
 	for _, known := range [][2]string{
 		{"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", "a workbook of the old kind (XLS)"}, {"%PDF-", "a PDF"},
 		{"\x1f\x8b", "packed by gzip"}, {"BZh91AY&SY", "packed by bzip2"}, {"\xfd7zXZ\x00", "packed by xz"}, {"\x28\xb5\x2f\xfd", "packed by zstd"}, {"7z\xbc\xaf", "packed by 7-Zip"},
@@ -104,8 +104,8 @@ func foreign(head string) string {
 	return ""
 }
 
-// shows returns the format that a file's first bytes indicate, or nil.
-func shows(head []byte) format.Format {
+// detectFormat returns the format that a file's first bytes indicate, or nil.
+func detectFormat(head []byte) format.Format {
 	for _, f := range All() {
 		if f.Begins(head) {
 			return f

@@ -15,16 +15,16 @@ type Move struct {
 	Left, Right  int // the columns that move; 0 for whole rows
 }
 
-// IsNone says whether all stays where it is.
+// IsNone reports whether all stays where it is.
 func (m *Move) IsNone() bool { return len(m.Gone) == 0 && m.Added == 0 }
 
-// IsGone says whether a row goes.
+// IsGone reports whether a row goes.
 func (m *Move) IsGone(row int) bool {
 	_, gone := slices.BinarySearch(m.Gone, row)
 	return gone
 }
 
-// Holds says whether a row is one of the table's.
+// Holds reports whether a row is one of the table's.
 func (m *Move) Holds(row int) bool { return row > m.Header && row <= m.Last }
 
 // Row returns where a row goes, or which row takes the place of one that is gone.
@@ -39,10 +39,10 @@ func (m *Move) Row(n int) int {
 // NewLast returns the table's last row after the move.
 func (m *Move) NewLast() int { return m.Last - len(m.Gone) + m.Added }
 
-// Moves says whether the cells of a column move.
+// Moves reports whether the cells of a column move.
 func (m *Move) Moves(column int) bool { return m.Left == 0 || column >= m.Left && column <= m.Right }
 
-// Concerns says whether a reference that stands on a sheet follows the move.
+// Concerns reports whether a reference that stands on a sheet follows the move.
 func (m *Move) Concerns(r Ref, on string) bool {
 	if r.Sheet != "" {
 		on = r.Sheet
@@ -94,13 +94,13 @@ func (m *Move) Carry(r Ref, on string, from, to int) Ref {
 		moved = m.Area(r, r.IsRange && (r.Top.N < r.Bottom.N || m.Last == m.Header+1))
 	}
 	if !r.Top.Fixed {
-		moved.Top = r.Top.copied(to-from, MaxRows)
+		moved.Top = r.Top.shift(to-from, MaxRows)
 	}
 	if !r.Bottom.Fixed {
-		moved.Bottom = r.Bottom.copied(to-from, MaxRows)
+		moved.Bottom = r.Bottom.shift(to-from, MaxRows)
 	}
 	if r.Top.Fixed && r.Bottom.Fixed {
 		return moved
 	}
-	return moved.ordered()
+	return moved.normalize()
 }

@@ -77,7 +77,7 @@ func rewriteAddress(text string, fn func(Ref) string) string {
 		dot := strings.LastIndexByte(corner, '.')
 		return corner[:dot+1], corner[dot+1:]
 	}
-	name := func(sheet string) string { return unquoted(strings.TrimPrefix(strings.TrimSuffix(sheet, "."), "$")) }
+	name := func(sheet string) string { return unquote(strings.TrimPrefix(strings.TrimSuffix(sheet, "."), "$")) }
 
 	colon := indexOutsideQuotes(text, ':')
 	sheet, place := split(text[:colon])

@@ -1,5 +1,5 @@
-// Package formula finds the references in formulas of spreadsheets, and says where they point after rows
-// of a table have come and gone. It refuses to read files, and to calculate what a spreadsheet would show.
+// Package formula finds the cell references in spreadsheet formulas, and adjusts them when rows are inserted
+// or deleted. It neither reads files nor evaluates formulas.
 package formula
 
 import (
@@ -41,7 +41,7 @@ func Parse(text string) (r Ref, ok bool) {
 	var okTo bool
 	r.Left, r.Top, ok = parseCorner(from)
 	r.Right, r.Bottom, okTo = parseCorner(to)
-	r = r.ordered()
+	r = r.normalize()
 	alike := (r.Left.N == 0) == (r.Right.N == 0) && (r.Top.N == 0) == (r.Bottom.N == 0)
 	return r, ok && okTo && alike && (isRange || r.Left.N > 0 && r.Top.N > 0)
 }
@@ -101,26 +101,26 @@ func ColumnName(column int) string {
 	return name
 }
 
-// IsEmpty says whether no cell is left of the reference.
+// IsEmpty reports whether no cell is left of the reference.
 func (r Ref) IsEmpty() bool {
 	return r.Bottom.N < r.Top.N || r.Top.N < 0 || r.Left.N < 0 || r.Right.N < r.Left.N
 }
 
-// HasColumn says whether a column lies in the reference.
+// HasColumn reports whether a column lies in the reference.
 func (r Ref) HasColumn(n int) bool { return r.Left.N == 0 || r.Left.N <= n && n <= r.Right.N }
 
-// HasRow says whether a row lies in the reference.
+// HasRow reports whether a row lies in the reference.
 func (r Ref) HasRow(n int) bool { return r.Top.N == 0 || r.Top.N <= n && n <= r.Bottom.N }
 
 // Copied returns the reference as it is in a formula that has been copied some cells to the right and down.
 func (r Ref) Copied(right, down int) Ref {
-	r.Left, r.Right = r.Left.copied(right, MaxColumns), r.Right.copied(right, MaxColumns)
-	r.Top, r.Bottom = r.Top.copied(down, MaxRows), r.Bottom.copied(down, MaxRows)
-	return r.ordered()
+	r.Left, r.Right = r.Left.shift(right, MaxColumns), r.Right.shift(right, MaxColumns)
+	r.Top, r.Bottom = r.Top.shift(down, MaxRows), r.Bottom.shift(down, MaxRows)
+	return r.normalize()
 }
 
-// ordered returns a reference whose corners have passed each other with them in their order.
-func (r Ref) ordered() Ref {
+// normalize returns a reference whose corners have passed each other with them in their order.
+func (r Ref) normalize() Ref {
 	if r.Left.N > r.Right.N {
 		r.Left, r.Right = r.Right, r.Left
 	}
@@ -130,8 +130,8 @@ func (r Ref) ordered() Ref {
 	return r
 }
 
-// copied returns -1 for a line that would be above or left of the sheet.
-func (l Line) copied(by, most int) Line {
+// shift returns -1 for a line that would be above or left of the sheet.
+func (l Line) shift(by, most int) Line {
 	if !l.Fixed && l.N > 0 {
 		if l.N = min(l.N+by, most); l.N < 1 {
 			l.N = -1

@@ -37,7 +37,7 @@ func Scan(text string, ref func(Ref) string, name func(Name)) string {
 			name(Name{Parts: text[from:at], at: from})
 		case c == '\'' || isWordByte(c):
 			if end, ok := sheetEnd(text, at); ok {
-				sheet, at = unquoted(text[at:end]), end+1
+				sheet, at = unquote(text[at:end]), end+1
 				if strings.Contains(sheet, ":") {
 					name(Name{Text: ":"})
 				}
@@ -90,7 +90,7 @@ func quotedEnd(text string, at int) int {
 	return at
 }
 
-func unquoted(sheet string) string {
+func unquote(sheet string) string {
 	if len(sheet) < 2 || sheet[0] != '\'' {
 		return sheet
 	}
@@ -174,7 +174,7 @@ func (r Ref) Shape(row int) string {
 	return fmt.Sprint(r.Left, r.Top, r.Right, r.Bottom)
 }
 
-// Reads says whether a formula is more than a calculation with numbers that somebody has typed.
+// Reads reports whether a formula is more than a calculation with numbers that somebody has typed.
 func Reads(text string) (reads bool) {
 	Scan(text, func(Ref) string {
 		reads = true

@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// Touched is a set of changed cells, by lower-case sheet name, column and row.
+// CellSet is a set of changed cells, by lower-case sheet name, column and row.
 type Touched map[string]map[int]map[int]bool
 
-// Add adds a cell. A nil Touched takes none.
+// Add adds a cell. A nil CellSet takes none.
 func (t Touched) Add(sheet string, column, row int) {
 	if t == nil {
 		return
@@ -23,8 +23,8 @@ func (t Touched) Add(sheet string, column, row int) {
 	t[sheet][column][row] = true
 }
 
-// meets says whether one of the cells lies in an area.
-func (t Touched) meets(a Ref) bool {
+// intersects reports whether one of the cells lies in an area.
+func (t Touched) intersects(a Ref) bool {
 	for column, rows := range t[strings.ToLower(a.Sheet)] {
 		if !a.HasColumn(column) {
 			continue
@@ -46,7 +46,7 @@ func (t Touched) meets(a Ref) bool {
 	return false
 }
 
-// Has says whether a cell is among them.
+// Has reports whether a cell is among them.
 func (t Touched) Has(sheet string, column, row int) bool {
 	return t[strings.ToLower(sheet)][column][row]
 }
@@ -93,12 +93,13 @@ const (
 	maxArrayCells = 1 << 20
 )
 
-// Spread adds the cells of all formulas that depend on a touched cell, directly or not. It modifies all.
+// AddDependents adds the cells of all formulas that depend on a touched cell, directly or not. It modifies
+// all.
 func (t Touched) Spread(all []*Dependent) {
 	for pass, before := 0, 0; len(t) > 0 && before != len(all); pass++ {
 		before = len(all)
 		all = slices.DeleteFunc(all, func(d *Dependent) bool {
-			if pass < maxPasses && !d.anything && !slices.ContainsFunc(d.reads, t.meets) {
+			if pass < maxPasses && !d.anything && !slices.ContainsFunc(d.reads, t.intersects) {
 				return false
 			}
 			for row, n := d.Area.Top.N, 0; row <= d.Area.Bottom.N && n < maxArrayCells; row++ {

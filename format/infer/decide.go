@@ -28,7 +28,7 @@ type Question struct {
 	About error // one of the sentinels
 }
 
-func ask(about error, line int, text string, args ...any) *Question {
+func newQuestion(about error, line int, text string, args ...any) *Question {
 	return &Question{Line: line, Text: fmt.Sprintf(text, args...), About: about}
 }
 
@@ -46,7 +46,7 @@ type Decision struct {
 	Notes []string
 }
 
-func (d *Decision) note(text string, args ...any) {
+func (d *Decision) addNote(text string, args ...any) {
 	d.Notes = append(d.Notes, fmt.Sprintf(text, args...))
 }
 
@@ -59,33 +59,34 @@ func (s *Survey) Decide(e Evidence) (Decision, *Question) {
 	case s.Type.IsDate() || dates > max(s.numbers.N, s.truths.N):
 		q = s.decideDates(&d, e)
 	case s.Type == value.TypeBool || s.truths.N > s.numbers.N:
-		s.decideTruths(&d)
+		s.decideBooleans(&d)
 	default:
 		q = s.decideNumbers(&d, e)
 	}
-	d.Lenient = s.lenient() && d.Type != value.TypeText
+	d.Lenient = s.allowsExceptions() && d.Type != value.TypeText
 	d.Blanks = s.rules.Typed && !s.Key && d.Type != value.TypeText
 	return d, q
 }
 
-// holds says whether the column has a type that so many cells fit. It notes why not where that may surprise.
-func (s *Survey) holds(d *Decision, values int, what string) bool {
+// acceptsType reports whether the column has a type that so many cells fit. It notes why not where that may
+// surprise.
+func (s *Survey) acceptsType(d *Decision, values int, what string) bool {
 	switch {
 	case !s.tolerates(values):
 		if s.others.N > 0 && values >= 2*(s.cells-values) && !s.codes {
-			d.note("%s is text, not %s, as line %d has %s", s.Name, what, s.others.First.Line, quoted(s.others.First.Text))
+			d.addNote("%s is text, not %s, as line %d has %s", s.Name, what, s.others.First.Line, quoteCell(s.others.First.Text))
 		}
 		return false
-	case s.Texts > 0 && !s.keeps() && !(s.lenient() && s.tolerates(values-s.Texts)):
-		d.note("%s is text, as its cells are, though they look like numbers", s.Name)
+	case s.Texts > 0 && !s.keepsType() && !(s.allowsExceptions() && s.tolerates(values-s.Texts)):
+		d.addNote("%s is text, as its cells are, though they look like numbers", s.Name)
 		return false
 	}
 	d.Odd = values < s.cells
 	return true
 }
 
-func (s *Survey) decideTruths(d *Decision) {
-	if s.Key && !s.Stated || !s.holds(d, s.truths.N, "true or false") {
+func (s *Survey) decideBooleans(d *Decision) {
+	if s.Key && !s.Stated || !s.acceptsType(d, s.truths.N, "true or false") {
 		return
 	}
 	d.Type, d.Way = value.TypeBool, locale.Words
@@ -94,18 +95,18 @@ func (s *Survey) decideTruths(d *Decision) {
 	}
 	if first := s.truths.First.Text; s.truths.N > 0 && !value.IsBool([]byte(first)) {
 		plain, _ := d.AppendPlain(nil, []byte(first))
-		d.note("%s: %s is read as %s", s.Name, quoted(first), plain)
+		d.addNote("%s: %s is read as %s", s.Name, quoteCell(first), plain)
 	}
 }
 
 func (s *Survey) decideNumbers(d *Decision, e Evidence) *Question {
 	c := &s.numbers
 	unit, foreign := c.Unit()
-	if foreign > 0 && !s.keeps() || !s.tolerates(c.N) {
-		s.holds(d, c.N-foreign, "a number")
+	if foreign > 0 && !s.keepsType() || !s.tolerates(c.N) {
+		s.acceptsType(d, c.N-foreign, "a number")
 		return nil
 	}
-	way, q := s.way(e)
+	way, q := s.numberNotation(e)
 	if q != nil {
 		return q
 	}
@@ -114,7 +115,7 @@ func (s *Survey) decideNumbers(d *Decision, e Evidence) *Question {
 	if !either {
 		values -= c.Only[locale.Point+locale.Comma-way].N
 	}
-	if !s.Plain && !s.holds(d, values, "a number") {
+	if !s.Plain && !s.acceptsType(d, values, "a number") {
 		return nil
 	}
 
@@ -130,8 +131,8 @@ func (s *Survey) decideNumbers(d *Decision, e Evidence) *Question {
 	return nil
 }
 
-// way returns the mark with which the numbers are read.
-func (s *Survey) way(e Evidence) (locale.Way, *Question) {
+// numberNotation returns the mark with which the numbers are read.
+func (s *Survey) numberNotation(e Evidence) (locale.Way, *Question) {
 	only := &s.numbers.Only
 	most, fewest := locale.Point, locale.Comma
 	if only[fewest].N > only[most].N {
@@ -144,7 +145,7 @@ func (s *Survey) way(e Evidence) (locale.Way, *Question) {
 		return locale.Comma, nil
 	case only[fewest].N > 0 && s.rules.Typed && !s.Key:
 		odd, names := only[fewest].First, map[locale.Way]string{locale.Point: "point", locale.Comma: "comma"}
-		return 0, ask(ErrMarks, odd.Line, "%q has a decimal %s, and %q on line %d a decimal %s",
+		return 0, newQuestion(ErrMarks, odd.Line, "%q has a decimal %s, and %q on line %d a decimal %s",
 			odd.Text, names[fewest], only[most].First.Text, only[most].First.Line, names[most])
 	case only[most].N > 0:
 		return most, nil
@@ -155,7 +156,7 @@ func (s *Survey) way(e Evidence) (locale.Way, *Question) {
 	default:
 		point, _ := locale.Point.AppendPlain(nil, []byte(doubt.Text))
 		comma, _ := locale.Comma.AppendPlain(nil, []byte(doubt.Text))
-		return 0, ask(ErrDecimal, doubt.Line, "%q is %s or %s, by the mark before decimals", doubt.Text, point, comma)
+		return 0, newQuestion(ErrDecimal, doubt.Line, "%q is %s or %s, by the mark before decimals", doubt.Text, point, comma)
 	}
 }
 
@@ -167,15 +168,15 @@ func (s *Survey) numberType(d *Decision, way locale.Way) (value.Type, *Question)
 	case s.Stated:
 		return s.Type, nil
 	case s.Key && c.Rounded.N > 0:
-		return value.TypeText, ask(ErrRounded, c.Rounded.First.Line, "key has been rounded, as spreadsheets do with long numbers: %s", c.Rounded.First.Text)
+		return value.TypeText, newQuestion(ErrRounded, c.Rounded.First.Line, "key has been rounded, as spreadsheets do with long numbers: %s", c.Rounded.First.Text)
 	case s.Key && decimals && c.Unusual.N == 0:
-		d.note("%s is text, as keys with decimals are", s.Name)
+		d.addNote("%s is text, as keys with decimals are", s.Name)
 		return value.TypeText, nil
 	case s.Key && (decimals || c.Signed > 0):
 		return value.TypeText, nil
-	case !decimals && !s.keeps() && c.MayBeTexts():
+	case !decimals && !s.keepsType() && c.MayBeTexts():
 		if c.Signed > 0 {
-			d.note("%s is text, as %s may be a code; --type %s=integer reads it as a number", s.Name, quoted(c.Unusual.First.Text), s.Name)
+			d.addNote("%s is text, as %s may be a code; --type %s=integer reads it as a number", s.Name, quoteCell(c.Unusual.First.Text), s.Name)
 		}
 		return value.TypeText, nil
 	case s.Type == value.TypeDecimal, fraction, decimals && s.Type != value.TypeInteger:
@@ -198,10 +199,10 @@ func (s *Survey) noteNumbers(d *Decision) {
 		if c.Rounded.N > 0 && len(plain) >= roundedDigits {
 			doubt = "; a spreadsheet has rounded it if it had other digits there"
 		}
-		d.note("%s: %s is read as %s%s", s.Name, quoted(example), plain, doubt)
+		d.addNote("%s: %s is read as %s%s", s.Name, quoteCell(example), plain, doubt)
 	}
 	if c.Cut.N > 0 {
-		d.note("%s: %s", s.Name, CutNote(c.Cut))
+		d.addNote("%s: %s", s.Name, CutNote(c.Cut))
 	}
 }
 
@@ -212,7 +213,7 @@ func CutNote(cut locale.Tally) string {
 		more = fmt.Sprintf(" and %d more are", cut.N-1)
 	}
 	return fmt.Sprintf("%s on line %d%s rounded to the %d decimals that a number can have",
-		quoted(cut.First.Text), cut.First.Line, more, value.MaxScale)
+		quoteCell(cut.First.Text), cut.First.Line, more, value.MaxScale)
 }
 
 func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
@@ -220,7 +221,7 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 	if s.Type.IsDate() {
 		// Observe has counted the dates of all types: the cells tell later which do not fit.
 		grows := !s.Stated && s.Type == value.TypeDate && s.dates.HasTimes()
-		if values = s.dates.Len() + s.counted; !s.keeps() && s.dates.Len() > 0 && s.Type.Join(typ) == value.TypeText {
+		if values = s.dates.Len() + s.counted; !s.keepsType() && s.dates.Len() > 0 && s.Type.Join(typ) == value.TypeText {
 			return nil
 		}
 		if typ = s.Type; grows && s.Key {
@@ -230,17 +231,17 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 		}
 	}
 	if !s.tolerates(values) {
-		s.holds(d, values, "a date")
+		s.acceptsType(d, values, "a date")
 		return nil
 	}
-	order, agreed := s.order(e)
+	order, agreed := s.dateOrder(e)
 	if !agreed {
 		return s.askOrder(d)
 	}
 	if order != locale.NoOrder {
 		values -= s.dates.Only[locale.DayFirst+locale.MonthFirst-order].N
 	}
-	if !s.holds(d, values, "a date") {
+	if !s.acceptsType(d, values, "a date") {
 		return nil
 	}
 
@@ -256,14 +257,14 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 	}
 	iso, ok := d.AppendPlain(nil, []byte(example))
 	if ok && d.Written.Date != s.Layout && string(iso) != strings.Replace(example, " ", "T", 1) {
-		d.note("%s: %s is read as %s", s.Name, quoted(example), iso)
+		d.addNote("%s: %s is read as %s", s.Name, quoteCell(example), iso)
 	}
 	return nil
 }
 
-// order returns the order of day and month: the one that is asked for, or else what the column, the file's
-// past and its other columns show, in that order. One cell does not turn a known column around.
-func (s *Survey) order(e Evidence) (locale.Order, bool) {
+// dateOrder returns the order of day and month: the one that is asked for, or else what the column, the
+// file's past and its other columns show, in that order. One cell does not turn a known column around.
+func (s *Survey) dateOrder(e Evidence) (locale.Order, bool) {
 	only, before := &s.dates.Only, s.Layout.Order()
 	day, month := only[locale.DayFirst].N, only[locale.MonthFirst].N
 	own, agreed := s.dates.Order()
@@ -277,7 +278,7 @@ func (s *Survey) order(e Evidence) (locale.Order, bool) {
 		return before, true
 	case agreed && own != locale.NoOrder:
 		return own, true
-	case day != month && s.keeps():
+	case day != month && s.keepsType():
 		if day > month {
 			return locale.DayFirst, true
 		}
@@ -300,8 +301,8 @@ func (s *Survey) askOrder(d *Decision) *Question {
 		doubt, why = month, fmt.Sprintf("%q has the month first, and %q on line %d the day", month.Text, day.Text, day.Line)
 	}
 	if s.Type.IsDate() {
-		return ask(ErrOrder, doubt.Line, "%s", why)
+		return newQuestion(ErrOrder, doubt.Line, "%s", why)
 	}
-	d.note("%s is text, not a date: on line %d, %s; --dates dmy or --dates mdy says which comes first", s.Name, doubt.Line, why)
+	d.addNote("%s is text, not a date: on line %d, %s; --dates dmy or --dates mdy says which comes first", s.Name, doubt.Line, why)
 	return nil
 }

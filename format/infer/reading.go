@@ -8,7 +8,7 @@ import (
 	"aergo/table/value"
 )
 
-// Reading is how the cells of a column become values. The zero value takes them in plain form.
+// CellParser is how the cells of a column become values. The zero value takes them in plain form.
 type Reading struct {
 	Type  value.Type
 	Way   locale.Way
@@ -24,10 +24,10 @@ type Reading struct {
 	Lenient, Blanks bool
 }
 
-// IsCanonical says whether a cell is known to be a date in its canonical form.
+// IsCanonical reports whether a cell is known to be a date in its canonical form.
 func (r *Reading) IsCanonical(cell []byte) bool { return r.Canonical && !isBlank(cell) }
 
-// AppendPlain appends the plain form of a cell, and says whether it has one.
+// AppendPlain appends the plain form of a cell, and reports whether it has one.
 func (r *Reading) AppendPlain(dst, cell []byte) ([]byte, bool) {
 	switch {
 	case r.Type.IsDate() && !r.IsCanonical(cell):
@@ -47,12 +47,13 @@ func (r *Reading) AppendPlain(dst, cell []byte) ([]byte, bool) {
 	return n.AppendPlain(dst), true
 }
 
-// IsNothing says whether a cell that has no plain form stands for null: spaces, or an error of a spreadsheet.
+// IsNothing reports whether a cell that has no plain form stands for null: spaces, or an error of a
+// spreadsheet.
 func (r *Reading) IsNothing(cell []byte) bool {
 	return r.Blanks && (isBlank(cell) || locale.IsError(cell))
 }
 
-// Listed counts cells, and keeps the first few for a note.
+// CellList counts cells, and keeps the first few for a note.
 type Listed struct {
 	n     int
 	first []locale.Cell
@@ -77,7 +78,7 @@ func (l *Listed) Len() int { return l.n }
 func (l *Listed) String() string {
 	var names []string
 	for _, c := range l.first {
-		names = append(names, fmt.Sprintf("%s on line %d", quoted(c.Text), c.Line))
+		names = append(names, fmt.Sprintf("%s on line %d", quoteCell(c.Text), c.Line))
 	}
 	if l.n > len(names) {
 		names = append(names, fmt.Sprintf("%d more", l.n-len(names)))
@@ -108,8 +109,8 @@ func (l *Listed) AsErrors(name string) string {
 	return fmt.Sprintf("%s: %s are errors of a spreadsheet, and are read as empty", name, l)
 }
 
-// quoted returns a cell for a message: in quotes, and cut if it is long.
-func quoted(cell string) string {
+// quoteCell returns a cell for a message: in quotes, and cut if it is long.
+func quoteCell(cell string) string {
 	const most = 58
 	if text := fmt.Sprintf("%.*q", most, cell); len([]rune(cell)) > most {
 		return strings.TrimSuffix(text, `"`) + "..."

@@ -1,9 +1,9 @@
-// Package infer decides from the cells of a file's columns which types they have and how their cells are
-// read: as numbers in some notation, as booleans, as dates in some layout, or as exceptions.
+// Package infer determines the types of a file's columns from their cells, and how to parse the cells: as
+// numbers in some notation, booleans, dates in some layout, or exceptions (texts that do not fit the type).
 //
-// A column that a table has keeps its type. A new one gets the type of its cells if the others are few: see
-// tolerates. The package refuses to guess which of two numbers or two dates a cell means, and knows nothing
-// of files.
+// An existing column keeps its type. A new column gets the type of most of its cells, if the others are few:
+// see Survey.tolerates. Where a number or date is ambiguous, the package asks or leaves it a text instead of
+// guessing. It reads no files.
 package infer
 
 import (
@@ -67,13 +67,13 @@ func NewSurvey(c Column, rules Rules) *Survey {
 	return s
 }
 
-// keeps says whether the column keeps its type, or grows within its kind, whatever its cells are.
-func (s *Survey) keeps() bool { return s.Stated || s.lenient() && s.Type.HasExceptions() }
+// keepsType reports whether the column keeps its type, or grows within its kind, whatever its cells are.
+func (s *Survey) keepsType() bool { return s.Stated || s.allowsExceptions() && s.Type.HasExceptions() }
 
-// lenient says whether the column can have exceptions.
-func (s *Survey) lenient() bool { return s.rules.Typed && !s.Stated && !s.Key }
+// allowsExceptions reports whether the column can have exceptions.
+func (s *Survey) allowsExceptions() bool { return s.rules.Typed && !s.Stated && !s.Key }
 
-// Observe takes a cell into account, and says whether another one can change what is known. It keeps no
+// Observe takes a cell into account, and reports whether another one can change what is known. It keeps no
 // reference to the cell. An empty one says nothing, but in a key.
 func (s *Survey) Observe(line int, cell []byte) (more bool) {
 	if !s.Key && (len(cell) == 0 || s.rules.Typed && isBlank(cell)) {
@@ -85,21 +85,21 @@ func (s *Survey) Observe(line int, cell []byte) (more bool) {
 	}
 	s.others.Add(line, cell)
 	s.codes = s.codes || locale.IsCode(cell)
-	if s.lenient() && (locale.IsGap(cell) || locale.IsError(cell)) {
+	if s.allowsExceptions() && (locale.IsGap(cell) || locale.IsError(cell)) {
 		s.gaps++
 	}
 
 	// A column may begin with its odd cells, but hardly with a hundred.
 	const some = 100
 	odd, values := s.others.N-s.gaps, s.cells-s.others.N
-	return s.keeps() || !s.codes && (odd <= values+1 || s.lenient() && odd <= some)
+	return s.keepsType() || !s.codes && (odd <= values+1 || s.allowsExceptions() && odd <= some)
 }
 
 func isBlank(cell []byte) bool {
 	return len(cell) == 0 || cell[0] <= ' ' && len(bytes.Trim(cell, " \t")) == 0
 }
 
-// observeValue says whether a cell is a date, a number or a boolean that the column may hold.
+// observeValue reports whether a cell is a date, a number or a boolean that the column may hold.
 func (s *Survey) observeValue(line int, cell []byte) bool {
 	if s.Type.IsDate() {
 		if s.dates.Observe(line, cell) {
@@ -137,17 +137,17 @@ func (s *Survey) observeValue(line int, cell []byte) bool {
 	return true
 }
 
-// tolerates says whether the column has a type that so many of its cells fit. Gaps such as n/a do not count
-// against it. Of other cells a new column may have one for ten values, and a single one beside two.
+// tolerates reports whether the column has a type that so many of its cells fit. Gaps such as n/a do not
+// count against it. Of other cells a new column may have one for ten values, and a single one beside two.
 func (s *Survey) tolerates(values int) bool {
 	odd := s.cells - values - s.gaps
-	if !s.lenient() {
+	if !s.allowsExceptions() {
 		return s.Stated || odd == 0 && (values > 0 || s.Type.IsDate())
 	}
-	return s.keeps() || values > 0 && !s.codes && (odd <= values/10 || odd == 1 && values >= 2)
+	return s.keepsType() || values > 0 && !s.codes && (odd <= values/10 || odd == 1 && values >= 2)
 }
 
-// IsNumbersButOne says whether all cells but one are numbers.
+// IsNumbersButOne reports whether all cells but one are numbers.
 func (s *Survey) IsNumbersButOne() bool { return s.cells-s.numbers.N == 1 }
 
 // Evidence is what the columns of a file show together.
@@ -171,5 +171,5 @@ func (e *Evidence) Add(s *Survey) {
 	}
 }
 
-// HasComma says whether the file writes a comma before decimals, and never a point.
+// HasComma reports whether the file writes a comma before decimals, and never a point.
 func (e *Evidence) HasComma() bool { return e.marks[locale.Comma] && !e.marks[locale.Point] }

@@ -1,6 +1,6 @@
-// Package jsonedit changes rows of a JSON file and leaves the rest of it as it is, byte by byte: the order of
-// rows and members, indentation, what stands around the rows. New rows and members look like their
-// neighbours.
+// Package jsonedit changes rows in a JSON file and preserves the rest byte for byte: the order of rows and
+// members, the indentation, and the text around the rows. New rows and members are formatted like their
+// neighbors.
 //
-// It refuses files that are not in UTF-8.
+// It supports only UTF-8.
 package jsonedit

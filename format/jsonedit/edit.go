@@ -17,21 +17,21 @@ import (
 // Edit returns a file with some rows changed. rows is what format.ReadJSON has made of it with the options,
 // sorted.
 func Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, error) {
-	e, err := open(file, rows, opt)
+	e, err := newEditor(file, rows, opt)
 	if err != nil {
 		return nil, err
 	}
 	for i := range changes {
-		if err := e.change(&changes[i]); err != nil {
+		if err := e.changeRow(&changes[i]); err != nil {
 			return nil, err
 		}
 	}
-	return e.join(), nil
+	return e.assemble(), nil
 }
 
 // Reshape is like Edit, but changes the file's columns.
 func Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
-	e, err := open(file, rows, opt)
+	e, err := newEditor(file, rows, opt)
 	if err != nil {
 		return nil, err
 	}
@@ -48,16 +48,16 @@ func Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options
 
 	for i := range e.texts {
 		for _, name := range s.Drop {
-			e.texts[i] = drop(e.texts[i], e.path(name))
+			e.texts[i] = dropMember(e.texts[i], e.path(name))
 		}
 		for _, step := range steps {
-			e.texts[i] = rename(e.texts[i], step[0], step[1])
+			e.texts[i] = renameMember(e.texts[i], step[0], step[1])
 		}
 		for _, name := range s.Add {
-			e.texts[i] = set(e.texts[i], e.path(name), null)
+			e.texts[i] = setMember(e.texts[i], e.path(name), null)
 		}
 	}
-	return e.join(), nil
+	return e.assemble(), nil
 }
 
 var null = []byte("null")
@@ -77,8 +77,8 @@ type editor struct {
 	objectOf []int            // for each row of the table
 }
 
-// open finds the rows in a file: they are as many as the table has, on the same lines.
-func open(file []byte, rows *format.Table, opt format.Options) (*editor, error) {
+// newEditor finds the rows in a file: they are as many as the table has, on the same lines.
+func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, error) {
 	if !utf8.Valid(file) {
 		return nil, format.Because(format.ErrEncoding, "a JSON file is changed in UTF-8 only")
 	}
@@ -90,7 +90,7 @@ func open(file []byte, rows *format.Table, opt format.Options) (*editor, error) 
 	}
 	found := false
 	isArray := bytes.HasPrefix(bytes.TrimLeft(bytes.TrimPrefix(file, []byte("\ufeff")), space), []byte("["))
-	for _, s := range sequences(file) {
+	for _, s := range findSequences(file) {
 		if found || isArray && !s.array || len(s.objects) != len(lines) {
 			continue
 		}
@@ -107,7 +107,7 @@ func open(file []byte, rows *format.Table, opt format.Options) (*editor, error) 
 		e.texts = append(e.texts, file[o.from:o.to])
 	}
 	if len(e.texts) > 0 {
-		first := members(e.texts[0])
+		first := parseMembers(e.texts[0])
 		at := slices.IndexFunc(first, func(m member) bool { return m.name == "fields" })
 		e.exported = len(first) == 2 && at >= 0 && first[at].isObject && first[1-at].name == "key"
 	}
@@ -122,15 +122,15 @@ func (e *editor) path(column string) []string {
 	return value.SplitPath(column)
 }
 
-// json returns a value of a column as the file writes it.
-func (e *editor) json(column string, enc []byte) []byte {
+// encodeValue returns a value of a column as the file writes it.
+func (e *editor) encodeValue(column string, enc []byte) []byte {
 	return value.AppendJSON(nil, e.rows.InLayout(column, enc))
 }
 
-func (e *editor) change(c *format.Change) error {
+func (e *editor) changeRow(c *format.Change) error {
 	row, there := e.rows.Find(c.Tuple)
 	if !there || c.Added {
-		return e.add(row, c)
+		return e.insertRow(row, c)
 	}
 	at := e.objectOf[row]
 	if c.Removed {
@@ -138,13 +138,13 @@ func (e *editor) change(c *format.Change) error {
 		return nil
 	}
 	for _, f := range c.Fields {
-		e.texts[at] = set(e.texts[at], e.path(f.Name), e.json(f.Name, f.After))
+		e.texts[at] = setMember(e.texts[at], e.path(f.Name), e.encodeValue(f.Name, f.After))
 	}
 	return nil
 }
 
-// add puts a new row in front of row next, or behind the last one. It looks like its neighbour.
-func (e *editor) add(next int, c *format.Change) error {
+// insertRow puts a new row in front of row next, or behind the last one. It looks like its neighbour.
+func (e *editor) insertRow(next int, c *format.Change) error {
 	at := len(e.objects)
 	if e.ordered && next < e.rows.Len() {
 		at = e.objectOf[next]
@@ -154,7 +154,7 @@ func (e *editor) add(next int, c *format.Change) error {
 		return err
 	}
 	if len(e.objects) == 0 {
-		text, err := e.first(c)
+		text, err := e.firstRow(c)
 		e.added[at] = append(e.added[at], text)
 		return err
 	}
@@ -169,7 +169,7 @@ func (e *editor) add(next int, c *format.Change) error {
 	}
 	for _, f := range fields {
 		if !e.exported || len(f.Name) > 7 && f.Name[:7] == "fields." {
-			text = set(text, value.SplitPath(f.Name), null)
+			text = setMember(text, value.SplitPath(f.Name), null)
 		}
 	}
 	for i, name := range e.opt.Key {
@@ -178,21 +178,21 @@ func (e *editor) add(next int, c *format.Change) error {
 			if err != nil {
 				return err
 			}
-			text = set(text, e.path(name), e.json(name, enc))
+			text = setMember(text, e.path(name), e.encodeValue(name, enc))
 		}
 	}
 	if e.exported {
-		text = set(text, []string{"key"}, format.AppendKeyJSON(nil, comps))
+		text = setMember(text, []string{"key"}, format.AppendKeyJSON(nil, comps))
 	}
 	for _, f := range c.Fields {
-		text = set(text, e.path(f.Name), e.json(f.Name, f.After))
+		text = setMember(text, e.path(f.Name), e.encodeValue(f.Name, f.After))
 	}
 	e.added[at] = append(e.added[at], text)
 	return nil
 }
 
-// first returns a row of a file that has none.
-func (e *editor) first(c *format.Change) ([]byte, error) {
+// firstRow returns a row of a file that has none.
+func (e *editor) firstRow(c *format.Change) ([]byte, error) {
 	var fields []value.Field
 	for _, f := range c.Fields {
 		fields = append(fields, value.Field{Name: f.Name, Enc: f.After})
@@ -206,8 +206,8 @@ func (e *editor) first(c *format.Change) ([]byte, error) {
 	return bytes.Trim(out.Bytes(), "[]\n"), err
 }
 
-// join puts the file together again.
-func (e *editor) join() []byte {
+// assemble puts the file together again.
+func (e *editor) assemble() []byte {
 	usual := []byte("\n")
 	if e.array {
 		usual = []byte(",\n")
@@ -253,9 +253,9 @@ func (e *editor) join() []byte {
 	return append(out, e.file[to:]...)
 }
 
-// set returns an object with another value of a member, which is there then.
-func set(object []byte, path []string, to []byte) []byte {
-	all := members(object)
+// setMember returns an object with another value of a member, which is there then.
+func setMember(object []byte, path []string, to []byte) []byte {
+	all := parseMembers(object)
 	at := slices.IndexFunc(all, func(m member) bool { return m.name == path[0] })
 	if at >= 0 {
 		old := all[at]
@@ -266,7 +266,7 @@ func set(object []byte, path []string, to []byte) []byte {
 			} else if bytes.Equal(to, null) {
 				return object
 			}
-			to = set(inner, path[1:], to)
+			to = setMember(inner, path[1:], to)
 		}
 		return replace(object, old.value, to)
 	}
@@ -275,7 +275,7 @@ func set(object []byte, path []string, to []byte) []byte {
 	}
 	name, _ := json.Marshal(path[0]) // of a text
 	if len(path) > 1 {
-		to = set([]byte("{}"), path[1:], to)
+		to = setMember([]byte("{}"), path[1:], to)
 	}
 	if len(all) == 0 {
 		return slices.Concat([]byte("{"), name, []byte(":"), to, []byte("}"))
@@ -295,9 +295,9 @@ func replace(text []byte, at span, with []byte) []byte {
 	return slices.Concat(text[:at.from], with, text[at.to:])
 }
 
-// drop returns an object without a member.
-func drop(object []byte, path []string) []byte {
-	all := members(object)
+// dropMember returns an object without a member.
+func dropMember(object []byte, path []string) []byte {
+	all := parseMembers(object)
 	at := slices.IndexFunc(all, func(m member) bool { return m.name == path[0] })
 	switch {
 	case at < 0:
@@ -306,7 +306,7 @@ func drop(object []byte, path []string) []byte {
 		if !all[at].isObject {
 			return object
 		}
-		return replace(object, all[at].value, drop(object[all[at].value.from:all[at].value.to], path[1:]))
+		return replace(object, all[at].value, dropMember(object[all[at].value.from:all[at].value.to], path[1:]))
 	case at > 0:
 		return replace(object, span{all[at-1].value.to, all[at].value.to}, nil)
 	case len(all) > 1:
@@ -315,9 +315,9 @@ func drop(object []byte, path []string) []byte {
 	return []byte("{}")
 }
 
-// rename gives a member another name, where it stands if it stays in its object.
-func rename(object []byte, old, name []string) []byte {
-	all := members(object)
+// renameMember gives a member another name, where it stands if it stays in its object.
+func renameMember(object []byte, old, name []string) []byte {
+	all := parseMembers(object)
 	at := slices.IndexFunc(all, func(m member) bool { return m.name == old[0] })
 	if at < 0 {
 		return object
@@ -329,15 +329,15 @@ func rename(object []byte, old, name []string) []byte {
 		quoted, _ := json.Marshal(name[0]) // of a text
 		return replace(object, span{m.at, endOfString(object, m.at)}, quoted)
 	case len(old) > 1 && len(name) > 1 && old[0] == name[0] && m.isObject:
-		return replace(object, m.value, rename(inner, old[1:], name[1:]))
+		return replace(object, m.value, renameMember(inner, old[1:], name[1:]))
 	}
 	for _, part := range old[1:] {
-		found := members(inner)
+		found := parseMembers(inner)
 		at := slices.IndexFunc(found, func(m member) bool { return m.name == part })
 		if at < 0 {
 			return object
 		}
 		inner = inner[found[at].value.from:found[at].value.to]
 	}
-	return set(drop(object, old), name, bytes.Clone(inner))
+	return setMember(dropMember(object, old), name, bytes.Clone(inner))
 }

@@ -21,8 +21,8 @@ type sequence struct {
 	objects []object
 }
 
-// sequences returns all that a text has, in the order in which they begin.
-func sequences(text []byte) []*sequence {
+// findSequences returns all that a text has, in the order in which they begin.
+func findSequences(text []byte) []*sequence {
 	all := []*sequence{{}}
 	open := []*sequence{all[0]} // by depth; nil within an object
 	line := 1
@@ -74,8 +74,8 @@ type member struct {
 	isObject bool
 }
 
-// members returns those of the object that a text is.
-func members(text []byte) (all []member) {
+// parseMembers returns those of the object that a text is.
+func parseMembers(text []byte) (all []member) {
 	for i := 1; i < len(text); i++ {
 		if text[i] != '"' {
 			continue

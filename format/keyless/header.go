@@ -28,12 +28,12 @@ func Options(formatName string, data []byte, opt format.Options) (_ format.Optio
 		if opt.LastRow > 0 {
 			look.LastRow = min(look.LastRow, opt.LastRow)
 		}
-		_, _ = formats.Read(formatName, bytes.NewReader(data), look) // whoever reads the file hears what is wrong
+		_, _ = formats.Read(formatName, bytes.NewReader(data), look) // the real read reports any error
 	}
 
-	header := byNames(lines, opt.Types, opt.Found)
+	header := findHeaderByNames(lines, opt.Types, opt.Found)
 	if header == nil {
-		header = byShape(lines)
+		header = findHeaderByShape(lines)
 	}
 	if header == nil {
 		opt.Heads = func(byte, []string) bool { return true }
@@ -50,7 +50,7 @@ func Options(formatName string, data []byte, opt format.Options) (_ format.Optio
 // topLines is how many lines are looked at for the header.
 const topLines = 100
 
-// hasHeader says whether a file may be text with separators, or a workbook.
+// hasHeader reports whether a file may be text with separators, or a workbook.
 func hasHeader(formatName string, data []byte) bool {
 	return len(data) > 0 && (formatName == "" || formats.IsSeparated(formatName) || formats.HasForm(formatName))
 }
@@ -70,15 +70,16 @@ func (l *line) width() int {
 	return n
 }
 
-// isWords says whether all cells could be names of columns.
-func (l *line) isWords() bool {
+// looksLikeHeader reports whether all cells could be names of columns.
+func (l *line) looksLikeHeader() bool {
 	return !slices.ContainsFunc(l.cells[:l.width()], func(cell string) bool {
 		return !strings.ContainsFunc(cell, unicode.IsLetter)
 	})
 }
 
-// byNames returns the first line with the most of the known columns, if that is two or half of them.
-func byNames(lines []line, known ...map[string]value.Type) (header *line) {
+// findHeaderByNames returns the first line with the most of the known columns, if that is two or half of
+// them.
+func findHeaderByNames(lines []line, known ...map[string]value.Type) (header *line) {
 	all := map[string]bool{}
 	for _, types := range known {
 		for name := range types {
@@ -103,8 +104,8 @@ func byNames(lines []line, known ...map[string]value.Type) (header *line) {
 	return header
 }
 
-// byShape returns the header for the separator with which the most lines have as many cells as it.
-func byShape(lines []line) (header *line) {
+// findHeaderByShape returns the header for the separator with which the most lines have as many cells as it.
+func findHeaderByShape(lines []line) (header *line) {
 	var separators []byte
 	for _, l := range lines {
 		if !slices.Contains(separators, l.separator) {
@@ -117,7 +118,7 @@ func byShape(lines []line) (header *line) {
 		if len(cut) == 0 {
 			continue
 		}
-		cut = cut[belowTitles(cut):]
+		cut = cut[skipTitles(cut):]
 		alike := 0
 		for _, l := range cut {
 			if len(l.cells) == len(cut[0].cells) && len(l.cells) > 1 {
@@ -131,9 +132,9 @@ func byShape(lines []line) (header *line) {
 	return header
 }
 
-// belowTitles returns the first line that is no title. Titles are narrower than the table; but one row that
+// skipTitles returns the first line that is no title. Titles are narrower than the table; but one row that
 // is too wide, and is refused later, makes no titles of those above it.
-func belowTitles(lines []line) (at int) {
+func skipTitles(lines []line) (at int) {
 	for i := range lines {
 		width := lines[at].width()
 		if lines[i].width() <= width {
@@ -145,7 +146,7 @@ func belowTitles(lines []line) (at int) {
 				wider++
 			}
 		}
-		if 2*wider > len(lines)-at-1 || lines[i].isWords() && lines[i].width() > width+1 {
+		if 2*wider > len(lines)-at-1 || lines[i].looksLikeHeader() && lines[i].width() > width+1 {
 			at = i
 		}
 	}
@@ -170,7 +171,7 @@ func Read(formatName string, data []byte, opt format.Options) (*format.Table, fo
 	return t, opt, err
 }
 
-// IsExported says whether rows that were read without a key have one, as those of the form
+// IsExported reports whether rows that were read without a key have one, as those of the form
 // {"key":K,"fields":{...}} do.
 func IsExported(t *format.Table) (is bool) {
 	_ = t.EachIn(0, min(t.Len(), 1), func(_ int, tuple, _ []byte) error { // whoever reads the rows meets the same error

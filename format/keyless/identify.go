@@ -41,19 +41,19 @@ func Identify(t *format.Table, known *Known, extent Extent) error {
 	}
 
 	keys := make([]string, t.Len())
-	for i, was := range match(known, file, extent) {
+	for i, was := range matchRows(known, file, extent) {
 		if was >= 0 {
 			keys[i] = known.keys[was]
 		}
 	}
-	fill(keys, known.keys, strings.ToLower(mark[:markLength]))
+	fillKeys(keys, known.keys, strings.ToLower(mark[:markLength]))
 	t.SetKeys(Column, keys)
 	return nil
 }
 
-// Behind returns a generator of globally unique keys that sort after last, which is "" for an empty table.
+// KeysAfter returns a generator of globally unique keys that sort after last, which is "" for an empty table.
 func Behind(last string) func() string {
-	place, mark := placeOf(last)/unit*unit, strings.ToLower(rand.Text()[:markLength])
+	place, mark := keyPosition(last)/unit*unit, strings.ToLower(rand.Text()[:markLength])
 	return func() string {
 		place += unit
 		return keyAt(place, mark)
@@ -65,11 +65,11 @@ func Behind(last string) func() string {
 const (
 	markLength = 6
 	unit       = 1_000_000_000 // places between one row of a new table and the next
-	room       = 1000          // for how many more rows a gap is divided
+	gapDivisor = 1000          // for how many more rows a gap is divided
 )
 
-// placeOf returns the place in a key, 0 if somebody has made it by hand.
-func placeOf(key string) uint64 {
+// keyPosition returns the place in a key, 0 if somebody has made it by hand.
+func keyPosition(key string) uint64 {
 	number, _, _ := strings.Cut(key, "-")
 	whole, decimals, _ := strings.Cut(number, ".")
 	if len(whole) > 9 || len(decimals) > 9 {
@@ -89,12 +89,12 @@ func keyAt(place uint64, mark string) string {
 	return strings.TrimRight(fmt.Sprintf("%07d.%09d", place/unit, place%unit), "0") + "-" + mark
 }
 
-// fill makes the keys that are empty: between those of their neighbours, or behind all others where there is
-// no room.
-func fill(keys, known []string, mark string) {
+// fillKeys makes the keys that are empty: between those of their neighbours, or behind all others where there
+// is no free position.
+func fillKeys(keys, known []string, mark string) {
 	var last uint64
 	for _, k := range known {
-		last = max(last, placeOf(k))
+		last = max(last, keyPosition(k))
 	}
 	var taken uint64 // gaps of a file that somebody has sorted overlap
 	for from := 0; from < len(keys); from++ {
@@ -106,12 +106,12 @@ func fill(keys, known []string, mark string) {
 		if n < 0 {
 			n = len(keys) - from
 		} else {
-			high = placeOf(keys[from+n])
+			high = keyPosition(keys[from+n])
 		}
 		if from > 0 {
-			low = placeOf(keys[from-1])
+			low = keyPosition(keys[from-1])
 		}
-		first, step := between(max(low, taken), high, uint64(n))
+		first, step := positionsBetween(max(low, taken), high, uint64(n))
 		if step == 0 {
 			first, step = (last/unit+1)*unit, unit
 			last = first + uint64(n-1)*step
@@ -125,13 +125,14 @@ func fill(keys, known []string, mark string) {
 	}
 }
 
-// between returns n places in a gap, and a step of 0 if it has not so many. They lie next to the neighbour
-// that came last, as far as its place shows that, so that a list which grows at its top has room for years.
-func between(low, high, n uint64) (first, step uint64) {
+// positionsBetween returns n places in a gap, and a step of 0 if it has not so many. They lie next to the
+// neighbour that came last, as far as its position shows that, so that a list which grows at its top has free
+// positions for years.
+func positionsBetween(low, high, n uint64) (first, step uint64) {
 	if high <= low+n {
 		return 0, 0
 	}
-	for step = 1; step*10 <= (high-low)/(n+1)/room; {
+	for step = 1; step*10 <= (high-low)/(n+1)/gapDivisor; {
 		step *= 10
 	}
 	if low == 0 || len(keyAt(high, "")) > len(keyAt(low, "")) {

@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// Known is rows with their keys, in an order, and with a hash of each cell in place of the cell. The zero
+// Snapshot is rows with their keys, in an order, and with a hash of each cell in place of the cell. The zero
 // value has no rows.
 type Known struct {
 	keys    []string
@@ -21,7 +21,7 @@ type Known struct {
 	cells   [][]uint64 // by column, then by row; 0 for an empty one
 }
 
-// Remember returns the rows of a table that Identify has seen, in the order of its file.
+// TakeSnapshot returns the rows of a table that Identify has seen, in the order of its file.
 func Remember(t *format.Table) (*Known, error) {
 	order := make([]int, t.Len())
 	for i := range order {
@@ -37,7 +37,7 @@ func Remember(t *format.Table) (*Known, error) {
 	return k, nil
 }
 
-// Of returns an empty Known for a table's columns.
+// NewSnapshot returns an empty Snapshot for a table's columns.
 func Of(schema *table.Schema) *Known { return withColumns(format.SchemaColumns(schema)) }
 
 func withColumns(columns []format.Column) *Known {

@@ -12,15 +12,15 @@ type side struct {
 	other []int      // the row of the other side that each one is, or -1
 }
 
-// matching pairs the rows of two sides.
-type matching struct {
+// matcher pairs the rows of two sides.
+type matcher struct {
 	old, now side
 	telling  []int // columns in which the old rows differ: a currency that all have makes none alike
 }
 
-// match returns for each row of a file the known row that it is, or -1.
-func match(known, file *Known, extent Extent) []int {
-	m, names := &matching{}, file.columns
+// matchRows returns for each row of a file the known row that it is, or -1.
+func matchRows(known, file *Known, extent Extent) []int {
+	m, names := &matcher{}, file.columns
 	if len(names) == len(known.columns) && !slices.ContainsFunc(names, func(name string) bool { return slices.Contains(known.columns, name) }) {
 		names = known.columns // all are renamed
 	}
@@ -39,13 +39,13 @@ func match(known, file *Known, extent Extent) []int {
 		return m.now.other
 	}
 
-	m.equal()
+	m.pairEqual()
 	if extent == Part {
-		m.replaced()
+		m.pairReplaced()
 		return m.now.other
 	}
 	for range rounds {
-		if !m.edited() {
+		if !m.pairEdited() {
 			break
 		}
 	}
@@ -63,22 +63,22 @@ func (s *side) begin(rows int) {
 	s.sums, s.other = make([]uint64, rows), slices.Repeat([]int{-1}, rows)
 	for c := range s.cells {
 		for i := range s.sums {
-			s.sums[i] += s.share(c, i)
+			s.sums[i] += s.cellWeight(c, i)
 		}
 	}
 }
 
-// share is what a cell adds to the sum of its row. It depends on the column, so that swapped cells make
+// cellWeight is what a cell adds to the sum of its row. It depends on the column, so that swapped cells make
 // another sum.
-func (s *side) share(column, row int) uint64 {
+func (s *side) cellWeight(column, row int) uint64 {
 	h := (s.cells[column][row] + uint64(column)) * 0x9e3779b97f4a7c15
 	return (h ^ h>>29) * 0xbf58476d1ce4e5b9
 }
 
-func (s *side) isOpen(row int) bool { return row >= 0 && row < len(s.other) && s.other[row] < 0 }
+func (s *side) isUnmatched(row int) bool { return row >= 0 && row < len(s.other) && s.other[row] < 0 }
 
-// open returns the rows that have no match yet, by a hash.
-func (s *side) open(hash func(s *side, row int) uint64) map[uint64][]int {
+// unmatchedByHash returns the rows that have no match yet, by a hash.
+func (s *side) unmatchedByHash(hash func(s *side, row int) uint64) map[uint64][]int {
 	rows := map[uint64][]int{}
 	for i, other := range s.other {
 		if other < 0 {
@@ -89,12 +89,12 @@ func (s *side) open(hash func(s *side, row int) uint64) map[uint64][]int {
 	return rows
 }
 
-func (m *matching) pair(old, now int) { m.old.other[old], m.now.other[now] = now, old }
+func (m *matcher) pair(old, now int) { m.old.other[old], m.now.other[now] = now, old }
 
-// equal pairs rows that have not changed. Which of several equal ones a row is, its neighbours tell.
-func (m *matching) equal() {
+// pairEqual pairs rows that have not changed. Which of several equal ones a row is, its neighbours tell.
+func (m *matcher) pairEqual() {
 	follow := func(old, now, step int) {
-		for ; m.old.isOpen(old) && m.now.isOpen(now) && m.old.sums[old] == m.now.sums[now]; old, now = old+step, now+step {
+		for ; m.old.isUnmatched(old) && m.now.isUnmatched(now) && m.old.sums[old] == m.now.sums[now]; old, now = old+step, now+step {
 			m.pair(old, now)
 		}
 	}
@@ -102,7 +102,7 @@ func (m *matching) equal() {
 	follow(len(m.old.sums)-1, len(m.now.sums)-1, -1)
 
 	sum := func(s *side, row int) uint64 { return s.sums[row] }
-	old, now := m.old.open(sum), m.now.open(sum)
+	old, now := m.old.unmatchedByHash(sum), m.now.unmatchedByHash(sum)
 	for h, rows := range now {
 		if len(rows) == 1 && len(old[h]) == 1 {
 			m.pair(old[h][0], rows[0])
@@ -116,17 +116,17 @@ func (m *matching) equal() {
 		}
 	}
 
-	old = m.old.open(sum)
-	for h, rows := range m.now.open(sum) {
+	old = m.old.unmatchedByHash(sum)
+	for h, rows := range m.now.unmatchedByHash(sum) {
 		for n := range min(len(rows), len(old[h])) {
 			m.pair(old[h][n], rows[n])
 		}
 	}
 }
 
-// likeness compares two rows: how many cells of the old one the other still has, of how many, and how many
+// similarity compares two rows: how many cells of the old one the other still has, of how many, and how many
 // differ.
-func (m *matching) likeness(old, now int) (kept, had, differ int) {
+func (m *matcher) similarity(old, now int) (kept, had, differ int) {
 	for _, c := range m.telling {
 		before, after := m.old.cells[c][old], m.now.cells[c][now]
 		if before != 0 {
@@ -141,9 +141,9 @@ func (m *matching) likeness(old, now int) (kept, had, differ int) {
 	return kept, had, differ
 }
 
-// replaced pairs edited rows of a Part: where most rows are unchanged, and as many similar ones stand in the
-// place of those that are missing.
-func (m *matching) replaced() {
+// pairReplaced pairs edited rows of a Part: where most rows are unchanged, and as many similar ones stand in
+// the place of those that are missing.
+func (m *matcher) pairReplaced() {
 	missing := 0
 	for _, other := range m.old.other {
 		if other < 0 {
@@ -159,41 +159,41 @@ func (m *matching) replaced() {
 			continue
 		}
 		n, alike := 0, true
-		for ; m.now.isOpen(now + n); n++ {
-			if alike = alike && m.old.isOpen(old+n); alike {
-				kept, had, _ := m.likeness(old+n, now+n)
+		for ; m.now.isUnmatched(now + n); n++ {
+			if alike = alike && m.old.isUnmatched(old+n); alike {
+				kept, had, _ := m.similarity(old+n, now+n)
 				alike = 2*kept >= had
 			}
 		}
-		for i := 0; alike && !m.old.isOpen(old+n) && i < n; i++ {
+		for i := 0; alike && !m.old.isUnmatched(old+n) && i < n; i++ {
 			m.pair(old+i, now+i)
 		}
 		now += n - 1
 	}
 }
 
-// offer is the best match that a row of the file has found.
-type offer struct {
+// candidate is the best match that a row of the file has found.
+type candidate struct {
 	old, now int
 	differ   int
 	moved    int // 0 if it stands where the old row did, else 1
 }
 
-func (a offer) compare(b offer) int { return cmp.Or(a.differ-b.differ, a.moved-b.moved) }
+func (a candidate) compare(b candidate) int { return cmp.Or(a.differ-b.differ, a.moved-b.moved) }
 
-// edited pairs rows that have most cells in common, the likest first. It says whether another round may find
-// more.
-func (m *matching) edited() (again bool) {
+// pairEdited pairs rows that have most cells in common, the likest first. It reports whether another round
+// may find more.
+func (m *matcher) pairEdited() (again bool) {
 	if !slices.Contains(m.old.other, -1) || !slices.Contains(m.now.other, -1) {
 		return false
 	}
-	best, sorted := make([]*offer, len(m.now.other)), m.isReordered()
+	best, sorted := make([]*candidate, len(m.now.other)), m.isReordered()
 	try := func(old, now, moved int) {
-		if !m.old.isOpen(old) {
+		if !m.old.isUnmatched(old) {
 			return
 		}
-		kept, had, differ := m.likeness(old, now)
-		o := offer{old, now, differ, moved}
+		kept, had, differ := m.similarity(old, now)
+		o := candidate{old, now, differ, moved}
 		// Half of the cells are too few for a row that has moved while the others have not.
 		alike := 2*kept > had || 2*kept == had && (moved == 0 || sorted && kept > 0)
 		if alike && (best[now] == nil || o.compare(*best[now]) < 0) {
@@ -201,30 +201,30 @@ func (m *matching) edited() (again bool) {
 		}
 	}
 
-	m.inPlace(func(old, now int) { try(old, now, 0) })
+	m.proposeByPosition(func(old, now int) { try(old, now, 0) })
 	for _, c := range m.telling {
-		m.sharing(func(s *side, row int) uint64 { return s.sums[row] - s.share(c, row) }, try)
-		m.sharing(func(s *side, row int) uint64 { return s.cells[c][row] }, try)
+		m.proposeByHash(func(s *side, row int) uint64 { return s.sums[row] - s.cellWeight(c, row) }, try)
+		m.proposeByHash(func(s *side, row int) uint64 { return s.cells[c][row] }, try)
 	}
 
-	best = slices.DeleteFunc(best, func(o *offer) bool { return o == nil })
-	slices.SortStableFunc(best, func(a, b *offer) int { return a.compare(*b) })
+	best = slices.DeleteFunc(best, func(o *candidate) bool { return o == nil })
+	slices.SortStableFunc(best, func(a, b *candidate) int { return a.compare(*b) })
 	for _, o := range best {
-		if m.old.isOpen(o.old) {
+		if m.old.isUnmatched(o.old) {
 			m.pair(o.old, o.now)
 		}
 	}
 	return len(best) > 0
 }
 
-// isReordered says whether rows that are matched stand in another order than they did.
-func (m *matching) isReordered() bool {
+// isReordered reports whether rows that are matched stand in another order than they did.
+func (m *matcher) isReordered() bool {
 	return !slices.IsSorted(slices.DeleteFunc(slices.Clone(m.now.other), func(old int) bool { return old < 0 }))
 }
 
-// inPlace offers each open row of the file the old rows that stood as far from the matched ones before and
-// behind it.
-func (m *matching) inPlace(try func(old, now int)) {
+// proposeByPosition offers each open row of the file the old rows that stood as far from the matched ones
+// before and behind it.
+func (m *matcher) proposeByPosition(try func(old, now int)) {
 	visit := func(now, old int) int {
 		if was := m.now.other[now]; was >= 0 {
 			return was
@@ -240,11 +240,11 @@ func (m *matching) inPlace(try func(old, now int)) {
 	}
 }
 
-// sharing offers each open row of the file the open old rows with the same hash; of many, those around its
-// own rank.
-func (m *matching) sharing(hash func(s *side, row int) uint64, try func(old, now, moved int)) {
-	old := m.old.open(hash)
-	for h, rows := range m.now.open(hash) {
+// proposeByHash offers each open row of the file the open old rows with the same hash; of many, those around
+// its own rank.
+func (m *matcher) proposeByHash(hash func(s *side, row int) uint64, try func(old, now, moved int)) {
+	old := m.old.unmatchedByHash(hash)
+	for h, rows := range m.now.unmatchedByHash(hash) {
 		for rank, now := range rows {
 			some := old[h]
 			if len(some) > candidates {

@@ -18,7 +18,7 @@ func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWrite
 	}
 	return Hide(t, func(t format.Output) (format.RowWriter, error) {
 		if columns, err := t.Columns(); err == nil && len(format.KeyNames(columns)) == 0 && t.Before != nil {
-			if form := emptied(f.Name(), t, columns); form != nil {
+			if form := clearWorkbook(f.Name(), t, columns); form != nil {
 				return formats.Fill(f.Name(), out, form, t, nil)
 			}
 		}
@@ -26,9 +26,9 @@ func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWrite
 	})
 }
 
-// emptied returns the workbook that is written over without the table's rows, since those cannot be changed
-// by their keys; nil if it has no such table.
-func emptied(formatName string, t format.Output, columns []format.Column) []byte {
+// clearWorkbook returns the workbook that is written over without the table's rows, since those cannot be
+// changed by their keys; nil if it has no such table.
+func clearWorkbook(formatName string, t format.Output, columns []format.Column) []byte {
 	if !formats.HasForm(formatName) {
 		return nil
 	}

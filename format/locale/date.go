@@ -28,8 +28,8 @@ func (o Order) String() string { return [...]string{"", "dmy", "mdy"}[o] }
 // firstShortYear is the first of the hundred years that two digits stand for, as in POSIX.
 const firstShortYear = 1969
 
-// moment is what a cell says of a date, a time or both, before it is known which number is the day.
-type moment struct {
+// dateParts is what a cell says of a date, a time or both, before it is known which number is the day.
+type dateParts struct {
 	typ    value.Type
 	year   int
 	pair   [2]int // day and month, as they stand in the cell
@@ -37,21 +37,21 @@ type moment struct {
 	clock  time.Duration
 	offset int // seconds east of UTC
 
-	dotted       bool  // points stand between day and month
-	padded, bare parts // numbers below ten with a zero in front, and without
+	dotted       bool    // points stand between day and month
+	padded, bare partSet // numbers below ten with a zero in front, and without
 }
 
-// parts is a set of the numbers of a moment that may have one digit.
-type parts uint8
+// partSet is a set of the numbers of a moment that may have one digit.
+type partSet uint8
 
 const (
-	firstPart parts = 1 << iota
+	firstPart partSet = 1 << iota
 	secondPart
 	hourPart
 )
 
 // dayAndMonth returns them, and whether the calendar has such a day.
-func (m *moment) dayAndMonth(o Order) (day, month int, ok bool) {
+func (m *dateParts) dayAndMonth(o Order) (day, month int, ok bool) {
 	if m.order != NoOrder {
 		o = m.order
 	}
@@ -65,9 +65,9 @@ func (m *moment) dayAndMonth(o Order) (day, month int, ok bool) {
 	return day, month, day <= [...]int{31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31}[month-1] || day == 29 && isLeap
 }
 
-// appendISO appends the canonical text of the moment in a column of a type, and says whether there is such a
-// day.
-func (m *moment) appendISO(dst []byte, t value.Type, o Order) ([]byte, bool) {
+// appendISO appends the canonical text of the moment in a column of a type, and reports whether there is such
+// a day.
+func (m *dateParts) appendISO(dst []byte, t value.Type, o Order) ([]byte, bool) {
 	day, month, ok := m.dayAndMonth(o)
 	if !ok {
 		return dst, false
@@ -92,16 +92,16 @@ func (m *moment) appendISO(dst []byte, t value.Type, o Order) ([]byte, bool) {
 
 func appendTwo(dst []byte, n int) []byte { return append(dst, byte('0'+n/10), byte('0'+n%10)) }
 
-// fits says whether a column of type t holds the moment without loss. A date is its midnight, and the
+// fits reports whether a column of type t holds the moment without loss. A date is its midnight, and the
 // reverse.
-func (m *moment) fits(t value.Type) bool {
+func (m *dateParts) fits(t value.Type) bool {
 	return m.typ == t || m.typ == value.TypeDate && t == value.TypeTimestamp ||
 		m.typ == value.TypeTimestamp && t == value.TypeDate && m.clock == 0
 }
 
 // dateScanner takes a cell apart. After a failure its results mean nothing.
 type dateScanner struct {
-	moment
+	dateParts
 	rest   []byte
 	failed bool
 	// form is the cell's layout with %1 and %2 for the pair. It is kept only if it is not nil.
@@ -111,12 +111,12 @@ type dateScanner struct {
 // maxDateBytes bounds a cell that is a date.
 const maxDateBytes = 60
 
-// scan reads a cell as a whole, and says whether it has the form of a date, a time or both.
+// scan reads a cell as a whole, and reports whether it has the form of a date, a time or both.
 func (s *dateScanner) scan(cell []byte) bool {
 	if len(cell) < len("1:00") || len(cell) > maxDateBytes {
 		return false
 	}
-	if s.form == nil && s.readUsual(cell) {
+	if s.form == nil && s.parseCommon(cell) {
 		return true
 	}
 	s.rest = bytes.Trim(cell, " \t")
@@ -139,11 +139,11 @@ func (s *dateScanner) scan(cell []byte) bool {
 	return !s.failed && len(s.rest) == 0 && s.year > 0
 }
 
-// readUsual is the fast way for 2024-01-13 and 13.01.2024, alone or before 08:30:00 and Z. What it does not
+// parseCommon is the fast way for 2024-01-13 and 13.01.2024, alone or before 08:30:00 and Z. What it does not
 // take may still be a date.
-func (m *moment) readUsual(c []byte) bool {
+func (m *dateParts) parseCommon(c []byte) bool {
 	const day, stamp = len("2024-01-13"), len("2024-01-13 08:30:00")
-	read := moment{typ: value.TypeDate}
+	read := dateParts{typ: value.TypeDate}
 	if len(c) != day {
 		if read.typ = value.TypeTimestamp; len(c) == stamp+1 && c[stamp] == 'Z' {
 			read.typ = value.TypeTimestampZ
@@ -234,7 +234,7 @@ func (s *dateScanner) number(digits, most int) int {
 }
 
 // part reads a number of one or two digits.
-func (s *dateScanner) part(which parts, form string) int {
+func (s *dateScanner) part(which partSet, form string) int {
 	digits := min(max(s.digits(), 1), 2)
 	n := s.number(digits, 31)
 	if digits == 1 {

@@ -109,7 +109,7 @@ func FuzzDatesComeBack(f *testing.F) {
 		fast, slow := dateScanner{}, dateScanner{form: []byte{}}
 		isDate := slow.scan([]byte(cell))
 		if fast.scan([]byte(cell)) != isDate || isDate && (fast.clock != slow.clock || fast.pair != slow.pair || fast.year != slow.year || fast.typ != slow.typ) {
-			t.Fatalf("%q is %+v, and the fast way %+v", cell, slow.moment, fast.moment)
+			t.Fatalf("%q is %+v, and the fast way %+v", cell, slow.dateParts, fast.dateParts)
 		}
 		var d Dates
 		if !d.Observe(1, []byte(cell)) {

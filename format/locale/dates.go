@@ -39,12 +39,12 @@ type Dates struct {
 	timed        bool   // a timestamp is not at midnight
 	undotted     bool   // one of Only[NoOrder] has no points between day and month
 	counted      map[Layout]int
-	forms        []form
-	padded, bare parts
+	forms        []layoutCount
+	padded, bare partSet
 }
 
-// form is a layout with %1 and %2 for day and month, and how many cells have it.
-type form struct {
+// layoutCount is a layout with %1 and %2 for day and month, and how many cells have it.
+type layoutCount struct {
 	text  string
 	order Order
 	n     int
@@ -53,8 +53,8 @@ type form struct {
 // someDates is how many cells show the layout of their column.
 const someDates = 200
 
-// Observe takes a cell into account, and says whether it is a date, a time or both. It keeps no reference to
-// it.
+// Observe takes a cell into account, and reports whether it is a date, a time or both. It keeps no reference
+// to it.
 func (d *Dates) Observe(line int, cell []byte) bool {
 	var s dateScanner
 	if d.Len() < someDates {
@@ -86,9 +86,9 @@ func (d *Dates) Observe(line int, cell []byte) bool {
 	}
 	d.timed = d.timed || s.typ == value.TypeTimestamp && s.clock != 0
 	if s.form != nil {
-		at := slices.IndexFunc(d.forms, func(f form) bool { return f.text == string(s.form) })
+		at := slices.IndexFunc(d.forms, func(f layoutCount) bool { return f.text == string(s.form) })
 		if at < 0 {
-			at, d.forms = len(d.forms), append(d.forms, form{text: string(s.form), order: s.order})
+			at, d.forms = len(d.forms), append(d.forms, layoutCount{text: string(s.form), order: s.order})
 		}
 		d.forms[at].n++
 	}
@@ -96,7 +96,7 @@ func (d *Dates) Observe(line int, cell []byte) bool {
 	return true
 }
 
-// isCanonical says whether a cell that is a date, with two digits for each part, is in a canonical form
+// isCanonical reports whether a cell that is a date, with two digits for each part, is in a canonical form
 // without fractions.
 func isCanonical(c []byte) bool {
 	const day, stamp = len("2024-01-13"), len("2024-01-13T08:30:00")
@@ -106,7 +106,7 @@ func isCanonical(c []byte) bool {
 	return len(c) == day || (len(c) == stamp || len(c) == stamp+1 && c[stamp] == 'Z') && c[day] == 'T' && c[stamp-3] == ':'
 }
 
-// AllCanonical says whether all dates surely are canonical texts of a type as they stand.
+// AllCanonical reports whether all dates surely are canonical texts of a type as they stand.
 func (d *Dates) AllCanonical(t value.Type) bool {
 	return t.IsDate() && d.canonical == d.Len() && d.types[t-value.TypeDate] == d.Len()
 }
@@ -114,7 +114,7 @@ func (d *Dates) AllCanonical(t value.Type) bool {
 // ObserveNumber is Observe for a cell that may be a date in the layout Days or Compact. Only a column that
 // is known to hold dates should be asked.
 func (d *Dates) ObserveNumber(line int, cell []byte) bool {
-	_, layout := countedDay(cell)
+	_, layout := parseDayNumber(cell)
 	if layout == "" {
 		return false
 	}
@@ -127,7 +127,7 @@ func (d *Dates) ObserveNumber(line int, cell []byte) bool {
 	return true
 }
 
-// Reading returns how the cells are read as dates of a type, in an order.
+// Parser returns how the cells are read as dates of a type, in an order.
 func (d *Dates) Reading(t value.Type, order Order) DateReading {
 	return DateReading{Type: t, Order: order, Layout: d.Layout(order)}
 }
@@ -151,8 +151,8 @@ func (d *Dates) Type() (value.Type, int) {
 	return value.TypeTime, times
 }
 
-// HasTimes says whether a timestamp without a zone is not at midnight, so that a column of dates cannot hold
-// it.
+// HasTimes reports whether a timestamp without a zone is not at midnight, so that a column of dates cannot
+// hold it.
 func (d *Dates) HasTimes() bool { return d.timed }
 
 // Order returns the order on which all cells agree. It returns false if they contradict each other, or if all
@@ -180,7 +180,7 @@ func (d *Dates) Layout(order Order) Layout {
 	if len(d.forms) == 0 {
 		return ""
 	}
-	f := slices.MaxFunc(d.forms, func(a, b form) int { return a.n - b.n })
+	f := slices.MaxFunc(d.forms, func(a, b layoutCount) int { return a.n - b.n })
 	if f.order != NoOrder {
 		order = f.order
 	}
@@ -189,7 +189,7 @@ func (d *Dates) Layout(order Order) Layout {
 		slices.Reverse(pair)
 	}
 	// Where one of day and month has been seen with one digit, the other may have one as well.
-	pad := func(part, like parts) string {
+	pad := func(part, like partSet) string {
 		if d.bare&part != 0 && d.padded&part == 0 || d.padded&like == 0 && d.bare&like != 0 {
 			return "%-"
 		}

@@ -32,13 +32,13 @@ func (l Layout) Order() Order {
 	return NoOrder
 }
 
-// Resembles says whether a cell has between day and month what the layout has there.
+// Resembles reports whether a cell has between day and month what the layout has there.
 func (l Layout) Resembles(cell string) bool {
 	between := strings.TrimLeft(strings.Replace(string(l), "%-", "%", 1), "%dm")
 	return between != "" && strings.HasPrefix(strings.TrimLeft(cell, digits+spaces), between[:1])
 }
 
-// DateReading is how the cells of a column are read as dates.
+// DateParser is how the cells of a column are read as dates.
 type DateReading struct {
 	Type  value.Type
 	Order Order
@@ -47,11 +47,11 @@ type DateReading struct {
 	Layout Layout
 }
 
-// AppendISO appends the canonical text of a cell, and says whether it has one in the column.
+// AppendISO appends the canonical text of a cell, and reports whether it has one in the column.
 func (r DateReading) AppendISO(dst, cell []byte) ([]byte, bool) {
 	var s dateScanner
 	if !s.scan(cell) {
-		at, layout := countedDay(cell)
+		at, layout := parseDayNumber(cell)
 		if layout == "" || layout != r.Layout || r.Type.Join(value.TypeDate) != r.Type {
 			return dst, false
 		}
@@ -65,8 +65,8 @@ func (r DateReading) AppendISO(dst, cell []byte) ([]byte, bool) {
 
 func dayZero() time.Time { return time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC) }
 
-// countedDay reads a date in the layout Days or Compact, and returns which; "" if the cell is none.
-func countedDay(cell []byte) (time.Time, Layout) {
+// parseDayNumber reads a date in the layout Days or Compact, and returns which; "" if the cell is none.
+func parseDayNumber(cell []byte) (time.Time, Layout) {
 	if len(cell) != 5 && len(cell) != 8 || cell[0] == '0' || !onlyDigits(string(cell)) {
 		return time.Time{}, ""
 	}
@@ -93,7 +93,7 @@ func (l Layout) Append(dst, iso []byte) []byte {
 		if l == Compact {
 			text = at.Format("20060102")
 		}
-		if _, read := countedDay([]byte(text)); hasTime || read != l {
+		if _, read := parseDayNumber([]byte(text)); hasTime || read != l {
 			return append(dst, iso...)
 		}
 		return append(dst, text...)
@@ -102,11 +102,11 @@ func (l Layout) Append(dst, iso []byte) []byte {
 	if strings.Contains(strings.ToLower(form), "%y") == (t == value.TypeTime) {
 		return append(dst, iso...)
 	}
-	return appendForm(dst, widened(form, at, t, hasTime), at)
+	return appendForm(dst, widenLayout(form, at, t, hasTime), at)
 }
 
-// widened returns a layout with places for all parts of a date.
-func widened(form string, at time.Time, t value.Type, hasTime bool) string {
+// widenLayout returns a layout with places for all parts of a date.
+func widenLayout(form string, at time.Time, t value.Type, hasTime bool) string {
 	if year := at.Year(); year < firstShortYear || year >= firstShortYear+100 {
 		form = strings.Replace(form, "%y", "%Y", 1)
 	}

@@ -25,7 +25,7 @@ type Numbers struct {
 	Cut     Tally
 	Signed  int // with a plus, a minus behind them, or a percent sign
 
-	ways               [3]scales // by Point and Comma
+	ways               [3]scaleStats // by Point and Comma
 	units              map[string]Tally
 	group              rune
 	grouped, ungrouped int // of those with thousands
@@ -36,20 +36,20 @@ type Numbers struct {
 	positive, negative int
 }
 
-// scales is what is known of the decimals of some numbers.
-type scales struct {
+// scaleStats is what is known of the decimals of some numbers.
+type scaleStats struct {
 	n, least, most int
 	fraction       bool // one is not whole
 }
 
-func (s *scales) add(scale int, fraction bool) {
+func (s *scaleStats) add(scale int, fraction bool) {
 	if s.n++; s.n == 1 || scale < s.least {
 		s.least = scale
 	}
 	s.most, s.fraction = max(s.most, scale), s.fraction || fraction
 }
 
-// Observe takes a cell into account, and says whether it is a number. It keeps no reference to it.
+// Observe takes a cell into account, and reports whether it is a number. It keeps no reference to it.
 func (c *Numbers) Observe(line int, cell []byte) bool {
 	isPlain := value.IsDecimal(cell)
 	if isPlain && c.observePlain(line, cell) {
@@ -182,13 +182,13 @@ func (c *Numbers) Decimals(way Way) (some, fraction bool, digits int) {
 	return s.most > 0 || s.fraction, s.fraction, s.most * count(s.least == s.most)
 }
 
-// MayBeTexts says whether whole numbers look like something else: like 030 123 456, (1) and (2), +44 and +49,
-// or 2019-.
+// MayBeTexts reports whether whole numbers look like something else: like 030 123 456, (1) and (2), +44 and
+// +49, or 2019-.
 func (c *Numbers) MayBeTexts() bool {
 	return len(c.units) == 0 && (c.group == ' ' || c.minus.N > c.brackets) || c.brackets == c.N || c.plus == c.N
 }
 
-// Written returns how most of the numbers are written, if that is the way to read them.
+// Style returns how most of the numbers are written, if that is the way to read them.
 func (c *Numbers) Written(way Way) Written {
 	w := Written{Plus: 2*c.plus > c.positive, Zero: c.dash.First.Text}
 	if way == Comma {

@@ -10,7 +10,7 @@ import (
 	"aergo/table/value"
 )
 
-// Way is how the cells of a column say numbers and booleans that are not in plain form.
+// Notation is how the cells of a column say numbers and booleans that are not in plain form.
 type Way uint8
 
 const (
@@ -29,7 +29,7 @@ const MaxZeros = int(zeros) - 1
 // spreadsheets.
 func Zeros(digits int) Way { return zeros | Way(digits) }
 
-// AppendPlain appends the plain form of a cell, and says whether there is one.
+// AppendPlain appends the plain form of a cell, and reports whether there is one.
 func (w Way) AppendPlain(dst, cell []byte) ([]byte, bool) {
 	if missing := int(w&^zeros) - len(cell); w&zeros != 0 {
 		if missing <= 0 || len(cell) == 0 || !onlyDigits(string(cell)) {
@@ -67,7 +67,7 @@ var pairs = []string{
 	"ИСТИНА", "ЛОЖЬ", "TOSI", "EPÄTOSI", "IGAZ", "HAMIS", "DOĞRU", "YANLIŞ",
 }
 
-// Truth returns the boolean that a cell says, and whether it says one.
+// ParseBool returns the boolean that a cell says, and whether it says one.
 func Truth(cell []byte) (yes, ok bool) {
 	const longest = 20
 	if len(cell) > longest {
@@ -298,7 +298,7 @@ func (n *Numeral) shift(exponent int) {
 	}
 }
 
-// IsWhole says whether all decimals are zeros.
+// IsWhole reports whether all decimals are zeros.
 func (n Numeral) IsWhole() bool {
 	return !n.Cut && len(bytes.TrimLeft(n.Digits[max(0, len(n.Digits)-n.Scale):], "0")) == 0
 }
@@ -323,7 +323,7 @@ func (n Numeral) AppendPlain(dst []byte) []byte {
 	return dst
 }
 
-// IsCode says whether a cell is digits that begin with a zero, as in postal codes, or a telephone's with a
+// IsCode reports whether a cell is digits that begin with a zero, as in postal codes, or a telephone's with a
 // plus.
 func IsCode(cell []byte) bool {
 	isPhone := len(cell) > phoneDigits && cell[0] == '+'

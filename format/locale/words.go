@@ -9,7 +9,7 @@ import (
 // totals are what people call the last row of a table when it sums up the others.
 var totals = []string{"total", "totals", "grand total", "sum", "summe", "gesamt", "somme", "totale", "suma", "totaal", "итого", "합계", "合计", "合計"}
 
-// IsTotal says whether a cell is one of those words.
+// IsTotal reports whether a cell is one of those words.
 func IsTotal(cell []byte) bool {
 	return slices.Contains(totals, strings.ToLower(strings.Trim(string(cell), " :\t\u00a0")))
 }
@@ -20,7 +20,7 @@ var gaps = []string{
 	"tbd", "tba", "unknown", "missing", "k.a.", "k. a.", "inf", "-inf", "nat", "<na>",
 }
 
-// IsGap says whether a cell says that there is no value, as n/a does.
+// IsGap reports whether a cell says that there is no value, as n/a does.
 func IsGap(cell []byte) bool {
 	const longest = 12
 	if len(cell) > longest {
@@ -39,7 +39,8 @@ var failures = []string{
 	"#DEEL/0!", "#N/B", "#LEEG!", "#GETAL!", "#VERW!", "#WAARDE!", "#ДЕЛ/0!", "#Н/Д", "#ПУСТО!", "#ЧИСЛО!", "#ССЫЛКА!", "#ЗНАЧ!",
 }
 
-// IsFailure says whether a cell is what a spreadsheet shows for a formula that has failed, such as #DIV/0!.
+// IsFailure reports whether a cell is what a spreadsheet shows for a formula that has failed, such as
+// #DIV/0!.
 func IsFailure(cell []byte) bool {
 	return len(cell) > 2 && cell[0] == '#' && slices.Contains(failures, string(cell))
 }
@@ -47,7 +48,7 @@ func IsFailure(cell []byte) bool {
 // unknownNames are what spreadsheets show for a formula that they do not understand.
 var unknownNames = []string{"#NAME?", "#NOM?", "#¿NOMBRE?", "#NOME?", "#NAAM?", "#ИМЯ?"}
 
-// IsError says whether a cell is a failure, or what a spreadsheet shows for a formula that it does not
+// IsError reports whether a cell is a failure, or what a spreadsheet shows for a formula that it does not
 // understand: #NAME? or Err:509. It shows these for texts that begin with = as well.
 func IsError(cell []byte) bool {
 	for _, word := range []string{"Err:5", "Fehler:5"} {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Written is how a column writes numbers, booleans or dates. The zero value is the plain form.
+// Style is how a column writes numbers, booleans or dates. The zero value is the plain form.
 type Written struct {
 	Decimal string `json:"decimal,omitempty"` // mark before decimals; a point if empty
 	Group   string `json:"group,omitempty"`   // between thousands

@@ -19,14 +19,14 @@ import (
 // many.
 const maxRepeatedCells = 1 << 18
 
-// rowsOf gives the rows of a sheet that have cells to fn, until the sheet ends or that wants no more.
-func rowsOf(d *xml.Decoder, fn workbook.Row) error {
+// readRows gives the rows of a sheet that have cells to fn, until the sheet ends or that wants no more.
+func readRows(d *xml.Decoder, fn workbook.Row) error {
 	number, budget := 0, maxRepeatedCells
 	var arrays []formula.Ref
 	for depth := 1; depth > 0; {
 		token, err := d.Token()
 		if err != nil {
-			return damaged(err)
+			return damagedError(err)
 		}
 		switch t := token.(type) {
 		case xml.EndElement:
@@ -36,11 +36,11 @@ func rowsOf(d *xml.Decoder, fn workbook.Row) error {
 				depth++ // rows may stand in groups
 				continue
 			}
-			cells, err := rowOf(d, number+1, &arrays)
+			cells, err := readRow(d, number+1, &arrays)
 			if err != nil {
 				return err
 			}
-			times := repeated(t, "number-rows-repeated")
+			times := repeatCount(t, "number-rows-repeated")
 			if len(cells) == 0 {
 				number += times
 				continue
@@ -68,15 +68,15 @@ const (
 	matrixColumns = "number-matrix-columns-spanned"
 )
 
-// spanned returns the area of so many columns and rows from a cell on.
-func spanned(column, row, columns, rows int) formula.Ref {
+// spannedArea returns the area of so many columns and rows from a cell on.
+func spannedArea(column, row, columns, rows int) formula.Ref {
 	area := formula.Cell(column, row)
 	area.Right.N, area.Bottom.N = min(column+columns-1, workbook.MaxColumns), min(row+rows-1, workbook.MaxRows)
 	return area
 }
 
-// repeated returns how many times a row, cell or space stands there.
-func repeated(e xml.StartElement, attr string) int {
+// repeatCount returns how many times a row, cell or space stands there.
+func repeatCount(e xml.StartElement, attr string) int {
 	n, err := strconv.Atoi(attribute(e, attr))
 	if err != nil {
 		return 1
@@ -84,21 +84,21 @@ func repeated(e xml.StartElement, attr string) int {
 	return max(1, min(n, workbook.MaxRows))
 }
 
-// rowOf reads the cells up to the end of a row, without empty ones at the end. arrays are the areas that one
-// formula calculates as a whole, which stands in their first cell alone.
-func rowOf(d *xml.Decoder, number int, arrays *[]formula.Ref) (cells []workbook.Cell, err error) {
+// readRow reads the cells up to the end of a row, without empty ones at the end. arrays are the areas that
+// one formula calculates as a whole, which stands in their first cell alone.
+func readRow(d *xml.Decoder, number int, arrays *[]formula.Ref) (cells []workbook.Cell, err error) {
 	*arrays = slices.DeleteFunc(*arrays, func(a formula.Ref) bool { return a.Bottom.N < number })
 	empty := 0 // cells since the last one that is not
 	for {
 		token, err := d.Token()
 		if err != nil {
-			return nil, damaged(err)
+			return nil, damagedError(err)
 		}
 		switch t := token.(type) {
 		case xml.EndElement:
 			return cells, nil
 		case xml.StartElement:
-			column, times := len(cells)+empty+1, repeated(t, "number-columns-repeated")
+			column, times := len(cells)+empty+1, repeatCount(t, "number-columns-repeated")
 			cell, err := readCell(d, t)
 			if errors.Is(err, format.ErrFormat) {
 				return nil, err
@@ -107,7 +107,7 @@ func rowOf(d *xml.Decoder, number int, arrays *[]formula.Ref) (cells []workbook.
 				return nil, &format.Error{Line: number, Column: column, Err: err}
 			}
 			if cell.IsFormula && attribute(t, matrixRows) != "" {
-				*arrays = append(*arrays, spanned(column, number, repeated(t, matrixColumns), repeated(t, matrixRows)))
+				*arrays = append(*arrays, spannedArea(column, number, repeatCount(t, matrixColumns), repeatCount(t, matrixRows)))
 			}
 			if !cell.IsEmpty && slices.ContainsFunc(*arrays, func(a formula.Ref) bool { return a.HasColumn(column) }) {
 				cell.IsFormula = true
@@ -137,9 +137,9 @@ const (
 
 // readCell reads a cell up to its end.
 func readCell(d *xml.Decoder, e xml.StartElement) (c workbook.Cell, err error) {
-	text, comment, err := textOf(d)
+	text, comment, err := readText(d)
 	if err != nil {
-		return c, damaged(err)
+		return c, damagedError(err)
 	}
 	if c.SheetCell, err = cellOf(e, text); err != nil {
 		return c, format.Because(format.ErrSyntax, "%v", err)
@@ -164,7 +164,7 @@ func readCell(d *xml.Decoder, e xml.StartElement) (c workbook.Cell, err error) {
 	return c, nil
 }
 
-// paragraph is what textOf returns for a comment where a cell has paragraphs and no comment.
+// paragraph is what readText returns for a comment where a cell has paragraphs and no comment.
 const paragraph = "p"
 
 // cellOf returns what a cell holds that shows a text.
@@ -181,7 +181,7 @@ func cellOf(e xml.StartElement, text string) (format.SheetCell, error) {
 	case kind == "date":
 		return format.SheetCell{Text: strings.Replace(typed("date-value"), "T", " ", 1), IsText: true}, nil
 	case kind == "time":
-		return format.SheetCell{Text: clock(typed("time-value"), text), IsText: true}, nil
+		return format.SheetCell{Text: formatDuration(typed("time-value"), text), IsText: true}, nil
 	case kind == "boolean":
 		return format.SheetCell{Text: typed("boolean-value")}, nil
 	case kind == "string" && typed("string-value") != "":
@@ -192,8 +192,9 @@ func cellOf(e xml.StartElement, text string) (format.SheetCell, error) {
 	return format.SheetCell{Text: text, IsText: true}, nil
 }
 
-// clock returns a duration such as PT08H30M00S as 08:30:00, or the text that is shown if it is another one.
-func clock(iso, shown string) string {
+// formatDuration returns a duration such as PT08H30M00S as 08:30:00, or the text that is shown if it is
+// another one.
+func formatDuration(iso, shown string) string {
 	length, err := time.ParseDuration(strings.ToLower(strings.TrimPrefix(iso, "PT")))
 	if err != nil || length < 0 {
 		return shown
@@ -206,9 +207,9 @@ func clock(iso, shown string) string {
 	return fmt.Sprintf("%02d", milli/3_600_000) + time.UnixMilli(milli).UTC().Format(":04:05.999")
 }
 
-// textOf reads the text up to the end of a cell, a line for each paragraph, and leaves out notes and
+// readText reads the text up to the end of a cell, a line for each paragraph, and leaves out notes and
 // drawings. It returns the last comment in the cell as well.
-func textOf(d *xml.Decoder) (_, comment string, _ error) {
+func readText(d *xml.Decoder) (_, comment string, _ error) {
 	var text strings.Builder
 	paragraphs, depth := 0, 0 // depth is that below the paragraph
 	for {
@@ -243,7 +244,7 @@ func textOf(d *xml.Decoder) (_, comment string, _ error) {
 				}
 				continue
 			case name == "s":
-				text.WriteString(strings.Repeat(" ", min(repeated(t, "c"), maxSpaces)))
+				text.WriteString(strings.Repeat(" ", min(repeatCount(t, "c"), maxSpaces)))
 			case name == "tab":
 				text.WriteByte('\t')
 			case name == "line-break":

@@ -16,7 +16,7 @@ import (
 )
 
 // Check implements workbook.Book.
-func (*book) Check(tuple []byte, column string, enc []byte) error {
+func (*document) Check(tuple []byte, column string, enc []byte) error {
 	text, _ := value.AsText(enc)
 	if bytes.ContainsFunc(text, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' || r == 0xfffe || r == 0xffff }) {
 		return format.Refuse(tuple, column, "text has a control character, which a spreadsheet cannot hold")
@@ -98,8 +98,8 @@ func appendLine(out []byte, line string) []byte {
 	return out
 }
 
-// empty takes the value out of a cell. Its looks, its formula, its note and its drawings stay.
-func empty(c *xmledit.Node) {
+// clearCell takes the value out of a cell. Its looks, its formula, its note and its drawings stay.
+func clearCell(c *xmledit.Node) {
 	if formulaOf(c) == "" {
 		c.Raw = xmledit.Without(c.Raw, "formula")
 	}
@@ -107,15 +107,15 @@ func empty(c *xmledit.Node) {
 	c.Children = slices.DeleteFunc(slices.Clone(c.Children), func(e *xmledit.Node) bool { return isParagraph(e) || e.Name == "" })
 }
 
-// put gives a cell without a formula a value. like says what kind of numbers or dates the cell is for.
-// It returns the type of a date that it has written.
-func put(c *xmledit.Node, enc []byte, dates bool, like *xmledit.Node) value.Type {
+// setCellValue gives a cell without a formula a value. like says what kind of numbers or dates the cell is
+// for. It returns the type of a date that it has written.
+func setCellValue(c *xmledit.Node, enc []byte, dates bool, like *xmledit.Node) value.Type {
 	numbers, currency := like.Get("office:value-type"), like.Get("currency")
 	if numbers != "percentage" && numbers != "currency" {
 		numbers = "float"
 	}
 	v := contentOf(enc, dates, numbers)
-	empty(c)
+	clearCell(c)
 	open := bytes.TrimSuffix(c.Raw[:len(c.Raw)-1], []byte("/"))
 	if c.Raw = slices.Concat(open, []byte(v.attributes+">")); currency != "" && c.Get("office:value-type") == "currency" {
 		c.Set("office:currency", currency)
@@ -125,8 +125,8 @@ func put(c *xmledit.Node, enc []byte, dates bool, like *xmledit.Node) value.Type
 	return v.moment
 }
 
-// read returns what a cell holds. One that is damaged holds nothing.
-func read(c *xmledit.Node) workbook.Cell {
+// cellValue returns what a cell holds. One that is damaged holds nothing.
+func cellValue(c *xmledit.Node) workbook.Cell {
 	d := xml.NewDecoder(bytes.NewReader(c.Append(nil)))
 	token, _ := d.Token()
 	if start, ok := token.(xml.StartElement); ok {
@@ -137,17 +137,17 @@ func read(c *xmledit.Node) workbook.Cell {
 	return workbook.Empty()
 }
 
-// hasResult says whether a spreadsheet has calculated a formula's cell.
+// hasResult reports whether a spreadsheet has calculated a formula's cell.
 func hasResult(c *xmledit.Node) bool {
 	return c.Get("value-type") != "" || slices.ContainsFunc(c.Children, isParagraph)
 }
 
 func isParagraph(e *xmledit.Node) bool { return e.Name == "p" }
 
-// remember takes the result out of a formula's cell, and has it read as something else until a spreadsheet
-// calculates it. LibreOffice shows a result for good, and calculates only what has none.
-func remember(c *xmledit.Node, as workbook.Cell) {
-	if empty(c); as.NoResult {
+// invalidateResult takes the result out of a formula's cell, and has it read as something else until a
+// spreadsheet calculates it. LibreOffice shows a result for good, and calculates only what has none.
+func invalidateResult(c *xmledit.Node, as workbook.Cell) {
+	if clearCell(c); as.NoResult {
 		return
 	}
 	kind := "n"

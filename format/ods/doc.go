@@ -1,8 +1,7 @@
-// Package ods reads and writes sheets of OpenDocument spreadsheets, which LibreOffice saves, as tables.
+// Package ods reads and writes tables in OpenDocument spreadsheets, the format of LibreOffice.
 //
-// One sheet is one table. Cells are read, and a file that is there is changed, as package xlsx does it; only
-// whole rows move.
+// One sheet is one table. Reading and in-place editing work as in package xlsx, except that only whole rows
+// move.
 //
-// The package refuses to calculate formulas, for whose cells it reads the results that the file has, and to
-// open encrypted files.
+// It does not evaluate formulas, but reads their stored results. Encrypted files are not supported.
 package ods

@@ -10,7 +10,7 @@ import (
 )
 
 // Strip implements workbook.Book.
-func (b *book) Strip(e *workbook.Edits, gap *workbook.Gap) (workbook.Form, error) {
+func (b *document) Strip(e *workbook.Edits, gap *workbook.Gap) (workbook.Form, error) {
 	p, err := b.newPatch(e)
 	if err != nil {
 		return workbook.Form{}, err
@@ -24,13 +24,13 @@ func (b *book) Strip(e *workbook.Edits, gap *workbook.Gap) (workbook.Form, error
 func (p *patch) dropValues(gap *workbook.Gap) {
 	for _, row := range gap.Rows {
 		for column := range p.Columns {
-			empty(cellAt(p.rows[row], column))
+			clearCell(cellAt(p.rows[row], column))
 		}
 		if p.rows[row].Get("visibility") == "filter" {
 			p.rows[row].Raw = xmledit.Without(p.rows[row].Raw, "visibility")
 		}
 	}
-	eachCalculated(p.all, func(_ string, _, _ int, c *xmledit.Node) { empty(c) })
+	eachCalculated(p.all, func(_ string, _, _ int, c *xmledit.Node) { clearCell(c) })
 }
 
 // dropCopies takes out what filters, charts and previews show.
@@ -153,7 +153,7 @@ func (d *digester) sheet(sheet *xmledit.Node) {
 	for row, r := range rowsIn(sheet) {
 		inTable := sheet == d.own && row > d.Header && row <= d.Last
 		for column := d.Left; column <= d.Right && inTable && d.Marks[row] != ""; column++ {
-			c := peek(r, column)
+			c := peekCell(r, column)
 			if times(c, matrixRows) > 1 {
 				d.Gist("array", column, d.formula(formulaOf(c), name, 0))
 			} else {
@@ -167,7 +167,7 @@ func (d *digester) sheet(sheet *xmledit.Node) {
 				d.Look(name, column, d.Position(name, d.Left, row), e.Name, e.Find("p").Text())
 			}
 			if !isBlank(c) && (!inTable || !d.Within(column)) {
-				d.Gist(name, column, times(c, columnsRepeated), place, workbook.Typed(read(c), d.formula(formulaOf(c), name, 0)))
+				d.Gist(name, column, times(c, columnsRepeated), place, workbook.Typed(cellValue(c), d.formula(formulaOf(c), name, 0)))
 				d.Look(name, column, place, lookAt(c, column), c.Get("number-columns-spanned"))
 			}
 		}

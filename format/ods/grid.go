@@ -69,9 +69,9 @@ func cellsIn(row *xmledit.Node) iter.Seq2[int, *xmledit.Node] {
 	}
 }
 
-// peek returns the element that stands for a cell of a row, and perhaps for its neighbours; nil if there is
-// none.
-func peek(row *xmledit.Node, column int) *xmledit.Node {
+// peekCell returns the element that stands for a cell of a row, and perhaps for its neighbours; nil if there
+// is none.
+func peekCell(row *xmledit.Node, column int) *xmledit.Node {
 	for first, c := range cellsIn(row) {
 		if column < first+times(c, columnsRepeated) {
 			return c
@@ -117,7 +117,7 @@ func formulaOf(c *xmledit.Node) string {
 
 func constantOf(text string) string { return formula.Constant(strings.TrimPrefix(text, "of:=")) }
 
-// isBlank says whether a cell has looks at most.
+// isBlank reports whether a cell has looks at most.
 func isBlank(c *xmledit.Node) bool { return c == nil || formulaOf(c) == "" && !hasResult(c) }
 
 // replaceRows puts what fn returns in the place of each row of a sheet, and takes out groups that are left
@@ -145,9 +145,9 @@ func replaceRows(sheet *xmledit.Node, fn func(number int, row *xmledit.Node) []*
 	walk(sheet)
 }
 
-// single returns the rows from one to another as elements of their own, by their numbers. Those behind the
+// splitRows returns the rows from one to another as elements of their own, by their numbers. Those behind the
 // sheet's end are not among them.
-func single(sheet *xmledit.Node, first, last int) map[int]*xmledit.Node {
+func splitRows(sheet *xmledit.Node, first, last int) map[int]*xmledit.Node {
 	rows := map[int]*xmledit.Node{}
 	replaceRows(sheet, func(number int, row *xmledit.Node) (pieces []*xmledit.Node) {
 		end := number + times(row, rowsRepeated)
@@ -172,23 +172,23 @@ func single(sheet *xmledit.Node, first, last int) map[int]*xmledit.Node {
 	return rows
 }
 
-// calc is a cell with a formula.
-type calc struct {
+// formulaCell is a cell with a formula.
+type formulaCell struct {
 	*xmledit.Node
 	area formula.Ref // that it calculates, with its sheet
 }
 
-func (c calc) spansRows() bool { return c.area.Top.N < c.area.Bottom.N }
+func (c formulaCell) spansRows() bool { return c.area.Top.N < c.area.Bottom.N }
 
 // formulasIn returns those of some sheets.
-func formulasIn(all []*xmledit.Node) (formulas []calc) {
+func formulasIn(all []*xmledit.Node) (formulas []formulaCell) {
 	for _, sheet := range all {
 		for row, r := range rowsIn(sheet) {
 			for column, c := range cellsIn(r) {
 				if formulaOf(c) != "" {
-					area := spanned(column, row, times(c, matrixColumns), times(c, matrixRows))
+					area := spannedArea(column, row, times(c, matrixColumns), times(c, matrixRows))
 					area.Sheet = sheet.Get("name")
-					formulas = append(formulas, calc{c, area})
+					formulas = append(formulas, formulaCell{c, area})
 				}
 			}
 		}
@@ -200,7 +200,7 @@ func formulasIn(all []*xmledit.Node) (formulas []calc) {
 func eachCalculated(all []*xmledit.Node, fn func(sheet string, column, row int, c *xmledit.Node)) {
 	for _, sheet := range all {
 		name := sheet.Get("name")
-		arrays := slices.DeleteFunc(formulasIn([]*xmledit.Node{sheet}), func(c calc) bool { return c.area.Top == c.area.Bottom && c.area.Left == c.area.Right })
+		arrays := slices.DeleteFunc(formulasIn([]*xmledit.Node{sheet}), func(c formulaCell) bool { return c.area.Top == c.area.Bottom && c.area.Left == c.area.Right })
 		for row, r := range rowsIn(sheet) {
 			for column, c := range cellsIn(r) {
 				if formulaOf(c) != "" || inArray(arrays, column, row) {
@@ -211,6 +211,6 @@ func eachCalculated(all []*xmledit.Node, fn func(sheet string, column, row int, 
 	}
 }
 
-func inArray(arrays []calc, column, row int) bool {
-	return slices.ContainsFunc(arrays, func(a calc) bool { return a.area.HasColumn(column) && a.area.HasRow(row) })
+func inArray(arrays []formulaCell, column, row int) bool {
+	return slices.ContainsFunc(arrays, func(a formulaCell) bool { return a.area.HasColumn(column) && a.area.HasRow(row) })
 }

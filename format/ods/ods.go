@@ -32,48 +32,48 @@ func (Kind) Begins(head []byte) bool {
 }
 
 // Open implements workbook.Kind.
-func (Kind) Open(in *io.SectionReader) (workbook.Book, error) { return openBook(in) }
+func (Kind) Open(in *io.SectionReader) (workbook.Book, error) { return openDocument(in) }
 
-// book is an open spreadsheet.
-type book struct {
+// document is an open spreadsheet.
+type document struct {
 	*zipedit.Archive
 	content *zip.File // nil in a new spreadsheet
 	sheets  []workbook.Sheet
 }
 
 // Sheets implements workbook.Book.
-func (b *book) Sheets() []workbook.Sheet { return b.sheets }
+func (b *document) Sheets() []workbook.Sheet { return b.sheets }
 
 const (
 	contentPart  = "content.xml"
 	manifestPart = "META-INF/manifest.xml"
 )
 
-// openBook finds the sheets.
-func openBook(in *io.SectionReader) (*book, error) {
+// openDocument finds the sheets.
+func openDocument(in *io.SectionReader) (*document, error) {
 	z, err := zip.NewReader(in, in.Size())
 	if err != nil {
-		return nil, damaged(err)
+		return nil, damagedError(err)
 	}
-	b := &book{Archive: zipedit.New(z.File, damaged)}
+	b := &document{Archive: zipedit.New(z.File, damagedError)}
 	for _, f := range z.File {
 		switch f.Name {
 		case contentPart:
 			b.content = f
 		case manifestPart:
-			if err := checkOpen(f); err != nil {
+			if err := checkUnencrypted(f); err != nil {
 				return nil, err
 			}
 		}
 	}
 	if b.content == nil {
-		return nil, damaged(errors.New(contentPart + " is missing"))
+		return nil, damagedError(errors.New(contentPart + " is missing"))
 	}
-	if err := b.find(); err != nil {
+	if err := b.locateSheets(); err != nil {
 		return nil, err
 	}
 	if len(b.sheets) == 0 {
-		return nil, damaged(errors.New("it has no sheet"))
+		return nil, damagedError(errors.New("it has no sheet"))
 	}
 	return b, nil
 }
@@ -81,16 +81,16 @@ func openBook(in *io.SectionReader) (*book, error) {
 // maxManifestBytes bounds what is read of the list of files.
 const maxManifestBytes = 1 << 20
 
-// checkOpen refuses a spreadsheet that needs a password.
-func checkOpen(manifest *zip.File) error {
+// checkUnencrypted refuses a spreadsheet that needs a password.
+func checkUnencrypted(manifest *zip.File) error {
 	r, err := manifest.Open()
 	if err != nil {
-		return damaged(err)
+		return damagedError(err)
 	}
 	defer r.Close()
 	text, err := io.ReadAll(io.LimitReader(r, maxManifestBytes))
 	if err != nil {
-		return damaged(err)
+		return damagedError(err)
 	}
 	if strings.Contains(string(text), "encryption-data") {
 		return &format.Error{Err: format.Because(format.ErrForeign, "spreadsheet needs a password: save it without one")}
@@ -98,27 +98,28 @@ func checkOpen(manifest *zip.File) error {
 	return nil
 }
 
-func damaged(err error) error {
+func damagedError(err error) error {
 	return &format.Error{Err: format.Because(format.ErrFormat, "spreadsheet cannot be read: %v", err)}
 }
 
-// find notes where the sheets begin. It looks at few tags, and leaves the rest to whoever reads a sheet.
-func (b *book) find() error {
+// locateSheets notes where the sheets begin. It looks at few tags, and leaves the rest to whoever reads a
+// sheet.
+func (b *document) locateSheets() error {
 	r, err := b.content.Open()
 	if err != nil {
-		return damaged(err)
+		return damagedError(err)
 	}
 	defer r.Close()
 	hidden := map[string]bool{} // styles of sheets that are not shown
 	style := ""
-	in := tags{in: bufio.NewReaderSize(r, readBytes)}
+	in := tagScanner{in: bufio.NewReaderSize(r, readBytes)}
 	for {
 		tag, at, err := in.next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
-			return damaged(err)
+			return damagedError(err)
 		}
 		switch tag.Name.Local {
 		case "style":
@@ -133,20 +134,20 @@ func (b *book) find() error {
 }
 
 // rows calls fn for the rows that have cells of the sheet that begins at a place, until it wants no more.
-func (b *book) rows(at int64, fn workbook.Row) error {
+func (b *document) rows(at int64, fn workbook.Row) error {
 	r, err := b.content.Open()
 	if err != nil {
-		return damaged(err)
+		return damagedError(err)
 	}
 	defer r.Close()
 	if _, err := io.CopyN(io.Discard, r, at); err != nil {
-		return damaged(err)
+		return damagedError(err)
 	}
 	d := xml.NewDecoder(r)
 	if _, err := d.Token(); err != nil { // the sheet's own tag
-		return damaged(err)
+		return damagedError(err)
 	}
-	return rowsOf(d, fn)
+	return readRows(d, fn)
 }
 
 // attribute returns the value of an attribute, empty if there is none.

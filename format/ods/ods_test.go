@@ -19,8 +19,8 @@ import (
 
 var workbooks = workbook.Format{Kind: Kind{}}
 
-func openBytes(file []byte) (*book, error) {
-	return openBook(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
+func openBytes(file []byte) (*document, error) {
+	return openDocument(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
 }
 
 // file makes a spreadsheet of what stands between its styles and its end.

@@ -13,41 +13,41 @@ import (
 // patch carries out the edits of a table. All else of the spreadsheet stays as it is, or follows the rows.
 type patch struct {
 	workbook.Patch
-	book    *book
+	book    *document
 	root    *xmledit.Node
 	all     []*xmledit.Node // the sheets
 	own     *xmledit.Node   // that has the table
 	rows    map[int]*xmledit.Node
 	pattern pattern
-	arrays  []calc // of the table's sheet
+	arrays  []formulaCell // of the table's sheet
 }
 
 // Apply implements workbook.Book.
-func (b *book) Apply(e *workbook.Edits) (notes []string, err error) {
+func (b *document) Apply(e *workbook.Edits) (notes []string, err error) {
 	p, err := b.newPatch(e)
 	if err != nil {
 		return nil, err
 	}
 	p.PlanMove()
 	p.findPattern()
-	p.spare()
-	if err := p.checkRoom(); err != nil {
+	p.chooseRetainedRows()
+	if err := p.checkCapacity(); err != nil {
 		return nil, err
 	}
 
 	if !p.Move.IsNone() {
-		p.follow()
+		p.updateReferences()
 		p.moveRows()
 	}
 	if len(formulasIn(p.all)) > 0 {
 		p.Touched = formula.Touched{}
 	}
-	p.SetCells(p.rename, p.setRow)
-	p.forget()
+	p.SetCells(p.renameColumn, p.setRow)
+	p.invalidateResults()
 	return p.Notes, nil
 }
 
-func (b *book) newPatch(e *workbook.Edits) (*patch, error) {
+func (b *document) newPatch(e *workbook.Edits) (*patch, error) {
 	root, body, err := b.body()
 	if err != nil {
 		return nil, err
@@ -55,10 +55,10 @@ func (b *book) newPatch(e *workbook.Edits) (*patch, error) {
 	p := &patch{Patch: workbook.NewPatch(e, b.sheets[e.Sheet].Name), book: b, root: root}
 	p.all = slices.DeleteFunc(body.Elements(), func(e *xmledit.Node) bool { return e.Name != "table" })
 	if at := slices.IndexFunc(p.all, func(s *xmledit.Node) bool { return s.Get("name") == p.SheetName }); at >= 0 {
-		p.own, p.rows = p.all[at], single(p.all[at], e.Header, e.Last+1)
+		p.own, p.rows = p.all[at], splitRows(p.all[at], e.Header, e.Last+1)
 	}
 	if len(p.rows) <= e.Last-e.Header {
-		return nil, damaged(errors.New("its rows are not where they belong"))
+		return nil, damagedError(errors.New("its rows are not where they belong"))
 	}
 	p.findArrays()
 
@@ -72,15 +72,15 @@ func (b *book) newPatch(e *workbook.Edits) (*patch, error) {
 }
 
 func (p *patch) findArrays() {
-	p.arrays = slices.DeleteFunc(formulasIn([]*xmledit.Node{p.own}), func(c calc) bool { return c.Get(matrixRows) == "" })
+	p.arrays = slices.DeleteFunc(formulasIn([]*xmledit.Node{p.own}), func(c formulaCell) bool { return c.Get(matrixRows) == "" })
 }
 
 func (p *patch) isFormula(c *xmledit.Node, column, row int) bool {
 	return formulaOf(c) != "" || inArray(p.arrays, column, row)
 }
 
-// checkRoom refuses more rows than a sheet holds, and a new column where something stands already.
-func (p *patch) checkRoom() error {
+// checkCapacity refuses more rows than a sheet holds, and a new column where something stands already.
+func (p *patch) checkCapacity() error {
 	end := p.Last
 	for number, r := range rowsIn(p.own) {
 		if number > end && slices.ContainsFunc(r.Elements(), func(c *xmledit.Node) bool { return !isBlank(c) }) {
@@ -92,7 +92,7 @@ func (p *patch) checkRoom() error {
 	}
 	for column, name := range p.Renamed {
 		for row := p.Header + 1; row <= p.Last && (column > len(p.Names) || p.Names[column-1] == ""); row++ {
-			if !isBlank(peek(p.rows[row], column)) {
+			if !isBlank(peekCell(p.rows[row], column)) {
 				return workbook.NoRoom(name, column, row)
 			}
 		}
@@ -125,27 +125,27 @@ func (p *patch) moveRows() {
 		}
 		return rows
 	})
-	p.rows = single(p.own, p.Header, m.NewLast())
+	p.rows = splitRows(p.own, p.Header, m.NewLast())
 	p.findArrays()
 }
 
-// rename writes the name of a column above it. A new one is formatted like its neighbour.
-func (p *patch) rename(column int) {
-	c, style := cellAt(p.rows[p.Header], column), peek(p.rows[p.Header], column-1).Get("style-name")
+// renameColumn writes the name of a column above it. A new one is formatted like its neighbour.
+func (p *patch) renameColumn(column int) {
+	c, style := cellAt(p.rows[p.Header], column), peekCell(p.rows[p.Header], column-1).Get("style-name")
 	if isBlank(c) && style != "" {
 		c.Set("table:style-name", style)
 	}
-	p.set(p.Header, column, p.Heading(column))
+	p.setCell(p.Header, column, p.Heading(column))
 }
 
 func (p *patch) setRow(number int, values workbook.Values) {
 	for _, column := range slices.Sorted(maps.Keys(values)) {
-		p.set(number, column, values[column])
+		p.setCell(number, column, values[column])
 	}
 }
 
-// set gives a cell its value. No formula is overwritten.
-func (p *patch) set(row, column int, enc []byte) {
+// setCell gives a cell its value. No formula is overwritten.
+func (p *patch) setCell(row, column int, enc []byte) {
 	c := cellAt(p.rows[row], column)
 	if p.isFormula(c, column, row) {
 		p.Wishes = append(p.Wishes, workbook.Wish{Column: column, Row: row, Enc: enc})
@@ -159,16 +159,16 @@ func (p *patch) set(row, column int, enc []byte) {
 		enc, dates = p.Written(column, enc)
 		dates = dates || kind == "date" || kind == "time"
 	}
-	if t := put(c, enc, dates, like); t.IsDate() {
+	if t := setCellValue(c, enc, dates, like); t.IsDate() {
 		p.showDate(c, column, t)
 	}
 	p.Touched.Add(p.SheetName, column, row)
 }
 
-// forget takes out the results of formulas that read cells which are touched, and of those that read these.
-// Formulas without a valid result are read as the table's values; where a valid one differs from the table,
-// that is named.
-func (p *patch) forget() {
+// invalidateResults takes out the results of formulas that read cells which are touched, and of those that
+// read these. Formulas without a valid result are read as the table's values; where a valid one differs from
+// the table, that is named.
+func (p *patch) invalidateResults() {
 	var all []*formula.Dependent
 	for _, c := range formulasIn(p.all) {
 		d := &formula.Dependent{Area: c.area}
@@ -181,16 +181,16 @@ func (p *patch) forget() {
 	for _, w := range p.Wishes {
 		c, stale := cellAt(p.rows[w.Row], w.Column), p.Touched.Has(p.SheetName, w.Column, w.Row)
 		if !stale {
-			kept.Add(p.ColumnName(w.Column), formula.Cell(w.Column, w.Row), read(c), hasResult(c), w.Enc)
+			kept.Add(p.ColumnName(w.Column), formula.Cell(w.Column, w.Row), cellValue(c), hasResult(c), w.Enc)
 		}
 		if stale || !hasResult(c) {
-			remember(c, cellWith(w.Enc))
+			invalidateResult(c, cellWith(w.Enc))
 		}
 	}
 	p.Notes = append(p.Notes, kept.Notes()...)
 	eachCalculated(p.all, func(sheet string, column, row int, c *xmledit.Node) {
 		if p.Touched.Has(sheet, column, row) && hasResult(c) {
-			remember(c, read(c))
+			invalidateResult(c, cellValue(c))
 		}
 	})
 }

@@ -12,11 +12,11 @@ import (
 // pattern is what the rows of a table have in common, and what a new one gets.
 type pattern struct {
 	open    []byte // the tag of a row
-	columns map[int]look
+	columns map[int]columnStyle
 }
 
-// look is what the cells of a column have in common.
-type look struct {
+// columnStyle is what the cells of a column have in common.
+type columnStyle struct {
 	style, validation string
 	like              *xmledit.Node // a cell as it was, which says what kind of numbers or dates they hold
 
@@ -41,17 +41,17 @@ func (p *patch) findPattern() {
 		}
 	}
 	tag, _ := tags.Most()
-	p.pattern = pattern{open: []byte(tag), columns: map[int]look{}}
+	p.pattern = pattern{open: []byte(tag), columns: map[int]columnStyle{}}
 	for column := p.Left; column <= p.Right; column++ {
-		p.pattern.columns[column] = p.lookOf(column, sample)
+		p.pattern.columns[column] = p.commonStyle(column, sample)
 	}
 }
 
-func (p *patch) lookOf(column int, rows []int) (l look) {
+func (p *patch) commonStyle(column int, rows []int) (l columnStyle) {
 	var styles, validations, shapes, kinds workbook.Votes[string]
-	models, likes := map[string]look{}, map[string]*xmledit.Node{}
+	models, likes := map[string]columnStyle{}, map[string]*xmledit.Node{}
 	for _, row := range rows {
-		c := peek(p.rows[row], column)
+		c := peekCell(p.rows[row], column)
 		styles.Add(c.Get("style-name"))
 		validations.Add(c.Get("content-validation-name"))
 		if kind := c.Get("office:value-type"); kind != "" {
@@ -60,7 +60,7 @@ func (p *patch) lookOf(column int, rows []int) (l look) {
 		}
 		if text := formulaOf(c); times(c, matrixRows)*times(c, matrixColumns) == 1 && formula.Reads(formula.FromODF(text)) {
 			shapes.Add(shapeOf(text, row))
-			models[shapeOf(text, row)] = look{formula: text, shape: shapeOf(text, row), row: row, isArray: c.Get(matrixRows) != ""}
+			models[shapeOf(text, row)] = columnStyle{formula: text, shape: shapeOf(text, row), row: row, isArray: c.Get(matrixRows) != ""}
 		}
 	}
 
@@ -93,7 +93,7 @@ func (p *patch) newRow(number int) *xmledit.Node {
 			c.Set("table:"+matrixColumns, "1")
 		}
 		if text != "" {
-			remember(c, workbook.Empty()) // nothing, unless the table has a value
+			invalidateResult(c, workbook.Empty()) // nothing, unless the table has a value
 		}
 	}
 	return r
@@ -103,31 +103,31 @@ func (p *patch) isPatterned(c *xmledit.Node, column, row int) bool {
 	return formulaOf(c) != "" && shapeOf(formulaOf(c), row) == p.pattern.columns[column].shape
 }
 
-// spare decides which of the rows that go stay as empty ones: a row without which a formula elsewhere would
-// have nothing to read, one that has more than cells of the table, and a table's only row.
-func (p *patch) spare() {
+// chooseRetainedRows decides which of the rows that go stay as empty ones: a row without which a formula
+// elsewhere would have nothing to read, one that has more than cells of the table, and a table's only row.
+func (p *patch) chooseRetainedRows() {
 	m := &p.Move
 	if len(m.Gone) > 0 && m.NewLast() == m.Header {
-		p.keep(m.Gone[0], "")
+		p.retainRow(m.Gone[0], "")
 	}
 	for _, row := range slices.Clone(m.Gone) {
-		if why := p.hasMore(row); why != "" {
-			p.keep(row, why)
+		if why := p.extraContent(row); why != "" {
+			p.retainRow(row, why)
 		}
 	}
 	for before := 0; before != len(m.Gone); { // the formulas of a row that stays count as well
 		before = len(m.Gone)
 		p.eachReference(func(r, moved formula.Ref, where string) formula.Ref {
 			if moved.IsEmpty() && m.IsGone(r.Top.N) {
-				p.keep(r.Top.N, where+" refers to it")
+				p.retainRow(r.Top.N, where+" refers to it")
 			}
 			return r
 		})
 	}
 }
 
-// hasMore says what a row has that is not to go with it.
-func (p *patch) hasMore(row int) (why string) {
+// extraContent says what a row has that is not to go with it.
+func (p *patch) extraContent(row int) (why string) {
 	for column, c := range cellsIn(p.rows[row]) {
 		place := formula.Cell(column, row)
 		switch {
@@ -135,7 +135,7 @@ func (p *patch) hasMore(row int) (why string) {
 			return "it has a picture"
 		case !p.Within(column) && !isBlank(c):
 			return fmt.Sprintf("%s stands beside the table", place)
-		case times(c, "number-rows-spanned") > 1 || c.Name == "covered-table-cell" && peek(p.rows[row], column-1).Get("number-columns-spanned") == "":
+		case times(c, "number-rows-spanned") > 1 || c.Name == "covered-table-cell" && peekCell(p.rows[row], column-1).Get("number-columns-spanned") == "":
 			return fmt.Sprintf("%s is merged with other cells", place)
 		case times(c, matrixRows) == 1 && !p.isPatterned(c, column, row):
 			formula.RewriteODF(formulaOf(c), func(r formula.Ref) string {
@@ -149,17 +149,17 @@ func (p *patch) hasMore(row int) (why string) {
 	return why
 }
 
-// keep empties a row in place of taking it out. Without a reason it keeps the formulas of its columns, for
-// the next row that comes.
-func (p *patch) keep(row int, why string) {
+// retainRow empties a row in place of taking it out. Without a reason it keeps the formulas of its columns,
+// for the next row that comes.
+func (p *patch) retainRow(row int, why string) {
 	p.Keep(row, why)
 	for column := p.Left; column <= p.Right; column++ {
 		c := cellAt(p.rows[row], column)
 		if p.isFormula(c, column, row) && !p.Columns[column].Key && (why == "" || !p.isPatterned(c, column, row)) {
-			remember(c, workbook.Empty())
+			invalidateResult(c, workbook.Empty())
 			continue
 		}
-		empty(c)
+		clearCell(c)
 		c.Raw = xmledit.Without(c.Raw, "formula", matrixRows, matrixColumns)
 	}
 }

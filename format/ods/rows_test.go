@@ -49,12 +49,12 @@ func expect(t *testing.T, data []byte, sheet int, want string) {
 	must.Do(t, err)
 	_, body, err := b.body()
 	must.Do(t, err)
-	rows := single(body.Elements()[sheet], 1, 20)
+	rows := splitRows(body.Elements()[sheet], 1, 20)
 	var lines []string
 	must.Do(t, b.sheets[sheet].Each(func(n int, cells []workbook.Cell) (bool, error) {
 		var texts []string
 		for i, c := range cells {
-			if e := peek(rows[n], i+1); c.IsFormula {
+			if e := peekCell(rows[n], i+1); c.IsFormula {
 				c.Text = strings.TrimPrefix(e.Get("formula"), "of:") + map[bool]string{true: ">", false: "~"}[hasResult(e)] + c.Text
 			}
 			if c.IsMoment {

@@ -12,15 +12,15 @@ import (
 // readBytes is how much is read at a time. No tag that is looked at is longer.
 const readBytes = 64 << 10
 
-// tags finds the tags that tell of sheets, some twenty times as fast as a reader of all XML.
-type tags struct {
+// tagScanner finds the tags that tell of sheets, some twenty times as fast as a reader of all XML.
+type tagScanner struct {
 	in *bufio.Reader
 	at int64 // behind what has been read
 }
 
 // next returns the next tag that begins a sheet, or says what one looks like, and where it stands. Behind the
 // last one it is io.EOF.
-func (t *tags) next() (tag xml.StartElement, at int64, err error) {
+func (t *tagScanner) next() (tag xml.StartElement, at int64, err error) {
 	for {
 		text, err := t.in.ReadSlice('<')
 		t.at += int64(len(text))

@@ -24,7 +24,7 @@ func (Kind) SheetName(name string) string { return name }
 
 // New implements workbook.Kind.
 func (Kind) New() workbook.Book {
-	b := &book{Archive: zipedit.New(nil, damaged)}
+	b := &document{Archive: zipedit.New(nil, damagedError)}
 	b.Put(manifestPart, []byte(xmlHead+`<manifest:manifest xmlns:manifest="`+office+`manifest:1.0" manifest:version="1.3">`+
 		`<manifest:file-entry manifest:full-path="/" manifest:media-type="`+mediaType+`"/>`+
 		`<manifest:file-entry manifest:full-path="`+contentPart+`" manifest:media-type="text/xml"/></manifest:manifest>`))
@@ -35,7 +35,7 @@ func (Kind) New() workbook.Book {
 
 // AddSheet implements workbook.Book. All sheets share one file, so w gets what precedes and follows the new
 // rows.
-func (b *book) AddSheet(w *workbook.Writer, name string, columns []format.Column) (file string, err error) {
+func (b *document) AddSheet(w *workbook.Writer, name string, columns []format.Column) (file string, err error) {
 	root, body, err := b.body()
 	if err == nil && b.content == nil {
 		err = writeMediaType(w.Archive)
@@ -77,21 +77,21 @@ func writeMediaType(archive *zip.Writer) error {
 }
 
 // body returns the contents, and the element that has the sheets.
-func (b *book) body() (root, body *xmledit.Node, err error) {
+func (b *document) body() (root, body *xmledit.Node, err error) {
 	root = b.Tree(contentPart).Find("document-content")
 	if err := b.Err(); err != nil {
 		return nil, nil, err
 	}
 	for _, prefix := range []string{"office", "table", "text"} {
 		if root.Get("xmlns:"+prefix) == "" || root.Find("spreadsheet") == nil {
-			return nil, nil, damaged(errors.New("its XML does not have the usual names"))
+			return nil, nil, damagedError(errors.New("its XML does not have the usual names"))
 		}
 	}
 	return b.Tree(contentPart), root.Find("spreadsheet"), nil
 }
 
 // appendRow returns what appends a row of a new sheet.
-func (b *book) appendRow(columns []format.Column) func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
+func (b *document) appendRow(columns []format.Column) func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
 	return func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
 		text = append(text, "<table:table-row>"...)
 		for i, enc := range row {

@@ -1,5 +1,5 @@
-// Package oplines reads operations on tables as JSON lines, as `aergo apply` takes them. It checks their form
-// and refuses to look at state: whether an operation can apply is for table to say.
+// Package oplines parses row operations from JSON lines, the input of `aergo apply`. It checks only their
+// form; package table decides whether they apply.
 package oplines
 
 import (
@@ -46,7 +46,7 @@ func Read(r io.Reader, keyTypes KeyTypes, fn func(line int, specs []table.Spec) 
 	}
 	var failed error
 	if keyTypes != nil {
-		keyTypes = oneAtATime(keyTypes)
+		keyTypes = serialize(keyTypes)
 	}
 	sent := inorder.New(func(b *opBatch) { b.read(keyTypes) }, func(b *opBatch) {
 		for i := 0; i < len(b.specs) && failed == nil; i++ {
@@ -55,7 +55,7 @@ func Read(r io.Reader, keyTypes KeyTypes, fn func(line int, specs []table.Spec) 
 		failed = cmp.Or(failed, b.err)
 	})
 	b := &opBatch{}
-	for more := true; more && failed == nil; b = b.like() {
+	for more := true; more && failed == nil; b = b.newSibling() {
 		if more = b.fill(s); more && len(b.text) < largeBatchBytes {
 			sent.Give(b)
 		} else {
@@ -78,21 +78,21 @@ func Line(text []byte, keyTypes KeyTypes) ([]table.Spec, error) {
 	}
 
 	p := opParser{keyTypes: keyTypes, text: text, at: format.Position{Line: 1, Column: 1}}
-	specs, err := p.line()
+	specs, err := p.parseLine()
 	if err != nil {
-		return nil, inLine{p.at.FaultJSON(text, err)}
+		return nil, lineError{p.at.FaultJSON(text, err)}
 	}
 	return specs, nil
 }
 
-// inLine is an error in a line of which only the caller knows the number.
-type inLine struct{ err error }
+// lineError is an error in a line of which only the caller knows the number.
+type lineError struct{ err error }
 
-func (e inLine) Error() string { return strings.TrimPrefix(e.err.Error(), "line 1, ") }
-func (e inLine) Unwrap() error { return e.err }
+func (e lineError) Error() string { return strings.TrimPrefix(e.err.Error(), "line 1, ") }
+func (e lineError) Unwrap() error { return e.err }
 
-// oneAtATime lets several goroutines ask for key types.
-func oneAtATime(keyTypes KeyTypes) KeyTypes {
+// serialize lets several goroutines ask for key types.
+func serialize(keyTypes KeyTypes) KeyTypes {
 	var mu sync.Mutex
 	return func(table string) ([]value.Type, error) {
 		mu.Lock()
@@ -117,13 +117,14 @@ type opBatch struct {
 	err   error // of the line behind those
 }
 
-// like returns an empty batch with room for as many lines: what grows takes three times the memory.
-func (b *opBatch) like() *opBatch {
-	room := len(b.ends) + len(b.ends)/8
-	return &opBatch{text: make([]byte, 0, cap(b.text)), ends: make([]int, 0, room), at: make([]format.Position, 0, room)}
+// newSibling returns an empty batch that is preallocated to the size of b, since growing by appending would
+// allocate three times as much.
+func (b *opBatch) newSibling() *opBatch {
+	capacity := len(b.ends) + len(b.ends)/8
+	return &opBatch{text: make([]byte, 0, cap(b.text)), ends: make([]int, 0, capacity), at: make([]format.Position, 0, capacity)}
 }
 
-// fill takes the next lines, and says whether there may be more.
+// fill takes the next lines, and reports whether there may be more.
 func (b *opBatch) fill(s format.Lines) bool {
 	for len(b.text) < batchBytes {
 		text, at, err := s.Next()
@@ -144,7 +145,7 @@ func (b *opBatch) read(keyTypes KeyTypes) {
 	from := 0
 	for i, end := range b.ends {
 		p.text, p.at = b.text[from:end], b.at[i]
-		specs, err := p.line()
+		specs, err := p.parseLine()
 		if err != nil {
 			b.err = p.at.FaultJSON(p.text, err)
 			return
@@ -169,8 +170,8 @@ type opParser struct {
 	keyAt                      int    // its offset, -1 if there is none
 }
 
-// fault reports what is wrong at an offset of the text, if anything is.
-func (p *opParser) fault(offset int, name string, err error) error {
+// errorAt reports what is wrong at an offset of the text, if anything is.
+func (p *opParser) errorAt(offset int, name string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -183,20 +184,20 @@ func (p *opParser) begin() {
 	p.hasOp, p.hasTable, p.hasFields = false, false, false
 }
 
-// line reads the transaction that the text is.
-func (p *opParser) line() (specs []table.Spec, err error) {
+// parseLine reads the transaction that the text is.
+func (p *opParser) parseLine() (specs []table.Spec, err error) {
 	p.reader.Begin(p.text)
 	p.begin()
 	members, isTx := 0, false
 	err = p.reader.Members(func(name []byte, at int) error {
 		if members++; isTx {
-			return p.fault(at, "", format.Because(format.ErrSyntax, "member %q stands beside tx", name))
+			return p.errorAt(at, "", format.Because(format.ErrSyntax, "member %q stands beside tx", name))
 		}
 		if isTx = members == 1 && string(name) == "tx"; isTx {
-			specs, err = p.transaction()
+			specs, err = p.parseTransaction()
 			return err
 		}
-		return p.member(name, at)
+		return p.parseMember(name, at)
 	})
 	if err == nil {
 		err = p.reader.End()
@@ -208,19 +209,19 @@ func (p *opParser) line() (specs []table.Spec, err error) {
 	return []table.Spec{p.spec}, err
 }
 
-// transaction reads the array of operations in tx.
-func (p *opParser) transaction() ([]table.Spec, error) {
+// parseTransaction reads the array of operations in tx.
+func (p *opParser) parseTransaction() ([]table.Spec, error) {
 	var specs []table.Spec
 	at := p.reader.At()
 	if p.reader.Kind() == '[' {
 		err := p.reader.Elements(func() error {
 			p.begin()
-			if err := p.reader.Members(p.member); err != nil {
+			if err := p.reader.Members(p.parseMember); err != nil {
 				return err
 			}
 			err := p.finish()
 			if p.spec.Call != nil {
-				err = p.fault(p.begins, "", format.Because(format.ErrSyntax, "a call is a transaction of its own"))
+				err = p.errorAt(p.begins, "", format.Because(format.ErrSyntax, "a call is a transaction of its own"))
 			}
 			specs = append(specs, p.spec)
 			return err
@@ -230,33 +231,33 @@ func (p *opParser) transaction() ([]table.Spec, error) {
 		}
 	}
 	if len(specs) == 0 {
-		return nil, p.fault(at, "tx", format.Because(format.ErrSyntax, "want an array of one or more operations"))
+		return nil, p.errorAt(at, "tx", format.Because(format.ErrSyntax, "want an array of one or more operations"))
 	}
 	return specs, nil
 }
 
-// member reads the value of a member whose name is at an offset.
-func (p *opParser) member(name []byte, at int) error {
+// parseMember reads the value of a member whose name is at an offset.
+func (p *opParser) parseMember(name []byte, at int) error {
 	switch string(name) {
 	case "call", "args", "steps", "digest":
-		return p.call(string(name))
+		return p.parseCall(string(name))
 	case "op":
-		word, err := p.word("op")
+		word, err := p.parseText("op")
 		if err != nil {
 			return err
 		}
 		p.hasOp = true
 		if p.spec.Code, err = table.ParseCode(word); err != nil || p.spec.Code == table.Define {
-			return p.fault(p.reader.Last(), "op", format.Because(format.ErrSyntax, "no operation is called %.40q: want put, insert, replace, del, incr, append or remove", word))
+			return p.errorAt(p.reader.Last(), "op", format.Because(format.ErrSyntax, "no operation is called %.40q: want put, insert, replace, del, incr, append or remove", word))
 		}
 		return nil
 	case "table":
-		word, err := p.word("table")
+		word, err := p.parseText("table")
 		if err != nil {
 			return err
 		}
 		p.hasTable, p.spec.Table = true, word
-		return p.fault(p.reader.Last(), "table", key.CheckTable(word))
+		return p.errorAt(p.reader.Last(), "table", key.CheckTable(word))
 	case "key":
 		var err error
 		p.key, err = p.reader.Value(p.key[:0])
@@ -274,34 +275,34 @@ func (p *opParser) member(name []byte, at int) error {
 		p.reader.Release()
 		return err
 	case "unset":
-		return p.unset()
+		return p.parseUnset()
 	case "create":
-		return p.flag("create", table.Create)
+		return p.parseFlag("create", table.Create)
 	case "exact":
-		return p.flag("exact", table.Exact)
+		return p.parseFlag("exact", table.Exact)
 	case "force":
-		return p.flag("force", table.Force)
+		return p.parseFlag("force", table.Force)
 	}
-	return p.fault(at, "", format.Because(format.ErrSyntax, "unknown member %q", name))
+	return p.errorAt(at, "", format.Because(format.ErrSyntax, "unknown member %q", name))
 }
 
-// word reads a text that belongs to a member.
-func (p *opParser) word(name string) (string, error) {
+// parseText reads a text that belongs to a member.
+func (p *opParser) parseText(name string) (string, error) {
 	text, ok, err := p.reader.Text()
 	if err == nil && !ok {
-		err = p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want a text"))
+		err = p.errorAt(p.reader.Last(), name, format.Because(format.ErrSyntax, "want a text"))
 	}
 	return string(text), err
 }
 
-func (p *opParser) flag(name string, f table.Flags) error {
+func (p *opParser) parseFlag(name string, f table.Flags) error {
 	var err error
 	if p.scratch, err = p.reader.Value(p.scratch[:0]); err != nil {
 		return err
 	}
 	set, ok := value.AsBool(p.scratch)
 	if !ok {
-		return p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want true or false"))
+		return p.errorAt(p.reader.Last(), name, format.Because(format.ErrSyntax, "want true or false"))
 	}
 	if set {
 		p.spec.Flags |= f
@@ -309,22 +310,22 @@ func (p *opParser) flag(name string, f table.Flags) error {
 	return nil
 }
 
-func (p *opParser) unset() error {
+func (p *opParser) parseUnset() error {
 	at := p.reader.At()
 	if p.reader.Kind() != '[' {
-		return p.fault(at, "unset", format.Because(format.ErrSyntax, "want an array of field names"))
+		return p.errorAt(at, "unset", format.Because(format.ErrSyntax, "want an array of field names"))
 	}
 	p.spec.Unset = []string{}
 	return p.reader.Elements(func() error {
 		if len(p.spec.Unset) == table.MaxFields {
-			return p.fault(at, "unset", format.Because(format.ErrLimit, "more than %d fields", table.MaxFields))
+			return p.errorAt(at, "unset", format.Because(format.ErrLimit, "more than %d fields", table.MaxFields))
 		}
-		name, err := p.word("unset")
+		name, err := p.parseText("unset")
 		if err != nil {
 			return err
 		}
 		p.spec.Unset = append(p.spec.Unset, name)
-		return p.fault(p.reader.Last(), "unset", value.CheckName(name))
+		return p.errorAt(p.reader.Last(), "unset", value.CheckName(name))
 	})
 }
 
@@ -332,7 +333,7 @@ func (p *opParser) unset() error {
 func (p *opParser) finish() error {
 	if c := p.spec.Call; c != nil {
 		if p.hasOp || p.hasTable || p.hasFields || p.keyAt >= 0 || c.Function == "" {
-			return p.fault(p.begins, "", format.Because(format.ErrSyntax, "a call has the members call, args and steps alone"))
+			return p.errorAt(p.begins, "", format.Because(format.ErrSyntax, "a call has the members call, args and steps alone"))
 		}
 		return nil
 	}
@@ -346,7 +347,7 @@ func (p *opParser) finish() error {
 		missing = "key"
 	}
 	if missing != "" {
-		return p.fault(p.begins, "", format.Because(format.ErrSyntax, "operation has no member %q", missing))
+		return p.errorAt(p.begins, "", format.Because(format.ErrSyntax, "operation has no member %q", missing))
 	}
 	var types []value.Type
 	var err error
@@ -360,12 +361,12 @@ func (p *opParser) finish() error {
 		_, err = key.Encode(p.spec.Key...)
 	}
 	if err != nil {
-		return p.fault(p.keyAt, "key", err)
+		return p.errorAt(p.keyAt, "key", err)
 	}
-	return p.fault(p.begins, "", checkSpec(&p.spec, p.hasFields))
+	return p.errorAt(p.begins, "", checkSpec(&p.spec, p.hasFields))
 }
 
-// checkSpec says whether the parts of an operation go together.
+// checkSpec checks that the parts of an operation go together.
 func checkSpec(s *table.Spec, hasFields bool) error {
 	delta := s.Code == table.Incr || s.Code == table.Append || s.Code == table.Remove
 	switch {
@@ -410,29 +411,29 @@ func checkUnset(s *table.Spec) error {
 	return nil
 }
 
-// call reads a member of a call.
-func (p *opParser) call(name string) error {
+// parseCall reads a member of a call.
+func (p *opParser) parseCall(name string) error {
 	if p.spec.Call == nil {
 		p.spec.Call = &table.Call{}
 	}
 	c := p.spec.Call
 	switch name {
 	case "call":
-		word, err := p.word(name)
+		word, err := p.parseText(name)
 		dot := strings.LastIndexByte(word, '.') // built-in contracts have one in their names
 		contract, function := word[:max(dot, 0)], word[dot+1:]
 		if err == nil && (contract == "" || function == "") {
-			err = p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want CONTRACT.FUNCTION"))
+			err = p.errorAt(p.reader.Last(), name, format.Because(format.ErrSyntax, "want CONTRACT.FUNCTION"))
 		}
 		c.Contract, c.Function = contract, function
 		return err
 	case "digest":
-		word, err := p.word(name)
+		word, err := p.parseText(name)
 		c.Digest = word
 		return err
 	case "args":
 		if p.reader.Kind() != '[' {
-			return p.fault(p.reader.At(), name, format.Because(format.ErrSyntax, "want an array of arguments"))
+			return p.errorAt(p.reader.At(), name, format.Because(format.ErrSyntax, "want an array of arguments"))
 		}
 		return p.reader.Elements(func() error {
 			enc, err := p.reader.Value(nil)
@@ -443,7 +444,7 @@ func (p *opParser) call(name string) error {
 	enc, err := p.reader.Value(nil)
 	steps, ok := value.AsUint(enc)
 	if err == nil && (!ok || steps == 0) {
-		err = p.fault(p.reader.Last(), name, format.Because(format.ErrSyntax, "want a number of steps"))
+		err = p.errorAt(p.reader.Last(), name, format.Because(format.ErrSyntax, "want a number of steps"))
 	}
 	c.Steps = steps
 	return err

@@ -62,7 +62,7 @@ func (w *schemaWalk) visit(node *parquet.Column, in *repetition, isEntry bool) e
 	if node.Repeated() && len(path) > 0 {
 		if in != nil {
 			kind := map[bool]string{false: "lists", true: "maps"}
-			return unread(path[0], kind[isEntry]+" in "+kind[in.isMap])
+			return unsupportedColumnError(path[0], kind[isEntry]+" in "+kind[in.isMap])
 		}
 		in = &repetition{depth: len(path), level: node.MaxDefinitionLevel(), isMap: isEntry, first: len(w.columns)}
 	}
@@ -93,20 +93,20 @@ func (w *schemaWalk) add(leaf *parquet.Column, in *repetition) error {
 	case len(path) == in.depth+1:
 		c.role, c.entry, path = mapKeys, in.level, path[:in.depth-1]
 	default:
-		return unread(path[0], "maps whose keys are groups")
+		return unsupportedColumnError(path[0], "maps whose keys are groups")
 	}
 	if c.name = value.JoinPath(path...); len(path) == 1 {
 		c.name = path[0] // a path that a name says is one
 	}
 	if strings.EqualFold(c.typ.String(), "INTERVAL") {
-		return unread(c.name, "intervals")
+		return unsupportedColumnError(c.name, "intervals")
 	}
 	w.columns = append(w.columns, c)
 	return nil
 }
 
-// unread is the error about a column that has no place in a table.
-func unread(name, what string) error {
+// unsupportedColumnError is the error about a column that has no place in a table.
+func unsupportedColumnError(name, what string) error {
 	return &format.Error{Err: format.Because(format.ErrType, "column %q has %s, which are not read: leave it out, or write it as JSON or text", name, what)}
 }
 

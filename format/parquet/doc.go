@@ -1,10 +1,12 @@
 // Package parquet reads and writes tables as Parquet files.
 //
-// Values keep their types: integers, decimals, texts, booleans, bytes, dates and times are the same,
-// floating-point numbers the shortest decimals that stand for them. Fields of groups and entries of maps are
-// named by path, a repeated field is a list. Written are optional columns of one type each, decimals with the
-// scale of their column, timestamps with a zone in UTC, lists as JSON, exceptions as null.
+// Integers, decimals, texts, booleans, bytes, dates and times keep their types. A floating-point number is
+// read as the shortest decimal that represents it. Fields of groups and entries of maps are named by path,
+// and a repeated field is a list.
 //
-// The package refuses lists and maps inside each other, columns with values of several types, and to hold
-// more than a few thousand rows in memory.
+// The writer produces optional columns of one type each. Decimals have the scale of their column, timestamps
+// with a zone are in UTC, lists are JSON, and exceptions are null.
+//
+// Nested lists and maps are not supported, nor are columns of mixed types. The package buffers at most a few
+// thousand rows at a time.
 package parquet

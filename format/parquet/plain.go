@@ -32,17 +32,17 @@ func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	}
 	switch l := logical.(type) {
 	case *layout.DecimalType:
-		return decimal(v, int(l.Scale)), value.TypeDecimal, nil
+		return formatDecimal(v, int(l.Scale)), value.TypeDecimal, nil
 	case *layout.DateType:
-		if word := endless(int64(v.Int32()), math.MaxInt32); word != "" {
+		if word := formatInfinity(int64(v.Int32()), math.MaxInt32); word != "" {
 			return word, value.TypeText, nil
 		}
 		return time.Unix(int64(v.Int32())*daySeconds, 0).UTC().Format(time.DateOnly), value.TypeText, nil
 	case *layout.TimestampType:
-		if word := endless(v.Int64(), math.MaxInt64); word != "" {
+		if word := formatInfinity(v.Int64(), math.MaxInt64); word != "" {
 			return word, value.TypeText, nil
 		}
-		at := moment(v.Int64(), l.Unit)
+		at := formatEpochTime(v.Int64(), l.Unit)
 		if l.IsAdjustedToUTC {
 			return at.Format(zoned), value.TypeText, nil
 		}
@@ -52,10 +52,10 @@ func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 		if v.Kind() == parquet.Int32 {
 			n = int64(v.Int32())
 		}
-		if moment(n, l.Unit).Equal(time.Unix(daySeconds, 0)) {
+		if formatEpochTime(n, l.Unit).Equal(time.Unix(daySeconds, 0)) {
 			return "24:00:00", value.TypeText, nil // the end of a day, which some databases have
 		}
-		return moment(n, l.Unit).Format("15:04:05.999999999"), value.TypeText, nil
+		return formatEpochTime(n, l.Unit).Format("15:04:05.999999999"), value.TypeText, nil
 	case *layout.IntType:
 		if !l.IsSigned && v.Kind() == parquet.Int32 {
 			return strconv.FormatUint(uint64(v.Uint32()), 10), value.TypeInteger, nil
@@ -80,7 +80,7 @@ func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	case *layout.Float16Type, *layout.VariantType:
 		return "", 0, format.Because(format.ErrType, "values of type %v are not read", t)
 	}
-	return physical(t, v)
+	return physicalValue(t, v)
 }
 
 // dateType returns the type of dates that a column has, and any if it has none.
@@ -104,8 +104,8 @@ func dateType(t parquet.Type) value.Type {
 	return value.TypeAny
 }
 
-// physical returns a value of a column that says nothing of what it means.
-func physical(t parquet.Type, v parquet.Value) (string, value.Type, error) {
+// physicalValue returns a value of a column that says nothing of what it means.
+func physicalValue(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	switch v.Kind() {
 	case parquet.Boolean:
 		return strconv.FormatBool(v.Boolean()), value.TypeBool, nil
@@ -114,15 +114,15 @@ func physical(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	case parquet.Int64:
 		return strconv.FormatInt(v.Int64(), 10), value.TypeInteger, nil
 	case parquet.Int96:
-		return int96(v.Int96()), value.TypeText, nil
+		return formatInt96(v.Int96()), value.TypeText, nil
 	case parquet.ByteArray, parquet.FixedLenByteArray:
 		return "", value.TypeBytes, nil
 	}
 	return "", 0, format.Because(format.ErrType, "values of type %v are not read", t)
 }
 
-// endless returns what databases mean by the largest date and its negative; empty for all others.
-func endless(n, largest int64) string {
+// formatInfinity returns what databases mean by the largest date and its negative; empty for all others.
+func formatInfinity(n, largest int64) string {
 	switch {
 	case n == largest:
 		return "infinity"
@@ -132,23 +132,23 @@ func endless(n, largest int64) string {
 	return ""
 }
 
-// moment returns a time since the beginning of 1970.
-func moment(n int64, unit layout.TimeUnit) time.Time {
+// formatEpochTime returns a time since the beginning of 1970.
+func formatEpochTime(n int64, unit layout.TimeUnit) time.Time {
 	per := int64(time.Second / unit.Value.Duration())
 	seconds, rest := n/per, n%per
 	return time.Unix(seconds, rest*int64(time.Second)/per).UTC()
 }
 
-// int96 returns a time as older programs wrote it: nanoseconds of the day, and the day in the Julian
+// formatInt96 returns a time as older programs wrote it: nanoseconds of the day, and the day in the Julian
 // calendar.
-func int96(v deprecated.Int96) string {
+func formatInt96(v deprecated.Int96) string {
 	const julian1970 = 2440588
 	nanoseconds := int64(uint64(v[1])<<32 | uint64(v[0]))
 	return time.Unix((int64(v[2])-julian1970)*daySeconds, nanoseconds).UTC().Format(unzoned)
 }
 
-// decimal returns a number with so many decimals.
-func decimal(v parquet.Value, scale int) string {
+// formatDecimal returns a number with so many decimals.
+func formatDecimal(v parquet.Value, scale int) string {
 	n := new(big.Int)
 	switch v.Kind() {
 	case parquet.Int32:

@@ -29,7 +29,7 @@ func (Format) Begins(head []byte) bool { return strings.HasPrefix(string(head), 
 // rowsAtOnce is how many rows are read or written together.
 const rowsAtOnce = 1024
 
-func damaged(err any) error {
+func damagedError(err any) error {
 	return &format.Error{Err: format.Because(format.ErrFormat, "Parquet file cannot be read: %v", err)}
 }
 
@@ -37,7 +37,7 @@ func damaged(err any) error {
 func (Format) Read(in io.Reader, opt format.Options) (t *format.Table, err error) {
 	defer func() {
 		if fault := recover(); fault != nil { // the library does so where a page is not what the file says
-			t, err = nil, damaged(fault)
+			t, err = nil, damagedError(fault)
 		}
 	}()
 	whole, err := format.Whole(in)
@@ -46,7 +46,7 @@ func (Format) Read(in io.Reader, opt format.Options) (t *format.Table, err error
 	}
 	file, err := parquet.OpenFile(whole, whole.Size())
 	if err != nil {
-		return nil, damaged(err)
+		return nil, damagedError(err)
 	}
 	r := reader{floats: typed.Floats{Null: opt.Null}}
 	if r.columns, err = columnsOf(file); err != nil {
@@ -56,7 +56,7 @@ func (Format) Read(in io.Reader, opt format.Options) (t *format.Table, err error
 		return nil, err
 	}
 	for _, group := range file.RowGroups() {
-		if err := r.group(group.Rows()); err != nil {
+		if err := r.readGroup(group.Rows()); err != nil {
 			return nil, err
 		}
 	}
@@ -111,14 +111,14 @@ func (r *reader) begin(opt format.Options) (err error) {
 	return nil
 }
 
-func (r *reader) group(rows parquet.Rows) error {
+func (r *reader) readGroup(rows parquet.Rows) error {
 	defer rows.Close()
 	buf := make([]parquet.Row, rowsAtOnce)
 	for {
 		n, err := rows.ReadRows(buf)
 		for _, row := range buf[:n] {
 			r.number++
-			if err := r.row(row); err != nil {
+			if err := r.addRow(row); err != nil {
 				return err
 			}
 		}
@@ -126,13 +126,13 @@ func (r *reader) group(rows parquet.Rows) error {
 			return nil
 		}
 		if err != nil {
-			return damaged(err)
+			return damagedError(err)
 		}
 	}
 }
 
-// row adds a row, whose values come column by column.
-func (r *reader) row(row parquet.Row) error {
+// addRow adds a row, whose values come column by column.
+func (r *reader) addRow(row parquet.Row) error {
 	for at := range r.values {
 		r.values[at] = r.values[at][:0]
 	}
@@ -142,7 +142,7 @@ func (r *reader) row(row parquet.Row) error {
 		if r.isNull[at] = v.DefinitionLevel() < c.entry-1; v.DefinitionLevel() < c.entry {
 			continue
 		}
-		enc, err := r.value(c, v)
+		enc, err := r.encodeValue(c, v)
 		if err != nil {
 			return &format.Error{Line: r.number, Column: at + 1, Name: c.name, Err: err}
 		}
@@ -193,8 +193,8 @@ func (r *reader) sort() error {
 	return nil
 }
 
-// value returns an encoded value.
-func (r *reader) value(c *column, v parquet.Value) ([]byte, error) {
+// encodeValue returns an encoded value.
+func (r *reader) encodeValue(c *column, v parquet.Value) ([]byte, error) {
 	switch {
 	case v.IsNull():
 		return value.AppendNull(nil), nil

@@ -20,8 +20,8 @@ const (
 	decimalSize = 16
 )
 
-// shape is what a column holds.
-type shape struct {
+// columnStats is what a column holds.
+type columnStats struct {
 	stated value.Type
 	kind   value.Kind // of all values; KindDecimal if some numbers have decimals
 
@@ -40,7 +40,7 @@ func isNull(kind value.Kind) bool {
 }
 
 // observe takes a value into account, or says why the column cannot hold it beside the others.
-func (s *shape) observe(enc []byte) error {
+func (s *columnStats) observe(enc []byte) error {
 	kind := value.KindOf(enc)
 	if isNull(kind) {
 		return nil
@@ -69,7 +69,7 @@ func (s *shape) observe(enc []byte) error {
 	return nil
 }
 
-func (s *shape) observeDate(enc []byte) error {
+func (s *columnStats) observeDate(enc []byte) error {
 	if !s.stated.Fits(enc) {
 		return errMixed
 	}
@@ -82,8 +82,8 @@ func (s *shape) observeDate(enc []byte) error {
 	return nil
 }
 
-// isFloat says whether the numbers lie too far apart for decimals of one scale.
-func (s *shape) isFloat() bool { return s.scale+s.digits > maxDigits }
+// isFloat reports whether the numbers lie too far apart for decimals of one scale.
+func (s *columnStats) isFloat() bool { return s.scale+s.digits > maxDigits }
 
 func floatOf(enc []byte) float64 {
 	f, _ := strconv.ParseFloat(string(value.AppendPlain(nil, enc)), 64) // no value is beyond its range
@@ -97,7 +97,7 @@ func timeOf(enc []byte) time.Time {
 }
 
 // node returns the column of the schema.
-func (s *shape) node() parquet.Node {
+func (s *columnStats) node() parquet.Node {
 	unit := parquet.Microsecond
 	if s.hasNanos {
 		unit = parquet.Nanosecond
@@ -129,7 +129,7 @@ func (s *shape) node() parquet.Node {
 }
 
 // value returns what stands in the column for an encoded value that was observed.
-func (s *shape) value(enc []byte) parquet.Value {
+func (s *columnStats) value(enc []byte) parquet.Value {
 	switch kind := value.KindOf(enc); {
 	case isNull(kind):
 		return parquet.NullValue()

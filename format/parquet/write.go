@@ -21,7 +21,7 @@ func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error
 	if err != nil {
 		return nil, err
 	}
-	w := &writer{columns: columns, values: values, shapes: make([]shape, len(columns))}
+	w := &writer{columns: columns, values: values, shapes: make([]columnStats, len(columns))}
 	for i, c := range columns {
 		w.shapes[i].stated = c.Type
 	}
@@ -43,7 +43,7 @@ func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error
 	if err != nil {
 		return nil, err
 	}
-	group := ordered{Group: parquet.Group{}}
+	group := orderedGroup{Group: parquet.Group{}}
 	for i, c := range columns {
 		group.Group[c.Name] = parquet.Optional(w.shapes[i].node())
 	}
@@ -62,26 +62,26 @@ func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error
 	return w, nil
 }
 
-// ordered is a group whose fields are in the order of the table's columns.
-type ordered struct {
+// orderedGroup is a group whose fields are in the order of the table's columns.
+type orderedGroup struct {
 	parquet.Group
 	fields []parquet.Field
 }
 
-func (o ordered) Fields() []parquet.Field { return o.fields }
+func (o orderedGroup) Fields() []parquet.Field { return o.fields }
 
 type writer struct {
 	out     *parquet.GenericWriter[any]
 	columns []format.Column
 	values  *format.Values
-	shapes  []shape
+	shapes  []columnStats
 	rows    []parquet.Row
 	err     error
 
 	exceptions, moved typed.Tally
 }
 
-// isException says whether a value is written as null since it does not fit its column. A key never is.
+// isException reports whether a value is written as null since it does not fit its column. A key never is.
 func (w *writer) isException(column int, enc []byte) bool {
 	return !w.columns[column].Key && w.columns[column].Type.IsException(enc)
 }

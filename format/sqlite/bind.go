@@ -43,7 +43,7 @@ func bind(st *sqlite3.Stmt, i int, tuple []byte, f field, enc []byte) error {
 	return format.Refuse(tuple, f.Name, "%s would be rounded", plain)
 }
 
-// isRounded says whether a column for numbers makes another number of a text than it says.
+// isRounded reports whether a column for numbers makes another number of a text than it says.
 func isRounded(text, affinity string) bool {
 	text = strings.TrimSpace(text)
 	if strings.Trim(text, "+-.0123456789") != "" {

@@ -15,12 +15,12 @@ import (
 // numbers of the rows of "fresh" that are in the table already. OR ABORT overrules what a table says about
 // conflicts, which may be to drop rows in silence.
 
-func old(_ int, f field) string { return "o." + sqlite3.QuoteIdentifier(f.Name) }
+func oldCell(_ int, f field) string { return "o." + sqlite3.QuoteIdentifier(f.Name) }
 
 // sameKey is the condition for two rows with one key. Texts are compared exactly, whatever the column says.
 func (t *table) sameKey() string {
-	return t.list(" AND ", keyField, func(i int, f field) string {
-		return fmt.Sprintf("n.c%d = %s COLLATE BINARY", i, f.asFresh(i, old(i, f)))
+	return t.joinFields(" AND ", keyField, func(i int, f field) string {
+		return fmt.Sprintf("n.c%d = %s COLLATE BINARY", i, f.asFresh(i, oldCell(i, f)))
 	})
 }
 
@@ -28,20 +28,20 @@ func (t *table) sameKey() string {
 // there is no value for it.
 func (t *table) sameCell(i int, f field) string {
 	if f.stored == t.alias {
-		return fmt.Sprintf("coalesce(n.c%d = %s, 1)", i, old(i, f))
+		return fmt.Sprintf("coalesce(n.c%d = %s, 1)", i, oldCell(i, f))
 	}
-	return fmt.Sprintf("n.c%d IS %s COLLATE BINARY", i, f.asFresh(i, old(i, f)))
+	return fmt.Sprintf("n.c%d IS %s COLLATE BINARY", i, f.asFresh(i, oldCell(i, f)))
 }
 
 // differs is the condition for two rows with other cells. A list nests less deeply than AND, of which
 // SQLite takes a thousand.
 func (t *table) differs() string {
-	return "0 IN (" + t.list(", ", otherField, t.sameCell) + ")"
+	return "0 IN (" + t.joinFields(", ", otherField, t.sameCell) + ")"
 }
 
 // cell is what a cell becomes. One that is equal stays as it is stored: 1.0 does not become 1.
 func (t *table) cell(i int, f field) string {
-	return fmt.Sprintf("iif(%s, %s, %s)", t.sameCell(i, f), old(i, f), f.asStored(i, fmt.Sprint("n.c", i)))
+	return fmt.Sprintf("iif(%s, %s, %s)", t.sameCell(i, f), oldCell(i, f), f.asStored(i, fmt.Sprint("n.c", i)))
 }
 
 // finish changes the rows that differ. It calls before ahead of the first change.
@@ -68,24 +68,24 @@ func (t *table) finish(before func() error) error {
 // compare finds the rows that are there, and counts what has to change.
 func (t *table) compare() error {
 	var all, keyless int64
-	err := each(t.db, "SELECT count(*), count(*) FILTER (WHERE "+t.list(" IS NULL OR ", keyField, old)+" IS NULL) FROM "+t.in()+" AS o",
+	err := eachRow(t.db, "SELECT count(*), count(*) FILTER (WHERE "+t.joinFields(" IS NULL OR ", keyField, oldCell)+" IS NULL) FROM "+t.qualifiedName()+" AS o",
 		func(st *sqlite3.Stmt) { all, keyless = st.ColumnInt64(0), st.ColumnInt64(1) })
 	if err != nil {
 		return err
 	}
-	key := t.list(", ", keyField, func(_ int, f field) string { return f.Name })
+	key := t.joinFields(", ", keyField, func(_ int, f field) string { return f.Name })
 	if keyless > 0 {
-		return refused(t.name, "rows in the database have null in the key, %s", key)
+		return refusalError(t.name, "rows in the database have null in the key, %s", key)
 	}
 	err = t.db.Exec("CREATE TABLE temp.found (row INTEGER PRIMARY KEY, differs); " +
-		"INSERT INTO temp.found SELECT n.rowid, " + t.differs() + " FROM " + t.in() + " AS o CROSS JOIN temp.fresh AS n ON " + t.sameKey())
+		"INSERT INTO temp.found SELECT n.rowid, " + t.differs() + " FROM " + t.qualifiedName() + " AS o CROSS JOIN temp.fresh AS n ON " + t.sameKey())
 	if errors.Is(err, sqlite3.CONSTRAINT) {
-		return refused(t.name, "several rows in the database have the same key, %s", key)
+		return refusalError(t.name, "several rows in the database have the same key, %s", key)
 	}
 	if err != nil {
 		return err
 	}
-	return each(t.db, "SELECT count(*), sum(differs) FROM temp.found", func(st *sqlite3.Stmt) {
+	return eachRow(t.db, "SELECT count(*), sum(differs) FROM temp.found", func(st *sqlite3.Stmt) {
 		found := uint64(st.ColumnInt64(0))
 		t.done.Added, t.done.Changed, t.done.Removed = t.done.Rows-found, uint64(st.ColumnInt64(1)), uint64(all)-found
 	})
@@ -93,12 +93,12 @@ func (t *table) compare() error {
 
 // apply removes rows, changes some and adds others: in this order values that are unique are free in time.
 func (t *table) apply() error {
-	highest, err := t.highest()
+	highest, err := t.maxRowID()
 	if err != nil {
 		return err
 	}
 	if t.done.Removed > 0 {
-		if err := t.db.Exec("DELETE FROM " + t.in() + " AS o WHERE NOT EXISTS (SELECT 1 FROM temp.fresh AS n WHERE " + t.sameKey() + ")"); err != nil {
+		if err := t.db.Exec("DELETE FROM " + t.qualifiedName() + " AS o WHERE NOT EXISTS (SELECT 1 FROM temp.fresh AS n WHERE " + t.sameKey() + ")"); err != nil {
 			return err
 		}
 	}
@@ -110,19 +110,19 @@ func (t *table) apply() error {
 	if err := t.addNew(highest); err != nil {
 		return err
 	}
-	triggers, err := texts(t.db, "SELECT name FROM main.sqlite_schema WHERE type = 'trigger' AND tbl_name = "+sqlite3.Quote(t.name)+" COLLATE NOCASE")
+	triggers, err := queryTexts(t.db, "SELECT name FROM main.sqlite_schema WHERE type = 'trigger' AND tbl_name = "+sqlite3.Quote(t.name)+" COLLATE NOCASE")
 	if len(triggers) > 0 {
-		t.note("its triggers did not run: %s", strings.Join(triggers, ", "))
+		t.addNote("its triggers did not run: %s", strings.Join(triggers, ", "))
 	}
 	return err
 }
 
 func (t *table) change() error {
-	names := t.list(", ", otherField, func(_ int, f field) string { return sqlite3.QuoteIdentifier(f.Name) })
+	names := t.joinFields(", ", otherField, func(_ int, f field) string { return sqlite3.QuoteIdentifier(f.Name) })
 	other := " FROM temp.fresh AS n WHERE " + t.sameKey()
 	changed := " WHERE EXISTS (SELECT 1" + other + " AND " + t.differs() + ")"
-	set := " AS o SET (" + names + ") = (SELECT " + t.list(", ", otherField, t.cell) + other + ")"
-	err := t.db.Exec("UPDATE OR ABORT " + t.in() + set + changed)
+	set := " AS o SET (" + names + ") = (SELECT " + t.joinFields(", ", otherField, t.cell) + other + ")"
+	err := t.db.Exec("UPDATE OR ABORT " + t.qualifiedName() + set + changed)
 	if !errors.Is(err, sqlite3.CONSTRAINT) && !errors.Is(err, sqlite3.MISMATCH) || t.db.GetAutocommit() {
 		return err
 	}
@@ -144,8 +144,8 @@ func (t *table) change() error {
 		}
 	}
 	err = t.db.Exec("CREATE TABLE temp.moved (row INTEGER PRIMARY KEY, " + strings.Join(kept, ", ") + "); " +
-		"INSERT INTO temp.moved SELECT n.rowid, " + strings.Join(cells, ", ") + " FROM " + t.in() + " AS o " +
-		"CROSS JOIN temp.fresh AS n ON " + t.sameKey() + " WHERE " + t.differs() + "; DELETE FROM " + t.in() + " AS o" + changed)
+		"INSERT INTO temp.moved SELECT n.rowid, " + strings.Join(cells, ", ") + " FROM " + t.qualifiedName() + " AS o " +
+		"CROSS JOIN temp.fresh AS n ON " + t.sameKey() + " WHERE " + t.differs() + "; DELETE FROM " + t.qualifiedName() + " AS o" + changed)
 	if err != nil {
 		return err
 	}
@@ -155,12 +155,12 @@ func (t *table) change() error {
 	return t.db.Exec("DROP TABLE temp.moved")
 }
 
-// highest returns the highest number that a row has.
-func (t *table) highest() (int64, error) {
+// maxRowID returns the highest number that a row has.
+func (t *table) maxRowID() (int64, error) {
 	if t.rowid == "" {
 		return 0, nil
 	}
-	return number(t.db, "SELECT max("+t.rowid+") FROM "+t.in())
+	return queryInt(t.db, "SELECT max("+t.rowid+") FROM "+t.qualifiedName())
 }
 
 // addNew adds the rows that were not there. Those that the database numbers come last, and behind the highest
@@ -178,7 +178,7 @@ func (t *table) addNew(highest int64) error {
 		rows += " AND " + cells[i] + " IS NULL"
 		into, cells = slices.Delete(into, i, i+1), slices.Delete(cells, i, i+1)
 	}
-	now, err := t.highest()
+	now, err := t.maxRowID()
 	if err != nil {
 		return err
 	}
@@ -189,7 +189,7 @@ func (t *table) addNew(highest int64) error {
 		}
 	}
 	if now < highest && highest < math.MaxInt64 && !isCounted { // SQLite numbers the others behind the first
-		first, err := number(t.db, rows+" LIMIT 1")
+		first, err := queryInt(t.db, rows+" LIMIT 1")
 		if err != nil {
 			return err
 		}
@@ -201,7 +201,7 @@ func (t *table) addNew(highest int64) error {
 // insertEach copies rows of a temporary table one by one, so that an error can name its row. The query rows
 // gives their numbers, which are those in "fresh".
 func (t *table) insertEach(rows string, into, cells []string, from string) error {
-	insert, _, err := t.db.Prepare("INSERT OR ABORT INTO " + t.in() + " (" + strings.Join(into, ", ") + ") " +
+	insert, _, err := t.db.Prepare("INSERT OR ABORT INTO " + t.qualifiedName() + " (" + strings.Join(into, ", ") + ") " +
 		"SELECT " + strings.Join(cells, ", ") + " FROM " + from + " WHERE rowid = ?")
 	if err != nil {
 		return err
@@ -218,19 +218,19 @@ func (t *table) insertEach(rows string, into, cells []string, from string) error
 			return err
 		}
 		if err := insert.Exec(); err != nil {
-			return t.refusalOf(row, err)
+			return t.rowError(row, err)
 		}
 	}
 	return numbers.Err()
 }
 
-// refusalOf names the key of a row of "fresh" in an error by which SQLite refuses it.
-func (t *table) refusalOf(row int64, err error) error {
-	said, ok := objection(err)
+// rowError names the key of a row of "fresh" in an error by which SQLite refuses it.
+func (t *table) rowError(row int64, err error) error {
+	said, ok := statementMessage(err)
 	if !ok {
 		return err
 	}
-	cells := t.list(" || ', ' || ", keyField, func(i int, _ field) string { return fmt.Sprintf("quote(c%d)", i) })
-	key, _ := texts(t.db, fmt.Sprintf("SELECT %s FROM temp.fresh WHERE rowid = %d", cells, row)) // the refusal matters more
-	return refused(t.name, "key %s: %s", strings.Join(key, ""), said)
+	cells := t.joinFields(" || ', ' || ", keyField, func(i int, _ field) string { return fmt.Sprintf("quote(c%d)", i) })
+	key, _ := queryTexts(t.db, fmt.Sprintf("SELECT %s FROM temp.fresh WHERE rowid = %d", cells, row)) // the refusal matters more
+	return refusalError(t.name, "key %s: %s", strings.Join(key, ""), said)
 }

@@ -20,7 +20,7 @@ const someDates = 10_000
 func (t *table) learnDates(i int, f field) error {
 	var dates locale.Dates
 	name := sqlite3.QuoteIdentifier(f.Name)
-	err := each(t.db, fmt.Sprintf("SELECT %s FROM %s WHERE typeof(%[1]s) = 'text' LIMIT %[3]d", name, t.in(), someDates),
+	err := eachRow(t.db, fmt.Sprintf("SELECT %s FROM %s WHERE typeof(%[1]s) = 'text' LIMIT %[3]d", name, t.qualifiedName(), someDates),
 		func(st *sqlite3.Stmt) { dates.Observe(0, st.ColumnRawText(0)) })
 	if err != nil {
 		return err
@@ -29,15 +29,15 @@ func (t *table) learnDates(i int, f field) error {
 	if order, agreed := dates.Order(); agreed {
 		reading = dates.Reading(f.Type, order)
 	}
-	err = t.define(fmt.Sprint("fresh_", i), func(text []byte) ([]byte, bool) { return reading.AppendISO(nil, text) })
+	err = t.defineFunction(fmt.Sprint("fresh_", i), func(text []byte) ([]byte, bool) { return reading.AppendISO(nil, text) })
 	if err != nil {
 		return err
 	}
-	return t.define(fmt.Sprint("stored_", i), func(text []byte) ([]byte, bool) { return reading.Layout.Append(nil, text), true })
+	return t.defineFunction(fmt.Sprint("stored_", i), func(text []byte) ([]byte, bool) { return reading.Layout.Append(nil, text), true })
 }
 
-// whole returns a value as "fresh" has it: a day among timestamps is its midnight.
-func (f field) whole(enc []byte) []byte {
+// widenDate returns a value as "fresh" has it: a day among timestamps is its midnight.
+func (f field) widenDate(enc []byte) []byte {
 	if text, ok := value.AsText(enc); ok && f.isDated && f.Type == value.TypeTimestamp {
 		if full, ok := value.CanonicalDate(nil, f.Type, text); ok {
 			return value.AppendText(nil, string(full))
@@ -46,8 +46,8 @@ func (f field) whole(enc []byte) []byte {
 	return enc
 }
 
-// define defines a function of SQL that translates texts. What it cannot translate stays as it is.
-func (t *table) define(name string, translate func(text []byte) ([]byte, bool)) error {
+// defineFunction defines a function of SQL that translates texts. What it cannot translate stays as it is.
+func (t *table) defineFunction(name string, translate func(text []byte) ([]byte, bool)) error {
 	return t.db.CreateFunction(name, 1, sqlite3.DETERMINISTIC|sqlite3.DIRECTONLY, func(ctx sqlite3.Context, arg ...sqlite3.Value) {
 		if arg[0].Type() == sqlite3.TEXT {
 			if text, ok := translate(arg[0].RawText()); ok {

@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// hasOtherNames says whether a file has hard links.
+// hasOtherNames reports whether a file has hard links.
 func hasOtherNames(info fs.FileInfo) bool {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	return ok && stat.Nlink > 1

@@ -75,14 +75,14 @@ func (Format) Snapshot(ctx context.Context, path string) (copied string, err err
 		db, err = connect(ctx, path, patience, sqlite3.OPEN_READONLY)
 	}
 	if err != nil {
-		return "", explain(ctx, path, err)
+		return "", explainError(ctx, path, err)
 	}
 	defer func() { _ = db.Close() }() // nothing was written
-	f, err := scratch()
+	f, err := createScratch()
 	if err != nil {
 		return "", err
 	}
-	if err = explain(ctx, path, db.Backup("main", uri(f.Name())+"&_pragma=synchronous(off)")); err == nil {
+	if err = explainError(ctx, path, db.Backup("main", uri(f.Name())+"&_pragma=synchronous(off)")); err == nil {
 		_, err = f.WriteAt([]byte{1, 1}, 18) // the head says that no log is beside the copy
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
@@ -92,7 +92,7 @@ func (Format) Snapshot(ctx context.Context, path string) (copied string, err err
 	return f.Name(), nil
 }
 
-// hasLog says whether a database has changes beside it, or a journal with what it was before some.
+// hasLog reports whether a database has changes beside it, or a journal with what it was before some.
 func hasLog(path string) bool {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -117,8 +117,8 @@ func headOf(path string) (string, error) {
 	return string(head), err
 }
 
-// scratch returns an empty file for a database that nobody else sees.
-func scratch() (*os.File, error) { return os.CreateTemp("", "aergo-*.sqlite") }
+// createScratch returns an empty file for a database that nobody else sees.
+func createScratch() (*os.File, error) { return os.CreateTemp("", "aergo-*.sqlite") }
 
 // checkKind refuses a file that is no database. SQLite would take a very short one for an empty database.
 func checkKind(path string) error {
@@ -129,35 +129,36 @@ func checkKind(path string) error {
 	return err
 }
 
-var errNoDatabase = hinted{
+var errNoDatabase = hintError{
 	format.Because(format.ErrFormat, "the existing file is not a database"),
 	"name another file: aergo export TABLE -o NEW.sqlite",
 }
 
-// hinted is an error with advice of its own.
-type hinted struct {
+// hintError is an error with advice of its own.
+type hintError struct {
 	error
 	hint string
 }
 
-func (e hinted) Unwrap() error { return e.error }
+func (e hintError) Unwrap() error { return e.error }
 
 // Hint says what to type.
-func (e hinted) Hint() string { return e.hint }
+func (e hintError) Hint() string { return e.hint }
 
 // besideHint is for rows that do not fit into the table that is there.
 const besideHint = "nothing was changed; aergo export TABLE -o FILE --sheet NAME writes the rows into a table of another name"
 
 // roomHint is for a disk that does not take what is written.
-const roomHint = "the rows need room beside the database and in the folder for temporary files: df FILE ${TMPDIR:-/tmp} shows what is free"
+const diskFullHint = "the rows need room beside the database and in the folder for temporary files: df FILE ${TMPDIR:-/tmp} shows what is free"
 
-// refused says why the table that is there cannot have the rows.
-func refused(table, why string, args ...any) error {
-	return hinted{format.Because(format.ErrRefused, "table %s: %s", table, fmt.Sprintf(why, args...)), besideHint}
+// refusalError says why the table that is there cannot have the rows.
+func refusalError(table, why string, args ...any) error {
+	return hintError{format.Because(format.ErrRefused, "table %s: %s", table, fmt.Sprintf(why, args...)), besideHint}
 }
 
-// objection returns what SQLite says in an error that is about a statement or its values, not about the file.
-func objection(err error) (said string, ok bool) {
+// statementMessage returns what SQLite says in an error that is about a statement or its values, not about
+// the file.
+func statementMessage(err error) (said string, ok bool) {
 	for _, code := range []sqlite3.ErrorCode{sqlite3.CONSTRAINT, sqlite3.MISMATCH, sqlite3.TOOBIG, sqlite3.ERROR} {
 		if errors.Is(err, code) {
 			return strings.TrimPrefix(strings.TrimPrefix(err.Error(), code.Error()+": "), "sqlite3: "), true
@@ -166,8 +167,8 @@ func objection(err error) (said string, ok bool) {
 	return "", false
 }
 
-// explain returns what an error of SQLite's about a file means. Other errors stay as they are.
-func explain(ctx context.Context, path string, err error) error {
+// explainError returns what an error of SQLite's about a file means. Other errors stay as they are.
+func explainError(ctx context.Context, path string, err error) error {
 	var code sqlite3.ErrorCode
 	if !errors.As(err, &code) {
 		return err
@@ -181,23 +182,24 @@ func explain(ctx context.Context, path string, err error) error {
 	case code == sqlite3.NOTADB:
 		return errNoDatabase
 	case code == sqlite3.CORRUPT:
-		return hinted{damaged(err), "sqlite3 FILE 'PRAGMA integrity_check' says what is damaged"}
+		return hintError{damagedError(err), "sqlite3 FILE 'PRAGMA integrity_check' says what is damaged"}
 	case errors.Is(err, sqlite3.READONLY_DIRECTORY):
 		return &fs.PathError{Op: "write", Path: path + "-journal", Err: syscall.EACCES}
 	case code == sqlite3.FULL:
-		return hinted{&fs.PathError{Op: "write", Path: path, Err: syscall.ENOSPC}, roomHint}
+		return hintError{&fs.PathError{Op: "write", Path: path, Err: syscall.ENOSPC}, diskFullHint}
 	case errors.As(err, &system):
 		return &fs.PathError{Op: "write", Path: path, Err: system}
 	case code == sqlite3.IOERR: // whose cause the library has not kept
-		return hinted{&fs.PathError{Op: "write", Path: path, Err: syscall.EIO}, roomHint}
+		return hintError{&fs.PathError{Op: "write", Path: path, Err: syscall.EIO}, diskFullHint}
 	case code == sqlite3.READONLY, code == sqlite3.PERM:
 		return &fs.PathError{Op: "write", Path: path, Err: syscall.EACCES}
 	}
 	return &fs.PathError{Op: "write", Path: path, Err: err}
 }
 
-// contain turns the panic by which the library says that its memory is used up into an error. It is deferred.
-func contain(err *error) {
+// recoverOutOfMemory turns the panic by which the library says that its memory is used up into an error. It
+// is deferred.
+func recoverOutOfMemory(err *error) {
 	cause := recover()
 	if cause == nil {
 		return
@@ -205,5 +207,5 @@ func contain(err *error) {
 	if !strings.Contains(fmt.Sprint(cause), "sqlite3: out of memory") {
 		panic(cause)
 	}
-	*err = hinted{format.Because(format.ErrLimit, "a row is too large for the memory that SQLite has"), besideHint}
+	*err = hintError{format.Because(format.ErrLimit, "a row is too large for the memory that SQLite has"), besideHint}
 }

@@ -28,14 +28,14 @@ func (Format) Suffixes() []string { return []string{".sqlite", ".sqlite3", ".db"
 // Begins implements format.Format.
 func (Format) Begins(head []byte) bool { return strings.HasPrefix(string(head), "SQLite format 3\x00") }
 
-func damaged(err error) error {
+func damagedError(err error) error {
 	return &format.Error{Err: format.Because(format.ErrFormat, "database cannot be read: %v", err)}
 }
 
-// sized is a file as the library wants it.
-type sized struct{ *io.SectionReader }
+// sizedFile is a file as the library wants it.
+type sizedFile struct{ *io.SectionReader }
 
-func (s sized) Size() (int64, error) { return s.SectionReader.Size(), nil }
+func (s sizedFile) Size() (int64, error) { return s.SectionReader.Size(), nil }
 
 // Read implements format.Format.
 func (Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
@@ -48,25 +48,25 @@ func (Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
 		return nil, err
 	}
 	name := fmt.Sprintf("%p.db", file)
-	readervfs.Create(name, sized{file})
+	readervfs.Create(name, sizedFile{file})
 	defer readervfs.Delete(name)
 	db, err := sqlite3.Open("file:" + name + "?vfs=reader&immutable=1")
 	if err != nil {
-		return nil, damaged(err)
+		return nil, damagedError(err)
 	}
 	defer func() { _ = db.Close() }() // nothing was written
-	table, columns, err := choose(db, opt)
+	table, columns, err := chooseTable(db, opt)
 	if err != nil {
 		return nil, err
 	}
 	return read(db, table, columns, logged, opt)
 }
 
-// checkHead says whether a database keeps a log beside it, and refuses one that is cut off.
+// checkHead reports whether a database keeps a log beside it, and refuses one that is cut off.
 func checkHead(file *io.SectionReader) (logged bool, err error) {
 	head := make([]byte, 100)
 	if _, err := file.ReadAt(head, 0); err != nil || !(Format{}).Begins(head) {
-		return false, damaged(errors.New("it has no head"))
+		return false, damagedError(errors.New("it has no head"))
 	}
 	pageBytes, pages := int64(binary.BigEndian.Uint16(head[16:])), int64(binary.BigEndian.Uint32(head[28:]))
 	if pageBytes == 1 {
@@ -74,7 +74,7 @@ func checkHead(file *io.SectionReader) (logged bool, err error) {
 	}
 	isCounted := string(head[24:28]) == string(head[92:96]) // by the version that wrote it last
 	if isCounted && file.Size() < pageBytes*pages {
-		return false, damaged(errors.New("it is cut off"))
+		return false, damagedError(errors.New("it is cut off"))
 	}
 	return head[18] == 2, nil
 }
@@ -89,7 +89,7 @@ type column struct {
 func query(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt) error) error {
 	st, _, err := db.Prepare(sql)
 	if err != nil {
-		return damaged(err)
+		return damagedError(err)
 	}
 	defer func() { _ = st.Close() }() // which says again what Err says
 	for st.Step() {
@@ -98,13 +98,13 @@ func query(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt) error) error {
 		}
 	}
 	if err := st.Err(); err != nil {
-		return damaged(err)
+		return damagedError(err)
 	}
 	return nil
 }
 
-// tables returns the names of all tables but virtual ones, which cannot be read without their modules.
-func tables(db *sqlite3.Conn) (names []string, err error) {
+// listTables returns the names of all tables but virtual ones, which cannot be read without their modules.
+func listTables(db *sqlite3.Conn) (names []string, err error) {
 	err = query(db, `SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT LIKE 'sqlite\_%' ESCAPE '\' ORDER BY rowid`, func(st *sqlite3.Stmt) error {
 		names = append(names, st.ColumnText(0))
 		return nil
@@ -120,9 +120,9 @@ func columnsOf(db *sqlite3.Conn, table string) (columns []column, err error) {
 	return columns, err
 }
 
-// choose returns the table that is named, or the only one with the key's columns.
-func choose(db *sqlite3.Conn, opt format.Options) (string, []column, error) {
-	all, err := tables(db)
+// chooseTable returns the table that is named, or the only one with the key's columns.
+func chooseTable(db *sqlite3.Conn, opt format.Options) (string, []column, error) {
+	all, err := listTables(db)
 	if err != nil {
 		return "", nil, err
 	}

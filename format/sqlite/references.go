@@ -12,17 +12,17 @@ import (
 // Foreign keys are off, since their actions change other tables. So they are checked here, once all tables
 // are written. Rows that referred to nothing before are not the export's doing, and stay.
 
-// dangling is a query for the rows of a table that refer to none.
-func dangling(table string) string {
+// danglingQuery is a query for the rows of a table that refer to none.
+func danglingQuery(table string) string {
 	return `SELECT "table", rowid AS row, parent, fkid, count(*) AS n FROM pragma_foreign_key_check(` +
 		sqlite3.Quote(table) + ", 'main') GROUP BY 1, 2, 3, 4"
 }
 
-// watch notes what refers to nothing in the tables that a change of one may affect: itself, and those that
-// refer to it.
-func (tx *transaction) watch(changed string) error {
+// recordDangling notes what refers to nothing in the tables that a change of one may affect: itself, and
+// those that refer to it.
+func (tx *transaction) recordDangling(changed string) error {
 	name := sqlite3.Quote(changed) + " COLLATE NOCASE"
-	tables, err := texts(tx.db, "SELECT DISTINCT s.name FROM main.sqlite_schema AS s, pragma_foreign_key_list(s.name, 'main') AS f "+
+	tables, err := queryTexts(tx.db, "SELECT DISTINCT s.name FROM main.sqlite_schema AS s, pragma_foreign_key_list(s.name, 'main') AS f "+
 		`WHERE s.type = 'table' AND s.rootpage > 0 AND (s.name = `+name+` OR f."table" = `+name+")")
 	if err != nil {
 		return err
@@ -32,9 +32,9 @@ func (tx *transaction) watch(changed string) error {
 			continue
 		}
 		err := tx.db.Exec("CREATE TABLE IF NOT EXISTS temp.dangling (child, row, parent, fkid, n, UNIQUE (child, row, fkid)); " +
-			"INSERT INTO temp.dangling " + dangling(table))
-		if said, ok := objection(err); ok { // as for a reference to columns that are not unique, which nobody can check
-			tx.table.note("the references of table %s were not checked: %s", table, said)
+			"INSERT INTO temp.dangling " + danglingQuery(table))
+		if said, ok := statementMessage(err); ok { // as for a reference to columns that are not unique, which nobody can check
+			tx.table.addNote("the references of table %s were not checked: %s", table, said)
 			continue
 		}
 		if err != nil {
@@ -50,7 +50,7 @@ func (tx *transaction) checkReferences() error {
 	for _, table := range tx.watched {
 		var parent string
 		var rows int64
-		err := each(tx.db, "SELECT now.parent, sum(now.n - coalesce(old.n, 0)) FROM ("+dangling(table)+") AS now LEFT JOIN temp.dangling AS old "+
+		err := eachRow(tx.db, "SELECT now.parent, sum(now.n - coalesce(old.n, 0)) FROM ("+danglingQuery(table)+") AS now LEFT JOIN temp.dangling AS old "+
 			`ON old.child = now."table" AND old.row IS now.row AND old.fkid = now.fkid WHERE now.n > coalesce(old.n, 0) GROUP BY 1 LIMIT 1`,
 			func(st *sqlite3.Stmt) { parent, rows = st.ColumnText(0), st.ColumnInt64(1) })
 		if err != nil {
@@ -63,7 +63,7 @@ func (tx *transaction) checkReferences() error {
 		if rows == 1 {
 			what = "a row"
 		}
-		return hinted{
+		return hintError{
 			format.Because(format.ErrRefused, "%s of table %s would refer to no row of table %s: nothing was changed", what, table, parent),
 			"change those rows first, or write both tables at once: aergo export TABLE TABLE -o FILE",
 		}

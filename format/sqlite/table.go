@@ -26,14 +26,14 @@ type table struct {
 	asText, asNull typed.Tally // exceptions
 
 	// Of a table that was there:
-	stored   []stored
+	stored   []storedColumn
 	isStrict bool
 	rowid    string // an expression for the number of a row; empty if rows have none that can be named
 	alias    int    // the place in stored of the column that is that number, or -1
 }
 
-// stored is a column in the database.
-type stored struct {
+// storedColumn is a column in the database.
+type storedColumn struct {
 	name, declared string
 	isPrimary      bool
 	isComputed     bool
@@ -48,8 +48,8 @@ type field struct {
 	isDated  bool   // it holds dates, and its column may write them in a way of its own
 }
 
-// folded returns a name as SQLite compares it, which knows the case of ASCII letters only.
-func folded(name string) string {
+// foldName returns a name as SQLite compares it, which knows the case of ASCII letters only.
+func foldName(name string) string {
 	return strings.Map(func(r rune) rune {
 		if 'A' <= r && r <= 'Z' {
 			return r + 'a' - 'A'
@@ -58,9 +58,9 @@ func folded(name string) string {
 	}, name)
 }
 
-// declared is the type that a column is made with. Numbers with decimals have none, so that what is
+// declaredType is the type that a column is made with. Numbers with decimals have none, so that what is
 // stored is not rounded. A strict table has other words for some.
-func declared(t value.Type, isStrict bool) string {
+func declaredType(t value.Type, isStrict bool) string {
 	switch {
 	case t == value.TypeInteger, t == value.TypeBool && isStrict:
 		return "INTEGER"
@@ -83,7 +83,7 @@ func declared(t value.Type, isStrict bool) string {
 // affinity returns what SQLite converts values to in a column of a declared type. BLOB converts nothing.
 func affinity(declared string, isStrict bool) string {
 	has := func(parts ...string) bool {
-		return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(folded(declared), p) })
+		return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(foldName(declared), p) })
 	}
 	switch {
 	case has("int"):
@@ -98,17 +98,17 @@ func affinity(declared string, isStrict bool) string {
 	return "NUMERIC"
 }
 
-// in returns the table's name for statements, where a temporary table may have the same.
-func (t *table) in() string { return "main." + sqlite3.QuoteIdentifier(t.name) }
+// qualifiedName returns the table's name for statements, where a temporary table may have the same.
+func (t *table) qualifiedName() string { return "main." + sqlite3.QuoteIdentifier(t.name) }
 
-func (t *table) note(text string, args ...any) {
+func (t *table) addNote(text string, args ...any) {
 	t.done.Notes = append(t.done.Notes, fmt.Sprintf(text, args...))
 }
 
-// refusal names the table in an error by which SQLite refuses a statement.
-func (t *table) refusal(err error) error {
-	if said, ok := objection(err); ok {
-		return refused(t.name, "%s", said)
+// wrapError names the table in an error by which SQLite refuses a statement.
+func (t *table) wrapError(err error) error {
+	if said, ok := statementMessage(err); ok {
+		return refusalError(t.name, "%s", said)
 	}
 	return err
 }
@@ -121,26 +121,26 @@ func (t *table) open(columns []format.Column) (err error) {
 	if err := t.checkNames(columns); err != nil {
 		return err
 	}
-	if err := t.describe(); err != nil {
+	if err := t.loadSchema(); err != nil {
 		return err
 	}
 	t.done.Created = len(t.stored) == 0
 	for i, c := range columns {
-		if err := t.place(i, c); err != nil {
+		if err := t.locateColumn(i, c); err != nil {
 			return err
 		}
 	}
 	if !slices.ContainsFunc(t.fields, func(f field) bool { return f.Key }) {
-		return refused(t.name, "it has no key")
+		return refusalError(t.name, "it has no key")
 	}
 	into, unique, name := "temp.fresh", "UNIQUE", func(i int, _ field) string { return fmt.Sprint("c", i) }
 	kind := func(f field) string { return f.affinity } // so that values are compared as they would be stored
 	if t.done.Created {
-		into, unique, name = t.in(), "PRIMARY KEY", func(_ int, f field) string { return sqlite3.QuoteIdentifier(f.Name) }
+		into, unique, name = t.qualifiedName(), "PRIMARY KEY", func(_ int, f field) string { return sqlite3.QuoteIdentifier(f.Name) }
 		kind = func(f field) string { return t.stored[f.stored].declared }
 	}
-	defined := t.list(", ", anyField, func(i int, f field) string { return strings.TrimSpace(name(i, f) + " " + kind(f)) })
-	if err := t.db.Exec("CREATE TABLE " + into + " (" + defined + ", " + unique + " (" + t.list(", ", keyField, name) + "))"); err != nil {
+	defined := t.joinFields(", ", anyField, func(i int, f field) string { return strings.TrimSpace(name(i, f) + " " + kind(f)) })
+	if err := t.db.Exec("CREATE TABLE " + into + " (" + defined + ", " + unique + " (" + t.joinFields(", ", keyField, name) + "))"); err != nil {
 		return err
 	}
 	t.insert, _, err = t.db.Prepare("INSERT INTO " + into + " VALUES (?" + strings.Repeat(", ?", len(t.fields)-1) + ")")
@@ -151,8 +151,8 @@ func anyField(field) bool     { return true }
 func keyField(f field) bool   { return f.Key }
 func otherField(f field) bool { return !f.Key }
 
-// list joins a text for each of some fields.
-func (t *table) list(between string, which func(field) bool, text func(i int, f field) string) string {
+// joinFields joins a text for each of some fields.
+func (t *table) joinFields(between string, which func(field) bool, text func(i int, f field) string) string {
 	var all []string
 	for i, f := range t.fields {
 		if which(f) {
@@ -169,51 +169,51 @@ func (t *table) checkNames(columns []format.Column) error {
 		if strings.ContainsRune(t.name+c.Name, 0) {
 			return format.Because(format.ErrRefused, "table %q, column %q: a name has a zero byte", t.name, c.Name)
 		}
-		if other, ok := seen[folded(c.Name)]; ok {
+		if other, ok := seen[foldName(c.Name)]; ok {
 			return format.Because(format.ErrRefused, "table %s: SQLite takes the columns %s and %s for one", t.name, other, c.Name)
 		}
-		seen[folded(c.Name)] = c.Name
+		seen[foldName(c.Name)] = c.Name
 	}
 	return nil
 }
 
-// describe reads what the database says about the table, if it is there.
-func (t *table) describe() error {
+// loadSchema reads what the database says about the table, if it is there.
+func (t *table) loadSchema() error {
 	name := sqlite3.Quote(t.name)
 	kind := ""
-	err := each(t.db, "SELECT iif(type = 'table' AND rootpage = 0, 'virtual table', type) FROM main.sqlite_schema "+
+	err := eachRow(t.db, "SELECT iif(type = 'table' AND rootpage = 0, 'virtual table', type) FROM main.sqlite_schema "+
 		"WHERE type <> 'trigger' AND name = "+name+" COLLATE NOCASE", func(st *sqlite3.Stmt) { kind = st.ColumnText(0) })
 	switch {
 	case err != nil || kind == "":
 		return err
 	case kind != "table":
-		return refused(t.name, "the database's %s of this name cannot be written", kind)
-	case strings.HasPrefix(folded(t.name), "sqlite_"):
-		return refused(t.name, "it is SQLite's own")
+		return refusalError(t.name, "the database's %s of this name cannot be written", kind)
+	case strings.HasPrefix(foldName(t.name), "sqlite_"):
+		return refusalError(t.name, "it is SQLite's own")
 	}
-	err = each(t.db, "SELECT name, type, pk, hidden FROM pragma_table_xinfo("+name+", 'main')", func(st *sqlite3.Stmt) {
-		t.stored = append(t.stored, stored{st.ColumnText(0), st.ColumnText(1), st.ColumnBool(2), st.ColumnBool(3)})
+	err = eachRow(t.db, "SELECT name, type, pk, hidden FROM pragma_table_xinfo("+name+", 'main')", func(st *sqlite3.Stmt) {
+		t.stored = append(t.stored, storedColumn{st.ColumnText(0), st.ColumnText(1), st.ColumnBool(2), st.ColumnBool(3)})
 	})
 	if err != nil {
 		return err
 	}
 	t.alias = -1
 	isNumbered := false
-	err = each(t.db, "SELECT wr, strict, EXISTS (SELECT 1 FROM pragma_index_list("+name+", 'main') WHERE origin = 'pk') "+
+	err = eachRow(t.db, "SELECT wr, strict, EXISTS (SELECT 1 FROM pragma_index_list("+name+", 'main') WHERE origin = 'pk') "+
 		"FROM pragma_table_list("+name+") WHERE schema = 'main'", func(st *sqlite3.Stmt) {
 		isNumbered, t.isStrict = !st.ColumnBool(0), st.ColumnBool(1)
 		if isNumbered && !st.ColumnBool(2) { // the only primary key without an index is the number of the row
-			t.alias = slices.IndexFunc(t.stored, func(c stored) bool { return c.isPrimary })
+			t.alias = slices.IndexFunc(t.stored, func(c storedColumn) bool { return c.isPrimary })
 		}
 	})
 	if isNumbered {
-		t.rowid = t.nameOfNumber()
+		t.rowid = t.rowIDName()
 	}
 	return err
 }
 
-// nameOfNumber returns a name for the number of a row that no column hides.
-func (t *table) nameOfNumber() string {
+// rowIDName returns a name for the number of a row that no column hides.
+func (t *table) rowIDName() string {
 	if t.alias >= 0 {
 		return sqlite3.QuoteIdentifier(t.stored[t.alias].name)
 	}
@@ -226,23 +226,23 @@ func (t *table) nameOfNumber() string {
 }
 
 func (t *table) find(name string) int {
-	return slices.IndexFunc(t.stored, func(c stored) bool { return folded(c.name) == folded(name) })
+	return slices.IndexFunc(t.stored, func(c storedColumn) bool { return foldName(c.name) == foldName(name) })
 }
 
-// place finds where a column goes, and adds it to a table that lacks it.
-func (t *table) place(at int, c format.Column) error {
+// locateColumn finds where a column goes, and adds it to a table that lacks it.
+func (t *table) locateColumn(at int, c format.Column) error {
 	i := t.find(c.Name)
 	switch {
 	case i < 0:
 		i = len(t.stored)
-		t.stored = append(t.stored, stored{name: c.Name, declared: declared(c.Type, t.isStrict)})
+		t.stored = append(t.stored, storedColumn{name: c.Name, declared: declaredType(c.Type, t.isStrict)})
 		if err := t.addColumn(c, t.stored[i].declared); err != nil {
 			return err
 		}
 	case t.stored[i].isComputed && c.Key:
-		return refused(t.name, "the database computes column %s, which is part of the key", c.Name)
+		return refusalError(t.name, "the database computes column %s, which is part of the key", c.Name)
 	case t.stored[i].isComputed:
-		t.note("column %s is computed by the database, and was not written", c.Name)
+		t.addNote("column %s is computed by the database, and was not written", c.Name)
 		return nil
 	}
 	f := field{c, at, i, affinity(t.stored[i].declared, t.isStrict), c.Type.IsDate() && !t.done.Created}
@@ -257,17 +257,17 @@ func (t *table) addColumn(c format.Column, declared string) error {
 		return nil
 	}
 	if c.Key {
-		if rows, err := number(t.db, "SELECT EXISTS (SELECT 1 FROM "+t.in()+")"); err != nil {
+		if rows, err := queryInt(t.db, "SELECT EXISTS (SELECT 1 FROM "+t.qualifiedName()+")"); err != nil {
 			return err
 		} else if rows > 0 {
-			return refused(t.name, "its rows in the database have no column %s, which is part of the key", c.Name)
+			return refusalError(t.name, "its rows in the database have no column %s, which is part of the key", c.Name)
 		}
 	}
 	if t.alias < 0 && t.rowid != "" { // the new column may hide the name
-		t.rowid = t.nameOfNumber()
+		t.rowid = t.rowIDName()
 	}
-	t.note("column %s is new in the database", c.Name)
-	return t.db.Exec("ALTER TABLE " + t.in() + " ADD COLUMN " + sqlite3.QuoteIdentifier(c.Name) + " " + declared)
+	t.addNote("column %s is new in the database", c.Name)
+	return t.db.Exec("ALTER TABLE " + t.qualifiedName() + " ADD COLUMN " + sqlite3.QuoteIdentifier(c.Name) + " " + declared)
 }
 
 // add takes a row.
@@ -277,7 +277,7 @@ func (t *table) add(tuple, row []byte) error {
 		return err
 	}
 	for i, f := range t.fields {
-		enc := f.whole(all[f.at])
+		enc := f.widenDate(all[f.at])
 		switch {
 		case f.Key || !f.Type.IsException(enc):
 		case t.isStrict && (f.affinity == "INTEGER" || f.affinity == "REAL"):
@@ -295,7 +295,7 @@ func (t *table) add(tuple, row []byte) error {
 	if err == nil {
 		return nil
 	}
-	said, ok := objection(err)
+	said, ok := statementMessage(err)
 	switch {
 	case !ok:
 		return err
@@ -305,8 +305,8 @@ func (t *table) add(tuple, row []byte) error {
 	return format.Refuse(tuple, t.fields[0].Name, "%s", said)
 }
 
-// each calls fn for each row of an answer. Errors are SQLite's own.
-func each(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt)) error {
+// eachRow calls fn for each row of an answer. Errors are SQLite's own.
+func eachRow(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt)) error {
 	st, _, err := db.Prepare(sql)
 	if err != nil {
 		return err
@@ -318,14 +318,14 @@ func each(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt)) error {
 	return st.Err()
 }
 
-// number returns the answer of a query for one integer, 0 for null.
-func number(db *sqlite3.Conn, sql string) (n int64, err error) {
-	err = each(db, sql, func(st *sqlite3.Stmt) { n = st.ColumnInt64(0) })
+// queryInt returns the answer of a query for one integer, 0 for null.
+func queryInt(db *sqlite3.Conn, sql string) (n int64, err error) {
+	err = eachRow(db, sql, func(st *sqlite3.Stmt) { n = st.ColumnInt64(0) })
 	return n, err
 }
 
-// texts returns the answer of a query for one column.
-func texts(db *sqlite3.Conn, sql string) (all []string, err error) {
-	err = each(db, sql, func(st *sqlite3.Stmt) { all = append(all, st.ColumnText(0)) })
+// queryTexts returns the answer of a query for one column.
+func queryTexts(db *sqlite3.Conn, sql string) (all []string, err error) {
+	err = eachRow(db, sql, func(st *sqlite3.Stmt) { all = append(all, st.ColumnText(0)) })
 	return all, err
 }

@@ -48,7 +48,7 @@ func (p *program) want(queries, want string) {
 	p.Helper()
 	var rows []string
 	for sql := range strings.SplitSeq(queries, ";") {
-		must.Do(p.T, each(p.db, sql, func(st *sqlite3.Stmt) {
+		must.Do(p.T, eachRow(p.db, sql, func(st *sqlite3.Stmt) {
 			var cells []string
 			for i := range st.ColumnCount() {
 				cells = append(cells, st.ColumnText(i))

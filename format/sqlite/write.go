@@ -34,7 +34,7 @@ func (Format) Update(ctx context.Context, path string, tables ...format.Output) 
 }
 
 func update(ctx context.Context, path string, wait time.Duration, tables []format.Output) (all []Updated, err error) {
-	isNew, err := create(path)
+	isNew, err := createIfMissing(path)
 	if err != nil {
 		return nil, err
 	}
@@ -47,11 +47,11 @@ func update(ctx context.Context, path string, wait time.Duration, tables []forma
 				_ = db.Close()
 			}
 		}
-		if err = explain(ctx, path, err); err != nil && isNew && !errors.Is(err, ErrLocked) {
+		if err = explainError(ctx, path, err); err != nil && isNew && !errors.Is(err, ErrLocked) {
 			removeEmpty(path)
 		}
 	}()
-	defer contain(&err)
+	defer recoverOutOfMemory(&err)
 	if err := tx.begin(ctx, path, wait, "EXTRA"); err != nil {
 		return nil, err
 	}
@@ -71,9 +71,9 @@ func update(ctx context.Context, path string, wait time.Duration, tables []forma
 	return all, tx.commit()
 }
 
-// create makes an empty file if there is none, and says so. A new database is not written elsewhere and
-// renamed: SQLite has to see it empty to discard the journals that one of the same name has left.
-func create(path string) (isNew bool, err error) {
+// createIfMissing makes an empty file if there is none, and says so. A new database is not written elsewhere
+// and renamed: SQLite has to see it empty to discard the journals that one of the same name has left.
+func createIfMissing(path string) (isNew bool, err error) {
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return false, err
 	}
@@ -122,23 +122,23 @@ func (tx *transaction) begin(ctx context.Context, path string, wait time.Duratio
 // open begins a table, whose rows follow.
 func (tx *transaction) open(t format.Output) error {
 	name := cmp.Or(t.Sheet, t.Table)
-	if other, ok := tx.written[folded(name)]; ok && other != name {
-		return refused(name, "SQLite takes it for table %s", other)
+	if other, ok := tx.written[foldName(name)]; ok && other != name {
+		return refusalError(name, "SQLite takes it for table %s", other)
 	}
-	tx.written[folded(name)] = name
+	tx.written[foldName(name)] = name
 	columns, err := t.Columns()
 	if err != nil {
 		return err
 	}
 	tx.table = &table{db: tx.db, name: name}
-	return tx.table.refusal(tx.table.open(columns))
+	return tx.table.wrapError(tx.table.open(columns))
 }
 
 // finish gives the table the rows that have been added.
 func (tx *transaction) finish() (Updated, error) {
 	t := tx.table
-	err := t.finish(func() error { return tx.watch(t.name) })
-	return t.done, t.refusal(err)
+	err := t.finish(func() error { return tx.recordDangling(t.name) })
+	return t.done, t.wrapError(err)
 }
 
 func (tx *transaction) commit() error {
@@ -154,7 +154,7 @@ func (tx *transaction) close() {
 		return
 	}
 	var ignored error
-	defer contain(&ignored)
+	defer recoverOutOfMemory(&ignored)
 	tx.db.SetInterrupt(context.Background())
 	if tx.table != nil {
 		_ = tx.table.insert.Close()
@@ -164,7 +164,7 @@ func (tx *transaction) close() {
 
 // NewWriter implements format.Format. The database is made in a temporary file, and copied when it is whole.
 func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error) {
-	f, err := scratch()
+	f, err := createScratch()
 	if err != nil {
 		return nil, err
 	}
@@ -189,10 +189,10 @@ type writer struct {
 
 // do takes a step, unless an earlier one has failed.
 func (w *writer) do(step func() error) {
-	defer contain(&w.err)
+	defer recoverOutOfMemory(&w.err)
 	if w.err == nil {
 		if err := step(); err != nil {
-			w.err = explain(context.Background(), w.file.Name(), err)
+			w.err = explainError(context.Background(), w.file.Name(), err)
 		}
 	}
 }

@@ -1,7 +1,5 @@
-// Package typed has helpers for formats with typed values, such as Parquet and SQLite: for column names,
-// floating-point numbers, and counts of exceptions.
-//
-// It refuses to know any file.
+// Package typed has helpers that formats with typed values, such as Parquet and SQLite, share: naming
+// columns, converting floating-point numbers, and counting exceptions.
 package typed
 
 import (
@@ -108,7 +106,7 @@ func (t *Tally) Notes(noun, treated string) []string {
 	return notes
 }
 
-// Keeps says whether a floating-point number reads back as exactly the value enc.
+// RoundTrips reports whether a floating-point number reads back as exactly the value enc.
 func Keeps(f float64, enc []byte) bool {
 	back, err := value.ParsePlain(nil, value.TypeDecimal, strconv.AppendFloat(nil, f, 'f', -1, 64))
 	return err == nil && value.Equal(back, enc)

@@ -37,12 +37,12 @@ type oldRow struct {
 // readSheet finds the table on a sheet that has it already, and remembers its rows.
 func (u *updater) readSheet(chosen int) error {
 	all := u.book.Sheets()
-	p, err := locate(all, chosen, format.Options{Key: format.KeyNames(u.columns)}, MaxRows)
+	p, err := locateHeader(all, chosen, format.Options{Key: format.KeyNames(u.columns)}, MaxRows)
 	if err != nil {
 		return err
 	}
 	if p.Header == 0 {
-		return noHeader(all[chosen])
+		return noHeaderError(all[chosen])
 	}
 
 	u.Edits = newEdits(p)
@@ -52,18 +52,18 @@ func (u *updater) readSheet(chosen int) error {
 		}
 		return 1
 	}
-	if err := u.placeColumns(find); err != nil {
+	if err := u.assignColumns(find); err != nil {
 		return err
 	}
 	if err := u.findTextDates(all[chosen], nil); err != nil {
 		return err
 	}
-	_, err = p.each(all[chosen], u.take)
+	_, err = p.eachRow(all[chosen], u.recordRow)
 	return err
 }
 
-// placeColumns finds the columns on the sheet, and gives new ones a place behind them.
-func (u *updater) placeColumns(find func(name string) int) (err error) {
+// assignColumns finds the columns on the sheet, and gives new ones a place behind them.
+func (u *updater) assignColumns(find func(name string) int) (err error) {
 	for _, c := range u.columns {
 		at := find(c.Name)
 		if u.places = append(u.places, at); at > 0 {
@@ -72,7 +72,7 @@ func (u *updater) placeColumns(find func(name string) int) (err error) {
 	}
 	for i, c := range u.columns {
 		if u.places[i] == 0 && !c.Key {
-			if u.places[i], err = u.add(c); err != nil {
+			if u.places[i], err = u.addColumn(c); err != nil {
 				return err
 			}
 		}
@@ -80,8 +80,8 @@ func (u *updater) placeColumns(find func(name string) int) (err error) {
 	return nil
 }
 
-// take notes a row of the sheet.
-func (u *updater) take(n int, cells []Cell) (bool, error) {
+// recordRow notes a row of the sheet.
+func (u *updater) recordRow(n int, cells []Cell) (bool, error) {
 	if n <= u.Header {
 		return true, nil
 	}
@@ -90,7 +90,7 @@ func (u *updater) take(n int, cells []Cell) (bool, error) {
 		if !c.Key {
 			continue
 		}
-		cell := at(cells, u.places[i])
+		cell := cellAt(cells, u.places[i])
 		if cell.NoResult {
 			why := format.Because(ErrNoResult, "the formula in %s has no result", formula.Cell(u.places[i], n))
 			return false, &format.Error{Line: n, Column: u.places[i], Name: c.Name, Err: why}
@@ -99,7 +99,7 @@ func (u *updater) take(n int, cells []Cell) (bool, error) {
 	}
 
 	id := strings.Join(parts, "\x00")
-	isSum := len(parts) > 0 && format.IsTotal(parts[0]) || sumsUp(cells, n, u.Header)
+	isSum := len(parts) > 0 && format.IsTotal(parts[0]) || isTotalRow(cells, n, u.Header)
 	if isSum {
 		u.sums = n
 	}
@@ -111,8 +111,9 @@ func (u *updater) take(n int, cells []Cell) (bool, error) {
 	return true, nil
 }
 
-// sumsUp says whether a row has a formula that reads a range of the cells above it, from the table's top.
-func sumsUp(cells []Cell, row, header int) (found bool) {
+// isTotalRow reports whether a row has a formula that reads a range of the cells above it, from the table's
+// top.
+func isTotalRow(cells []Cell, row, header int) (found bool) {
 	for i := range cells {
 		formula.Rewrite(cells[i].Formula, func(r formula.Ref) string {
 			found = found || r.IsRange && r.Sheet == "" && r.HasColumn(i+1) && r.HasRow(header+1) && !r.HasRow(row)
@@ -159,7 +160,7 @@ func (u *updater) compare(tuple, row []byte) error {
 		}
 		// A key that has been found is right as the sheet writes it.
 		same := found && old.cells != nil && u.columns[i].Key
-		cell := at(old.cells, u.places[i])
+		cell := cellAt(old.cells, u.places[i])
 		if cell.Text = u.isoOf(u.places[i], cell); u.places[i] > 0 && !same && (old.cells == nil || !cell.Holds(enc)) {
 			cells[u.places[i]] = bytes.Clone(enc)
 		}

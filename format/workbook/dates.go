@@ -40,9 +40,9 @@ func (e *Edits) findTextDates(s Sheet, known map[string]locale.Layout) error {
 	if len(columns) == 0 {
 		return nil
 	}
-	_, err := e.each(s, func(n int, cells []Cell) (bool, error) {
+	_, err := e.eachRow(s, func(n int, cells []Cell) (bool, error) {
 		for column, t := range columns {
-			switch c := at(cells, column); {
+			switch c := cellAt(cells, column); {
 			case n <= e.Header || c.IsFormula || !c.IsText:
 			case c.IsMoment:
 				t.moments++
@@ -64,13 +64,13 @@ func (e *Edits) findTextDates(s Sheet, known map[string]locale.Layout) error {
 	return err
 }
 
-// needsText says whether a text is a date that no cell holds in another way.
+// needsText reports whether a text is a date that no cell holds in another way.
 func needsText(text string) bool {
 	m, ok := AsMoment(value.AppendText(nil, text))
 	return m.Type.IsDate() && m.Type != value.TypeTimestampZ && (!ok || m.At.Year() < firstYear)
 }
 
-// Written returns a value as its column writes it, and whether that has real dates.
+// FormatValue returns a value as its column writes it, and whether that has real dates.
 func (e *Edits) Written(column int, enc []byte) (_ []byte, dates bool) {
 	layout, asText := e.TextDates[column]
 	if text, ok := value.AsText(enc); ok && asText {

@@ -19,7 +19,7 @@ type Digester struct {
 
 	gap               *Gap
 	last, left, right int
-	gist, looks       facts
+	gist, looks       factSet
 }
 
 // NewDigester returns a digester for the table of a patch.
@@ -71,16 +71,16 @@ func (d *Digester) Ref(r formula.Ref, on string, row int) string {
 	return fmt.Sprintf("%d,%d%t:%d,%d%t", r.Left.N, r.Top.N-row, r.Top.Fixed, r.Right.N, r.Bottom.N-row, r.Bottom.Fixed)
 }
 
-type facts map[[sha256.Size]byte]bool
+type factSet map[[sha256.Size]byte]bool
 
-func (f *facts) add(parts []any) {
+func (f *factSet) add(parts []any) {
 	if *f == nil {
-		*f = facts{}
+		*f = factSet{}
 	}
 	(*f)[sha256.Sum256(fmt.Appendln(nil, parts...))] = true
 }
 
-func (f facts) digest(before string) string {
+func (f factSet) digest(before string) string {
 	sum := sha256.New()
 	sum.Write([]byte(before))
 	for _, fact := range slices.SortedFunc(maps.Keys(f), func(a, b [sha256.Size]byte) int { return slices.Compare(a[:], b[:]) }) {
@@ -116,7 +116,7 @@ func (l Look) Beyond(plain Look, isFormula bool) string {
 	return l.Numbers + " " + l.Rest
 }
 
-// Usual says what the cells of a table have: by column and by what they have, the marks of their rows.
+// ColumnTraits says what the cells of a table have: by column and by what they have, the marks of their rows.
 type Usual map[int]map[string][]string
 
 // Add adds a cell.
@@ -162,7 +162,7 @@ func (d *Digester) Columns(formulas, looks Usual) {
 	})
 }
 
-// Alike returns a formula without what programs write in different ways.
+// NormalizeFormula returns a formula without what programs write in different ways.
 func Alike(text string) string {
 	text = strings.ToLower(text)
 	for _, other := range []string{" ", "'", "_xlfn.", "_xlws.", "()"} {
@@ -171,7 +171,8 @@ func Alike(text string) string {
 	return text
 }
 
-// Typed returns what somebody has typed into a cell: its formula, which Alike has made, or its value.
+// CellInput returns what somebody has typed into a cell: its formula, which NormalizeFormula has made, or its
+// value.
 func Typed(c Cell, alike string) string {
 	if alike == "" {
 		return c.Text

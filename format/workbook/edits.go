@@ -44,7 +44,7 @@ func (e *Edits) span() (left, right int) {
 	for column := range e.Columns {
 		left, right = min(left, column), max(right, column)
 	}
-	return e.widened(min(left, max(right, 1)), max(right, 1))
+	return e.widenColumns(min(left, max(right, 1)), max(right, 1))
 }
 
 // Find returns the edits of a table in which nothing is to change yet. rows is what Read has made of the
@@ -54,12 +54,12 @@ func Find(all []Sheet, rows *format.Table, opt format.Options) (*Edits, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := locate(all, chosen, opt, TitleRows)
+	p, err := locateHeader(all, chosen, opt, TitleRows)
 	if err != nil {
 		return nil, err
 	}
 	if p.Header == 0 {
-		return nil, noHeader(all[chosen])
+		return nil, noHeaderError(all[chosen])
 	}
 
 	e := newEdits(p)
@@ -75,12 +75,12 @@ func Find(all []Sheet, rows *format.Table, opt format.Options) (*Edits, error) {
 	return e, e.findTextDates(all[chosen], dialect.Layouts())
 }
 
-func noHeader(s Sheet) error {
+func noHeaderError(s Sheet) error {
 	return format.Because(format.ErrSheet, "sheet %q has no row with the names of the key's columns", s.Name)
 }
 
-// places returns the columns by their names. Those that Read has left out are among them.
-func (e *Edits) places() map[string]int {
+// columnsByName returns the columns by their names. Those that Read has left out are among them.
+func (e *Edits) columnsByName() map[string]int {
 	places := map[string]int{}
 	for i, name := range slices.Backward(e.Names) {
 		places[name] = i + 1
@@ -91,9 +91,9 @@ func (e *Edits) places() map[string]int {
 	return places
 }
 
-// change adds changes of rows. rows is as for Find, and sorted.
-func (e *Edits) change(b Book, rows *format.Table, changes []format.Change) error {
-	places, columns := e.places(), rows.Columns()
+// addRowChanges adds changes of rows. rows is as for Find, and sorted.
+func (e *Edits) addRowChanges(b Book, rows *format.Table, changes []format.Change) error {
+	places, columns := e.columnsByName(), rows.Columns()
 	for i := range changes {
 		c := &changes[i]
 		row, there := rows.Find(c.Tuple)
@@ -136,9 +136,9 @@ func (e *Edits) change(b Book, rows *format.Table, changes []format.Change) erro
 	return nil
 }
 
-// reshape adds changes of the columns. A column with formulas is never dropped.
-func (e *Edits) reshape(sheet Sheet, s format.Shape) error {
-	places := e.places()
+// addColumnChanges adds changes of the columns. A column with formulas is never dropped.
+func (e *Edits) addColumnChanges(sheet Sheet, s format.Shape) error {
+	places := e.columnsByName()
 	for old, name := range s.Names {
 		if at := places[old]; at > 0 && name != "" {
 			e.Renamed[at] = name
@@ -146,7 +146,7 @@ func (e *Edits) reshape(sheet Sheet, s format.Shape) error {
 	}
 	for _, name := range s.Drop {
 		if at := places[name]; at > 0 && e.Renamed[at] == "" {
-			if err := e.drop(sheet, at); err != nil {
+			if err := e.dropColumn(sheet, at); err != nil {
 				return err
 			}
 		}
@@ -156,19 +156,19 @@ func (e *Edits) reshape(sheet Sheet, s format.Shape) error {
 		if _, leaves := e.Renamed[at]; at > 0 && !leaves {
 			continue // Read has left it out
 		}
-		if _, err := e.add(format.Column{Name: name}); err != nil {
+		if _, err := e.addColumn(format.Column{Name: name}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// drop empties a column, unless it has formulas.
-func (e *Edits) drop(sheet Sheet, column int) error {
+// dropColumn empties a column, unless it has formulas.
+func (e *Edits) dropColumn(sheet Sheet, column int) error {
 	var filled []int
 	calculated := false
 	err := sheet.Each(func(n int, cells []Cell) (bool, error) {
-		if c := at(cells, column); n > e.Header && n <= e.Last && (!c.IsEmpty || c.IsFormula) {
+		if c := cellAt(cells, column); n > e.Header && n <= e.Last && (!c.IsEmpty || c.IsFormula) {
 			filled, calculated = append(filled, n), c.IsFormula
 		}
 		return n < e.Last && !calculated, nil
@@ -186,8 +186,8 @@ func (e *Edits) drop(sheet Sheet, column int) error {
 	return nil
 }
 
-// add gives a new column its place behind the others.
-func (e *Edits) add(c format.Column) (column int, err error) {
+// addColumn gives a new column its place behind the others.
+func (e *Edits) addColumn(c format.Column) (column int, err error) {
 	_, right := e.span()
 	column = right + 1
 	if column < len(e.Names) && e.Names[column] != "" { // it would join the table to what stands beside it
@@ -208,7 +208,7 @@ func (e *Edits) Heading(column int) []byte {
 	return value.AppendText(nil, e.Renamed[column])
 }
 
-// NoRoom says that a new column cannot stand behind the others, since a cell is in the way.
+// ColumnBlockedError says that a new column cannot stand behind the others, since a cell is in the way.
 func NoRoom(name string, column, row int) error {
 	return format.Because(format.ErrRefused, "sheet has no room for a column %q: %s is in the way", name, formula.Cell(column, row))
 }
@@ -221,7 +221,8 @@ func (e *Edits) ColumnName(column int) string {
 	return e.Names[column-1]
 }
 
-// Kept gathers notes on formulas that stand where the table has other values. The zero value has none.
+// FormulaNotes gathers notes on formulas that stand where the table has other values. The zero value has
+// none.
 type Kept struct {
 	columns, first []string
 	counts         []int

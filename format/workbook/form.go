@@ -75,7 +75,7 @@ func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
 // ErrForm is returned for a form that does not say where its table stands.
 var ErrForm = errors.New("form of the workbook is damaged")
 
-// check says whether the gap can be one, and returns its sheet.
+// check reports whether the gap can be one, and returns its sheet.
 func (g *Gap) check(all []Sheet) (chosen int, err error) {
 	chosen = slices.IndexFunc(all, func(s Sheet) bool { return s.Name == g.Sheet })
 	ok, last := chosen >= 0 && g.Header > 0 && len(g.Rows) == len(g.Marks), g.Header
@@ -141,7 +141,7 @@ func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[st
 		return nil, err
 	}
 	names := slices.SortedFunc(maps.Keys(g.Columns), func(a, b string) int { return g.Columns[a] - g.Columns[b] })
-	p, err := locate(b.Sheets(), chosen, format.Options{HeaderRow: g.Header, Key: names}, 0)
+	p, err := locateHeader(b.Sheets(), chosen, format.Options{HeaderRow: g.Header, Key: names}, 0)
 	if err != nil || p.Header != g.Header {
 		return nil, errors.Join(err, ErrForm)
 	}
@@ -150,7 +150,7 @@ func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[st
 	maps.Copy(u.TextDates, g.TextDates)
 	marks := g.Marks
 	if len(format.KeyNames(columns)) == 0 {
-		marks, u.id = inOrder(len(marks))
+		marks, u.id = sequentialMarks(len(marks))
 	}
 	for i, row := range g.Rows {
 		if _, twice := u.old[marks[i]]; twice {
@@ -160,11 +160,11 @@ func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[st
 		}
 		u.Last = row
 	}
-	return u, u.followColumns(g, renamed)
+	return u, u.updateColumns(g, renamed)
 }
 
-// inOrder returns marks for rows without keys, and a function that gives one after the other.
-func inOrder(n int) (marks []string, next func([]byte) (string, error)) {
+// sequentialMarks returns marks for rows without keys, and a function that gives one after the other.
+func sequentialMarks(n int) (marks []string, next func([]byte) (string, error)) {
 	for i := range n {
 		marks = append(marks, strconv.Itoa(i))
 	}
@@ -175,8 +175,8 @@ func inOrder(n int) (marks []string, next func([]byte) (string, error)) {
 	}
 }
 
-// followColumns gives the form the columns that the table has now.
-func (u *updater) followColumns(g *Gap, renamed map[string]string) error {
+// updateColumns gives the form the columns that the table has now.
+func (u *updater) updateColumns(g *Gap, renamed map[string]string) error {
 	places := map[string]int{}
 	for name, at := range g.Columns {
 		if now := renamed[name]; now != "" && now != name {
@@ -189,12 +189,12 @@ func (u *updater) followColumns(g *Gap, renamed map[string]string) error {
 	for name, at := range g.Columns {
 		u.Columns[at] = format.Column{Name: name}
 		if !slices.Contains(slices.Collect(maps.Values(places)), at) {
-			if err := u.drop(u.book.Sheets()[u.Sheet], at); err != nil {
+			if err := u.dropColumn(u.book.Sheets()[u.Sheet], at); err != nil {
 				return err
 			}
 		}
 	}
-	return u.placeColumns(func(name string) int {
+	return u.assignColumns(func(name string) int {
 		if _, known := g.Columns[name]; places[name] == 0 && !known {
 			return u.Column(name) // one that was left out, since its formulas had no results
 		}

@@ -110,7 +110,7 @@ func (f Format) OpenBytes(file []byte) (Book, error) {
 func (f Format) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
 	b, e, err := f.openTable(file, rows, opt)
 	if err == nil {
-		err = e.change(b, rows, changes)
+		err = e.addRowChanges(b, rows, changes)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -125,7 +125,7 @@ func (f Format) Edit(file []byte, rows *format.Table, changes []format.Change, o
 func (f Format) Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
 	b, e, err := f.openTable(file, rows, opt)
 	if err == nil {
-		err = e.reshape(b.Sheets()[e.Sheet], s)
+		err = e.addColumnChanges(b.Sheets()[e.Sheet], s)
 	}
 	if err != nil {
 		return nil, err

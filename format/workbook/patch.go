@@ -22,7 +22,7 @@ type Patch struct {
 	emptied []int // deleted rows that stay as empty ones, numbered as before the move
 }
 
-// Wish is a value that the table has for a cell with a formula.
+// PendingValue is a value that the table has for a cell with a formula.
 type Wish struct {
 	Column, Row int
 	Enc         []byte
@@ -39,7 +39,7 @@ func (p *Patch) PlanMove() {
 	p.Move = formula.Move{Sheet: p.SheetName, Header: p.Header, Last: p.Last, Gone: slices.Sorted(maps.Keys(p.Gone)), Added: len(p.Added)}
 }
 
-// Within says whether a column is one of the table's.
+// Within reports whether a column is one of the table's.
 func (p *Patch) Within(column int) bool { return column >= p.Left && column <= p.Right }
 
 // CheckLength refuses a move that would push the last used row off the sheet.
@@ -50,7 +50,8 @@ func (p *Patch) CheckLength(lastUsed int) error {
 	return nil
 }
 
-// Keep leaves a deleted row on the sheet, for the caller to empty. A reason, if there is one, becomes a note.
+// RetainRow leaves a deleted row on the sheet, for the caller to empty. A reason, if there is one, becomes a
+// note.
 func (p *Patch) Keep(row int, why string) {
 	p.Move.Gone = slices.DeleteFunc(p.Move.Gone, func(n int) bool { return n == row })
 	p.emptied = append(p.emptied, row)

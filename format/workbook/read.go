@@ -11,7 +11,7 @@ import (
 	"aergo/internal/problem"
 )
 
-// Place is where a table stands on its sheet. Rows and columns are counted from 1.
+// Location is where a table stands on its sheet. Rows and columns are counted from 1.
 type Place struct {
 	Sheet  int      // among those of the workbook, from 0
 	Header int      // the row with the columns' names; 0 if there is none
@@ -25,15 +25,15 @@ type Place struct {
 // Column returns the column with a name, 0 if there is none.
 func (p *Place) Column(name string) int { return slices.Index(p.Names, name) + 1 }
 
-// locate finds the columns' names among the first rows of a sheet.
-func locate(all []Sheet, chosen int, opt format.Options, rows int) (*Place, error) {
+// locateHeader finds the columns' names among the first rows of a sheet.
+func locateHeader(all []Sheet, chosen int, opt format.Options, rows int) (*Place, error) {
 	probe, err := format.NewSheet(opt)
 	if err != nil {
 		return nil, err
 	}
 	p := &Place{Sheet: chosen, left: 1, right: MaxColumns, end: MaxRows + 1}
 	err = all[chosen].Each(func(n int, cells []Cell) (bool, error) {
-		if n < opt.HeaderRow || n > opt.HeaderRow && !probe.HasKey(plain(nil, cells)) {
+		if n < opt.HeaderRow || n > opt.HeaderRow && !probe.HasKey(appendSheetCells(nil, cells)) {
 			return n <= max(rows, opt.HeaderRow), nil
 		}
 		p.Header = n
@@ -43,14 +43,14 @@ func locate(all []Sheet, chosen int, opt format.Options, rows int) (*Place, erro
 		return false, nil
 	})
 	if err == nil && p.Header > 0 {
-		p.within(all[chosen].Tables, opt.Key)
+		p.findNativeTable(all[chosen].Tables, opt.Key)
 	}
 	return p, err
 }
 
-// within finds the spreadsheet's own table that has the key. Only its totals and another table end the rows,
-// and columns next to it count: not every program lets a table grow with what is typed at its edge.
-func (p *Place) within(tables []Table, key []string) {
+// findNativeTable finds the spreadsheet's own table that has the key. Only its totals and another table end
+// the rows, and columns next to it count: not every program lets a table grow with what is typed at its edge.
+func (p *Place) findNativeTable(tables []Table, key []string) {
 	for i, t := range tables {
 		names := p.Names[min(t.Area.Left.N-1, len(p.Names)):min(t.Area.Right.N, len(p.Names))]
 		hasKey := len(key) == 0 || slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, key[0]) })
@@ -63,7 +63,7 @@ func (p *Place) within(tables []Table, key []string) {
 	}
 
 	own := p.Own.Area
-	p.left, p.right = p.widened(own.Left.N, own.Right.N)
+	p.left, p.right = p.widenColumns(own.Left.N, own.Right.N)
 	p.left, p.right = p.left-1, p.right+1 // what stands there without a name is asked about
 	if p.Own.Totals {
 		p.end = own.Bottom.N
@@ -82,8 +82,8 @@ func (p *Place) within(tables []Table, key []string) {
 	clear(p.Names[:max(0, min(len(p.Names), p.left-1))])
 }
 
-// widened returns some columns with those next to them that have names.
-func (p *Place) widened(left, right int) (int, int) {
+// widenColumns returns some columns with those next to them that have names.
+func (p *Place) widenColumns(left, right int) (int, int) {
 	for left > 1 && left-1 <= len(p.Names) && p.Names[left-2] != "" {
 		left--
 	}
@@ -93,9 +93,9 @@ func (p *Place) widened(left, right int) (int, int) {
 	return left, right
 }
 
-// each gives the rows of a sheet without what stands beside and below the spreadsheet's own table. It returns
-// the first cell that it has left out, if that is not among the totals.
-func (p *Place) each(s Sheet, fn Row) (outside string, err error) {
+// eachRow gives the rows of a sheet without what stands beside and below the spreadsheet's own table. It
+// returns the first cell that it has left out, if that is not among the totals.
+func (p *Place) eachRow(s Sheet, fn Row) (outside string, err error) {
 	err = s.Each(func(n int, cells []Cell) (bool, error) {
 		if p.Own == nil || n < p.Header {
 			return fn(n, cells)
@@ -117,7 +117,8 @@ func (p *Place) each(s Sheet, fn Row) (outside string, err error) {
 	return outside, err
 }
 
-// isSpare says whether a row is none of the table, but formulas that wait for one, or that sum up the others.
+// isSpare reports whether a row is none of the table, but formulas that wait for one, or that sum up the
+// others.
 func (p *Place) isSpare(cells []Cell, key []string) bool {
 	for i := range cells {
 		if !cells[i].IsFormula && cells[i].Text != "" {
@@ -126,7 +127,7 @@ func (p *Place) isSpare(cells []Cell, key []string) bool {
 	}
 	for i, name := range p.Names {
 		isKey := len(key) == 0 || strings.EqualFold(name, key[0])
-		if name != "" && isKey && at(cells, i+1).Text == "" && !at(cells, i+1).NoResult {
+		if name != "" && isKey && cellAt(cells, i+1).Text == "" && !cellAt(cells, i+1).NoResult {
 			return true
 		}
 	}
@@ -143,7 +144,7 @@ func Read(all []Sheet, opt format.Options) (*format.Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := locate(all, chosen, opt, TitleRows)
+	p, err := locateHeader(all, chosen, opt, TitleRows)
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +174,7 @@ type reader struct {
 
 // rows gives the rows up to the table's last one.
 func (r *reader) rows(fn Row) (outside string, err error) {
-	return r.each(r.sheet, func(n int, cells []Cell) (bool, error) {
+	return r.eachRow(r.sheet, func(n int, cells []Cell) (bool, error) {
 		switch {
 		case r.opt.LastRow > 0 && n > r.opt.LastRow:
 			return false, nil
@@ -210,7 +211,7 @@ func (r *reader) read() (*format.Table, error) {
 		for len(cells) > 0 && cells[len(cells)-1].IsEmpty {
 			cells = cells[:len(cells)-1]
 		}
-		if row = plain(row[:0], cells); len(row) == 0 {
+		if row = appendSheetCells(row[:0], cells); len(row) == 0 {
 			return true, nil
 		}
 		number = n

@@ -35,7 +35,7 @@ func Number(raw string) (string, error) {
 	return strconv.FormatFloat(n, 'f', -1, 64), nil
 }
 
-// IsExact says whether spreadsheets keep all digits of a number in plain form.
+// IsExact reports whether spreadsheets keep all digits of a number in plain form.
 func IsExact(plain string) bool {
 	return len(strings.Trim(strings.Replace(plain, ".", "", 1), "-0")) <= digits
 }
@@ -58,13 +58,13 @@ func AsNumber(enc []byte) string {
 	return plain
 }
 
-// IsNothing says whether a value leaves its cell empty.
+// IsNothing reports whether a value leaves its cell empty.
 func IsNothing(enc []byte) bool {
 	kind := value.KindOf(enc)
 	return kind == value.KindInvalid || kind == value.KindAbsent || kind == value.KindNull
 }
 
-// Holds says whether a cell holds a value, as exactly as a spreadsheet can.
+// Holds reports whether a cell holds a value, as exactly as a spreadsheet can.
 func (c *Cell) Holds(enc []byte) bool {
 	plain := string(value.AppendPlain(nil, enc))
 	switch number := AsNumber(enc); {

@@ -19,27 +19,27 @@ import (
 // cell is one in a sheet's XML.
 type cell struct {
 	column  int
-	open    []byte // its tag
-	f       *calc  // nil if no formula stands in it
-	body    []byte // what stands behind the formula, or in its place
-	inArray bool   // a formula in another cell calculates it
+	open    []byte       // its tag
+	f       *cellFormula // nil if no formula stands in it
+	body    []byte       // what stands behind the formula, or in its place
+	inArray bool         // a formula in another cell calculates it
 }
 
-// calc is a formula.
-type calc struct {
+// cellFormula is a formula.
+type cellFormula struct {
 	open []byte // its tag
 	text string
 	kind string      // empty, or shared, array or dataTable
 	area formula.Ref // that it calculates, if it is an array
 }
 
-func (f *calc) isArray() bool { return f.kind == "array" || f.kind == "dataTable" }
+func (f *cellFormula) isArray() bool { return f.kind == "array" || f.kind == "dataTable" }
 
-func (f *calc) spansRows() bool { return f.isArray() && f.area.Top.N < f.area.Bottom.N }
+func (f *cellFormula) spansRows() bool { return f.isArray() && f.area.Top.N < f.area.Bottom.N }
 
 func (c *cell) isFormula() bool { return c.f != nil || c.inArray }
 
-// isBlank says whether the cell has looks at most.
+// isBlank reports whether the cell has looks at most.
 func (c *cell) isBlank() bool { return !c.isFormula() && len(bytes.TrimSpace(c.body)) == 0 }
 
 func (c *cell) style() int {
@@ -54,7 +54,7 @@ func rowNumber(open []byte, above int) (int, error) {
 		n = above + 1
 	}
 	if n < 1 || n > sheets.MaxRows {
-		return 0, damaged(fmt.Errorf("it has a row %d", n))
+		return 0, damagedError(fmt.Errorf("it has a row %d", n))
 	}
 	return n, nil
 }
@@ -65,7 +65,7 @@ func parseCells(cells []cell, row []byte, number int) ([]cell, error) {
 	for t, ok := xmledit.Next(row, 0); ok; t, ok = xmledit.Next(row, t.To) {
 		end, whole := xmledit.End(row, t)
 		if !whole {
-			return nil, damaged(xmledit.ErrSyntax)
+			return nil, damagedError(xmledit.ErrSyntax)
 		}
 		if t.Is("c") {
 			c := cell{column: column + 1, open: row[t.From:t.To], body: row[t.To:max(t.To, end.From)]}
@@ -102,11 +102,11 @@ func columnOf(place []byte) int {
 
 // takeFormula takes the formula out of the cell's body.
 func (c *cell) takeFormula(row int) {
-	open, inner, rest, ok := element(c.body, "f")
+	open, inner, rest, ok := cutElement(c.body, "f")
 	if !ok {
 		return
 	}
-	c.f, c.body = &calc{open: open, text: xmledit.Unescape(inner), kind: xmledit.Get(open, "t")}, rest
+	c.f, c.body = &cellFormula{open: open, text: xmledit.Unescape(inner), kind: xmledit.Get(open, "t")}, rest
 	if constant := formula.Constant(c.f.text); constant != "" && c.f.kind == "" {
 		kind, raw, p := "e", constant, xmledit.Prefix(c.open)
 		if constant[0] != '#' {
@@ -120,8 +120,8 @@ func (c *cell) takeFormula(row int) {
 	}
 }
 
-// element returns the parts of the first element with a name in a text, and the text without it.
-func element(text []byte, name string) (open, inner, rest []byte, ok bool) {
+// cutElement returns the parts of the first element with a name in a text, and the text without it.
+func cutElement(text []byte, name string) (open, inner, rest []byte, ok bool) {
 	t, ok := xmledit.Next(text, 0)
 	for ok {
 		end, whole := xmledit.End(text, t)
@@ -205,12 +205,12 @@ const (
 )
 
 // content returns what a cell holds.
-func (b *book) content(c *cell) content {
+func (b *document) content(c *cell) content {
 	kind := string(xmledit.Raw(c.open, "t"))
 	if kind == "inlineStr" && (c.f == nil || bytes.Contains(c.body, []byte("is>"))) {
 		return content{kind: kind, raw: richText(c.body), there: true}
 	}
-	if _, inner, _, ok := element(c.body, "v"); ok {
+	if _, inner, _, ok := cutElement(c.body, "v"); ok {
 		raw := xmledit.Unescape(inner)
 		none := b.zeroIsNone && raw == "0" && c.isFormula()
 		return content{kind: kind, raw: raw, there: !none && (raw != "" || kind == "str" || kind == "inlineStr")}
@@ -223,8 +223,8 @@ func (b *book) content(c *cell) content {
 	return content{}
 }
 
-// read returns a cell as tables are read from it.
-func (b *book) read(c *cell) (out sheets.Cell, err error) {
+// readCell returns a cell as tables are read from it.
+func (b *document) readCell(c *cell) (out sheets.Cell, err error) {
 	v := b.content(c)
 	if out.IsFormula = c.isFormula(); c.f != nil {
 		out.Formula = c.f.text
@@ -249,7 +249,7 @@ func (b *book) read(c *cell) (out sheets.Cell, err error) {
 	case v.kind == "d":
 		out.Text, out.IsText, out.IsMoment = strings.Replace(v.raw, "T", " ", 1), true, true
 	default:
-		out.Text, out.IsMoment, err = b.number(c, v.raw)
+		out.Text, out.IsMoment, err = b.readNumber(c, v.raw)
 		out.IsText = out.IsMoment
 	}
 	if !utf8.ValidString(out.Text) {
@@ -258,8 +258,8 @@ func (b *book) read(c *cell) (out sheets.Cell, err error) {
 	return out, err
 }
 
-// number returns what a cell holds whose XML has a number.
-func (b *book) number(c *cell, raw string) (text string, isMoment bool, err error) {
+// readNumber returns what a cell holds whose XML has a number.
+func (b *document) readNumber(c *cell, raw string) (text string, isMoment bool, err error) {
 	plain, err := sheets.Number(raw)
 	if err != nil {
 		return "", false, err
@@ -275,9 +275,9 @@ func (b *book) number(c *cell, raw string) (text string, isMoment bool, err erro
 	return plain, false, nil
 }
 
-// zeros returns what a sheet shows of a number that has zeros in front there, as postcodes have; else it is
-// empty.
-func (b *book) zeros(c *cell, read sheets.Cell) string {
+// zeroPadded returns what a sheet shows of a number that has zeros in front there, as postcodes have; else it
+// is empty.
+func (b *document) zeroPadded(c *cell, read sheets.Cell) string {
 	if read.IsText || read.IsEmpty {
 		return ""
 	}

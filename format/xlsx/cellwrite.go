@@ -17,7 +17,7 @@ import (
 const maxCellUnits = 32767 // of UTF-16
 
 // Check implements workbook.Book.
-func (*book) Check(tuple []byte, column string, enc []byte) error {
+func (*document) Check(tuple []byte, column string, enc []byte) error {
 	if len(enc) > maxCellUnits && len(utf16.Encode([]rune(string(value.AppendPlain(nil, enc))))) > maxCellUnits {
 		return format.Refuse(tuple, column, "text is longer than the %d characters of a cell", maxCellUnits)
 	}
@@ -27,7 +27,7 @@ func (*book) Check(tuple []byte, column string, enc []byte) error {
 // contentOf returns how a cell of a style holds a value, and the style that it has then. A number is written
 // as a number, and a text as a text, which is never a formula. With dates, a text in ISO 8601 is a date; else
 // only if the cell shows dates and is read as that very text.
-func (b *book) contentOf(enc []byte, style int, dates bool) (content, int) {
+func (b *document) contentOf(enc []byte, style int, dates bool) (content, int) {
 	shows := b.styleAt(style)
 	if number := sheets.AsNumber(enc); number != "" {
 		if shows.moment != noMoment {
@@ -77,8 +77,8 @@ func newCell(prefix string, column, style int) cell {
 	return cell{column: column, open: []byte("<" + prefix + `c r="" s="` + strconv.Itoa(style) + `"/>`)}
 }
 
-// put gives a cell without a formula a value. See contentOf.
-func (b *book) put(c *cell, enc []byte, dates bool) {
+// setCellValue gives a cell without a formula a value. See contentOf.
+func (b *document) setCellValue(c *cell, enc []byte, dates bool) {
 	v, style := b.contentOf(enc, c.style(), dates)
 	p := xmledit.Prefix(c.open)
 	switch *c = newCell(p, c.column, style); {
@@ -96,9 +96,9 @@ func (b *book) put(c *cell, enc []byte, dates bool) {
 	}
 }
 
-// remember takes the result out of a formula's cell, and has it read as something else until a spreadsheet
-// calculates it. Some spreadsheets show a result for good, and calculate only what has none.
-func (c *cell) remember(v content) {
+// invalidateResult takes the result out of a formula's cell, and has it read as something else until a
+// spreadsheet calculates it. Some spreadsheets show a result for good, and calculate only what has none.
+func (c *cell) invalidateResult(v content) {
 	c.open, c.body = xmledit.Without(c.open, "t", "vm"), nil
 	if !v.there {
 		return

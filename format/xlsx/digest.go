@@ -24,7 +24,7 @@ type digester struct {
 
 // digest returns the digests of a workbook from which the table's values have been taken.
 func (p *patch) digest(gap *sheets.Gap) sheets.Form {
-	d := &digester{patch: p, Digester: sheets.NewDigester(gap, &p.Patch), looks: p.book.looks()}
+	d := &digester{patch: p, Digester: sheets.NewDigester(gap, &p.Patch), looks: p.book.styleLooks()}
 	for _, r := range p.own.between(p.Last+1, sheets.MaxRows) {
 		if slices.ContainsFunc(p.own.peek(r), func(c cell) bool { return p.Within(c.column) && !c.isBlank() }) {
 			d.Below = r.number
@@ -34,11 +34,11 @@ func (p *patch) digest(gap *sheets.Gap) sheets.Form {
 
 	for _, g := range p.grids {
 		d.Gist("sheet", g.name, g.hidden)
-		d.cells(g)
-		d.around(g)
-		d.besides(g)
+		d.addOtherCells(g)
+		d.addSheetSettings(g)
+		d.addAttachments(g)
 	}
-	d.body()
+	d.addTableBody()
 	for e := range p.book.Tree(bookPart).All("definedName") {
 		if name := e.Get("name"); !strings.HasPrefix(name, "_xlnm") {
 			d.Gist("name", name, d.formula(e.Text(), "", 0))
@@ -56,8 +56,8 @@ func (p *patch) digest(gap *sheets.Gap) sheets.Form {
 	return d.Form(strings.TrimSpace(about.Find("Application").Text() + " " + about.Find("AppVersion").Text()))
 }
 
-// looks returns what each style looks like.
-func (b *book) looks() (all []sheets.Look) {
+// styleLooks returns what each style looks like.
+func (b *document) styleLooks() (all []sheets.Look) {
 	styles := b.Tree(stylesPart)
 	codes := map[string]string{}
 	for f := range styles.Find("numFmts").All("numFmt") {
@@ -68,10 +68,10 @@ func (b *book) looks() (all []sheets.Look) {
 		lists[name] = styles.Find(name + "s").Elements()
 	}
 	for _, xf := range styles.Find("cellXfs").Elements() {
-		look := sheets.Look{Numbers: cmp.Or(codes[xf.Get("numFmtId")], xf.Get("numFmtId")), Rest: visible(xf)}
+		look := sheets.Look{Numbers: cmp.Or(codes[xf.Get("numFmtId")], xf.Get("numFmtId")), Rest: visibleAttributes(xf)}
 		for _, name := range slices.Sorted(maps.Keys(lists)) {
 			if n := xf.Int(name + "Id"); n >= 0 && n < len(lists[name]) {
-				look.Rest += visible(lists[name][n])
+				look.Rest += visibleAttributes(lists[name][n])
 			}
 		}
 		all = append(all, look)
@@ -79,9 +79,9 @@ func (b *book) looks() (all []sheets.Look) {
 	return all
 }
 
-// visible returns what can be seen of a font, a fill, a border or an alignment. A program writes more of
-// them, and not the same each time.
-func visible(style *xmledit.Node) (text string) {
+// visibleAttributes returns what can be seen of a font, a fill, a border or an alignment. A program writes
+// more of them, and not the same each time.
+func visibleAttributes(style *xmledit.Node) (text string) {
 	for e := range style.All() {
 		if slices.Contains([]string{"charset", "family", "scheme", "protection"}, e.Name) {
 			continue
@@ -110,8 +110,8 @@ func (d *digester) formula(text, on string, row int) string {
 	return sheets.Alike(formula.Rewrite(text, func(r formula.Ref) string { return d.Ref(r, on, row) }))
 }
 
-// cells adds those that are not the table's.
-func (d *digester) cells(g *grid) {
+// addOtherCells adds those that are not the table's.
+func (d *digester) addOtherCells(g *grid) {
 	for _, r := range g.rows {
 		above := g != d.own || r.number <= d.Header
 		if above && isTrue(xmledit.Get(r.open, "customHeight")) {
@@ -121,7 +121,7 @@ func (d *digester) cells(g *grid) {
 			if !above && r.number <= d.Last && d.Within(c.column) {
 				continue
 			}
-			read, _ := d.book.read(&c) // a cell that is damaged stays as it is
+			read, _ := d.book.readCell(&c) // a cell that is damaged stays as it is
 			text, place := sheets.Typed(read, d.formula(read.Formula, g.name, 0)), d.Position(g.name, c.column, r.number)
 			if text != "" {
 				d.Gist(g.name, c.column, place, text)
@@ -138,8 +138,8 @@ func rounded(number string) float64 {
 	return math.Round(n)
 }
 
-// body adds the looks and formulas of the table's columns.
-func (d *digester) body() {
+// addTableBody adds the looks and formulas of the table's columns.
+func (d *digester) addTableBody() {
 	formulas, looks := sheets.Usual{}, sheets.Usual{}
 	for _, r := range d.own.between(d.Header+1, d.Last) {
 		mark, cells := d.Marks[r.number], d.own.peek(r)
@@ -160,8 +160,8 @@ func (d *digester) body() {
 	d.Columns(formulas, looks)
 }
 
-// around adds what stands around the rows of a sheet.
-func (d *digester) around(g *grid) {
+// addSheetSettings adds what stands around the rows of a sheet.
+func (d *digester) addSheetSettings(g *grid) {
 	areas := func(refs string) (named []string, top int) {
 		for text := range strings.FieldsSeq(refs) {
 			r, _ := formula.Parse(text)
@@ -207,15 +207,15 @@ func (d *digester) ruleLook(rule *xmledit.Node) string {
 	}
 	looks := d.book.Tree(stylesPart).Find("dxfs").Elements()
 	if n := rule.Int("dxfId"); n >= 0 && n < len(looks) {
-		return visible(looks[n])
+		return visibleAttributes(looks[n])
 	}
 	return ""
 }
 
-// besides adds the tables, notes and drawings of a sheet.
-func (d *digester) besides(g *grid) {
-	for _, table := range d.book.ownTables(g.sheet) {
-		t := describe(table)
+// addAttachments adds the tables, notes and drawings of a sheet.
+func (d *digester) addAttachments(g *grid) {
+	for _, table := range d.book.nativeTables(g.sheet) {
+		t := describeTable(table)
 		d.Look(g.name, t.Name, d.Area(t.Area, g.name), t.Totals, table.Find("tableStyleInfo").Get("name"))
 	}
 	for _, list := range d.book.linked(g.file, "comments") {

@@ -11,7 +11,7 @@ import (
 )
 
 // Strip implements workbook.Book.
-func (b *book) Strip(e *sheets.Edits, gap *sheets.Gap) (sheets.Form, error) {
+func (b *document) Strip(e *sheets.Edits, gap *sheets.Gap) (sheets.Form, error) {
 	p := b.newPatch(e)
 	p.dropLinks()
 	p.dropValues(gap)
@@ -39,8 +39,8 @@ func (p *patch) dropValues(gap *sheets.Gap) {
 		p.own.pack(r)
 	}
 	for _, g := range p.grids {
-		for _, c := range g.calculated() {
-			c.remember(content{})
+		for _, c := range g.calculatedCells() {
+			c.invalidateResult(content{})
 			g.changed = true
 		}
 	}
@@ -69,7 +69,7 @@ func (p *patch) dropLinks() {
 // dropFilters has the filters of the table's sheet show all rows.
 func (p *patch) dropFilters() {
 	filtered := false
-	for _, root := range append(p.book.ownTables(p.own.sheet), p.own.root) {
+	for _, root := range append(p.book.nativeTables(p.own.sheet), p.own.root) {
 		root.Remove(func(e *xmledit.Node, _ bool) bool {
 			filtered = filtered || e.Name == "filterColumn"
 			return e.Name == "filterColumn" || e.Name == "sortState"
@@ -139,7 +139,7 @@ func (p *patch) dropCopies() {
 		})
 	}
 	for _, name := range b.Names("docProps/thumbnail") {
-		b.leaveOut(name)
+		b.removePart(name)
 	}
-	b.leaveOut(chainPart)
+	b.removePart(chainPart)
 }

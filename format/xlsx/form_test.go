@@ -109,7 +109,7 @@ func TestFormHasNoValue(t *testing.T) {
 	form := formOf(t, out.Bytes())
 	z, err := zip.NewReader(bytes.NewReader(form.Data), int64(len(form.Data)))
 	must.Do(t, err)
-	for a := zipedit.New(z.File, damaged); len(z.File) > 0; z.File = z.File[1:] {
+	for a := zipedit.New(z.File, damagedError); len(z.File) > 0; z.File = z.File[1:] {
 		if text := string(a.Part(z.File[0].Name)); strings.Contains(text, "secret") || strings.Contains(text, "4711") {
 			t.Errorf("%s has a value: %s", z.File[0].Name, text)
 		}

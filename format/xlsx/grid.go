@@ -15,7 +15,7 @@ import (
 // grid is a sheet that may be changed. Each formula in it has its own text, also where the file shares one.
 type grid struct {
 	sheet
-	book    *book
+	book    *document
 	root    *xmledit.Node // all but the rows
 	before  []byte        // what root came to at first
 	data    *xmledit.Node // where the rows stand in it
@@ -34,11 +34,11 @@ type row struct {
 	placed int
 }
 
-// grid reads a sheet. It returns one without rows where that fails.
-func (b *book) grid(s sheet) *grid {
+// readGrid reads a sheet. It returns one without rows where that fails.
+func (b *document) readGrid(s sheet) *grid {
 	g := &grid{sheet: s, book: b}
 	if err := g.parse(b.Part(s.file)); err != nil {
-		b.Fail(damaged(fmt.Errorf("%s: %w", s.file, err)))
+		b.Fail(damagedError(fmt.Errorf("%s: %w", s.file, err)))
 		g.rows, g.data = nil, &xmledit.Node{}
 	}
 	return g
@@ -179,8 +179,8 @@ func (g *grid) cell(r *row, column, style int) *cell {
 	return &r.cells[i]
 }
 
-// calculated gives the cells that formulas calculate, with their rows.
-func (g *grid) calculated() iter.Seq2[*row, *cell] {
+// calculatedCells gives the cells that formulas calculate, with their rows.
+func (g *grid) calculatedCells() iter.Seq2[*row, *cell] {
 	return func(yield func(*row, *cell) bool) {
 		for _, r := range g.rows {
 			for i := range r.cells {
@@ -192,16 +192,16 @@ func (g *grid) calculated() iter.Seq2[*row, *cell] {
 	}
 }
 
-// share lets formulas share a text again where they did, and still are copies of the first.
-func (g *grid) share() {
+// shareFormulas lets formulas share a text again where they did, and still are copies of the first.
+func (g *grid) shareFormulas() {
 	type group struct {
-		first       *calc
+		first       *cellFormula
 		column, row int
 		area        formula.Ref
-		others      []*calc
+		others      []*cellFormula
 	}
 	groups := map[string]*group{}
-	for r, c := range g.calculated() {
+	for r, c := range g.calculatedCells() {
 		if c.f == nil || c.f.kind != "shared" {
 			continue
 		}
@@ -238,7 +238,7 @@ func (g *grid) store() {
 	if !g.changed && bytes.Equal(g.root.Append(nil), g.before) {
 		return
 	}
-	g.share()
+	g.shareFormulas()
 	var out, cells []byte
 	for _, r := range g.rows {
 		open := xmledit.Without(xmledit.Set(r.open, "r", strconv.Itoa(r.number)), "spans")

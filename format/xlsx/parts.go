@@ -26,7 +26,7 @@ type link struct {
 func linksOf(name string) string { return path.Join(path.Dir(name), "_rels", path.Base(name)+".rels") }
 
 // links returns the files that a file leads to.
-func (b *book) links(name string) (all []link) {
+func (b *document) links(name string) (all []link) {
 	for r := range b.Tree(linksOf(name)).All("Relationship") {
 		target, absolute := strings.CutPrefix(r.Get("Target"), "/")
 		if !absolute {
@@ -38,7 +38,7 @@ func (b *book) links(name string) (all []link) {
 }
 
 // linked returns the files of a kind that a file leads to.
-func (b *book) linked(name, kind string) (trees []*xmledit.Node) {
+func (b *document) linked(name, kind string) (trees []*xmledit.Node) {
 	for _, l := range b.links(name) {
 		if l.kind == kind && b.Tree(l.file) != nil {
 			trees = append(trees, b.Tree(l.file))
@@ -47,11 +47,12 @@ func (b *book) linked(name, kind string) (trees []*xmledit.Node) {
 	return trees
 }
 
-// enter names a new file of the folder xl in the workbook's lists, and returns the id of the link to it.
-func (b *book) enter(name, kind string) (id string) {
+// registerPart names a new file of the folder xl in the workbook's lists, and returns the id of the link to
+// it.
+func (b *document) registerPart(name, kind string) (id string) {
 	types, links := b.Tree(typesPart).Find("Types"), b.Tree(linksPart).Find("Relationships")
 	if types == nil || links == nil {
-		b.Fail(damaged(errors.New("a list of its files is missing")))
+		b.Fail(damagedError(errors.New("a list of its files is missing")))
 		return ""
 	}
 	id = "rId-" + strings.TrimSuffix(path.Base(name), ".xml")
@@ -60,8 +61,8 @@ func (b *book) enter(name, kind string) (id string) {
 	return id
 }
 
-// leaveOut takes a file out of the workbook, and out of its lists.
-func (b *book) leaveOut(name string) {
+// removePart takes a file out of the workbook, and out of its lists.
+func (b *document) removePart(name string) {
 	if b.File(name) == nil {
 		return
 	}

@@ -12,21 +12,21 @@ import (
 // patch carries out the edits of a table. All else of the workbook stays as it is, or follows the rows.
 type patch struct {
 	sheets.Patch
-	book    *book
+	book    *document
 	grids   []*grid
 	own     *grid // that has the table
 	pattern pattern
 }
 
 // Apply implements workbook.Book.
-func (b *book) Apply(e *sheets.Edits) (notes []string, err error) {
+func (b *document) Apply(e *sheets.Edits) (notes []string, err error) {
 	p := b.newPatch(e)
-	if err := p.checkRoom(); err != nil {
+	if err := p.checkCapacity(); err != nil {
 		return nil, err
 	}
 	p.planMove()
 	p.findPattern()
-	if p.spare(); p.Touched == nil && p.ownTable().Find("calculatedColumnFormula") != nil {
+	if p.chooseRetainedRows(); p.Touched == nil && p.nativeTable().Find("calculatedColumnFormula") != nil {
 		p.Touched = formula.Touched{}
 	}
 	if err := p.CheckLength(p.lastUsed()); err != nil {
@@ -34,23 +34,23 @@ func (b *book) Apply(e *sheets.Edits) (notes []string, err error) {
 	}
 
 	if !p.Move.IsNone() {
-		p.follow()
+		p.updateReferences()
 		p.moveRows()
 	}
 	p.setCells()
 	p.fitTables()
-	p.forget()
+	p.invalidateResults()
 	for _, g := range p.grids {
 		g.store()
 	}
 	return p.Notes, nil
 }
 
-func (b *book) newPatch(e *sheets.Edits) *patch {
+func (b *document) newPatch(e *sheets.Edits) *patch {
 	p := &patch{Patch: sheets.NewPatch(e, b.sheets[e.Sheet].name), book: b}
 	for _, s := range b.sheets {
-		g := b.grid(s)
-		for range g.calculated() {
+		g := b.readGrid(s)
+		for range g.calculatedCells() {
 			p.Touched = formula.Touched{}
 			break
 		}
@@ -80,15 +80,15 @@ func (p *patch) lastUsed() int {
 	return 0
 }
 
-// checkRoom refuses a new column where something stands already.
-func (p *patch) checkRoom() error {
+// checkCapacity refuses a new column where something stands already.
+func (p *patch) checkCapacity() error {
 	for column, name := range p.Renamed {
 		if column <= len(p.Names) && p.Names[column-1] != "" {
 			continue
 		}
 		for _, r := range p.own.between(p.Header, p.Last) {
 			for _, c := range p.own.peek(r) {
-				if read, _ := p.book.read(&c); c.column == column && (read.IsFormula || r.number > p.Header && read.Text != "") {
+				if read, _ := p.book.readCell(&c); c.column == column && (read.IsFormula || r.number > p.Header && read.Text != "") {
 					return sheets.NoRoom(name, column, r.number)
 				}
 			}
@@ -133,7 +133,7 @@ func (p *patch) moveRows() {
 	below := slices.Clone(g.rows[from:])
 	g.rows, g.changed = g.rows[:from], true
 	if m.Left > 0 {
-		below = p.leaveBeside(below)
+		below = p.splitOffTableCells(below)
 	}
 	var moved []*row
 	for _, r := range below {
@@ -145,11 +145,12 @@ func (p *patch) moveRows() {
 	for i := range m.Added {
 		moved = append(moved, p.newRow(first+i))
 	}
-	p.join(moved)
+	p.mergeRows(moved)
 }
 
-// leaveBeside leaves in the grid what stands beside the table in some rows, and returns rows of the rest.
-func (p *patch) leaveBeside(rows []*row) (inside []*row) {
+// splitOffTableCells leaves in the grid what stands beside the table in some rows, and returns rows of the
+// rest.
+func (p *patch) splitOffTableCells(rows []*row) (inside []*row) {
 	for _, r := range rows {
 		part := p.own.newRow(r.number)
 		part.cells = slices.DeleteFunc(slices.Clone(p.own.cells(r)), func(c cell) bool { return !p.Within(c.column) })
@@ -159,8 +160,8 @@ func (p *patch) leaveBeside(rows []*row) (inside []*row) {
 	return inside
 }
 
-// join puts rows into the grid, and their cells into the rows of the same numbers that it has.
-func (p *patch) join(rows []*row) {
+// mergeRows puts rows into the grid, and their cells into the rows of the same numbers that it has.
+func (p *patch) mergeRows(rows []*row) {
 	g := p.own
 	all := append(g.rows, rows...)
 	slices.SortStableFunc(all, func(a, b *row) int { return a.number - b.number })
@@ -179,7 +180,7 @@ func (p *patch) join(rows []*row) {
 // moveArrays gives arrays their new areas. The formula of one whose first row goes moves to the next.
 func (p *patch) moveArrays() {
 	m := &p.Move
-	for r, c := range p.own.calculated() {
+	for r, c := range p.own.calculatedCells() {
 		if c.f == nil || !c.f.isArray() || !m.Concerns(c.f.area, m.Sheet) {
 			continue
 		}
@@ -201,9 +202,9 @@ func (p *patch) setCells() {
 		c := p.own.cell(p.own.row(heir.f.area.Top.N), heir.column, heir.style())
 		v := p.book.content(c)
 		c.open, c.f, c.inArray = heir.open, heir.f, false
-		c.remember(v)
+		c.invalidateResult(v)
 	}
-	p.SetCells(p.rename, p.setRow)
+	p.SetCells(p.renameColumn, p.setRow)
 }
 
 // setRow gives cells of a row their values. No formula is overwritten.
@@ -216,14 +217,14 @@ func (p *patch) setRow(number int, values sheets.Values) {
 			continue
 		}
 		enc, dates := p.Written(column, values[column])
-		p.book.put(c, enc, dates)
+		p.book.setCellValue(c, enc, dates)
 		p.Touched.Add(p.own.name, column, number)
 	}
 	p.own.pack(r)
 }
 
-// rename writes the name of a column above it. A new one looks like its neighbour.
-func (p *patch) rename(column int) {
+// renameColumn writes the name of a column above it. A new one looks like its neighbour.
+func (p *patch) renameColumn(column int) {
 	// Some programs read no further than the sheet says that it reaches.
 	size := p.own.root.Find("dimension")
 	if area, ok := formula.Parse(size.Get("ref")); ok && area.Right.N < column {
@@ -241,6 +242,6 @@ func (p *patch) rename(column int) {
 	if c := p.own.cell(r, column, style); c.isFormula() {
 		p.Wishes = append(p.Wishes, sheets.Wish{Column: column, Row: p.Header, Enc: p.Heading(column)})
 	} else {
-		p.book.put(c, p.Heading(column), false)
+		p.book.setCellValue(c, p.Heading(column), false)
 	}
 }

@@ -25,11 +25,11 @@ func (Kind) Suffixes() []string { return []string{".xlsx", ".xlsm"} }
 func (Kind) Begins(head []byte) bool { return len(head) > 4 && string(head[:4]) == "PK\x03\x04" }
 
 // Open implements workbook.Kind.
-func (Kind) Open(in *io.SectionReader) (sheets.Book, error) { return openBook(in) }
+func (Kind) Open(in *io.SectionReader) (sheets.Book, error) { return openDocument(in) }
 
 // notesOnZeros names the columns of a sheet that has been read whose numbers have zeros in front on the sheet
 // alone.
-func (b *book) notesOnZeros(s sheet) (notes []string, err error) {
+func (b *document) notesOnZeros(s sheet) (notes []string, err error) {
 	if len(b.padded) == 0 {
 		return nil, nil
 	}
@@ -53,7 +53,7 @@ func (b *book) notesOnZeros(s sheet) (notes []string, err error) {
 }
 
 // rows calls fn for the rows of a sheet that have cells, until it wants no more.
-func (b *book) rows(s sheet, fn sheets.Row) error {
+func (b *document) rows(s sheet, fn sheets.Row) error {
 	var (
 		number int
 		parsed []cell
@@ -72,7 +72,7 @@ func (b *book) rows(s sheet, fn sheets.Row) error {
 		cells = cells[:0]
 		for i := range parsed {
 			c := &parsed[i]
-			read, err := b.read(c)
+			read, err := b.readCell(c)
 			if err != nil {
 				return false, &format.Error{Line: number, Column: c.column, Err: format.Because(format.ErrSyntax, "%v", err)}
 			}
@@ -83,7 +83,7 @@ func (b *book) rows(s sheet, fn sheets.Row) error {
 				cells = append(cells, sheets.Empty())
 			}
 			cells = append(cells, read)
-			if shown := b.zeros(c, read); shown != "" && b.padded[c.column-1] == "" {
+			if shown := b.zeroPadded(c, read); shown != "" && b.padded[c.column-1] == "" {
 				b.padded[c.column-1] = shown
 			}
 		}

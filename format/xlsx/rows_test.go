@@ -61,7 +61,7 @@ func sheetXML(rows, around string) string {
 
 func (s sample) file(t *testing.T) []byte {
 	t.Helper()
-	b := Kind{}.New().(*book)
+	b := Kind{}.New().(*document)
 	links := `<Relationship Id="t" Type="/table" Target="../tables/table1.xml"/><Relationship Id="d" Type="/drawing" Target="../drawings/d.xml"/>`
 	for name, text := range map[string]string{
 		bookPart:                         `<workbook><sheets><sheet name="sales" r:id="a"/><sheet name="sums" r:id="b"/></sheets>` + s.top + `</workbook>`,
@@ -85,12 +85,12 @@ func shown(t *testing.T, file []byte, sheet int) string {
 	t.Helper()
 	b, err := openBytes(file)
 	must.Do(t, err)
-	g := b.grid(b.sheets[sheet])
+	g := b.readGrid(b.sheets[sheet])
 	var lines []string
 	for _, r := range g.rows {
 		var cells []string
 		for _, c := range g.peek(r) {
-			read, err := b.read(&c)
+			read, err := b.readCell(&c)
 			must.Do(t, err)
 			text, mark := read.Text, map[bool]string{false: ">", true: "~"}[b.content(&c).remembered]
 			if read.IsText && !read.IsMoment && value.IsDecimal([]byte(text)) {

@@ -10,21 +10,22 @@ import (
 )
 
 // A formula's cell holds what it came to when a spreadsheet last saved the workbook. That is taken out where
-// a cell has changed which the formula reads: see remember.
+// a cell has changed which the formula reads: see invalidateResult.
 
-// forget takes out the results of formulas that read cells which are touched, and of those that read these.
-func (p *patch) forget() {
+// invalidateResults takes out the results of formulas that read cells which are touched, and of those that
+// read these.
+func (p *patch) invalidateResults() {
 	all := p.dependents()
 	if len(all) > 0 {
-		p.book.calculate()
+		p.book.forceRecalculation()
 	}
-	p.book.leaveOut(chainPart)
+	p.book.removePart(chainPart)
 	p.Touched.Spread(all)
-	p.grant()
+	p.assumeResults()
 	for _, g := range p.grids {
-		for r, c := range g.calculated() {
+		for r, c := range g.calculatedCells() {
 			if v := p.book.content(c); p.Touched.Has(g.name, c.column, r.number) && !v.remembered && len(c.body) > 0 {
-				c.remember(v)
+				c.invalidateResult(v)
 				g.changed = true
 			}
 		}
@@ -35,7 +36,7 @@ func (p *patch) forget() {
 func (p *patch) dependents() (all []*formula.Dependent) {
 	names := p.names()
 	for _, g := range p.grids {
-		for r, c := range g.calculated() {
+		for r, c := range g.calculatedCells() {
 			if c.f == nil {
 				continue
 			}
@@ -72,8 +73,8 @@ func (p *patch) names() map[string]formula.Ref {
 		seen[name] = true // sheets may have names of their own that are alike
 	}
 	for _, g := range p.grids {
-		for _, table := range p.book.ownTables(g.sheet) {
-			t := describe(table)
+		for _, table := range p.book.nativeTables(g.sheet) {
+			t := describeTable(table)
 			t.Area.Sheet = g.name
 			names[strings.ToLower(t.Name)] = t.Area
 		}
@@ -81,27 +82,27 @@ func (p *patch) names() map[string]formula.Ref {
 	return names
 }
 
-// grant has formulas without a valid result read as the table's values. It names those that are not changed
-// by what they read: there the table has a value that the formula will not come to.
-func (p *patch) grant() {
+// assumeResults has formulas without a valid result read as the table's values. It names those that are not
+// changed by what they read: there the table has a value that the formula will not come to.
+func (p *patch) assumeResults() {
 	var kept sheets.Kept
 	for _, w := range p.Wishes {
 		c := p.own.cell(p.own.row(w.Row), w.Column, 0)
-		read, _ := p.book.read(c) // a result that is damaged is not the table's
+		read, _ := p.book.readCell(c) // a result that is damaged is not the table's
 		v, stale := p.book.content(c), p.Touched.Has(p.own.name, w.Column, w.Row)
 		valid := v.there && !v.remembered && !stale
 		if !stale {
 			kept.Add(p.ColumnName(w.Column), formula.Cell(w.Column, w.Row), read, valid, w.Enc)
 		}
 		if !valid {
-			c.remember(p.book.remembered(w.Enc, c.style()))
+			c.invalidateResult(p.book.assumedResult(w.Enc, c.style()))
 		}
 	}
 	p.Notes = append(p.Notes, kept.Notes()...)
 }
 
-// remembered returns how a formula's cell of a style is read as a value.
-func (b *book) remembered(enc []byte, style int) content {
+// assumedResult returns how a formula's cell of a style is read as a value.
+func (b *document) assumedResult(enc []byte, style int) content {
 	switch plain := string(value.AppendPlain(nil, enc)); {
 	case sheets.IsNothing(enc):
 		return content{there: true}
@@ -119,8 +120,8 @@ func (b *book) remembered(enc []byte, style int) content {
 	}
 }
 
-// calculate has spreadsheets calculate all formulas when they open the workbook.
-func (b *book) calculate() {
+// forceRecalculation has spreadsheets calculate all formulas when they open the workbook.
+func (b *document) forceRecalculation() {
 	top := b.Tree(bookPart).Find("workbook")
 	settings := top.Find("calcPr")
 	if settings == nil && top != nil {

@@ -13,11 +13,11 @@ import (
 	"aergo/table/value"
 )
 
-// moment is what the numbers of a style say of time.
-type moment uint8
+// timeFormat is what the numbers of a style say of time.
+type timeFormat uint8
 
 const (
-	noMoment moment = iota
+	noMoment timeFormat = iota
 	date
 	dateAndTime
 	duration
@@ -25,12 +25,12 @@ const (
 
 // style is what a style of cells says of their numbers.
 type style struct {
-	moment   moment
+	moment   timeFormat
 	fraction bool // it shows parts of seconds
 	digits   int  // how many its numbers have at least
 }
 
-func (b *book) styleAt(n int) style {
+func (b *document) styleAt(n int) style {
 	if n < 0 || n >= len(b.styles) {
 		return style{}
 	}
@@ -38,7 +38,7 @@ func (b *book) styleAt(n int) style {
 }
 
 // readStyles finds the styles whose numbers are dates.
-func (b *book) readStyles() {
+func (b *document) readStyles() {
 	formats := map[int]style{}
 	for _, known := range [][2]int{{14, 22}, {27, 36}, {45, 45}, {50, 58}} {
 		for id := known[0]; id <= known[1]; id++ {
@@ -58,7 +58,7 @@ func (b *book) readStyles() {
 
 // styleOf reads a number format.
 func styleOf(code string) style {
-	s := style{moment: momentOf(code)}
+	s := style{moment: parseTimeFormat(code)}
 	s.fraction = s.moment != noMoment && strings.Contains(strings.ToLower(code), "s.0")
 	if strings.HasPrefix(code, "[$-") { // of a language
 		code = code[strings.IndexByte(code, ']')+1:]
@@ -69,8 +69,8 @@ func styleOf(code string) style {
 	return s
 }
 
-// momentOf reads a number format, such as yyyy-mm-dd or [h]:mm.
-func momentOf(code string) moment {
+// parseTimeFormat reads a number format, such as yyyy-mm-dd or [h]:mm.
+func parseTimeFormat(code string) timeFormat {
 	code, _, _ = strings.Cut(strings.ToLower(code), ";")
 	for i := 0; i < len(code); i++ {
 		switch c := code[i]; c {
@@ -116,8 +116,8 @@ func formatOf(m sheets.Moment) string {
 	return `yyyy\-mm\-dd\ ` + clock
 }
 
-// styleWish is a style with another number format; an empty one is General.
-type styleWish struct {
+// styleVariant is a style with another number format; an empty one is General.
+type styleVariant struct {
 	like int
 	code string
 }
@@ -127,19 +127,19 @@ const firstOwnFormat = 164
 
 // styleWith returns a style that looks like another, and has a number format. It adds one where there is
 // none.
-func (b *book) styleWith(like int, code string) int {
-	if n, ok := b.made[styleWish{like, code}]; ok {
+func (b *document) styleWith(like int, code string) int {
+	if n, ok := b.made[styleVariant{like, code}]; ok {
 		return n
 	}
 	if b.Tree(stylesPart) == nil {
 		b.Put(stylesPart, []byte(plainStyles))
-		b.enter(stylesPart, "styles")
+		b.registerPart(stylesPart, "styles")
 	}
 	sheet := b.Tree(stylesPart).Find("styleSheet")
 	xfs := sheet.Find("cellXfs")
 	all := xfs.Elements()
 	if len(all) == 0 {
-		b.Fail(damaged(fmt.Errorf("%s has no styles of cells", stylesPart)))
+		b.Fail(damagedError(fmt.Errorf("%s has no styles of cells", stylesPart)))
 		return 0
 	}
 
@@ -156,9 +156,9 @@ func (b *book) styleWith(like int, code string) int {
 		b.readStyles()
 	}
 	if b.made == nil {
-		b.made = map[styleWish]int{}
+		b.made = map[styleVariant]int{}
 	}
-	b.made[styleWish{like, code}] = n
+	b.made[styleVariant{like, code}] = n
 	return n
 }
 
@@ -204,7 +204,7 @@ const (
 )
 
 // endOfDays is the first day that the workbook's calendar does not have.
-func (b *book) endOfDays() float64 {
+func (b *document) endOfDays() float64 {
 	if b.is1904 {
 		return daysTo10000 - daysTo1904
 	}
@@ -213,7 +213,7 @@ func (b *book) endOfDays() float64 {
 
 // momentText returns days since the beginning of the workbook's calendar as ISO text, with a space before the
 // time.
-func (b *book) momentText(days float64, s style) string {
+func (b *document) momentText(days float64, s style) string {
 	milli := int64(math.Round(days * milliPerDay))
 	if !s.fraction {
 		milli = int64(math.Round(days*milliPerDay/1000)) * 1000
@@ -236,7 +236,7 @@ func (b *book) momentText(days float64, s style) string {
 
 // daysOf returns what a cell holds that shows a moment, and false if the workbook's calendar does not have
 // it.
-func (b *book) daysOf(m sheets.Moment) (float64, bool) {
+func (b *document) daysOf(m sheets.Moment) (float64, bool) {
 	milli := m.At.UnixMilli()
 	if m.Type == value.TypeTime {
 		return float64(milli) / milliPerDay, true

@@ -11,11 +11,11 @@ import (
 	"aergo/table/value"
 )
 
-// ownTable returns the element that describes the spreadsheet's own table in which the rows stand, nil if
+// nativeTable returns the element that describes the spreadsheet's own table in which the rows stand, nil if
 // there is none.
-func (p *patch) ownTable() *xmledit.Node {
-	for _, t := range p.book.ownTables(p.own.sheet) {
-		if p.Own != nil && describe(t).Name == p.Own.Name {
+func (p *patch) nativeTable() *xmledit.Node {
+	for _, t := range p.book.nativeTables(p.own.sheet) {
+		if p.Own != nil && describeTable(t).Name == p.Own.Name {
 			return t
 		}
 	}
@@ -25,8 +25,8 @@ func (p *patch) ownTable() *xmledit.Node {
 // fitTables has the spreadsheet's own tables end where their rows do, and call their columns as the cells
 // above them do: else Excel takes the workbook for damaged.
 func (p *patch) fitTables() {
-	own := p.ownTable()
-	for _, table := range p.book.ownTables(p.own.sheet) {
+	own := p.nativeTable()
+	for _, table := range p.book.nativeTables(p.own.sheet) {
 		if !p.Move.IsNone() {
 			p.moveTable(table, table == own)
 		}
@@ -45,7 +45,7 @@ func (p *patch) fitTables() {
 }
 
 func (p *patch) moveTable(table *xmledit.Node, isOwn bool) {
-	t := describe(table)
+	t := describeTable(table)
 	area := p.Move.Area(t.Area, true)
 	if isOwn && !t.Totals {
 		area.Bottom.N = max(area.Bottom.N, p.Move.NewLast())
@@ -57,7 +57,7 @@ func (p *patch) moveTable(table *xmledit.Node, isOwn bool) {
 		table.Raw = xmledit.Without(table.Raw, "insertRow") // which says that it is empty
 	}
 	for e := range table.All("autoFilter", "sortState", "sortCondition") {
-		p.fit(e)
+		p.fitArea(e)
 	}
 	for e := range table.All("calculatedColumnFormula") {
 		e.SetText(formula.Rewrite(e.Text(), func(r formula.Ref) string {
@@ -69,13 +69,13 @@ func (p *patch) moveTable(table *xmledit.Node, isOwn bool) {
 // nameColumn gives a column of the table its new name, and records that in names under the old one. A column
 // just to the right of the table joins it.
 func (p *patch) nameColumn(table *xmledit.Node, column int, names map[string]string) {
-	area, list := describe(table).Area, table.Find("tableColumns")
+	area, list := describeTable(table).Area, table.Find("tableColumns")
 	columns, name := list.Elements(), p.Renamed[column]
 	switch i := column - area.Left.N; {
 	case i >= 0 && i < len(columns):
 		if name == "" { // it needs a name of its own, and one of spaces is read as none
 			name = strings.Repeat(" ", i+1)
-			p.book.put(p.own.cell(p.own.row(p.Header), column, 0), value.AppendText(nil, name), false)
+			p.book.setCellValue(p.own.cell(p.own.row(p.Header), column, 0), value.AppendText(nil, name), false)
 		}
 		names[unescape(columns[i].Get("name"))] = name
 		columns[i].Set("name", columnName(name))
@@ -99,7 +99,7 @@ func columnName(name string) string { return strings.ReplaceAll(escape(name), "\
 
 // renameInFormulas renames the table's columns in all formulas. names maps old names to new ones.
 func (p *patch) renameInFormulas(names map[string]string) {
-	rename := func(text string, at site) string {
+	rename := func(text string, at formulaLocation) string {
 		inside := at.sheet == p.own.name && p.Own.Area.HasColumn(at.column)
 		return formula.RenameColumns(text, p.Own.Name, inside, names)
 	}
@@ -109,12 +109,12 @@ func (p *patch) renameInFormulas(names map[string]string) {
 	p.Move = move
 
 	for e := range p.own.root.All(ruleTexts()...) {
-		e.SetText(rename(e.Text(), site{}))
+		e.SetText(rename(e.Text(), formulaLocation{}))
 	}
 	for _, g := range p.grids {
-		for _, table := range p.book.ownTables(g.sheet) {
+		for _, table := range p.book.nativeTables(g.sheet) {
 			for e := range table.All("calculatedColumnFormula") {
-				e.SetText(rename(e.Text(), site{sheet: g.name, column: describe(table).Area.Left.N}))
+				e.SetText(rename(e.Text(), formulaLocation{sheet: g.name, column: describeTable(table).Area.Left.N}))
 			}
 		}
 	}

@@ -28,7 +28,7 @@ const (
 
 // New implements workbook.Kind.
 func (Kind) New() sheets.Book {
-	b := &book{Archive: zipedit.New(nil, damaged)}
+	b := &document{Archive: zipedit.New(nil, damagedError)}
 	for name, text := range map[string]string{
 		typesPart: `<Types xmlns="` + packSpace + `content-types">` +
 			`<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>` +
@@ -44,8 +44,8 @@ func (Kind) New() sheets.Book {
 	return b
 }
 
-// enterSheet adds a sheet to the workbook's lists, and returns the name of its file.
-func (b *book) enterSheet(name string) (file string, err error) {
+// registerSheet adds a sheet to the workbook's lists, and returns the name of its file.
+func (b *document) registerSheet(name string) (file string, err error) {
 	if name == "" || strings.ContainsAny(name, `:\/?*[]`) || strings.HasPrefix(name, "'") || strings.HasSuffix(name, "'") {
 		return "", format.Because(format.ErrSheet, "no sheet can be called %q: name another with --sheet", name)
 	}
@@ -54,20 +54,20 @@ func (b *book) enterSheet(name string) (file string, err error) {
 	}
 	list := b.Tree(bookPart).Find("sheets")
 	if list == nil {
-		return "", damaged(errors.New("it has no list of sheets"))
+		return "", damagedError(errors.New("it has no list of sheets"))
 	}
 	id := 1
 	for s := range list.All("sheet") {
 		id = max(id, s.Int("sheetId")+1)
 	}
-	link := b.enter(file, "worksheet")
+	link := b.registerPart(file, "worksheet")
 	list.Add(list.New("sheet", "xmlns:r", linkSpace, "name", escape(name), "sheetId", strconv.Itoa(id), "r:id", link))
 	return file, nil
 }
 
 // AddSheet implements workbook.Book.
-func (b *book) AddSheet(w *sheets.Writer, name string, columns []format.Column) (file string, err error) {
-	if file, err = b.enterSheet(name); err != nil {
+func (b *document) AddSheet(w *sheets.Writer, name string, columns []format.Column) (file string, err error) {
+	if file, err = b.registerSheet(name); err != nil {
 		return "", err
 	}
 
@@ -83,7 +83,7 @@ func (b *book) AddSheet(w *sheets.Writer, name string, columns []format.Column) 
 				return text, err
 			}
 			c := cell{column: i + 1, open: []byte("<c/>")}
-			b.put(&c, enc, tuple != nil && columns[i].Type.IsDate())
+			b.setCellValue(&c, enc, tuple != nil && columns[i].Type.IsDate())
 			text = c.appendTo(text, number)
 		}
 		return append(text, "</row>"...), nil
@@ -93,7 +93,7 @@ func (b *book) AddSheet(w *sheets.Writer, name string, columns []format.Column) 
 
 // prepareDates adds the styles that dates need, which are written before the rows. It returns the widths of
 // their columns: a spreadsheet shows ### for a date that does not fit.
-func (b *book) prepareDates(columns []format.Column) (widths string) {
+func (b *document) prepareDates(columns []format.Column) (widths string) {
 	for i, c := range columns {
 		if !c.Type.IsDate() {
 			continue

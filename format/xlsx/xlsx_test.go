@@ -20,8 +20,8 @@ import (
 
 var workbooks = sheets.Format{Kind: Kind{}}
 
-func openBytes(file []byte) (*book, error) {
-	return openBook(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
+func openBytes(file []byte) (*document, error) {
+	return openDocument(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
 }
 
 // workbook has a sheet of notes, and one with a title, a table with a formula in each row, and totals.
@@ -118,7 +118,7 @@ func TestWorkbookStaysWhatItIs(t *testing.T) {
 }
 
 func TestNumbersOfSheets(t *testing.T) {
-	b := &book{styles: []style{{}, {moment: date}, {moment: dateAndTime}, {moment: duration}}}
+	b := &document{styles: []style{{}, {moment: date}, {moment: dateAndTime}, {moment: duration}}}
 	for _, c := range []struct {
 		raw   string
 		style int
@@ -128,7 +128,7 @@ func TestNumbersOfSheets(t *testing.T) {
 		{"45294", 1, "2024-01-03"}, {"45294.5", 2, "2024-01-03 12:00:00"}, {"45294", 2, "2024-01-03 00:00:00"}, {"0.75", 2, "18:00:00"}, {"1.5", 3, "36:00:00"},
 		{"1", 1, "1900-01-01"}, {"61", 1, "1900-03-01"}, {"2958465", 1, "9999-12-31"},
 	} {
-		got, err := b.read(&cell{open: fmt.Appendf(nil, `<c s="%d">`, c.style), body: []byte("<v>" + c.raw + "</v>")})
+		got, err := b.readCell(&cell{open: fmt.Appendf(nil, `<c s="%d">`, c.style), body: []byte("<v>" + c.raw + "</v>")})
 		if err != nil || got.Text != c.want {
 			t.Errorf("%s in style %d is %q, want %q: %v", c.raw, c.style, got.Text, c.want, err)
 		}
@@ -137,10 +137,10 @@ func TestNumbersOfSheets(t *testing.T) {
 	if got := b.momentText(43832, style{moment: date}); got != "2024-01-03" {
 		t.Error(got)
 	}
-	for code, want := range map[string]moment{
+	for code, want := range map[string]timeFormat{
 		"General": noMoment, "0.00": noMoment, `"day" 0`: noMoment, "#,##0 [$€-407]": noMoment, "yyyy-mm-dd": date, "[h]:mm": duration, "[Red]d.m.yy h:mm": dateAndTime, `0\d`: noMoment,
 	} {
-		if got := momentOf(code); got != want {
+		if got := parseTimeFormat(code); got != want {
 			t.Errorf("%s is %d, want %d", code, got, want)
 		}
 	}
@@ -178,7 +178,7 @@ func TestFormulasForgetWhatChanges(t *testing.T) {
 		f.SetCellFormula("sums", "A1", "SUM(Sheet1!C2:C4)"), f.SetCellFormula("sums", "A2", "Sheet1!B2"), f.SetCellFormula("sums", "A3", "total+1")))
 	var book bytes.Buffer
 	must.Do(t, errors.Join(f.Write(&book), f.Close()))
-	b, err := openBook(io.NewSectionReader(bytes.NewReader(book.Bytes()), 0, int64(book.Len())))
+	b, err := openDocument(io.NewSectionReader(bytes.NewReader(book.Bytes()), 0, int64(book.Len())))
 	must.Do(t, err)
 	for _, s := range b.sheets { // as a spreadsheet saves it
 		b.Put(s.file, regexp.MustCompile(`</f>(<v></v>|<v/>|)</c>`).ReplaceAll(b.Part(s.file), []byte("</f><v>-8</v></c>")))

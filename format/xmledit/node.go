@@ -70,7 +70,7 @@ func (n *Node) Append(dst []byte) []byte {
 	if n.Name == "" {
 		return dst
 	}
-	return append(append(append(dst, "</"...), qualified(n.Raw)...), '>')
+	return append(append(append(dst, "</"...), qualifiedName(n.Raw)...), '>')
 }
 
 // All gives the elements below the node that have one of the names, or any if none is given, in the
@@ -167,8 +167,8 @@ func (n *Node) Add(child *Node) {
 	n.recount()
 }
 
-// Remove takes out the elements below the node for which fn is true. It asks about children before
-// their parents, says whether they have lost their last element, and corrects the attribute count.
+// Remove takes out the elements below the node for which fn is true. It asks about children before their
+// parents, reports whether they have lost their last element, and corrects the attribute count.
 func (n *Node) Remove(fn func(e *Node, emptied bool) bool) { n.remove(fn) }
 
 func (n *Node) remove(fn func(*Node, bool) bool) (emptied bool) {

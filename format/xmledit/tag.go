@@ -1,8 +1,8 @@
-// Package xmledit reads and changes the XML of other programs, and leaves as it is what it is not asked to
-// change.
+// Package xmledit reads and edits XML that other programs wrote, and preserves everything that it is not
+// asked to change.
 //
-// Names are compared without their prefixes. The package refuses to resolve namespaces and entities other
-// than those of XML itself, and to validate.
+// Names are compared without their prefixes. It does not validate, resolve namespaces, or expand entities
+// other than the predefined ones.
 package xmledit
 
 import (
@@ -21,10 +21,10 @@ type Tag struct {
 	Ends, Empty bool // it is </name>, or <name/>
 }
 
-// Is says whether the tag has a name.
+// Is reports whether the tag has a name.
 func (t Tag) Is(name string) bool { return string(t.Name) == name }
 
-// Opens says whether the tag begins an element with a name.
+// Opens reports whether the tag begins an element with a name.
 func (t Tag) Opens(name string) bool { return !t.Ends && t.Is(name) }
 
 // Depth returns how many more elements are open behind the tag than before it.
@@ -122,12 +122,12 @@ func End(text []byte, open Tag) (Tag, bool) {
 
 // Prefix returns the prefix of a tag's name with its colon, empty if it has none.
 func Prefix(tag []byte) string {
-	name := qualified(tag)
+	name := qualifiedName(tag)
 	return string(name[:bytes.IndexByte(name, ':')+1])
 }
 
-// qualified returns the name in an opening tag, with its prefix.
-func qualified(tag []byte) []byte {
+// qualifiedName returns the name in an opening tag, with its prefix.
+func qualifiedName(tag []byte) []byte {
 	return tag[1 : 1+bytes.IndexAny(tag[1:], " \t\r\n/>")]
 }
 
@@ -161,8 +161,8 @@ func attributes(tag []byte) iter.Seq[attribute] {
 	}
 }
 
-// find returns the attribute with a name. A name without a prefix stands for all prefixes.
-func find(tag []byte, name string) (attribute, bool) {
+// findAttribute returns the attribute with a name. A name without a prefix stands for all prefixes.
+func findAttribute(tag []byte, name string) (attribute, bool) {
 	for a := range attributes(tag) {
 		n := len(a.name) - len(name)
 		if n >= 0 && string(a.name[n:]) == name && (n == 0 || a.name[n-1] == ':' && string(a.name[:n]) != "xmlns:") {
@@ -174,7 +174,7 @@ func find(tag []byte, name string) (attribute, bool) {
 
 // Raw returns the value of an attribute as it stands in a tag, nil if there is none.
 func Raw(tag []byte, name string) []byte {
-	if a, ok := find(tag, name); ok {
+	if a, ok := findAttribute(tag, name); ok {
 		return tag[a.value:a.to]
 	}
 	return nil
@@ -185,7 +185,7 @@ func Get(tag []byte, name string) string { return Unescape(Raw(tag, name)) }
 
 // Set returns a copy of a tag in which an attribute has a value.
 func Set(tag []byte, name, value string) []byte {
-	if a, ok := find(tag, name); ok {
+	if a, ok := findAttribute(tag, name); ok {
 		return slices.Concat(tag[:a.value], Escape(nil, value), tag[a.to:])
 	}
 	end := len(tag) - 1
@@ -198,7 +198,7 @@ func Set(tag []byte, name, value string) []byte {
 // Without returns a tag without some attributes. It does not change tag.
 func Without(tag []byte, names ...string) []byte {
 	for _, name := range names {
-		if a, ok := find(tag, name); ok {
+		if a, ok := findAttribute(tag, name); ok {
 			tag = slices.Concat(tag[:a.from], tag[a.to+1:])
 		}
 	}
@@ -215,7 +215,7 @@ func AppendElement(dst, open []byte, inner ...[]byte) []byte {
 	for _, part := range inner {
 		dst = append(dst, part...)
 	}
-	return append(append(append(dst, "</"...), qualified(open)...), '>')
+	return append(append(append(dst, "</"...), qualifiedName(open)...), '>')
 }
 
 // Escape appends a text as it may stand in an element or an attribute.
@@ -259,7 +259,7 @@ func Unescape(raw []byte) string {
 			}
 		case '&':
 			var r rune
-			r, n = entity(raw)
+			r, n = decodeEntity(raw)
 			text.WriteRune(r)
 		default:
 			text.WriteByte(raw[0])
@@ -272,8 +272,9 @@ func Unescape(raw []byte) string {
 // maxEntityBytes is longer than any reference to a character.
 const maxEntityBytes = 16
 
-// entity returns the character that a text begins with, and its length there. An ampersand alone is itself.
-func entity(raw []byte) (rune, int) {
+// decodeEntity returns the character that a text begins with, and its length there. An ampersand alone is
+// itself.
+func decodeEntity(raw []byte) (rune, int) {
 	name, _, ok := strings.Cut(string(raw[1:min(len(raw), maxEntityBytes)]), ";")
 	if i := slices.Index([]string{"amp", "lt", "gt", "quot", "apos"}, name); ok && i >= 0 {
 		return rune(`&<>"'`[i]), len(name) + 2

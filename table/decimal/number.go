@@ -1,7 +1,7 @@
-// Package decimal computes with decimal numbers of any length. Only non-terminating quotients are rounded,
-// unless Round is called.
+// Package decimal implements arithmetic on decimal numbers of arbitrary precision. Results are exact, except
+// for those of Round and for quotients with too many digits: see Number.Quo.
 //
-// It knows neither SQL nor how values are stored.
+// It does not define how numbers are stored; package value does.
 package decimal
 
 import (
@@ -33,7 +33,7 @@ var powers = [...]int64{
 	1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18,
 }
 
-func power(n int) *big.Int {
+func powerOfTen(n int) *big.Int {
 	if n < len(powers) {
 		return big.NewInt(powers[n])
 	}
@@ -48,8 +48,8 @@ func Int(n int64) Number {
 	return Number{large: big.NewInt(n)}
 }
 
-// of returns coefficient / 10^scale. It keeps the coefficient.
-func of(coefficient *big.Int, scale int) Number {
+// newNumber returns coefficient / 10^scale. It keeps the coefficient.
+func newNumber(coefficient *big.Int, scale int) Number {
 	if coefficient.IsInt64() {
 		if n := coefficient.Int64(); n > -smallLimit && n < smallLimit {
 			return Number{small: n, scale: scale}
@@ -83,7 +83,7 @@ func Parse(s []byte) (Number, bool) {
 	}
 	if len(digits) > smallDigits {
 		large, ok := new(big.Int).SetString(strings.Replace(string(s), ".", "", 1), 10)
-		return of(large, scale), ok
+		return newNumber(large, scale), ok
 	}
 	if len(digits) < len(s) {
 		n = -n
@@ -91,8 +91,8 @@ func Parse(s []byte) (Number, bool) {
 	return Number{small: n, scale: scale}, true
 }
 
-// Read reads a number as people write it: Parse, and with a plus, zeros in front, an exponent or spaces
-// around.
+// ParseLenient reads a number as people write it: Parse, and with a plus, zeros in front, an exponent or
+// spaces around.
 func Read(s []byte) (Number, bool) {
 	if n, ok := Parse(s); ok {
 		return n, true
@@ -116,10 +116,10 @@ func Read(s []byte) (Number, bool) {
 	}
 	scale := len(fraction) - exponent
 	if scale < 0 {
-		coefficient.Mul(coefficient, power(-scale))
+		coefficient.Mul(coefficient, powerOfTen(-scale))
 		scale = 0
 	}
-	return of(coefficient, scale), true
+	return newNumber(coefficient, scale), true
 }
 
 // Compare orders texts: numbers by their amount, then all others by their bytes.
@@ -137,7 +137,7 @@ func Compare(a, b []byte) int {
 	return bytes.Compare(a, b)
 }
 
-// IsTooLong says whether a result has more digits than a number may have.
+// IsTooLong reports whether a result has more digits than a number may have.
 func (a Number) IsTooLong() bool {
 	return a.scale > MaxDigits || a.large != nil && a.large.BitLen() > maxBits
 }
@@ -177,7 +177,7 @@ func align(a, b Number) (Number, Number) {
 	case a.large == nil && d < smallDigits && a.small > -smallLimit/powers[d] && a.small < smallLimit/powers[d]:
 		a = Number{small: a.small * powers[d], scale: b.scale}
 	default:
-		a = Number{large: new(big.Int).Mul(a.Coefficient(), power(d)), scale: b.scale}
+		a = Number{large: new(big.Int).Mul(a.Coefficient(), powerOfTen(d)), scale: b.scale}
 	}
 	return a, b
 }
@@ -216,7 +216,7 @@ func (a Number) Add(b Number) Number {
 			return Number{small: n, scale: a.scale}
 		}
 	}
-	return of(new(big.Int).Add(a.Coefficient(), b.Coefficient()), a.scale)
+	return newNumber(new(big.Int).Add(a.Coefficient(), b.Coefficient()), a.scale)
 }
 
 // Sub returns a - b.
@@ -228,15 +228,15 @@ func (a Number) Mul(b Number) Number {
 	if a.large == nil && b.large == nil && a.small > -half && a.small < half && b.small > -half && b.small < half {
 		return Number{small: a.small * b.small, scale: a.scale + b.scale}
 	}
-	return of(new(big.Int).Mul(a.Coefficient(), b.Coefficient()), a.scale+b.scale)
+	return newNumber(new(big.Int).Mul(a.Coefficient(), b.Coefficient()), a.scale+b.scale)
 }
 
-// Of returns coefficient / 10^scale.
+// New returns coefficient / 10^scale.
 func Of(coefficient int64, scale int) Number {
 	n := Int(coefficient)
 	n.scale = scale
 	return n
 }
 
-// OfBig returns coefficient / 10^scale. It keeps the coefficient, which must not change any more.
-func OfBig(coefficient *big.Int, scale int) Number { return of(coefficient, scale) }
+// NewFromBig returns coefficient / 10^scale. It keeps the coefficient, which must not change any more.
+func OfBig(coefficient *big.Int, scale int) Number { return newNumber(coefficient, scale) }

@@ -10,8 +10,8 @@ import (
 func (a Number) Quo(b Number) Number {
 	least := max(a.scale, b.scale)
 	scale := least + quotientDigits
-	x := new(big.Int).Mul(a.Coefficient(), power(scale-a.scale+b.scale))
-	q := Number{large: quotient(x, b.Coefficient()), scale: scale}
+	x := new(big.Int).Mul(a.Coefficient(), powerOfTen(scale-a.scale+b.scale))
+	q := Number{large: roundedQuotient(x, b.Coefficient()), scale: scale}
 	ten := big.NewInt(10)
 	for rest := new(big.Int); q.scale > least; q.scale-- { // zeros at the end say nothing
 		shorter, _ := new(big.Int).QuoRem(q.large, ten, rest)
@@ -20,11 +20,11 @@ func (a Number) Quo(b Number) Number {
 		}
 		q.large = shorter
 	}
-	return of(q.large, q.scale)
+	return newNumber(q.large, q.scale)
 }
 
-// quotient returns x / y, rounded half away from zero.
-func quotient(x, y *big.Int) *big.Int {
+// roundedQuotient returns x / y, rounded half away from zero.
+func roundedQuotient(x, y *big.Int) *big.Int {
 	q, rest := new(big.Int).QuoRem(x, y, new(big.Int))
 	if rest.Lsh(rest, 1).CmpAbs(y) >= 0 {
 		q.Add(q, big.NewInt(int64(x.Sign()*y.Sign())))
@@ -38,7 +38,7 @@ func (a Number) Rem(b Number) Number {
 	if a.large == nil && b.large == nil {
 		return Number{small: a.small % b.small, scale: a.scale}
 	}
-	return of(new(big.Int).Rem(a.Coefficient(), b.Coefficient()), a.scale)
+	return newNumber(new(big.Int).Rem(a.Coefficient(), b.Coefficient()), a.scale)
 }
 
 // Round returns a with at most so many digits behind the point, rounded half away from zero; fewer than none
@@ -48,11 +48,11 @@ func (a Number) Round(digits int) Number {
 		return a
 	}
 	digits = max(digits, -MaxDigits)
-	q := quotient(a.Coefficient(), power(a.scale-digits))
+	q := roundedQuotient(a.Coefficient(), powerOfTen(a.scale-digits))
 	if digits < 0 {
-		return of(q.Mul(q, power(-digits)), 0)
+		return newNumber(q.Mul(q, powerOfTen(-digits)), 0)
 	}
-	return of(q, digits)
+	return newNumber(q, digits)
 }
 
 // Truncate returns a without what is behind the point.
@@ -60,7 +60,7 @@ func (a Number) Truncate() Number {
 	if a.scale == 0 {
 		return a
 	}
-	return of(new(big.Int).Quo(a.Coefficient(), power(a.scale)), 0)
+	return newNumber(new(big.Int).Quo(a.Coefficient(), powerOfTen(a.scale)), 0)
 }
 
 // Floor returns the largest integer that is not above a.

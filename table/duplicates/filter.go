@@ -1,4 +1,5 @@
-// Package duplicates finds the keys that were named more than once, without keeping any.
+// Package duplicates detects keys that occur more than once. It stores only their hashes, so it may report
+// false positives.
 package duplicates
 
 import "hash/maphash"
@@ -19,8 +20,8 @@ func New() Filter { return Filter{seed: maphash.MakeSeed()} }
 // hash returns the hash of a key, which is never 0 and has a lowest bit of 0.
 func (f *Filter) hash(key []byte) uint64 { return maphash.Bytes(f.seed, key)&^1 | 2 }
 
-// place returns where a hash is, or the free place for it. There are places.
-func (f *Filter) place(hash uint64) int {
+// findSlot returns where a hash is, or the free place for it. There are places.
+func (f *Filter) findSlot(hash uint64) int {
 	mask := len(f.places) - 1
 	at := int(hash>>1) & mask
 	for f.places[at] != 0 && f.places[at]&^1 != hash {
@@ -35,7 +36,7 @@ func (f *Filter) Add(key []byte) {
 		f.grow()
 	}
 	hash := f.hash(key)
-	if at := f.place(hash); f.places[at] == 0 {
+	if at := f.findSlot(hash); f.places[at] == 0 {
 		f.places[at] = hash
 		f.count++
 	} else {
@@ -44,9 +45,9 @@ func (f *Filter) Add(key []byte) {
 	}
 }
 
-// Twice says whether a key may have been added twice.
+// MayBeDuplicate reports whether a key may have been added twice.
 func (f *Filter) Twice(key []byte) bool {
-	return f.repeats && f.places[f.place(f.hash(key))]&1 == 1
+	return f.repeats && f.places[f.findSlot(f.hash(key))]&1 == 1
 }
 
 func (f *Filter) grow() {
@@ -54,10 +55,10 @@ func (f *Filter) grow() {
 	f.places = make([]uint64, max(64, 2*len(old)))
 	for _, p := range old {
 		if p != 0 {
-			f.places[f.place(p&^1)] = p
+			f.places[f.findSlot(p&^1)] = p
 		}
 	}
 }
 
-// Any says whether any key may have been added twice.
+// MayHaveDuplicates reports whether any key may have been added twice.
 func (f *Filter) Any() bool { return f.repeats }

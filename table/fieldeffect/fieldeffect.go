@@ -1,6 +1,5 @@
-// Package fieldeffect says what effects make of one field's value.
-//
-// The package refuses to know rows, and what a field may hold.
+// Package fieldeffect applies effects to the value of a single field, and combines a field's deltas. It does
+// not check schemas.
 package fieldeffect
 
 import (
@@ -13,8 +12,8 @@ import (
 	"aergo/table/value"
 )
 
-// Value appends what effects of one name make of a field's value, nil if it is
-// absent, and says whether the field is there then.
+// Apply appends what effects of one name make of a field's value, nil if it is absent, and reports whether
+// the field is there then.
 func Value(dst, current []byte, effects []execution.FieldEffect) ([]byte, bool, error) {
 	e := effects[0]
 	switch {
@@ -31,7 +30,7 @@ func Value(dst, current []byte, effects []execution.FieldEffect) ([]byte, bool, 
 	return append(dst, e.Value...), true, nil
 }
 
-// changeSet is Value for elements of a list. Removing from none leaves none.
+// changeSet is Apply for elements of a list. Removing from none leaves none.
 func changeSet(dst, list []byte, effects []execution.FieldEffect) ([]byte, bool, error) {
 	there := len(list) > 0
 	changes := make([]value.SetChange, 0, len(effects))
@@ -79,7 +78,7 @@ func Join(list []execution.FieldEffect) []execution.FieldEffect {
 	return out
 }
 
-// SameSet says whether two values are the same to who adds to them: an empty list is like none.
+// SameSet reports whether two values are the same to who adds to them: an empty list is like none.
 func SameSet(a, b []byte) bool {
 	isEmpty := func(v []byte) bool {
 		if value.Absent(v) || value.KindOf(v) != value.KindList {
@@ -93,7 +92,7 @@ func SameSet(a, b []byte) bool {
 	return bytes.Equal(a, b) || isEmpty(a) && isEmpty(b)
 }
 
-// AddsTo says whether a sum, or an element, can be added to a value, nil for none.
+// CanAdd reports whether a sum, or an element, can be added to a value, nil for none.
 func AddsTo(sum bool, v []byte) bool {
 	if value.Absent(v) {
 		return true

@@ -12,10 +12,10 @@ import (
 // ErrZeros says that keys have lost zeros in front, as spreadsheets do with numbers.
 var ErrZeros = problem.New("files.zeros", "keys have lost zeros in front, as in a spreadsheet")
 
-// IsCode says whether a text has digits alone, as 00150.
+// IsCode reports whether a text has digits alone, as 00150.
 func IsCode(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
 
-// Bare returns a code as a spreadsheet saves it, 00150 as 150, and says whether that drops zeros.
+// StripZeros returns a code as a spreadsheet saves it, 00150 as 150, and reports whether that drops zeros.
 func Bare(text string) (string, bool) {
 	if len(text) < 2 || text[0] != '0' || !IsCode(text) {
 		return text, false
@@ -53,7 +53,7 @@ func FindLostZeros(least int, had iter.Seq[[]byte], wasKey, has func(tuple []byt
 		if err != nil {
 			return nil
 		}
-		after, changed := bareKey(before)
+		after, changed := stripKeyZeros(before)
 		if len(changed) == 0 {
 			continue
 		}
@@ -80,8 +80,8 @@ func FindLostZeros(least int, had iter.Seq[[]byte], wasKey, has func(tuple []byt
 	return out
 }
 
-// bareKey returns a key as spreadsheets save it, and the places of the components that lose zeros so.
-func bareKey(comps []key.Component) (bare []key.Component, changed []int) {
+// stripKeyZeros returns a key as spreadsheets save it, and the places of the components that lose zeros so.
+func stripKeyZeros(comps []key.Component) (bare []key.Component, changed []int) {
 	bare = slices.Clone(comps)
 	for i := range bare {
 		text, isText := bare[i].Text()

@@ -1,7 +1,6 @@
-// Package normalize knows which keys and which values are equal though they are written differently:
-// the key 1 as a text and as an integer, 101 and 101.0, a letter with its accent as one code point or
-// as two; the numbers 7 and 7.00.
+// Package normalize recognizes keys and values that are equal but written differently: the key 1 as a text or
+// an integer, 101 and 101.0, an accented letter as one code point or two, the numbers 7 and 7.00.
 //
-// Authors of a change use it to find the existing row and write its key. Blocks know nothing of it, and
-// compare bytes. The package reads no state and no schema.
+// Code that authors a change uses it to find an existing row and reuse its exact key. Block execution never
+// normalizes; it compares bytes. The package reads no state and no schema.
 package normalize

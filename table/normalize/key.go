@@ -14,13 +14,13 @@ import (
 // maxOthers bounds the spellings of a key of several components.
 const maxOthers = 64
 
-// Others returns the other spellings of a row's key that a row may have been made with, none if there
-// is one only. Of a key with many columns they are the first maxOthers.
+// KeyVariants returns the other spellings of a row's key that a row may have been made with, none if there is
+// one only. Of a key with many columns they are the first maxOthers.
 func Others(comps []key.Component) [][]key.Component {
 	all := [][]key.Component{nil}
 	for _, c := range comps {
 		var next [][]key.Component
-		for _, spelled := range append([]key.Component{c}, others(c)...) {
+		for _, spelled := range append([]key.Component{c}, componentVariants(c)...) {
 			for _, before := range all {
 				if len(next) <= maxOthers {
 					next = append(next, append(slices.Clip(before), spelled))
@@ -32,28 +32,28 @@ func Others(comps []key.Component) [][]key.Component {
 	return all[1:] // the first is the key itself
 }
 
-// others returns the other spellings of a component.
-func others(c key.Component) []key.Component {
+// componentVariants returns the other spellings of a component.
+func componentVariants(c key.Component) []key.Component {
 	text := c.String()
 	switch {
 	case c.Type() == key.TypeBytes:
 		return nil
 	case c.Type() == key.TypeText && !isASCII(text):
-		return otherTexts(text, norm.NFC.String(text), norm.NFD.String(text))
+		return distinctOthers(text, norm.NFC.String(text), norm.NFD.String(text))
 	}
 	whole, ok := Whole(text)
 	if !ok {
 		return nil
 	}
-	out := otherTexts(text, whole, whole+".0", whole+".00")
+	out := distinctOthers(text, whole, whole+".0", whole+".00")
 	if c.Type() == key.TypeInt {
 		return append(out, key.Text(text))
 	}
-	return append([]key.Component{integer(whole)}, out...)
+	return append([]key.Component{parseInteger(whole)}, out...)
 }
 
-// otherTexts returns the texts that differ from one, each once.
-func otherTexts(text string, all ...string) []key.Component {
+// distinctOthers returns the texts that differ from one, each once.
+func distinctOthers(text string, all ...string) []key.Component {
 	var out []key.Component
 	for i, s := range all {
 		if s != text && !slices.Contains(all[:i], s) {
@@ -63,14 +63,14 @@ func otherTexts(text string, all ...string) []key.Component {
 	return out
 }
 
-// integer returns the component that the plain form of an integer stands for.
-func integer(text string) key.Component {
+// parseInteger returns the component that the plain form of an integer stands for.
+func parseInteger(text string) key.Component {
 	n, _ := new(big.Int).SetString(text, 10)
 	return key.BigInt(n)
 }
 
-// Whole returns the plain form of the integer that a text is, which may have zeros behind a point:
-// 101 for 101.0. It is false for all other texts, such as 0101.
+// IntegerText returns the plain form of the integer that a text is, which may have zeros behind a point: 101
+// for 101.0. It is false for all other texts, such as 0101.
 func Whole(text string) (string, bool) {
 	whole, fraction, _ := strings.Cut(text, ".")
 	if strings.Trim(fraction, "0") != "" || len(whole) == len(text)-1 || !value.IsInteger([]byte(whole)) {
@@ -98,11 +98,11 @@ func AsInteger(c key.Component) (key.Component, bool) {
 	if !ok {
 		return c, false
 	}
-	return integer(whole), true
+	return parseInteger(whole), true
 }
 
-// Common returns what all spellings of a key have in common: two keys name the same row if and only
-// if it is equal.
+// CanonicalKey returns what all spellings of a key have in common: two keys name the same row if and only if
+// it is equal.
 func Common(comps []key.Component) string {
 	plain := make([]key.Component, len(comps))
 	for i, c := range comps {
@@ -121,8 +121,8 @@ func Common(comps []key.Component) string {
 	return string(key.Append(nil, plain...))
 }
 
-// IsCommon says whether an encoded key is written as Common writes it, integers aside: then another
-// key of the same types that is not written so is another spelling of it.
+// IsCanonicalKey reports whether an encoded key is written as CanonicalKey writes it, integers aside: then
+// another key of the same types that is not written so is another spelling of it.
 func IsCommon(tuple []byte) bool {
 	if !slices.ContainsFunc(tuple, func(b byte) bool { return b >= 0x80 || b == '.' }) {
 		return true

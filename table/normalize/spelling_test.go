@@ -46,7 +46,7 @@ func TestKeysThatAreNotOne(t *testing.T) {
 	}
 }
 
-// Each other spelling has in common what the key has, and IsCommon says which of them is written so.
+// Each other spelling has in common what the key has, and IsCanonicalKey says which of them is written so.
 func TestOthersAreTheSame(t *testing.T) {
 	r := random.New(t)
 	for range 2000 {

@@ -32,13 +32,13 @@ func AtScale(enc []byte, digits int) []byte {
 	return out
 }
 
-// SamePlain says whether two encoded values have the same plain form, and so stand alike in a CSV cell.
-// A value that is absent, or null, stands like an empty text.
+// SamePlain reports whether two encoded values have the same plain form, and so stand alike in a CSV cell. A
+// value that is absent, or null, stands like an empty text.
 func SamePlain(a, b []byte) bool {
-	return value.Equal(a, b) || bytes.Equal(plain(a), plain(b))
+	return value.Equal(a, b) || bytes.Equal(plainForm(a), plainForm(b))
 }
 
-func plain(enc []byte) []byte {
+func plainForm(enc []byte) []byte {
 	if value.KindOf(enc) == value.KindNull {
 		return nil
 	}
@@ -90,7 +90,7 @@ func AsException(enc []byte) ([]byte, bool) {
 	return Fit(enc, value.TypeText, 0)
 }
 
-// HasComma says whether a text is a number with commas, like 8,70 or 1,234.50. In a column of numbers the
+// HasComma reports whether a text is a number with commas, like 8,70 or 1,234.50. In a column of numbers the
 // user is asked about it, since as an exception it would be missing from every sum.
 func HasComma(text []byte) bool {
 	digits := bytes.TrimLeft(bytes.TrimSpace(text), "+-")

@@ -14,7 +14,7 @@ import (
 
 // Decide compares the rows that Contest named, and returns the rulings by the numbers of
 // transactions, nil for those without one, and what stays in dispute. ask, which may be nil, is
-// asked what becomes of a field that both sides have changed; it is told which transaction set
+// asked what becomes of a field that both sides have changed; it learns which transaction set
 // the source's value, and answers false if there is no rule. Its error stops the merge.
 func (r *Reconciler) Decide(rows []execution.Compared, ask func(int, *execution.Conflict) (execution.Resolution, bool, error)) (
 	[]*execution.Ruling, []execution.Disputed, error) {
@@ -23,7 +23,7 @@ func (r *Reconciler) Decide(rows []execution.Compared, ask func(int, *execution.
 	}
 	for _, row := range r.compared {
 		r.compare(row)
-		if err := r.keepEdited(row); err != nil {
+		if err := r.disputeEditedColumns(row); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -32,11 +32,11 @@ func (r *Reconciler) Decide(rows []execution.Compared, ask func(int, *execution.
 			return nil, nil, err
 		}
 	}
-	r.keepWhole()
+	r.enforceAtomicity()
 	rulings := make([]*execution.Ruling, len(r.txs))
 	for i := range r.txs {
-		if r.txs[i].ruled() {
-			rulings[i] = r.ruling(int32(i))
+		if r.txs[i].needsRuling() {
+			rulings[i] = r.makeRuling(int32(i))
 		}
 	}
 	return rulings, r.disputes(), nil
@@ -75,11 +75,11 @@ func (r *Reconciler) compare(row *mergedRow) {
 	row.whole = c
 	r.findWriter(c)
 	if c.status == execution.CellTaken && theirs != nil {
-		r.keepOpen(row)
+		r.carryDisputes(row)
 	}
 }
 
-// isChanged says whether a side has changed any cell of a row since the common state, or has decided a
+// isChanged reports whether a side has changed any cell of a row since the common state, or has decided a
 // dispute about it.
 func (row *mergedRow) isChanged(side []byte, decided func(execution.Apart) bool) bool {
 	if len(row.Apart) == 0 {
@@ -98,22 +98,22 @@ func (row *mergedRow) isChanged(side []byte, decided func(execution.Apart) bool)
 	return (side == nil) != (row.baseOf("") == nil) || slices.ContainsFunc(roweffect.Names(rows...), isOther)
 }
 
-// isOld says whether the target has left out all that the source has done to a cell. That stays so until
+// isOld reports whether the target has left out all that the source has done to a cell. That stays so until
 // somebody does something else, such as to make the row anew. An addition to a number does not say what the
 // number is; but what a transaction that stays whole has put there is held back with the rest of it anyway.
 func (r *Reconciler) isOld(row *mergedRow, field string, left, isNew bool) bool {
-	isTied := func(at opPlace) bool { return r.txs[at.tx].staysWhole() && r.txs[at.tx].onField(row.key, field) }
+	isTied := func(at opPosition) bool { return r.txs[at.tx].isAtomic() && r.txs[at.tx].setsField(row.key, field) }
 	together := slices.ContainsFunc(row.ops, isTied)
-	return left && !isNew && !slices.ContainsFunc(row.ops, func(at opPlace) bool {
+	return left && !isNew && !slices.ContainsFunc(row.ops, func(at opPosition) bool {
 		tx := &r.txs[at.tx]
 		op := &tx.ops[at.op]
 		says := op.Writes(field) && (together || op.Code != operation.Incr) || op.MakesRow()
-		return says && (tx.basis != execution.BasisLeft || tx.staysWhole() && r.hasNews(tx))
+		return says && (tx.basis != execution.BasisLeft || tx.isAtomic() && r.hasNewChanges(tx))
 	})
 }
 
-// keepOpen leaves in dispute what is so on the source of a row that comes without it.
-func (r *Reconciler) keepOpen(row *mergedRow) {
+// carryDisputes leaves in dispute what is so on the source of a row that comes without it.
+func (r *Reconciler) carryDisputes(row *mergedRow) {
 	for _, name := range roweffect.Names(row.Theirs) {
 		if row.Apart[name].Open {
 			c := &mergedCell{row: row, field: name, status: execution.CellDisputed, reason: object.ReasonFieldChanged, writer: -1}
@@ -175,10 +175,10 @@ func (row *mergedRow) withoutOpen() []byte {
 
 // compare decides a field by its three values.
 func (c *mergedCell) compare(tables Schemas, at execution.Apart, base, ours, theirs []byte) {
-	c.moved = at.Clashed || at.Kept || !unmoved(ours, base)
+	c.moved = at.Clashed || at.Kept || !isUnchanged(ours, base)
 	c.agreed = value.Equal(ours, theirs)
 	switch {
-	case c.agreed, !at.Clashed && !at.Decided && unmoved(theirs, base):
+	case c.agreed, !at.Clashed && !at.Decided && isUnchanged(theirs, base):
 		return
 	case !c.moved && !at.Open:
 		c.status, c.value = execution.CellTaken, theirs
@@ -209,7 +209,7 @@ func (r *Reconciler) findWriter(c *mergedCell) {
 		now := 1
 		switch {
 		case !op.Writes(c.field):
-		case c.makes(op) && !op.Restates(c.field):
+		case c.isProducedBy(op) && !op.Restates(c.field):
 			now = 4
 		case op.Code != operation.Remove: // which makes no list
 			now = 3
@@ -225,8 +225,8 @@ func (r *Reconciler) findWriter(c *mergedCell) {
 	}
 }
 
-// makes says whether an operation by itself leaves what the source has in the cell.
-func (c *mergedCell) makes(op *operation.Op) bool {
+// isProducedBy reports whether an operation by itself leaves what the source has in the cell.
+func (c *mergedCell) isProducedBy(op *operation.Op) bool {
 	if c.field == "" {
 		return c.row.Theirs == nil && op.Code == operation.Del
 	}
@@ -274,8 +274,8 @@ func (row *mergedRow) baseOf(field string) []byte {
 	return row.Base
 }
 
-// decided returns the cells of a row that are decided by themselves.
-func (row *mergedRow) decided() []*mergedCell {
+// decidedCells returns the cells of a row that are decided by themselves.
+func (row *mergedRow) decidedCells() []*mergedCell {
 	if row.whole != nil {
 		return append([]*mergedCell{row.whole}, row.cells...)
 	}

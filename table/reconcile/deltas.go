@@ -21,7 +21,7 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 		op := &r.txs[at.tx].ops[at.op]
 		switch {
 		case !op.Writes(c.field):
-		case storesAnew(op, c.field, func() ([]byte, bool) { return r.made(c, stored, c.row.ops[behind:i]) }):
+		case repacksList(op, c.field, func() ([]byte, bool) { return r.applyDeltas(c, stored, c.row.ops[behind:i]) }):
 			stored, behind = op.ValueOf(c.field), i+1
 		case !op.Code.IsDelta() || op.Flags&operation.Exact != 0:
 			set, found, from = i, false, nil
@@ -37,19 +37,19 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 	}
 	// Where sides have merged each other crosswise there is no one value that they began with, and what
 	// was only added to counts all the same.
-	early, isLeft := opPlace{}, false
+	early, isLeft := opPosition{}, false
 	if sums && set >= 0 && !r.explains(c, from, set+1) {
 		if base := roweffect.Value(c.row.baseOf(c.field), c.field); r.explainsSums(c, base) {
 			set, found, from, isLeft = -1, true, base, true // what was set has been left out
 		} else {
-			early = r.unseen(c, from, set)
+			early = r.unseenDeltas(c, from, set)
 		}
 	}
-	unseen := early != opPlace{}
+	unseen := early != opPosition{}
 	if !found && !unseen {
 		return
 	}
-	since := opPlace{-1, 0}
+	since := opPosition{-1, 0}
 	if set >= 0 {
 		since = c.row.ops[set]
 	}
@@ -83,10 +83,10 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 	}
 }
 
-// unseen returns the end of what was added to a number before the source last set it, and its author had not
-// seen: that counts, too. It is so only where it explains the source's value.
-func (r *Reconciler) unseen(c *mergedCell, from []byte, set int) opPlace {
-	now, ok := r.made(c, from, c.row.ops[set+1:])
+// unseenDeltas returns the end of what was added to a number before the source last set it, and its author
+// had not seen: that counts, too. It is so only where it explains the source's value.
+func (r *Reconciler) unseenDeltas(c *mergedCell, from []byte, set int) opPosition {
+	now, ok := r.applyDeltas(c, from, c.row.ops[set+1:])
 	theirs := roweffect.Value(c.row.Theirs, c.field)
 	for i, at := range c.row.ops[:set] {
 		if !ok || value.Same(now, theirs) {
@@ -95,28 +95,28 @@ func (r *Reconciler) unseen(c *mergedCell, from []byte, set int) opPlace {
 		if op := &r.txs[at.tx].ops[at.op]; op.Code != operation.Incr || !op.Writes(c.field) {
 			continue
 		}
-		if now, ok = r.made(c, now, c.row.ops[i:i+1]); ok && value.Same(now, theirs) {
+		if now, ok = r.applyDeltas(c, now, c.row.ops[i:i+1]); ok && value.Same(now, theirs) {
 			return c.row.ops[i+1]
 		}
 	}
-	return opPlace{}
+	return opPosition{}
 }
 
-// explainsSums says whether what the source has in a cell is a value with everything that was ever added to
-// it.
+// explainsSums reports whether what the source has in a cell is a value with everything that was ever added
+// to it.
 func (r *Reconciler) explainsSums(c *mergedCell, from []byte) bool {
-	var sums []opPlace
+	var sums []opPosition
 	for _, at := range c.row.ops {
 		if op := &r.txs[at.tx].ops[at.op]; op.Code == operation.Incr && op.Writes(c.field) {
 			sums = append(sums, at)
 		}
 	}
-	is, ok := r.made(c, from, sums)
+	is, ok := r.applyDeltas(c, from, sums)
 	return ok && value.Same(is, roweffect.Value(c.row.Theirs, c.field))
 }
 
-// storesAnew says whether an operation only stores the list anew that a field had before it.
-func storesAnew(op *operation.Op, field string, before func() ([]byte, bool)) bool {
+// repacksList reports whether an operation only stores the list anew that a field had before it.
+func repacksList(op *operation.Op, field string, before func() ([]byte, bool)) bool {
 	v := op.ValueOf(field)
 	if op.Code != operation.Put || !value.IsLong(v) {
 		return false
@@ -125,18 +125,20 @@ func storesAnew(op *operation.Op, field string, before func() ([]byte, bool)) bo
 	return ok && value.IsAnew(v, had)
 }
 
-// unmoved says whether a field holds what it held, or the same list, stored anew.
-func unmoved(now, before []byte) bool { return value.Equal(now, before) || value.IsAnew(now, before) }
+// isUnchanged reports whether a field holds what it held, or the same list, stored anew.
+func isUnchanged(now, before []byte) bool {
+	return value.Equal(now, before) || value.IsAnew(now, before)
+}
 
-// explains says whether what the source has in a cell is a value with the deltas behind it.
+// explains reports whether what the source has in a cell is a value with the deltas behind it.
 func (r *Reconciler) explains(c *mergedCell, from []byte, since int) bool {
-	is, ok := r.made(c, from, c.row.ops[since:])
+	is, ok := r.applyDeltas(c, from, c.row.ops[since:])
 	theirs := roweffect.Value(c.row.Theirs, c.field)
 	return ok && (value.Same(is, theirs) || c.moved && fieldeffect.SameSet(is, theirs))
 }
 
-// made returns what deltas make of a value of a cell, nil for none, and false if they do not fit it.
-func (r *Reconciler) made(c *mergedCell, from []byte, ops []opPlace) ([]byte, bool) {
+// applyDeltas returns what deltas make of a value of a cell, nil for none, and false if they do not fit it.
+func (r *Reconciler) applyDeltas(c *mergedCell, from []byte, ops []opPosition) ([]byte, bool) {
 	e := execution.Effect{Kind: execution.EffectFields, Ensure: true}
 	for _, at := range ops {
 		op := &r.txs[at.tx].ops[at.op]

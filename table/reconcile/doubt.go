@@ -12,24 +12,24 @@ import (
 	"aergo/table/value"
 )
 
-// Most rows that a merge brings need no comparison: each transaction finds in the target what its author saw,
-// so neither side has changed what it is about, and it runs as anywhere else. What the target has is read for
-// that anyway. Only where this leaves a doubt the common state is looked up, and only where that does, the
-// source's.
+// Most rows in a merge need no comparison: each transaction finds on the target the values that its author
+// saw, so it can run normally. The target's rows must be read for that anyway. The common state is read only
+// for rows where this check is inconclusive, and the source's rows only where the common state is
+// inconclusive too.
 
-// doubt is how much has to be known of a row.
-type doubt uint8
+// scrutiny is how many versions of a row must be read to merge it.
+type scrutiny uint8
 
 const (
-	noDoubt    doubt = iota
-	doubtful         // what the common state has
-	questioned       // what the source has, too
-	contested        // how they compare, cell by cell
+	noDoubt    scrutiny = iota
+	doubtful            // the common state's version is needed
+	questioned          // the source's version is needed too
+	contested           // the versions must be compared cell by cell
 )
 
-// Doubt returns which rows have to be looked up in the common state, given those of Keys as the
-// target has them. For all others the transactions mean what they say. sole says that everything
-// which the source has done since the common state was told by Add.
+// Doubt returns the rows that must be looked up in the common state, given the target's rows for Keys. The
+// transactions on all other rows can run unchanged. sole reports whether Add has been called for everything
+// that the source did since the common state.
 func (r *Reconciler) Doubt(ours [][]byte, sole bool) []int {
 	isDoubtful := make([]bool, len(r.order))
 	var shares sync.WaitGroup
@@ -38,7 +38,7 @@ func (r *Reconciler) Doubt(ours [][]byte, sole bool) []int {
 			for i := from; i < min(from+doubtShare, len(r.order)); i++ {
 				row := r.order[i]
 				row.Ours = ours[i]
-				isDoubtful[i] = !sole || row.watched || !r.findsOurs(row)
+				isDoubtful[i] = !sole || row.watched || !r.appliesOnTarget(row)
 			}
 		})
 	}
@@ -49,7 +49,7 @@ func (r *Reconciler) Doubt(ours [][]byte, sole bool) []int {
 			found = append(found, i)
 		}
 	}
-	return r.raise(found, doubtful)
+	return r.raiseScrutiny(found, doubtful)
 }
 
 // doubtShare is how many rows one goroutine looks at.
@@ -69,12 +69,12 @@ func (r *Reconciler) Question(common []execution.Compared) (rows []int, expected
 			found = append(found, i)
 		}
 	}
-	rows = r.raise(found, questioned)
+	rows = r.raiseScrutiny(found, questioned)
 	for _, i := range rows {
 		row := r.order[i]
 		row.expected = row.Base
 		for _, at := range row.ops {
-			if next, ok := after(&r.txs[at.tx].ops[at.op], row.expected); ok {
+			if next, ok := applyOp(&r.txs[at.tx].ops[at.op], row.expected); ok {
 				row.expected = next
 			}
 		}
@@ -96,16 +96,16 @@ func (r *Reconciler) Contest(theirs [][]byte) []int {
 			found = append(found, i)
 		}
 	}
-	found = r.raise(found, contested)
+	found = r.raiseScrutiny(found, contested)
 	for _, i := range found {
 		r.compared = append(r.compared, r.order[i])
 	}
 	return found
 }
 
-// raise raises the doubt about rows, and about those that a transaction ties to them: what becomes of one
-// that stays whole depends on all of them. It returns the places of all, ascending.
-func (r *Reconciler) raise(found []int, to doubt) []int {
+// raiseScrutiny raises the scrutiny of the found rows, and of the rows that share an atomic transaction with
+// them, since its fate depends on all its rows. It returns the sorted indices of all these rows.
+func (r *Reconciler) raiseScrutiny(found []int, to scrutiny) []int {
 	for _, i := range found {
 		r.order[i].doubt = to
 	}
@@ -128,16 +128,16 @@ func (r *Reconciler) raise(found []int, to doubt) []int {
 	return found
 }
 
-// said is what the source's operations on a row are like.
-type said struct {
-	basis execution.Basis // the worst of their transactions
-	flags operation.Flags // of any
-	adds  bool            // all of them only add, or take away
-	mends bool            // some may undo what others add: what was not there before was not changed
+// opSummary summarizes the source's operations on a row.
+type opSummary struct {
+	basis     execution.Basis // the worst of their transactions
+	flags     operation.Flags // of any
+	adds      bool            // all of them only add, or take away
+	mayCancel bool            // some may undo what others add: what was not there before was not changed
 }
 
-func (r *Reconciler) said(row *mergedRow) said {
-	s := said{adds: len(row.ops) > 0}
+func (r *Reconciler) summarizeOps(row *mergedRow) opSummary {
+	s := opSummary{adds: len(row.ops) > 0}
 	puts, takes, sets := false, false, false
 	for _, at := range row.ops {
 		tx := &r.txs[at.tx]
@@ -145,28 +145,28 @@ func (r *Reconciler) said(row *mergedRow) said {
 		s.basis, s.flags, s.adds = max(s.basis, tx.basis), s.flags|op.Flags, s.adds && op.Code.IsDelta()
 		puts, takes, sets = puts || op.Code == operation.Append || op.Code == operation.Incr, takes || op.Code == operation.Remove, sets || !op.Code.IsDelta()
 	}
-	s.mends = puts && takes || (puts || takes) && sets
+	s.mayCancel = puts && takes || (puts || takes) && sets
 	return s
 }
 
-// findsOurs says whether the source's operations on a row come to the right thing by themselves, as far as
-// the target's row tells: each adds to the row, or finds what its author saw.
-func (r *Reconciler) findsOurs(row *mergedRow) bool {
-	s := r.said(row)
-	return s.basis == execution.BasisCommon && !s.mends && s.flags == 0 && !r.drops(row) && r.findAll(row)
+// appliesOnTarget reports whether the source's operations on a row come to the right thing by themselves, as
+// far as the target's row tells: each adds to the row, or finds what its author saw.
+func (r *Reconciler) appliesOnTarget(row *mergedRow) bool {
+	s := r.summarizeOps(row)
+	return s.basis == execution.BasisCommon && !s.mayCancel && s.flags == 0 && !r.dropsColumn(row) && r.allPreconditionsHold(row)
 }
 
 // isPlain says the same, given the common state as well.
 func (r *Reconciler) isPlain(row *mergedRow) bool {
-	s := r.said(row)
-	addsUp := s.adds && !s.mends && s.flags&operation.Exact == 0 && row.Ours != nil && row.Base != nil && r.changesSets(row)
-	return s.basis < execution.BasisOther && !r.drops(row) && (addsUp || roweffect.Same(row.Ours, row.Base) && r.findAll(row))
+	s := r.summarizeOps(row)
+	addsUp := s.adds && !s.mayCancel && s.flags&operation.Exact == 0 && row.Ours != nil && row.Base != nil && r.changesSets(row)
+	return s.basis < execution.BasisOther && !r.dropsColumn(row) && (addsUp || roweffect.Same(row.Ours, row.Base) && r.allPreconditionsHold(row))
 }
 
-// changesSets says whether each element that the source's operations put in, or take out, was not there, or
-// was, in the common state.
+// changesSets reports whether each element that the source's operations put in, or take out, was not there,
+// or was, in the common state.
 func (r *Reconciler) changesSets(row *mergedRow) bool {
-	return !slices.ContainsFunc(row.ops, func(at opPlace) bool {
+	return !slices.ContainsFunc(row.ops, func(at opPosition) bool {
 		op := &r.txs[at.tx].ops[at.op]
 		return op.Code != operation.Incr && slices.ContainsFunc(op.Fields, func(a operation.Arg) bool {
 			has, known := value.Holds(roweffect.Value(row.Base, a.Name), a.Value)
@@ -177,20 +177,21 @@ func (r *Reconciler) changesSets(row *mergedRow) bool {
 
 // isAsExpected says the same, given what the source has as well.
 func (r *Reconciler) isAsExpected(row *mergedRow) bool {
-	return roweffect.Same(row.Ours, row.Base) && roweffect.Same(row.expected, row.Theirs) && !r.drops(row) && r.findAll(row)
+	return roweffect.Same(row.Ours, row.Base) && roweffect.Same(row.expected, row.Theirs) && !r.dropsColumn(row) && r.allPreconditionsHold(row)
 }
 
-// findAll says whether each operation on a row finds what its author saw, beginning with the target's.
-func (r *Reconciler) findAll(row *mergedRow) bool {
+// allPreconditionsHold reports whether each operation on a row finds what its author saw, beginning with the
+// target's.
+func (r *Reconciler) allPreconditionsHold(row *mergedRow) bool {
 	now := row.Ours
 	for i, at := range row.ops {
 		op := &r.txs[at.tx].ops[at.op]
-		if !finds(op, now) {
+		if !meetsPreconditions(op, now) {
 			return false
 		}
 		if i < len(row.ops)-1 {
 			var ok bool
-			if now, ok = after(op, now); !ok {
+			if now, ok = applyOp(op, now); !ok {
 				return false
 			}
 		}
@@ -198,8 +199,8 @@ func (r *Reconciler) findAll(row *mergedRow) bool {
 	return true
 }
 
-// finds says whether an operation finds in a row, nil for none, what its author saw.
-func finds(op *operation.Op, row []byte) bool {
+// meetsPreconditions reports whether an operation finds in a row, nil for none, what its author saw.
+func meetsPreconditions(op *operation.Op, row []byte) bool {
 	switch {
 	case op.Flags&operation.Force != 0:
 		return true
@@ -221,8 +222,8 @@ func finds(op *operation.Op, row []byte) bool {
 	return true
 }
 
-// after returns the row that an operation leaves of one, nil for none, and false if it does not fit.
-func after(op *operation.Op, row []byte) ([]byte, bool) {
+// applyOp returns the row that an operation leaves of one, nil for none, and false if it does not fit.
+func applyOp(op *operation.Op, row []byte) ([]byte, bool) {
 	e := execution.Effect{Kind: execution.EffectFields, Ensure: true}
 	switch op.Code {
 	case operation.Del:

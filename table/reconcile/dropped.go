@@ -15,9 +15,9 @@ import (
 // A column that one side of a merge drops and that the other has worked on in the meantime is a conflict: of
 // the schema's cell if the source has dropped it, and of the values if the target has.
 
-// drops says whether the source's operations drop a column, if the row is a table's schema.
-func (r *Reconciler) drops(row *mergedRow) bool {
-	return row.key[0] == byte(key.KindSchema) && slices.ContainsFunc(row.ops, func(at opPlace) bool {
+// dropsColumn reports whether the source's operations drop a column, if the row is a table's schema.
+func (r *Reconciler) dropsColumn(row *mergedRow) bool {
+	return row.key[0] == byte(key.KindSchema) && slices.ContainsFunc(row.ops, func(at opPosition) bool {
 		return slices.ContainsFunc(r.txs[at.tx].ops[at.op].Fields, func(a operation.Arg) bool { return r.isDropped(a.Name, a.Value) })
 	})
 }
@@ -30,9 +30,9 @@ func (r *Reconciler) isDropped(field string, cell []byte) bool {
 // errEdited ends a walk over rows.
 var errEdited = errors.New("edited")
 
-// keepEdited leaves in dispute the columns that the source has dropped and whose values the target has
-// changed since the common state.
-func (r *Reconciler) keepEdited(row *mergedRow) error {
+// disputeEditedColumns leaves in dispute the columns that the source has dropped and whose values the target
+// has changed since the common state.
+func (r *Reconciler) disputeEditedColumns(row *mergedRow) error {
 	kind, table, _, err := key.Split(row.key)
 	if err != nil || kind != key.KindSchema || row.Changes == nil {
 		return nil

@@ -1,8 +1,9 @@
-// Package reconcile decides the cells of a merge of edition 1, by what the source's operations on rows mean.
-// It knows no blocks: package merge/edition1 gives it the rows.
+// Package reconcile is frozen: it decides the cells of a merge of edition 1, and stored blocks are validated
+// by it.
 //
-// The package is frozen, like merge/edition1, because stored blocks are validated by it. It lies below
-// package table, whose Runtime.Reconcile returns a Reconciler.
+// It compares each cell with the common state, and derives from the source's operations how the target must
+// change. It reads no blocks: package merge/edition1 supplies the rows. It lies below package table, whose
+// Runtime.Reconcile returns a Reconciler.
 package reconcile
 
 import (
@@ -16,7 +17,7 @@ import (
 )
 
 // Reconciler compares the two sides of a merge cell by cell: the common state says whether a cell is in
-// dispute, the transactions say what is done about it. It is told of the source's transactions by Add, in
+// dispute, the transactions say what is done about it. The source's transactions are passed to Add, in
 // their order, which numbers them from 0; then it is asked Keys, Doubt, Question, Contest and Decide, in
 // this order, and after them Carried and Status. It is used by one goroutine.
 type Reconciler struct {
@@ -35,17 +36,17 @@ type Reconciler struct {
 	merged slab[mergedRow]
 }
 
-// slab is room for small slices that live as long as the whole.
+// slab allocates small slices from larger arrays, which are freed together.
 type slab[T any] struct {
 	free []T
-	next int // for how many items there will be room
+	next int // length of the next array
 }
 
-// slabItems is for how many items there is room at a time, at most.
+// slabItems is the maximum length of a slab's array.
 const slabItems = 1 << 10
 
-// room returns a slice of n items.
-func (s *slab[T]) room(n int) []T {
+// alloc returns a slice of n items.
+func (s *slab[T]) alloc(n int) []T {
 	if len(s.free) < n {
 		s.next = min(max(8, 2*s.next), slabItems)
 		s.free = make([]T, max(n, s.next))
@@ -57,7 +58,7 @@ func (s *slab[T]) room(n int) []T {
 
 // clone returns a copy of a slice.
 func (s *slab[T]) clone(items []T) []T {
-	out := s.room(len(items))
+	out := s.alloc(len(items))
 	copy(out, items)
 	return out
 }
@@ -67,33 +68,33 @@ type mergedTx struct {
 	ops    []operation.Op
 	basis  execution.Basis
 	byCell bool
-	doubt  doubt // the greatest of its rows
+	doubt  scrutiny // the greatest of its rows
 	// bad is the cell because of which a transaction that has to stay whole is left out.
 	bad *mergedCell
 }
 
-// ruled says whether a ruling tells what the transaction does: it touches a row that is compared.
-func (t *mergedTx) ruled() bool { return t.doubt == contested }
+// needsRuling reports whether a ruling tells what the transaction does: it touches a row that is compared.
+func (t *mergedTx) needsRuling() bool { return t.doubt == contested }
 
 // mergedRow is a row that the source's transactions touch.
 type mergedRow struct {
 	key   []byte
 	place int // among all rows, by key
-	ops   []opPlace
+	ops   []opPosition
 	execution.Compared
 	watched  bool // compared whatever the transactions do
-	doubt    doubt
+	doubt    scrutiny
 	clashes  bool        // there are several common states, which differ in the row
 	expected []byte      // what the source's transactions make of the common state
 	whole    *mergedCell // the row as one, if that is what is decided
 	cells    []*mergedCell
 }
 
-// opPlace is an operation of a transaction.
-type opPlace struct{ tx, op int32 }
+// opPosition is an operation of a transaction.
+type opPosition struct{ tx, op int32 }
 
-// isBefore says whether an operation comes before another one.
-func (p opPlace) isBefore(other opPlace) bool {
+// isBefore reports whether an operation comes before another one.
+func (p opPosition) isBefore(other opPosition) bool {
 	return p.tx < other.tx || p.tx == other.tx && p.op < other.op
 }
 
@@ -105,8 +106,8 @@ type mergedCell struct {
 	agreed bool   // kept, and both sides have the same
 	value  []byte // taken: encoded, absent for none; the row, if it is the row as a whole
 	deltas bool   // what the source's operations add, of those behind since and before early, adds up
-	since  opPlace
-	early  opPlace
+	since  opPosition
+	early  opPosition
 	moved  bool // the target has changed it since the common state
 	// decided says that somebody on the source has decided a dispute about it since.
 	decided bool
@@ -153,7 +154,7 @@ func (r *Reconciler) Add(tx *object.Transaction, dict any, basis execution.Basis
 			row := r.row(ops[i].Key)
 			ops[i].Key = row.key
 			ops[i].Fields = r.args.clone(ops[i].Fields)
-			row.ops = append(row.ops, opPlace{number, int32(i)})
+			row.ops = append(row.ops, opPosition{number, int32(i)})
 		}
 	})
 }
@@ -165,14 +166,14 @@ func (r *Reconciler) row(key []byte) *mergedRow {
 	if row := r.rows[string(key)]; row != nil {
 		return row
 	}
-	row := &r.merged.room(1)[0]
+	row := &r.merged.alloc(1)[0]
 	row.key = r.keys.clone(key)
 	r.rows[string(key)] = row
 	r.order = append(r.order, row)
 	return row
 }
 
-// Keys returns the state keys of all rows that were told of, ascending.
+// Keys returns the sorted state keys of all rows passed to Add or Watch.
 func (r *Reconciler) Keys() [][]byte {
 	slices.SortFunc(r.order, func(a, b *mergedRow) int { return bytes.Compare(a.key, b.key) })
 	keys := make([][]byte, len(r.order))
@@ -205,7 +206,7 @@ func (r *Reconciler) Status(row int, field string) execution.CellStatus {
 		return execution.CellAgreed // both have the row
 	}
 	status := execution.CellKept
-	for _, c := range at.decided() {
+	for _, c := range at.decidedCells() {
 		if c.field != field && c.field != "" {
 			continue
 		}

@@ -21,7 +21,7 @@ func (r *Reconciler) disputes() []execution.Disputed {
 		if n := len(row.ops); n > 0 {
 			beside = int(row.ops[n-1].tx)
 		}
-		for _, c := range row.decided() {
+		for _, c := range row.decidedCells() {
 			if c.status == execution.CellDisputed {
 				out = append(out, execution.Disputed{Key: row.key, Field: c.field, Number: int(c.writer), Beside: beside})
 			}
@@ -36,7 +36,7 @@ func (r *Reconciler) disputes() []execution.Disputed {
 	}
 	// What a transaction would have added is missing, too, if it is left out as a whole.
 	for i := range r.txs {
-		if t := &r.txs[i]; t.bad != nil && t.ruled() {
+		if t := &r.txs[i]; t.bad != nil && t.needsRuling() {
 			for _, c := range r.cellsOf(t) {
 				if c.deltas && t.isMissing(c) {
 					out = append(out, execution.Disputed{Key: c.row.key, Field: c.field, Number: i})
@@ -47,15 +47,15 @@ func (r *Reconciler) disputes() []execution.Disputed {
 	return out
 }
 
-// isLost says whether a transaction has added to a row that is in dispute as a whole because of another one.
-// A side that has the row may get it from elsewhere, and wants that, too.
+// isLost reports whether a transaction has added to a row that is in dispute as a whole because of another
+// one. A side that has the row may get it from elsewhere, and wants that, too.
 func (r *Reconciler) isLost(row *mergedRow, number int32) bool {
 	if c := row.whole; c == nil || c.status != execution.CellDisputed || c.writer == number || row.Theirs == nil {
 		return false
 	}
 	for i, at := range row.ops {
 		if op := &r.txs[at.tx].ops[at.op]; at.tx == number && op.Code.IsDelta() {
-			return !slices.ContainsFunc(row.ops[i+1:], func(later opPlace) bool {
+			return !slices.ContainsFunc(row.ops[i+1:], func(later opPosition) bool {
 				next := &r.txs[later.tx].ops[later.op]
 				return !next.Code.IsDelta() && slices.ContainsFunc(op.Fields, func(a operation.Arg) bool { return next.Writes(a.Name) })
 			})
@@ -64,7 +64,7 @@ func (r *Reconciler) isLost(row *mergedRow, number int32) bool {
 	return false
 }
 
-// isMissing says whether the target has not got what a transaction adds to a field, or takes from it.
+// isMissing reports whether the target has not got what a transaction adds to a field, or takes from it.
 func (t *mergedTx) isMissing(c *mergedCell) bool {
 	ours := roweffect.Value(c.row.Ours, c.field)
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
@@ -76,7 +76,7 @@ func (t *mergedTx) isMissing(c *mergedCell) bool {
 }
 
 // MissingSums returns the fields in which the target's row has the same number as the source's, which has
-// it by what the transactions add. It is asked of transactions told by Add alone, instead of all that
+// it by what the transactions add. It is asked of transactions passed to Add alone, instead of all that
 // follows there.
 func (r *Reconciler) MissingSums(key []byte, row execution.Compared) (fields []string) {
 	at := r.row(key)
@@ -90,8 +90,8 @@ func (r *Reconciler) MissingSums(key []byte, row execution.Compared) (fields []s
 	return fields
 }
 
-// adds says whether a transaction adds to a field, or takes from it.
-func (t *mergedTx) adds(c *mergedCell) bool {
+// addsToField reports whether a transaction adds to a field, or takes from it.
+func (t *mergedTx) addsToField(c *mergedCell) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		return op.Code.IsDelta() && bytes.Equal(op.Key, c.row.key) && op.Writes(c.field)
 	})
@@ -103,7 +103,7 @@ func (t *mergedTx) adds(c *mergedCell) bool {
 func (r *Reconciler) Carried(disputed bool) []execution.Effect {
 	var out []execution.Effect
 	for _, row := range r.compared {
-		for _, c := range row.decided() {
+		for _, c := range row.decidedCells() {
 			if c.writer < 0 && (c.status == execution.CellTaken && !c.deltas || c.status == execution.CellDisputed && disputed) {
 				out = c.appendLeft(out)
 			}
@@ -112,8 +112,8 @@ func (r *Reconciler) Carried(disputed bool) []execution.Effect {
 	return out
 }
 
-// ruling says what a transaction does of what has been decided.
-func (r *Reconciler) ruling(number int32) *execution.Ruling {
+// makeRuling says what a transaction does of what has been decided.
+func (r *Reconciler) makeRuling(number int32) *execution.Ruling {
 	t := &r.txs[number]
 	out := &execution.Ruling{}
 	var done []*mergedRow
@@ -123,14 +123,14 @@ func (r *Reconciler) ruling(number int32) *execution.Ruling {
 			continue
 		}
 		done = append(done, row)
-		if e := r.effect(row, number, out); e != nil && t.bad == nil {
+		if e := r.rowEffect(row, number, out); e != nil && t.bad == nil {
 			e.Op = uint64(i)
 			out.Effects = append(out.Effects, *e)
 		}
 		if r.isLost(row, number) && out.Exclusion == nil {
 			out.Exclusion = t.exclusion(row.whole)
 		}
-		for _, c := range row.decided() {
+		for _, c := range row.decidedCells() {
 			if t.bad != nil && c.deltas && c.status == execution.CellTaken {
 				e := execution.Effect{Key: row.key, Kind: execution.EffectFields, Ensure: true}
 				if r.addDeltas(&e, c, number); len(e.Fields) > 0 {
@@ -174,13 +174,13 @@ func (c *mergedCell) appendLeft(dst []execution.Effect) []execution.Effect {
 	return append(dst, execution.Effect{Key: c.row.key, Kind: execution.EffectPut, Row: theirs})
 }
 
-// effect returns what a transaction does to a row, nil for nothing.
-func (r *Reconciler) effect(row *mergedRow, number int32, out *execution.Ruling) *execution.Effect {
+// rowEffect returns what a transaction does to a row, nil for nothing.
+func (r *Reconciler) rowEffect(row *mergedRow, number int32, out *execution.Ruling) *execution.Effect {
 	if c := row.whole; c != nil {
 		if c.writer != number || c.status != execution.CellTaken {
 			return nil
 		}
-		out.Wide = out.Wide || !r.txs[number].onWhole(row.key)
+		out.Wide = out.Wide || !r.txs[number].writesRow(row.key)
 		if c.value == nil {
 			return &execution.Effect{Key: row.key, Kind: execution.EffectDelete}
 		}
@@ -193,7 +193,7 @@ func (r *Reconciler) effect(row *mergedRow, number int32, out *execution.Ruling)
 			out.Resolved = out.Resolved || c.resolved
 			out.Wide = out.Wide || c.resolved && len(c.value) > len(roweffect.Value(row.Theirs, c.field))
 			roweffect.AddField(e, c.field, c.value)
-			out.Wide = out.Wide || !r.txs[number].onField(row.key, c.field)
+			out.Wide = out.Wide || !r.txs[number].setsField(row.key, c.field)
 		}
 		if c.deltas {
 			r.addDeltas(e, c, number)
@@ -209,13 +209,13 @@ func (r *Reconciler) effect(row *mergedRow, number int32, out *execution.Ruling)
 	return e
 }
 
-// onWhole says whether a transaction has an operation on a row as one.
-func (t *mergedTx) onWhole(row []byte) bool {
+// writesRow reports whether a transaction has an operation on a row as one.
+func (t *mergedTx) writesRow(row []byte) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool { return op.Code.IsWholeRow() && bytes.Equal(op.Key, row) })
 }
 
-// onField says whether a transaction has an operation that sets a field.
-func (t *mergedTx) onField(row []byte, field string) bool {
+// setsField reports whether a transaction has an operation that sets a field.
+func (t *mergedTx) setsField(row []byte, field string) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		return !op.Code.IsDelta() && bytes.Equal(op.Key, row) && op.Writes(field)
 	})
@@ -227,12 +227,12 @@ func (r *Reconciler) addDeltas(e *execution.Effect, c *mergedCell, number int32)
 	ops := r.txs[number].ops
 	for n := range ops {
 		op := &ops[n]
-		at := opPlace{number, int32(n)}
+		at := opPosition{number, int32(n)}
 		if !bytes.Equal(op.Key, c.row.key) || !c.since.isBefore(at) && !at.isBefore(c.early) {
 			continue
 		}
 		for i := range op.Fields {
-			if arg := &op.Fields[i]; arg.Name == c.field && op.Code.IsDelta() && !c.gaveUp(op, arg) {
+			if arg := &op.Fields[i]; arg.Name == c.field && op.Code.IsDelta() && !c.wasReverted(op, arg) {
 				addOp(e, op, arg)
 			}
 		}
@@ -240,8 +240,8 @@ func (r *Reconciler) addDeltas(e *execution.Effect, c *mergedCell, number int32)
 	e.Fields = append(e.Fields[:from], fieldeffect.Join(e.Fields[from:])...)
 }
 
-// gaveUp says whether the source has taken back later what an operation did to a set.
-func (c *mergedCell) gaveUp(op *operation.Op, arg *operation.Arg) bool {
+// wasReverted reports whether the source has taken back later what an operation did to a set.
+func (c *mergedCell) wasReverted(op *operation.Op, arg *operation.Arg) bool {
 	has, known := value.Holds(roweffect.Value(c.row.Theirs, c.field), arg.Value)
 	had, knew := value.Holds(roweffect.Value(c.row.baseOf(c.field), c.field), arg.Value)
 	isBack := c.since.tx < 0 && !c.row.Joined && knew && has == had

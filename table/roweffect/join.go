@@ -60,7 +60,7 @@ func WithField(row, other []byte, field string) ([]byte, error) {
 	return out, err
 }
 
-// Names returns the names of the fields of rows, ascending.
+// FieldNames returns the names of the fields of rows, ascending.
 func Names(rows ...[]byte) []string {
 	var names []string
 	for _, row := range rows {
@@ -81,5 +81,5 @@ func Value(row []byte, field string) []byte {
 	return v
 }
 
-// Same says whether two rows are equal; nil is none.
+// Equal reports whether two rows are equal; nil is none.
 func Same(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }

@@ -1,6 +1,5 @@
-// Package roweffect says what effects make of a row.
-//
-// The package refuses to know operations, schemas and where rows are kept.
+// Package roweffect applies effects to encoded rows, and merges rows field by field. It does not check
+// preconditions or schemas.
 package roweffect
 
 import (
@@ -20,10 +19,10 @@ import (
 // effect that a Runner made on the same state never does.
 var ErrNoRow = problem.New("table.no-row", "row is not there")
 
-// Apply appends to dst the row that an effect makes of row, or of none if exists is false, and says whether
-// there is a row then; if not, nothing is appended. It is a pure function: the result shares no memory with
-// row or e. It fails with rowcodec.ErrTooLarge, and appends nothing then; other errors mean that e was not
-// made for this row.
+// Apply appends to dst the row that an effect makes of row, or of none if exists is false, and reports
+// whether there is a row then; if not, nothing is appended. It is a pure function: the result shares no
+// memory with row or e. It fails with rowcodec.ErrTooLarge, and appends nothing then; other errors mean that
+// e was not made for this row.
 func Apply(dst, row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
 	return ApplyWithin(dst, row, exists, e, rowcodec.MaxBytes)
 }
@@ -61,17 +60,17 @@ const maxHeadBytes = 9
 
 // ApplyFields merges the fields of a row with effects, both ascending by name.
 func ApplyFields(dst, row []byte, effects []execution.FieldEffect) ([]byte, error) {
-	room := len(row) + maxHeadBytes
+	capacity := len(row) + maxHeadBytes
 	for i := range effects {
-		room += len(effects[i].Name) + len(effects[i].Value) + 2*maxHeadBytes
+		capacity += len(effects[i].Name) + len(effects[i].Value) + 2*maxHeadBytes
 	}
-	w := newRowWriter(slices.Grow(dst, room), rowcodec.Count(row)+len(effects))
+	w := newRowWriter(slices.Grow(dst, capacity), rowcodec.Count(row)+len(effects))
 	c := rowcodec.CursorOf(row)
 	ok := c.Next()
 	for len(effects) > 0 {
 		name := effects[0].Name
 		for ok && string(c.Name) < name {
-			w.copy(c.Entry)
+			w.copyField(c.Entry)
 			ok = c.Next()
 		}
 		var current []byte
@@ -83,15 +82,15 @@ func ApplyFields(dst, row []byte, effects []execution.FieldEffect) ([]byte, erro
 		for n < len(effects) && effects[n].Name == name {
 			n++
 		}
-		if err := w.change(name, current, effects[:n]); err != nil {
+		if err := w.changeField(name, current, effects[:n]); err != nil {
 			return w.buf, fmt.Errorf("field %q: %w", name, err)
 		}
 		effects = effects[n:]
 	}
 	for ; ok; ok = c.Next() {
-		w.copy(c.Entry)
+		w.copyField(c.Entry)
 	}
-	return w.end(), nil
+	return w.finish(), nil
 }
 
 // rowWriter appends a row whose number of fields is not known before its end.
@@ -109,14 +108,14 @@ func newRowWriter(dst []byte, n int) rowWriter {
 	return rowWriter{buf: dst, start: start, head: len(dst) - start}
 }
 
-// copy appends an encoded name and value.
-func (w *rowWriter) copy(entry []byte) {
+// copyField appends an encoded name and value.
+func (w *rowWriter) copyField(entry []byte) {
 	w.buf = append(w.buf, entry...)
 	w.count++
 }
 
-// change appends a field as effects leave it, if they do.
-func (w *rowWriter) change(name string, current []byte, effects []execution.FieldEffect) error {
+// changeField appends a field as effects leave it, if they do.
+func (w *rowWriter) changeField(name string, current []byte, effects []execution.FieldEffect) error {
 	before := len(w.buf)
 	w.buf = object.AppendText(w.buf, name)
 	buf, ok, err := fieldeffect.Value(w.buf, current, effects)
@@ -129,15 +128,15 @@ func (w *rowWriter) change(name string, current []byte, effects []execution.Fiel
 	return nil
 }
 
-// end closes the row, moving it if its head takes other than the bytes left for it.
-func (w *rowWriter) end() []byte {
+// finish closes the row, moving it if its head takes other than the bytes left for it.
+func (w *rowWriter) finish() []byte {
 	size := object.HeadSize(uint64(2 * w.count))
 	if size != w.head {
 		body := bytes.Clone(w.buf[w.start+w.head:])
 		w.buf = append(object.AppendArray(w.buf[:w.start], 2*w.count), body...)
 		return w.buf
 	}
-	object.AppendArray(w.buf[:w.start], 2*w.count) // in place: there is room for it
+	object.AppendArray(w.buf[:w.start], 2*w.count) // in place: the bytes are reserved
 	return w.buf
 }
 

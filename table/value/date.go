@@ -62,7 +62,7 @@ func CanonicalDate(dst []byte, t Type, text []byte) ([]byte, bool) {
 	return AppendDate(dst, t, at), true
 }
 
-// fitsDate says whether a value is a canonical text of a type of dates.
+// fitsDate reports whether a value is a canonical text of a type of dates.
 func fitsDate(t Type, enc []byte) bool {
 	text, _ := AsText(enc)
 	s := dateScanner{rest: text}
@@ -112,7 +112,7 @@ func (s *dateScanner) date() (at time.Time, t Type, ok bool) {
 	return at, t, true
 }
 
-// skip passes over one of some characters, and says whether one was next. The first is the canonical one.
+// skip passes over one of some characters, and reports whether one was next. The first is the canonical one.
 func (s *dateScanner) skip(oneOf string) bool {
 	for i := 0; i < len(oneOf) && len(s.rest) > 0; i++ {
 		if s.rest[0] == oneOf[i] {

@@ -1,4 +1,4 @@
-// Package value holds the typed, exact values of table fields: null, bool, integer,
+// Package value defines the typed, exact values of table fields: null, bool, integer,
 // decimal, text, bytes, list and record. There are no floats, and nothing is rounded.
 //
 // A value is handled as its encoding, a byte slice: each value has one encoding, so values
@@ -24,12 +24,12 @@
 // as a field only the empty one exists, since the members of an object are fields of their
 // own, named by path (see JoinPath).
 //
-// What an author writes, an operand, has integers and coefficients below 2^256 in
-// magnitude. What is stored may reach 2^512, so that sums do not overflow: 2^43 operands of
-// the largest scale difference fit, and no field sees as many.
+// An operand, which is a value that an author writes, has integers and coefficients below 2^256 in magnitude.
+// A stored value may reach 2^512, so that sums do not overflow: 2^43 operands of the largest scale difference
+// fit, and no field sees as many.
 //
-// The package refuses anything that is not in this form, nested deeper than MaxDepth or
-// larger than MaxBytes; a longer text, list or byte string is stored by itself. It knows no rows, schemas or
-// files. Functions that take an encoded value and return no error take one that Check or a Read has accepted;
-// given other bytes they return a meaningless result but do not panic.
+// Validation rejects a value that is not in this form, is nested deeper than MaxDepth, or is larger than
+// MaxBytes; a longer text, list or byte string is stored separately, as a long value. Functions that take an
+// encoded value and return no error require one that Check or a Read function has accepted. Given other bytes
+// they return a meaningless result, but do not panic.
 package value

@@ -33,8 +33,8 @@ func AsFile(enc []byte) (object.FileRef, bool) {
 	return ref, r.End() == nil
 }
 
-// MayHoldFile says whether encoded values may have a file among them. It is quick, and wrong only where other
-// bytes look like one.
+// MayHoldFile reports whether encoded values may have a file among them. It is quick, and wrong only where
+// other bytes look like one.
 func MayHoldFile(values []byte) bool { return bytes.Contains(values, []byte{fileHead, tagFile}) }
 
 // appendFilePlain appends the plain form of a file.

@@ -76,7 +76,7 @@ func escapeMember[S string | []byte](name S) S {
 	return name
 }
 
-// isMarker says whether name is $bytes or $value with any number of $ in front.
+// isMarker reports whether name is $bytes or $value with any number of $ in front.
 func isMarker(name string) bool {
 	bare := strings.TrimLeft(name, "$")
 	return len(bare) < len(name) && (bare == bytesMember[1:] || bare == selfMember[1:])

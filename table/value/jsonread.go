@@ -65,8 +65,7 @@ func (r *JSONReader) At() int {
 	return at
 }
 
-// isBetween says whether a character stands between values. What else does not is refused when it
-// is read.
+// isBetween reports whether a character stands between values. What else does not is refused when it is read.
 func isBetween(c byte) bool { return c <= ' ' || c == ',' || c == ':' }
 
 // Kind returns the first character of the next token, 0 at the end.
@@ -81,19 +80,19 @@ func (r *JSONReader) Kind() byte {
 func (r *JSONReader) End() error {
 	at := int(r.dec.InputOffset())
 	if rest := bytes.TrimLeft(r.text[at:], " \t\r\n"); len(rest) > 0 {
-		return r.stray(len(r.text)-len(rest), " after the value")
+		return r.unexpectedCharError(len(r.text)-len(rest), " after the value")
 	}
 	return nil
 }
 
-// stray refuses the character at an offset.
-func (r *JSONReader) stray(at int, why string) error {
+// unexpectedCharError refuses the character at an offset.
+func (r *JSONReader) unexpectedCharError(at int, why string) error {
 	c, _ := utf8.DecodeRune(r.text[at:])
 	return &JSONError{at, syntaxError(fmt.Sprintf("%q%s", c, why))}
 }
 
-// fault says what the decoder has found.
-func (r *JSONReader) fault(err error) error {
+// wrapError says what the decoder has found.
+func (r *JSONReader) wrapError(err error) error {
 	if s := new(jsontext.SyntacticError); errors.As(err, &s) && !errors.Is(s.Err, io.ErrUnexpectedEOF) {
 		return &JSONError{int(s.ByteOffset), syntaxError(s.Err.Error())}
 	}
@@ -103,7 +102,7 @@ func (r *JSONReader) fault(err error) error {
 // open reads the bracket or brace that stands next, if it is this one.
 func (r *JSONReader) open(want byte, name string) error {
 	if kind := r.Kind(); kind != want && kind != 0 {
-		return r.stray(r.At(), ", want an "+name)
+		return r.unexpectedCharError(r.At(), ", want an "+name)
 	}
 	return r.bracket()
 }
@@ -111,7 +110,7 @@ func (r *JSONReader) open(want byte, name string) error {
 // bracket reads a bracket or brace.
 func (r *JSONReader) bracket() error {
 	if _, err := r.dec.ReadToken(); err != nil {
-		return r.fault(err)
+		return r.wrapError(err)
 	}
 	return nil
 }
@@ -126,10 +125,10 @@ func (r *JSONReader) Members(fn func(name []byte, at int) error) error {
 	for r.Kind() != '}' {
 		raw, err := r.dec.ReadValue()
 		if err != nil {
-			return r.fault(err)
+			return r.wrapError(err)
 		}
-		name, at := unquoted(raw), int(r.dec.InputOffset())-len(raw)
-		if r.isTwice(name, before, many) {
+		name, at := unquote(raw), int(r.dec.InputOffset())-len(raw)
+		if r.isDuplicate(name, before, many) {
 			return &JSONError{at, syntaxError(fmt.Sprintf("member %q stands twice", name))}
 		}
 		if err := fn(name, at); err != nil {
@@ -140,9 +139,9 @@ func (r *JSONReader) Members(fn func(name []byte, at int) error) error {
 	return r.bracket()
 }
 
-// isTwice says whether an object has had a member of this name, and notes the name. The first few
-// are in r.seen, from an index on, and compared one by one.
-func (r *JSONReader) isTwice(name []byte, from int, many map[string]bool) bool {
+// isDuplicate reports whether an object has had a member of this name, and notes the name. The first few are
+// in r.seen, from an index on, and compared one by one.
+func (r *JSONReader) isDuplicate(name []byte, from int, many map[string]bool) bool {
 	for _, other := range r.seen[from:] {
 		if bytes.Equal(name, other) {
 			return true
@@ -172,13 +171,13 @@ func (r *JSONReader) Elements(fn func() error) error {
 // Skip skips the next value.
 func (r *JSONReader) Skip() error {
 	if err := r.dec.SkipValue(); err != nil {
-		return r.fault(err)
+		return r.wrapError(err)
 	}
 	return nil
 }
 
-// unquoted returns what a string that the decoder has read stands for.
-func unquoted(raw []byte) []byte {
+// unquote returns what a string that the decoder has read stands for.
+func unquote(raw []byte) []byte {
 	if bytes.IndexByte(raw, '\\') < 0 {
 		return raw[1 : len(raw)-1]
 	}
@@ -190,13 +189,13 @@ func unquoted(raw []byte) []byte {
 func (r *JSONReader) Text() (text []byte, ok bool, err error) {
 	raw, err := r.dec.ReadValue()
 	if err != nil {
-		return nil, false, r.fault(err)
+		return nil, false, r.wrapError(err)
 	}
 	r.last = int(r.dec.InputOffset()) - len(raw)
 	if raw[0] != '"' {
 		return nil, false, nil
 	}
-	return unquoted(raw), true, nil
+	return unquote(raw), true, nil
 }
 
 // Last returns the offset of the value that Value or Text has read last.

@@ -32,21 +32,21 @@ func (r *JSONReader) value(dst []byte, depth int) ([]byte, error) {
 			dst, err = r.record(dst, at, depth)
 		}
 		if err == nil {
-			err = tooLarge(at, len(dst)-from)
+			err = tooLargeError(at, len(dst)-from)
 		}
 		r.last = at
 		return dst, err
 	}
 	raw, err := r.dec.ReadValue()
 	if err != nil {
-		return dst, r.fault(err)
+		return dst, r.wrapError(err)
 	}
 	at := int(r.dec.InputOffset()) - len(raw)
 	r.last = at
 	switch raw[0] {
 	case '"':
-		dst = appendTextBytes(dst, unquoted(raw))
-		return dst, tooLarge(at, len(dst)-from)
+		dst = appendTextBytes(dst, unquote(raw))
+		return dst, tooLargeError(at, len(dst)-from)
 	case 'n':
 		return AppendNull(dst), nil
 	case 't', 'f':
@@ -58,20 +58,20 @@ func (r *JSONReader) value(dst []byte, depth int) ([]byte, error) {
 	return dst, nil
 }
 
-func tooLarge(at, sizeBytes int) error {
+func tooLargeError(at, sizeBytes int) error {
 	if sizeBytes <= maxGivenBytes {
 		return nil
 	}
 	return &JSONError{at, fmt.Errorf("value of %d bytes: %w of %d", sizeBytes, ErrLimit, MaxLongBytes)}
 }
 
-func tooDeep(at, most int) error {
+func tooDeepError(at, most int) error {
 	return &JSONError{at, fmt.Errorf("nested deeper than %d: %w", most, ErrLimit)}
 }
 
 func (r *JSONReader) list(dst []byte, at, depth int) ([]byte, error) {
 	if depth == MaxDepth {
-		return dst, tooDeep(at, MaxDepth)
+		return dst, tooDeepError(at, MaxDepth)
 	}
 	var body []byte
 	n := 0
@@ -108,7 +108,7 @@ func (r *JSONReader) record(dst []byte, start, depth int) ([]byte, error) {
 	case blob != nil:
 		return append(dst, blob...), nil
 	case depth == MaxDepth:
-		return dst, tooDeep(start, MaxDepth)
+		return dst, tooDeepError(start, MaxDepth)
 	}
 	sortFields(fields)
 	dst = append(object.AppendArray(dst, 1+2*len(fields)), tagRecord)
@@ -139,7 +139,7 @@ func (r *JSONReader) blob(isOnly bool, at int) ([]byte, error) {
 	if !ok || err != nil || base64.StdEncoding.EncodeToString(b) != string(text) {
 		return nil, &JSONError{r.last, syntaxError("bad base64")}
 	}
-	return AppendBytes(nil, b), tooLarge(r.last, len(b))
+	return AppendBytes(nil, b), tooLargeError(r.last, len(b))
 }
 
 // Fields reads the next value, an object, as ParseJSONObject does. The fields are valid until it is called
@@ -174,7 +174,7 @@ func (r *JSONReader) Release() {
 func (r *JSONReader) object(path string, depth int) error {
 	start, from := r.At(), len(r.memory)
 	if depth == maxPathDepth {
-		return tooDeep(start, maxPathDepth)
+		return tooDeepError(start, maxPathDepth)
 	}
 	n, isBytes := 0, false
 	err := r.Members(func(member []byte, at int) (err error) {
@@ -195,7 +195,7 @@ func (r *JSONReader) object(path string, depth int) error {
 		}
 		if r.Kind() == '{' {
 			if depth == 0 && string(member) != selfMember {
-				name = below("", string(member))[1:]
+				name = childPath("", string(member))[1:]
 			}
 			return r.object(name, depth+1)
 		}
@@ -243,11 +243,11 @@ func fieldName(path, member string, depth int) string {
 	case depth == 0:
 		return JoinPath(unescapeMember(member))
 	}
-	return below(path, member)
+	return childPath(path, member)
 }
 
-// below returns the path of a member under another path.
-func below(path, member string) string { return path + JoinPath("", unescapeMember(member)) }
+// childPath returns the path of a member under another path.
+func childPath(path, member string) string { return path + JoinPath("", unescapeMember(member)) }
 
 // unescapeMember takes one $ from a name that has more than the members with a meaning.
 func unescapeMember(name string) string {

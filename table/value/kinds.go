@@ -6,7 +6,7 @@ type KindSet uint16
 // Add notes a kind.
 func (s *KindSet) Add(k Kind) { *s |= 1 << k }
 
-// Has says whether a kind was noted.
+// Has reports whether a kind was noted.
 func (s KindSet) Has(k Kind) bool { return s&(1<<k) != 0 }
 
 // TypeOf returns the type of a value that is neither null nor absent.

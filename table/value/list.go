@@ -27,7 +27,7 @@ func Elements(enc []byte) iter.Seq[[]byte] {
 	}
 }
 
-// Contains says whether a list has an element.
+// Contains reports whether a list has an element.
 func Contains(list, element []byte) bool {
 	for e := range Elements(list) {
 		if bytes.Equal(e, element) {

@@ -18,9 +18,9 @@ func MergeLists(base, ours, theirs []byte) (merged []byte, ok bool) {
 		return nil, false
 	}
 	b := slices.Collect(Elements(base))
-	o, alignedOurs := align(b, slices.Collect(Elements(ours)))
-	t, alignedTheirs := align(b, slices.Collect(Elements(theirs)))
-	if !alignedOurs || !alignedTheirs || clash(o, t, len(b)) {
+	o, alignedOurs := diffLists(b, slices.Collect(Elements(ours)))
+	t, alignedTheirs := diffLists(b, slices.Collect(Elements(theirs)))
+	if !alignedOurs || !alignedTheirs || changesConflict(o, t, len(b)) {
 		return nil, false
 	}
 	var out [][]byte
@@ -45,9 +45,9 @@ type listChange struct {
 	inserted [][][]byte
 }
 
-// align finds a shortest change from one list to another. It gives up on lists whose
+// diffLists finds a shortest change from one list to another. It gives up on lists whose
 // difference is too long.
-func align(from, to [][]byte) (listChange, bool) {
+func diffLists(from, to [][]byte) (listChange, bool) {
 	c := listChange{removed: make([]bool, len(from)), inserted: make([][][]byte, len(from)+1)}
 	head := 0
 	for head < len(from) && head < len(to) && bytes.Equal(from[head], to[head]) {
@@ -92,8 +92,8 @@ func align(from, to [][]byte) (listChange, bool) {
 	return c, true
 }
 
-// clash says whether two changes of a list of n elements replace one of them differently.
-func clash(o, t listChange, n int) bool {
+// changesConflict reports whether two changes of a list of n elements replace one of them differently.
+func changesConflict(o, t listChange, n int) bool {
 	for i := range n {
 		if o.removed[i] && t.removed[i] && !slices.EqualFunc(o.inserted[i], t.inserted[i], bytes.Equal) {
 			return true

@@ -25,12 +25,12 @@ const maxGivenBytes = MaxLongBytes + 8
 
 var longKinds = [...]Kind{KindText, KindBytes, KindList}
 
-// IsLong says whether an encoded value is the name of a long one.
+// IsLong reports whether an encoded value is the name of a long one.
 func IsLong(enc []byte) bool {
 	return len(enc) > 2 && enc[0] >= longHead && enc[0] <= longChangeHead && enc[1] == tagLong
 }
 
-// MayHoldLong says whether an encoded row may have fields that name long values. It is much quicker than a
+// MayHoldLong reports whether an encoded row may have fields that name long values. It is much quicker than a
 // look at each, and wrong only where other bytes look like such a name.
 func MayHoldLong(row []byte) bool {
 	for at := 1; at < len(row); at++ {
@@ -128,12 +128,12 @@ func Whole(ctx context.Context, from object.Getter, enc []byte) ([]byte, error) 
 	return out.Bytes(), nil
 }
 
-// sameLong says whether two long values are known to be equal.
+// sameLong reports whether two long values are known to be equal.
 func sameLong(a, b []byte) bool {
 	return !HasChanges(a) && !HasChanges(b) && bytes.Equal(nameOnly(a), nameOnly(b))
 }
 
-// equalLong says whether two values are equal of which one is stored by itself, and the other one is not.
+// equalLong reports whether two values are equal of which one is stored by itself, and the other one is not.
 func equalLong(a, b []byte) bool {
 	if IsLong(a) {
 		a, b = b, a

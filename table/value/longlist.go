@@ -149,8 +149,8 @@ func AppendAnew(ctx context.Context, dst []byte, from object.Getter, enc []byte,
 	return object.AppendBytes(append(append(dst, longAnewHead), name[1:]...), seen[:]), nil
 }
 
-// IsAnew says whether a value is a list that was stored anew in the place of another value, which is the same
-// list.
+// IsAnew reports whether a value is a list that was stored anew in the place of another value, which is the
+// same list.
 func IsAnew(enc, before []byte) bool {
 	if len(enc) <= HashSize || enc[0] != longAnewHead || !IsLong(enc) || Absent(before) {
 		return false
@@ -159,12 +159,12 @@ func IsAnew(enc, before []byte) bool {
 	return bytes.HasSuffix(enc, seen[:])
 }
 
-// HasChanges says whether a value is a long list that has changed since it was stored: it can be compared
+// HasChanges reports whether a value is a long list that has changed since it was stored: it can be compared
 // only by reading its pieces.
 func HasChanges(enc []byte) bool { return IsLong(enc) && enc[0] == longChangeHead }
 
-// Holds says whether a list has an element, and whether that is known: of a long list, only the changes are
-// known.
+// Holds reports whether a list has an element, and whether that is known: of a long list, only the changes
+// are known.
 func Holds(list, element []byte) (has, known bool) {
 	if !IsLong(list) {
 		return Contains(list, element), true
@@ -220,6 +220,6 @@ func appendToAscending(dst, list []byte, changes []SetChange) ([]byte, bool) {
 		body := bytes.Clone(dst[start+head:])
 		return append(object.AppendArray(dst[:start], 1+count), body...), true
 	}
-	object.AppendArray(dst[:start], 1+count) // in place: there is room for it
+	object.AppendArray(dst[:start], 1+count) // in place: the bytes are reserved
 	return dst, true
 }

@@ -90,7 +90,7 @@ func AsSmall(enc []byte) (coefficient int64, scale int, ok bool) {
 	return int64(magnitude), scale, true
 }
 
-// IsNumber says whether enc is an integer or a decimal.
+// IsNumber reports whether enc is an integer or a decimal.
 func IsNumber(enc []byte) bool {
 	k := KindOf(enc)
 	return k == KindInteger || k == KindDecimal
@@ -142,8 +142,8 @@ func AppendNegated(dst, enc []byte) ([]byte, error) {
 	return AppendDecimal(dst, n.Coefficient.Neg(n.Coefficient), n.Scale)
 }
 
-// Equal says whether two encoded values are equal, or both absent: numbers are by their amount, so that
-// 7 equals 7.00. Inside lists they are by their encoding.
+// Equal reports whether two encoded values are equal, or both absent: numbers are by their amount, so that 7
+// equals 7.00. Inside lists they are by their encoding.
 func Equal(a, b []byte) bool {
 	if Same(a, b) {
 		return true

@@ -9,9 +9,8 @@ import (
 // MaxNameBytes is the length of the longest field name.
 const MaxNameBytes = 256
 
-// CheckName says whether a field may have this name: 1 to MaxNameBytes bytes of UTF-8
-// without control characters, in which a '\' stands only before a '.' or a '\', so that
-// different names are different paths.
+// CheckName checks that a field may have this name: 1 to MaxNameBytes bytes of UTF-8 without control
+// characters, in which a '\' stands only before a '.' or a '\', so that different names are different paths.
 func CheckName(name string) error {
 	switch {
 	case name == "":
@@ -62,7 +61,7 @@ func JoinPath(members ...string) string {
 	return b.String()
 }
 
-// isPlainName says whether a name is one member as it is, though it may have dots.
+// isPlainName reports whether a name is one member as it is, though it may have dots.
 func isPlainName(name string) bool {
 	if strings.IndexByte(name, '\\') >= 0 {
 		return false

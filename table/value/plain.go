@@ -111,18 +111,18 @@ func parseAny(dst, cell []byte) ([]byte, error) {
 	return ParsePlain(dst, TypeText, cell)
 }
 
-// IsBool says whether cell is exactly true or false.
+// IsBool reports whether cell is exactly true or false.
 func IsBool(cell []byte) bool { return string(cell) == "true" || string(cell) == "false" }
 
-// IsInteger says whether cell is the plain form of an integer below 2^OperandBits: no
-// leading zeros, no plus, no minus zero.
+// IsInteger reports whether cell is the plain form of an integer below 2^OperandBits: no leading zeros, no
+// plus, no minus zero.
 func IsInteger(cell []byte) bool {
 	_, scale, ok := scanNumeral(cell)
 	return ok && scale == 0 && inRange(cell, scale)
 }
 
-// IsDecimal says whether cell is the plain form of a decimal or integer with a coefficient
-// below 2^OperandBits.
+// IsDecimal reports whether cell is the plain form of a decimal or integer with a coefficient below
+// 2^OperandBits.
 func IsDecimal(cell []byte) bool {
 	_, scale, ok := scanNumeral(cell)
 	return ok && inRange(cell, scale)
@@ -165,7 +165,7 @@ func scanNumeral(cell []byte) (negative bool, scale int, ok bool) {
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
-// inRange says whether the coefficient of a number of good form is below 2^OperandBits.
+// inRange reports whether the coefficient of a number of good form is below 2^OperandBits.
 func inRange(cell []byte, scale int) bool {
 	if len(cell) <= 77 {
 		return true

@@ -43,17 +43,17 @@ func ParseType(name string) (Type, error) {
 	return 0, fmt.Errorf("type %.40q: %w: want any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes, list or file", name, ErrSyntax)
 }
 
-// IsNumber says whether the type is integer or decimal.
+// IsNumber reports whether the type is integer or decimal.
 func (t Type) IsNumber() bool { return t == TypeInteger || t == TypeDecimal }
 
-// IsDate says whether the type is date, time, timestamp or timestamptz.
+// IsDate reports whether the type is date, time, timestamp or timestamptz.
 func (t Type) IsDate() bool { return t >= TypeDate && t <= TypeTimestampZ }
 
-// HasExceptions says whether a column of the type can have exceptions: one of numbers, bools or dates.
+// HasExceptions reports whether a column of the type can have exceptions: one of numbers, bools or dates.
 func (t Type) HasExceptions() bool { return t == TypeBool || t.IsNumber() || t.IsDate() }
 
-// IsException says whether an encoded value is an exception in a column of type t: a text that does not fit,
-// such as n/a among prices.
+// IsException reports whether an encoded value is an exception in a column of type t: a text that does not
+// fit, such as n/a among prices.
 func (t Type) IsException(enc []byte) bool {
 	return t.HasExceptions() && NatureOf(enc) == KindText && !t.Fits(enc)
 }
@@ -75,9 +75,9 @@ func (t Type) Join(u Type) Type {
 	return TypeAny
 }
 
-// Fits says whether an encoded value may stand in a column of type t. Null and absent fit
-// every type, an integer fits decimal, a date fits timestamp, and everything fits any. Dates fit in their
-// canonical form alone.
+// Fits reports whether an encoded value may stand in a column of type t. Null and absent fit every type, an
+// integer fits decimal, a date fits timestamp, and everything fits any. Dates fit in their canonical form
+// alone.
 func (t Type) Fits(enc []byte) bool {
 	k := NatureOf(enc)
 	switch {

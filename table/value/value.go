@@ -106,10 +106,10 @@ func kindOfArray(enc []byte) Kind {
 	return tagKinds[enc[head]]
 }
 
-// Absent says whether enc is the absent value, or nothing at all.
+// Absent reports whether enc is the absent value, or nothing at all.
 func Absent(enc []byte) bool { return len(enc) == 0 || enc[0] == 0x80 }
 
-// Same says whether two encoded values are equal, or both absent.
+// Same reports whether two encoded values are equal, or both absent.
 func Same(a, b []byte) bool { return bytes.Equal(a, b) || Absent(a) && Absent(b) }
 
 // HashSize is the length of what Seen returns, in bytes.
@@ -153,13 +153,13 @@ func readGiven(r *object.Reader) []byte {
 	return read(r, limits{bits: OperandBits, absent: true, bytes: maxGivenBytes})
 }
 
-// Check says whether enc is one stored value.
+// Check returns an error unless enc is one stored value.
 func Check(enc []byte) error { return check(enc, ReadStored, MaxBytes) }
 
-// CheckElement says whether enc is one element that an operation may hold.
+// CheckElement checks that enc is one element that an operation may hold.
 func CheckElement(enc []byte) error { return check(enc, ReadElement, MaxBytes) }
 
-// CheckOperand says whether enc is one operand.
+// CheckOperand checks that enc is one operand.
 func CheckOperand(enc []byte) error { return check(enc, ReadOperand, MaxBytes) }
 
 // CheckGiven is CheckOperand for a value that may be too long for a row as it is: see AppendLong.
@@ -256,7 +256,7 @@ func readBig(r *object.Reader, lim limits) {
 	}
 }
 
-// isPowerOf256 says whether mag is 1 followed by zero bytes.
+// isPowerOf256 reports whether mag is 1 followed by zero bytes.
 func isPowerOf256(mag []byte) bool {
 	for _, c := range mag[1:] {
 		if c != 0 {

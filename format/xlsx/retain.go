@@ -7,36 +7,36 @@ import (
 	"aergo/format/formula"
 )
 
-// spare decides which of the rows that go stay as empty ones: a row without which a formula elsewhere would
-// have nothing to read, one with a formula of its own over other rows, one with a picture, and a table's only
-// row.
-func (p *patch) spare() {
+// chooseRetainedRows decides which of the rows that go stay as empty ones: a row without which a formula
+// elsewhere would have nothing to read, one with a formula of its own over other rows, one with a picture,
+// and a table's only row.
+func (p *patch) chooseRetainedRows() {
 	m := &p.Move
 	if len(m.Gone) == 0 {
 		return
 	}
 	if m.NewLast() == m.Header {
-		p.keep(m.Gone[0], "")
+		p.retainRow(m.Gone[0], "")
 	}
 	for _, row := range slices.Clone(m.Gone) {
 		if why := p.ownFormula(row); why != "" {
-			p.keep(row, why)
+			p.retainRow(row, why)
 		}
 	}
 	for _, anchor := range p.anchors() {
 		top, bottom, column := anchorRow(anchor, "from"), anchorRow(anchor, "to"), number(anchor.Find("from").Find("col"))+1
 		if anchor.Find("pic") != nil && bottom <= top+1 && column >= p.Left-1 && column <= p.Right+1 && m.IsGone(top) {
-			p.keep(top, "it has a picture")
+			p.retainRow(top, "it has a picture")
 		}
 	}
 
 	// The formulas of a row that stays count as well.
 	for before := 0; before != len(m.Gone); {
 		before = len(m.Gone)
-		p.eachFormula(func(text string, at site) string {
+		p.eachFormula(func(text string, at formulaLocation) string {
 			formula.Rewrite(text, func(r formula.Ref) string {
 				if m.Concerns(r, at.sheet) && m.IsGone(r.Top.N) && m.Ref(r, at.sheet, at.copiedTo).IsEmpty() {
-					p.keep(r.Top.N, at.String()+" refers to it")
+					p.retainRow(r.Top.N, at.String()+" refers to it")
 				}
 				return ""
 			})
@@ -65,16 +65,16 @@ func (p *patch) isPatterned(c *cell, row int) bool {
 	return c.f != nil && formula.Shape(c.f.text, row) == p.pattern.column(c.column).shape
 }
 
-// keep empties a row in place of taking it out. Without a reason it keeps the formulas of its columns, for
-// the next row that comes.
-func (p *patch) keep(number int, why string) {
+// retainRow empties a row in place of taking it out. Without a reason it keeps the formulas of its columns,
+// for the next row that comes.
+func (p *patch) retainRow(number int, why string) {
 	p.Keep(number, why)
 	r := p.own.row(number)
 	for i := range r.cells {
 		switch c := &r.cells[i]; {
 		case !p.Move.Moves(c.column):
 		case c.isFormula() && !p.Columns[c.column].Key && (why == "" || !p.isPatterned(c, number)):
-			c.remember(content{there: true})
+			c.invalidateResult(content{there: true})
 		default:
 			*c = newCell(p.own.prefix, c.column, c.style())
 		}

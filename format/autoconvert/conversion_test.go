@@ -2,7 +2,7 @@ package autoconvert
 
 import "testing"
 
-// What a spreadsheet has only written in its own manner is known, and an edit is one.
+// A spreadsheet's automatic conversion is recognized, and a real edit is not taken for one.
 func TestWhatSpreadsheetsWrite(t *testing.T) {
 	for _, c := range []struct {
 		before string

@@ -1,5 +1,5 @@
-// Package largevalue moves a row's large values into separate storage, in pieces, and leaves their names in the
-// row. Authors of a change use it; blocks take rows as they come.
+// Package largevalue moves a row's large values into separately stored pieces, and leaves references to them
+// in the row. It is used when a change is authored; block execution takes rows as they are.
 package largevalue
 
 import (
@@ -25,16 +25,16 @@ const (
 // long as the row can hold them, so it may still be longer. put stores the pieces. The error wraps
 // value.ErrLimit if a value is above value.MaxLongBytes.
 func Shorten(fields []value.Field, beside int, put object.PutBlob) error {
-	if err := shorten(fields, beside, minBytes, table.ShortRowBytes, put); err != nil {
+	if err := shortenTo(fields, beside, minBytes, table.ShortRowBytes, put); err != nil {
 		return err
 	}
 	// An operation that changes the fields has a hash of what was there for each.
 	const hashBytes = value.HashSize + 8
-	return shorten(fields, beside, leastBytes, table.MaxRowBytes-hashBytes*len(fields), put)
+	return shortenTo(fields, beside, leastBytes, table.MaxRowBytes-hashBytes*len(fields), put)
 }
 
-// shorten stores values of so many bytes and more by themselves until the row has no more than most.
-func shorten(fields []value.Field, beside, least, most int, put object.PutBlob) error {
+// shortenTo stores values of so many bytes and more by themselves until the row has no more than most.
+func shortenTo(fields []value.Field, beside, least, most int, put object.PutBlob) error {
 	total := beside
 	for i := range fields {
 		total += fieldBytes(&fields[i])
@@ -94,9 +94,9 @@ func ShortenSpec(s *table.Spec, row []byte, put object.PutBlob) error {
 // maxChangesBytes is how much a long list keeps beside its name of what has changed since it was stored.
 const maxChangesBytes = 16 << 10
 
-// Grown returns the fields of a row that an operation adds to, or takes from, and that are better stored anew
-// before it: lists that would make the row long, and long ones that have changed a lot. The row is nil for
-// none.
+// FieldsToRepack returns the fields of a row that an operation adds to, or takes from, and that are better
+// stored anew before it: lists that would make the row long, and long ones that have changed a lot. The row
+// is nil for none.
 func Grown(s *table.Spec, row []byte) []value.Field {
 	if s.Code != table.Append && s.Code != table.Remove || len(row) < maxChangesBytes {
 		return nil
@@ -123,8 +123,8 @@ func JoinFields(names []string, values []byte) []value.Field {
 	return fields
 }
 
-// AppendGiven is table.AppendRow for fields as somebody gives them, some of whose values may be too long for
-// a row.
+// AppendInputRow is table.AppendRow for fields as somebody gives them, some of whose values may be too long
+// for a row.
 func AppendGiven(dst []byte, fields []value.Field) []byte {
 	dst = object.AppendArray(dst, 2*len(fields))
 	for _, f := range fields {

@@ -1,6 +1,6 @@
-// Package workbook reads, writes and edits tables in workbooks of any Kind. It finds the table on its sheet,
-// works out which cells and rows have to change, and knows what spreadsheets do to numbers and dates. It
-// leaves the bytes of a file to packages xlsx and ods.
+// Package workbook reads, writes and edits tables in spreadsheet workbooks, independently of the file format.
+// It locates the table on its sheet, works out which cells and rows must change, and accounts for how
+// spreadsheets treat numbers and dates. Packages xlsx and ods implement the file formats, each as a Kind.
 package workbook
 
 import (
@@ -20,22 +20,22 @@ type Cell struct {
 	NoResult  bool   // no spreadsheet has calculated it
 }
 
-// isBlank says whether nothing is in the cell, not even a formula.
+// isBlank reports whether nothing is in the cell, not even a formula.
 func (c *Cell) isBlank() bool { return c.Text == "" && !c.IsFormula }
 
 // Empty returns a cell without content.
 func Empty() Cell { return Cell{SheetCell: format.SheetCell{IsEmpty: true}} }
 
-// at returns the cell of a column, from 1.
-func at(cells []Cell, column int) Cell {
+// cellAt returns the cell of a column, from 1.
+func cellAt(cells []Cell, column int) Cell {
 	if column < 1 || column > len(cells) {
 		return Empty()
 	}
 	return cells[column-1]
 }
 
-// plain appends cells as package format takes them.
-func plain(dst []format.SheetCell, cells []Cell) []format.SheetCell {
+// appendSheetCells appends cells as package format takes them.
+func appendSheetCells(dst []format.SheetCell, cells []Cell) []format.SheetCell {
 	for i := range cells {
 		dst = append(dst, cells[i].SheetCell)
 	}
@@ -87,7 +87,7 @@ func Choose(all []Sheet, opt format.Options) (int, error) {
 		}
 		has := false
 		err = s.Each(func(n int, cells []Cell) (bool, error) {
-			has = has || !s.Hidden && probe.HasKey(plain(nil, cells))
+			has = has || !s.Hidden && probe.HasKey(appendSheetCells(nil, cells))
 			return !has && n < TitleRows, nil
 		})
 		if err != nil {

@@ -1,6 +1,6 @@
-// Package jsonscan looks at JSON as text: where its objects end, where a member stands, and what people and
-// programs write in it that is not valid JSON. It refuses to read values, which package value does, and to
-// check what it is given.
+// Package jsonscan scans JSON text without decoding it. It finds the ends of objects and the offsets of
+// members, and recognizes common deviations from valid JSON. It does not validate its input; package value
+// parses the values.
 package jsonscan
 
 import (
@@ -39,7 +39,7 @@ func (b *Brackets) Scan(text []byte) (int, bool) {
 	return 0, false
 }
 
-// IsLine says whether the first n bytes of a text stand on a line of their own, with a comma at most.
+// IsLine reports whether the first n bytes of a text stand on a line of their own, with a comma at most.
 func IsLine(text []byte, n int) bool {
 	rest, _, _ := bytes.Cut(text[n:], []byte("\n"))
 	return bytes.IndexByte(text[:n], '\n') < 0 && len(bytes.Trim(rest, " \t\r,")) == 0
@@ -118,8 +118,8 @@ func Locate(text []byte, path ...string) int {
 	return offset
 }
 
-// BlankCommas puts spaces in place of commas that a bracket follows, and says whether there
-// were any. Places in the text stay what they are.
+// BlankCommas puts spaces in place of commas that a bracket follows, and reports whether there were any.
+// Places in the text stay what they are.
 func BlankCommas(text []byte) bool {
 	inString, comma, found := false, -1, false
 	for i := 0; i < len(text); i++ {
@@ -174,8 +174,8 @@ const (
 	FenceCause = Fence + " is a Markdown fence, not part of a table"
 )
 
-// Foreign says what a text begins with that people and programs take for JSON; empty if it is nothing of the
-// kind.
+// DescribeInvalid says what a text begins with that people and programs take for JSON; empty if it is nothing
+// of the kind.
 func Foreign(text []byte) string {
 	for _, word := range []string{"NaN", "Infinity", "-Infinity"} {
 		if bytes.HasPrefix(text, []byte(word)) {

@@ -12,42 +12,42 @@ import (
 	"aergo/table/value"
 )
 
-// suspect is a column whose cells are not all in the plain form of one type, or may not be meant so.
-type suspect struct {
+// columnGuess is a column that needs a second pass, because its cells are not all in the plain form of one
+// type, or may not be meant that way.
+type columnGuess struct {
 	*infer.Survey
 	at int // among the table's columns
 
 	exceptions, errors infer.Listed
 }
 
-// suspect returns column i as one to be examined, with what the options say of it.
-func (t *Table) suspect(i int, opt *Options, c infer.Column) *suspect {
+// newColumnGuess returns the guess for column i, initialized from the options.
+func (t *Table) newColumnGuess(i int, opt *Options, c infer.Column) *columnGuess {
 	c.Name, c.Key, c.Layout = t.columns[i].Name, t.columns[i].Key, opt.Layouts[t.columns[i].Name]
 	if c.Type, c.Stated = opt.Types[c.Name]; !c.Stated {
 		c.Type = opt.Found[c.Name]
 	}
-	return &suspect{at: i, Survey: infer.NewSurvey(c, infer.Rules{Typed: opt.Typed, Decimal: opt.Decimal, Order: opt.DateOrder})}
+	return &columnGuess{at: i, Survey: infer.NewSurvey(c, infer.Rules{Typed: opt.Typed, Decimal: opt.Decimal, Order: opt.DateOrder})}
 }
 
-// examine shows the suspects their cells, and adds to the evidence. A column of texts is left after a few
-// rows.
-func (t *Table) examine(suspects []*suspect, e *infer.Evidence) {
-	t.eachCell(suspects, func(s *suspect, line int, cell []byte) bool { return s.Observe(line, cell) })
-	for _, s := range suspects {
+// surveyColumns feeds each guess its cells, and adds the results to e. It stops early on a column of texts.
+func (t *Table) surveyColumns(guesses []*columnGuess, e *infer.Evidence) {
+	t.eachCell(guesses, func(s *columnGuess, line int, cell []byte) bool { return s.Observe(line, cell) })
+	for _, s := range guesses {
 		e.Add(s.Survey)
 	}
 }
 
 // eachCell calls fn with the cells of some columns that are not null, row by row, until it has returned false
-// for each column. The suspects ascend by their places.
-func (t *Table) eachCell(suspects []*suspect, fn func(s *suspect, line int, cell []byte) (more bool)) {
-	open := slices.Clone(suspects)
+// for each column. The guesses are sorted by column.
+func (t *Table) eachCell(guesses []*columnGuess, fn func(s *columnGuess, line int, cell []byte) (more bool)) {
+	open := slices.Clone(guesses)
 	var plain []byte
 	for row := 0; row < t.Len() && len(open) > 0; row++ {
 		t.rows.Passed(row)
 		line, rest := arena.TakeLine(t.rows.At(t.rows.Starts[row]))
 		if t.bodied {
-			open = slices.DeleteFunc(open, func(s *suspect) bool {
+			open = slices.DeleteFunc(open, func(s *columnGuess) bool {
 				var there bool
 				plain, there = t.appendPlainOf(plain[:0], rest, s.at)
 				return there && !fn(s, line, plain)
@@ -69,8 +69,8 @@ func (t *Table) eachCell(suspects []*suspect, fn func(s *suspect, line int, cell
 	}
 }
 
-// appendPlainOf appends the plain form of column i in a row that has a body, and says whether it has a value
-// there.
+// appendPlainOf appends the plain form of column i in a row that has a body, and reports whether it has a
+// value there.
 func (t *Table) appendPlainOf(dst, row []byte, i int) ([]byte, bool) {
 	tuple, _, rest := arena.TakeCell(row)
 	if i < t.keys {
@@ -85,14 +85,14 @@ func (t *Table) appendPlainOf(dst, row []byte, i int) ([]byte, bool) {
 	return value.AppendPlain(dst, enc), there && value.KindOf(enc) != value.KindNull
 }
 
-// settle decides how the suspects are read. It names the cells that do not fit, or refuses the first where a
-// column has no exceptions. A column of which nothing is decided keeps the type that it has.
-func (t *Table) settle(suspects []*suspect, e infer.Evidence) error {
-	var odd []*suspect
-	for _, s := range suspects {
+// resolveColumns decides how the guessed columns are read. It names the cells that do not fit, or refuses the
+// first where a column has no exceptions. A column of which nothing is decided keeps the type that it has.
+func (t *Table) resolveColumns(guesses []*columnGuess, e infer.Evidence) error {
+	var odd []*columnGuess
+	for _, s := range guesses {
 		d, q := s.Decide(e)
 		if q != nil {
-			return t.fault(q.Line, s.at, Because(sentinelOf(q), "%s", q.Text))
+			return t.cellError(q.Line, s.at, Because(sentinelOf(q), "%s", q.Text))
 		}
 		if s.Plain && d.Way != locale.Comma {
 			continue
@@ -104,12 +104,12 @@ func (t *Table) settle(suspects []*suspect, e infer.Evidence) error {
 		if t.columns[s.at].Type = d.Type; d.Blanks && d.Digits > 0 {
 			t.columns[s.at].Digits = d.Digits
 		}
-		t.setWritten(s.Name, d.Written)
+		t.setNotation(s.Name, d.Written)
 		if d.Odd {
 			odd = append(odd, s)
 		}
 	}
-	return t.listOdd(odd)
+	return t.noteMisfits(odd)
 }
 
 func sentinelOf(q *infer.Question) error {
@@ -124,11 +124,11 @@ func sentinelOf(q *infer.Question) error {
 	return ErrType
 }
 
-// listOdd notes the cells that are no values of their columns.
-func (t *Table) listOdd(suspects []*suspect) (err error) {
+// noteMisfits notes the cells that are no values of their columns.
+func (t *Table) noteMisfits(guesses []*columnGuess) (err error) {
 	var e cellEncoder
 	var enc []byte
-	t.eachCell(suspects, func(s *suspect, line int, cell []byte) bool {
+	t.eachCell(guesses, func(s *columnGuess, line int, cell []byte) bool {
 		r := &t.readings[s.at]
 		var fits bool
 		if enc, fits = e.appendFitting(enc[:0], r, cell); fits || err != nil {
@@ -143,11 +143,11 @@ func (t *Table) listOdd(suspects []*suspect) (err error) {
 		case r.Lenient:
 			s.exceptions.Add(line, cell)
 		default:
-			err = t.fault(line, s.at, Misfit(r.Type, cell))
+			err = t.cellError(line, s.at, Misfit(r.Type, cell))
 		}
 		return true
 	})
-	for _, s := range suspects {
+	for _, s := range guesses {
 		if s.exceptions.Len() > 0 {
 			t.notes = append(t.notes, s.exceptions.AsExceptions(s.Name, t.columns[s.at].Type))
 		}
@@ -165,7 +165,7 @@ func (t *Table) setReading(i int, r infer.Reading) {
 	t.readings[i] = r
 }
 
-func (t *Table) setWritten(name string, w locale.Written) {
+func (t *Table) setNotation(name string, w locale.Written) {
 	if w == (locale.Written{}) {
 		return
 	}
@@ -178,7 +178,7 @@ func (t *Table) setWritten(name string, w locale.Written) {
 // cellEncoder makes values of cells that are not in plain form, reusing its memory.
 type cellEncoder struct{ plain []byte }
 
-// appendFitting appends the value of a cell, and says whether it has one of the column's type.
+// appendFitting appends the value of a cell, and reports whether it has one of the column's type.
 func (e *cellEncoder) appendFitting(dst []byte, r *infer.Reading, cell []byte) ([]byte, bool) {
 	if r.IsCanonical(cell) {
 		return value.AppendText(dst, string(cell)), true

@@ -14,8 +14,8 @@ import (
 	"aergo/format/zipedit"
 )
 
-// book is an open workbook.
-type book struct {
+// document is an open workbook.
+type document struct {
 	*zipedit.Archive
 	sheets []sheet
 	is1904 bool
@@ -24,8 +24,8 @@ type book struct {
 	zeroIsNone bool
 	texts      []string
 	styles     []style
-	made       map[styleWish]int // styles that have been added
-	padded     map[int]string    // by column, from 0: a number as the sheet shows it, with zeros in front
+	made       map[styleVariant]int // styles that have been added
+	padded     map[int]string       // by column, from 0: a number as the sheet shows it, with zeros in front
 }
 
 // sheet is one of a workbook's.
@@ -34,13 +34,13 @@ type sheet struct {
 	hidden     bool
 }
 
-// openBook reads all of a workbook but its sheets.
-func openBook(in *io.SectionReader) (*book, error) {
+// openDocument reads all of a workbook but its sheets.
+func openDocument(in *io.SectionReader) (*document, error) {
 	z, err := zip.NewReader(in, in.Size())
 	if err != nil {
-		return nil, damaged(err)
+		return nil, damagedError(err)
 	}
-	b := &book{Archive: zipedit.New(z.File, damaged), padded: map[int]string{}}
+	b := &document{Archive: zipedit.New(z.File, damagedError), padded: map[int]string{}}
 	if b.File(bookPart) == nil {
 		what := "an archive without a workbook"
 		if b.File("xl/workbook.bin") != nil {
@@ -51,7 +51,7 @@ func openBook(in *io.SectionReader) (*book, error) {
 
 	top := b.Tree(bookPart)
 	b.is1904 = isTrue(top.Find("workbookPr").Get("date1904"))
-	// That is how XlsxWriter signs. See calculate.
+	// That is how XlsxWriter signs. See forceRecalculation.
 	b.zeroIsNone = top.Find("calcPr").Get("fullCalcOnLoad") == "1" && top.Find("calcPr").Get("calcId") == "124519"
 	links := b.links(bookPart)
 	for s := range top.Find("sheets").All("sheet") {
@@ -63,7 +63,7 @@ func openBook(in *io.SectionReader) (*book, error) {
 		}
 	}
 	if len(b.sheets) == 0 {
-		b.Fail(damaged(errors.New("it has no sheet")))
+		b.Fail(damagedError(errors.New("it has no sheet")))
 	}
 
 	b.readStyles()
@@ -73,12 +73,12 @@ func openBook(in *io.SectionReader) (*book, error) {
 
 func isTrue(attribute string) bool { return attribute == "1" || attribute == "true" }
 
-func damaged(err error) error {
+func damagedError(err error) error {
 	return &format.Error{Err: format.Because(format.ErrFormat, "workbook cannot be read: %v", err)}
 }
 
 // readTexts reads the texts that cells refer to.
-func (b *book) readTexts() {
+func (b *document) readTexts() {
 	if b.File(textsPart) == nil {
 		return
 	}
@@ -92,8 +92,8 @@ func (b *book) readTexts() {
 	}))
 }
 
-// ownTables returns the elements that describe the spreadsheet's own tables on a sheet.
-func (b *book) ownTables(s sheet) (tables []*xmledit.Node) {
+// nativeTables returns the elements that describe the spreadsheet's own tables on a sheet.
+func (b *document) nativeTables(s sheet) (tables []*xmledit.Node) {
 	for _, part := range b.linked(s.file, "table") {
 		if area, ok := formula.Parse(part.Find("table").Get("ref")); ok && area.Left.N > 0 && area.Top.N > 0 {
 			tables = append(tables, part.Find("table"))
@@ -102,15 +102,15 @@ func (b *book) ownTables(s sheet) (tables []*xmledit.Node) {
 	return tables
 }
 
-// describe returns what one of ownTables says.
-func describe(table *xmledit.Node) sheets.Table {
+// describeTable returns what one of nativeTables says.
+func describeTable(table *xmledit.Node) sheets.Table {
 	area, _ := formula.Parse(table.Get("ref"))
 	name := cmp.Or(table.Get("displayName"), table.Get("name"))
 	return sheets.Table{Name: name, Area: area, Totals: table.Int("totalsRowCount") > 0}
 }
 
 // Sheets implements workbook.Book.
-func (b *book) Sheets() []sheets.Sheet {
+func (b *document) Sheets() []sheets.Sheet {
 	all := make([]sheets.Sheet, len(b.sheets))
 	for i, s := range b.sheets {
 		all[i] = sheets.Sheet{
@@ -118,8 +118,8 @@ func (b *book) Sheets() []sheets.Sheet {
 			Each:  func(fn sheets.Row) error { return b.rows(s, fn) },
 			Notes: func() ([]string, error) { return b.notesOnZeros(s) },
 		}
-		for _, t := range b.ownTables(s) {
-			all[i].Tables = append(all[i].Tables, describe(t))
+		for _, t := range b.nativeTables(s) {
+			all[i].Tables = append(all[i].Tables, describeTable(t))
 		}
 	}
 	return all

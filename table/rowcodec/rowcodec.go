@@ -1,9 +1,7 @@
-// Package rowcodec reads and writes encoded rows.
+// Package rowcodec encodes and decodes rows, as the state stores them under their keys.
 //
-// A row is one flat array, [name, value, name, value, ...], whose names ascend strictly as bytes. It is what
-// the state holds under the row's key. A row may be empty.
-//
-// The package refuses to know tables, and what a value means.
+// A row is one flat array, [name, value, name, value, ...], with the names in strictly ascending byte order.
+// A row may be empty. The package does not check rows against a schema.
 package rowcodec
 
 import (
@@ -25,7 +23,7 @@ const ShortBytes = 63 << 10
 // ErrTooLarge is wrapped when a row is above a limit.
 var ErrTooLarge = problem.New("table.row-too-large", "row is too large")
 
-// Check says whether row is an encoded row within the limits.
+// Check returns an error unless row is an encoded row within the limits.
 func Check(row []byte) error {
 	if len(row) > MaxBytes {
 		return fmt.Errorf("row of %d bytes: %w: at most %d", len(row), ErrTooLarge, MaxBytes)
@@ -128,7 +126,7 @@ func CursorOf(row []byte) Cursor {
 	return Cursor{rest: r.Rest(), left: n}
 }
 
-// Next goes on to the next field, and says whether there is one.
+// Next goes on to the next field, and reports whether there is one.
 func (c *Cursor) Next() bool {
 	if c.left == 0 {
 		return false

@@ -1,5 +1,5 @@
-// Package zipedit holds the files of a workbook, which is a ZIP archive, while some of them are changed. The
-// others are copied to the byte. The package refuses to know what the files mean.
+// Package zipedit edits individual files of a ZIP archive, such as a workbook, and copies the other files
+// byte for byte.
 package zipedit
 
 import (

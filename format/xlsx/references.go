@@ -10,15 +10,15 @@ import (
 	"aergo/format/xmledit"
 )
 
-// site is where a formula stands.
-type site struct {
+// formulaLocation is where a formula stands.
+type formulaLocation struct {
 	sheet       string
 	column, row int    // of a cell
 	copiedTo    int    // row, if it is that of a column of the table
 	what        string // it is, if it is no cell
 }
 
-func (s site) String() string {
+func (s formulaLocation) String() string {
 	if s.what != "" {
 		return s.what
 	}
@@ -27,10 +27,10 @@ func (s site) String() string {
 
 // eachFormula replaces the formulas of cells that stay, of names, of charts, and of the rules on other
 // sheets.
-func (p *patch) eachFormula(fn func(text string, at site) string) {
+func (p *patch) eachFormula(fn func(text string, at formulaLocation) string) {
 	for _, g := range p.grids {
-		for r, c := range g.calculated() {
-			at := site{sheet: g.name, column: c.column, row: r.number}
+		for r, c := range g.calculatedCells() {
+			at := formulaLocation{sheet: g.name, column: c.column, row: r.number}
 			// An array of several rows belongs to none of them.
 			inRow := g == p.own && p.Move.Holds(r.number) && p.Move.Moves(c.column) && c.f != nil && !c.f.spansRows()
 			if c.f == nil || inRow && p.Move.IsGone(r.number) {
@@ -45,21 +45,21 @@ func (p *patch) eachFormula(fn func(text string, at site) string) {
 		}
 		if g != p.own {
 			for e := range g.root.All(ruleTexts()...) {
-				e.SetText(fn(e.Text(), site{sheet: g.name, what: fmt.Sprintf("a rule on sheet %q", g.name)}))
+				e.SetText(fn(e.Text(), formulaLocation{sheet: g.name, what: fmt.Sprintf("a rule on sheet %q", g.name)}))
 			}
 		}
-		for _, table := range p.book.ownTables(g.sheet) {
+		for _, table := range p.book.nativeTables(g.sheet) {
 			for e := range table.All("totalsRowFormula") {
-				e.SetText(fn(e.Text(), site{sheet: g.name, what: "the totals of " + describe(table).Name}))
+				e.SetText(fn(e.Text(), formulaLocation{sheet: g.name, what: "the totals of " + describeTable(table).Name}))
 			}
 		}
 	}
 	for e := range p.book.Tree(bookPart).All("definedName") {
-		e.SetText(fn(e.Text(), site{what: "the name " + e.Get("name")}))
+		e.SetText(fn(e.Text(), formulaLocation{what: "the name " + e.Get("name")}))
 	}
 	for _, name := range p.book.Names("xl/charts/chart") {
 		for e := range p.book.Tree(name).All("f") {
-			e.SetText(fn(e.Text(), site{what: "a chart"}))
+			e.SetText(fn(e.Text(), formulaLocation{what: "a chart"}))
 		}
 	}
 }
@@ -67,22 +67,22 @@ func (p *patch) eachFormula(fn func(text string, at site) string) {
 // ruleTexts are the elements that hold the formulas of conditional formats, validations and sparklines.
 func ruleTexts() []string { return []string{"formula", "formula1", "formula2", "f"} }
 
-// follow changes whatever in the workbook names rows that move, but for the rows themselves.
-func (p *patch) follow() {
+// updateReferences changes whatever in the workbook names rows that move, but for the rows themselves.
+func (p *patch) updateReferences() {
 	m := &p.Move
-	p.eachFormula(func(text string, at site) string {
+	p.eachFormula(func(text string, at formulaLocation) string {
 		return formula.Rewrite(text, func(r formula.Ref) string { return m.Ref(r, at.sheet, at.copiedTo).String() })
 	})
 	for _, g := range p.grids {
 		for link := range g.root.All("hyperlink") {
 			if place := link.Get("location"); place != "" {
-				link.Set("location", formula.Rewrite(place, func(r formula.Ref) string { return p.nearest(r, g.name).String() }))
+				link.Set("location", formula.Rewrite(place, func(r formula.Ref) string { return p.nearestRef(r, g.name).String() }))
 			}
 		}
 	}
-	p.followSheet()
-	p.followNotes()
-	p.followPivots()
+	p.updateSheet()
+	p.moveNotes()
+	p.movePivots()
 	for _, anchor := range p.anchors() {
 		top := anchorRow(anchor, "from")
 		if !m.Moves(number(anchor.Find("from").Find("col")) + 1) {
@@ -104,17 +104,17 @@ func (p *patch) shift(row int) int {
 	return p.Move.Row(row) - row
 }
 
-// nearest returns a reference after the move, which leads to the next row if its own is gone.
-func (p *patch) nearest(r formula.Ref, on string) formula.Ref {
+// nearestRef returns a reference after the move, which leads to the next row if its own is gone.
+func (p *patch) nearestRef(r formula.Ref, on string) formula.Ref {
 	if r = p.Move.Ref(r, on, 0); r.IsEmpty() {
 		r.Bottom.N = r.Top.N
 	}
 	return r
 }
 
-// areas returns references with spaces between them after the move, without those that are gone, and the
+// moveAreas returns references with spaces between them after the move, without those that are gone, and the
 // topmost of their rows before and after it.
-func (p *patch) areas(refs string, grows bool) (moved string, from, to int) {
+func (p *patch) moveAreas(refs string, grows bool) (moved string, from, to int) {
 	var all []string
 	for text := range strings.FieldsSeq(refs) {
 		r, ok := formula.Parse(text)
@@ -134,19 +134,19 @@ func (p *patch) areas(refs string, grows bool) (moved string, from, to int) {
 	return strings.Join(all, " "), from, to
 }
 
-// followSheet moves what stands around the rows of the table's sheet, and takes out what has lost its cells.
-func (p *patch) followSheet() {
+// updateSheet moves what stands around the rows of the table's sheet, and takes out what has lost its cells.
+func (p *patch) updateSheet() {
 	p.own.root.Remove(func(e *xmledit.Node, emptied bool) bool {
 		switch e.Name {
 		case "conditionalFormatting", "dataValidation", "sparkline", "ignoredError", "protectedRange":
-			return !p.followRule(e)
+			return !p.updateRule(e)
 		case "mergeCell", "hyperlink":
-			moved, _, _ := p.areas(e.Get("ref"), false)
+			moved, _, _ := p.moveAreas(e.Get("ref"), false)
 			e.Set("ref", moved)
 			r, _ := formula.Parse(moved)
 			return moved == "" || e.Name == "mergeCell" && r.Top == r.Bottom && r.Left == r.Right
 		case "autoFilter", "sortState", "sortCondition", "dimension":
-			p.fit(e)
+			p.fitArea(e)
 		case "rowBreaks":
 			for brk := range e.All("brk") {
 				if p.Move.Left == 0 {
@@ -160,11 +160,11 @@ func (p *patch) followSheet() {
 	})
 }
 
-// followRule moves a conditional format, a validation or their like, and says whether any of its cells is
+// updateRule moves a conditional format, a validation or their like, and reports whether any of its cells is
 // left. Its formulas are those of its first cell.
-func (p *patch) followRule(e *xmledit.Node) bool {
+func (p *patch) updateRule(e *xmledit.Node) bool {
 	list := e.Find("sqref")
-	moved, from, to := p.areas(e.Get("sqref")+list.Text(), e.Name != "sparkline")
+	moved, from, to := p.moveAreas(e.Get("sqref")+list.Text(), e.Name != "sparkline")
 	if list != nil {
 		list.SetText(moved)
 	} else {
@@ -173,7 +173,7 @@ func (p *patch) followRule(e *xmledit.Node) bool {
 	for f := range e.All(ruleTexts()...) {
 		f.SetText(formula.Rewrite(f.Text(), func(r formula.Ref) string {
 			if e.Name == "sparkline" { // which reads its own cells, and is no copy
-				return p.nearest(r, p.own.name).String()
+				return p.nearestRef(r, p.own.name).String()
 			}
 			if r = p.Move.Carry(r, p.own.name, from, to); r.IsEmpty() && r.Top.N > 0 {
 				r.Bottom.N = r.Top.N
@@ -184,9 +184,9 @@ func (p *patch) followRule(e *xmledit.Node) bool {
 	return moved != ""
 }
 
-// fit moves the area of a filter or its like. One that begins with the columns' names has all rows
+// fitArea moves the area of a filter or its like. One that begins with the columns' names has all rows
 // afterwards.
-func (p *patch) fit(e *xmledit.Node) {
+func (p *patch) fitArea(e *xmledit.Node) {
 	r, ok := formula.Parse(e.Get("ref"))
 	if !ok || r.Top.N == 0 {
 		return
@@ -199,15 +199,15 @@ func (p *patch) fit(e *xmledit.Node) {
 	e.Set("ref", r.String())
 }
 
-// followNotes moves the notes on cells, and takes out those of rows that go.
-func (p *patch) followNotes() {
+// moveNotes moves the notes on cells, and takes out those of rows that go.
+func (p *patch) moveNotes() {
 	b, m := p.book, &p.Move
 	for _, list := range slices.Concat(b.linked(p.own.file, "comments"), b.linked(p.own.file, "threadedComment")) {
 		list.Remove(func(e *xmledit.Node, _ bool) bool {
 			if e.Name != "comment" && e.Name != "threadedComment" {
 				return false
 			}
-			moved, _, _ := p.areas(e.Get("ref"), false)
+			moved, _, _ := p.moveAreas(e.Get("ref"), false)
 			e.Set("ref", moved)
 			return moved == ""
 		})
@@ -233,18 +233,18 @@ func (p *patch) followNotes() {
 	}
 }
 
-// followPivots moves the pivot tables of the sheet, and the ranges that pivot tables read.
-func (p *patch) followPivots() {
+// movePivots moves the pivot tables of the sheet, and the ranges that pivot tables read.
+func (p *patch) movePivots() {
 	for _, pivot := range p.book.linked(p.own.file, "pivotTable") {
 		if e := pivot.Find("location"); e != nil {
 			if r, ok := formula.Parse(e.Get("ref")); ok {
-				e.Set("ref", p.nearest(r, p.own.name).String())
+				e.Set("ref", p.nearestRef(r, p.own.name).String())
 			}
 		}
 	}
 	for _, name := range p.book.Names("xl/pivotCache/pivotCacheDefinition") {
 		if e := p.book.Tree(name).Find("worksheetSource"); strings.EqualFold(e.Get("sheet"), p.own.name) && e.Get("id") == "" {
-			p.fit(e)
+			p.fitArea(e)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // charts returns the contents of the objects in the spreadsheet.
-func (b *book) charts() (all []*xmledit.Node) {
+func (b *document) charts() (all []*xmledit.Node) {
 	for _, name := range b.Names("") {
 		if strings.HasSuffix(name, "/"+contentPart) && b.Tree(name).Find("chart") != nil {
 			all = append(all, b.Tree(name))
@@ -19,8 +19,8 @@ func (b *book) charts() (all []*xmledit.Node) {
 	return all
 }
 
-// set gives an element's attribute what fn makes of it, if it has one.
-func set(e *xmledit.Node, attribute string, fn func(string) string) {
+// updateAttribute gives an element's attribute what fn makes of it, if it has one.
+func updateAttribute(e *xmledit.Node, attribute string, fn func(string) string) {
 	if text := e.Get(attribute); text != "" {
 		e.Set(attribute, fn(text))
 	}
@@ -49,24 +49,24 @@ func (p *patch) eachReference(fn func(r, moved formula.Ref, where string) formul
 			copiedTo = row
 		}
 		where := fmt.Sprintf("the formula in %s of sheet %q", formula.Cell(column, row), c.area.Sheet)
-		set(c.Node, "formula", func(text string) string { return formula.RewriteODF(text, following(c.area.Sheet, copiedTo, where)) })
+		updateAttribute(c.Node, "formula", func(text string) string { return formula.RewriteODF(text, following(c.area.Sheet, copiedTo, where)) })
 	}
 	for e := range p.root.All("named-range", "named-expression") {
 		follow := following("", 0, "the name "+e.Get("name"))
-		set(e, "cell-range-address", func(text string) string { return formula.RewriteAddresses(text, follow) })
-		set(e, "expression", func(text string) string { return formula.RewriteODF(text, follow) })
+		updateAttribute(e, "cell-range-address", func(text string) string { return formula.RewriteAddresses(text, follow) })
+		updateAttribute(e, "expression", func(text string) string { return formula.RewriteODF(text, follow) })
 	}
 	for _, chart := range p.book.charts() {
 		for e := range chart.All() {
 			for _, name := range []string{"cell-range-address", "values-cell-range-address", "label-cell-address"} {
-				set(e, name, func(text string) string { return formula.RewriteAddresses(text, following("", 0, "a chart")) })
+				updateAttribute(e, name, func(text string) string { return formula.RewriteAddresses(text, following("", 0, "a chart")) })
 			}
 		}
 	}
 }
 
-// follow changes whatever in the spreadsheet names rows that move, but for the rows themselves.
-func (p *patch) follow() {
+// updateReferences changes whatever in the spreadsheet names rows that move, but for the rows themselves.
+func (p *patch) updateReferences() {
 	m := &p.Move
 	p.eachReference(func(_, moved formula.Ref, _ string) formula.Ref { return moved })
 
@@ -78,17 +78,17 @@ func (p *patch) follow() {
 			return false
 		}
 		for _, name := range []string{"print-ranges", "notify-on-update-of-ranges"} {
-			set(e, name, areas)
+			updateAttribute(e, name, areas)
 		}
 		switch e.Name {
 		case "source-cell-range":
-			set(e, "cell-range-address", areas)
+			updateAttribute(e, "cell-range-address", areas)
 		case "conditional-format", "database-range", "data-pilot-table":
 			before := e.Get("target-range-address")
-			set(e, "target-range-address", areas)
+			updateAttribute(e, "target-range-address", areas)
 			return before != "" && e.Get("target-range-address") == ""
 		case "condition", "content-validation", "map":
-			p.followRule(e)
+			p.updateRule(e)
 		}
 		return emptied && e.Name == "conditional-formats"
 	})
@@ -96,7 +96,7 @@ func (p *patch) follow() {
 	// A drawing stands in its first cell, and names its last.
 	for row, r := range rowsIn(p.own) {
 		for e := range r.All() {
-			set(e, "end-cell-address", func(text string) string {
+			updateAttribute(e, "end-cell-address", func(text string) string {
 				return formula.RewriteAddresses(text, func(end formula.Ref) string {
 					end.Top.N = max(1, end.Top.N+m.Row(row)-row)
 					end.Bottom = end.Top
@@ -107,16 +107,16 @@ func (p *patch) follow() {
 	}
 }
 
-// followRule moves what the formula of a conditional format or a validation reads. That is the formula of a
+// updateRule moves what the formula of a conditional format or a validation reads. That is the formula of a
 // cell which the rule names, and stays right for it wherever the rule applies.
-func (p *patch) followRule(e *xmledit.Node) {
+func (p *patch) updateRule(e *xmledit.Node) {
 	on := ""
 	formula.RewriteAddresses(e.Get("base-cell-address"), func(r formula.Ref) string {
 		on = r.Sheet
 		return ""
 	})
 	for _, name := range []string{"condition", "value"} {
-		set(e, name, func(text string) string {
+		updateAttribute(e, name, func(text string) string {
 			return formula.RewriteODF(text, func(r formula.Ref) string {
 				if r = p.Move.Carry(r, on, 0, 0); r.IsEmpty() {
 					r.Bottom.N = r.Top.N

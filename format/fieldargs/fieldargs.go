@@ -1,5 +1,5 @@
-// Package fieldargs reads the fields of a row as a command line gives them: NAME=VALUE, NAME:=JSON, a file's
-// content or a JSON object. It refuses to open files.
+// Package fieldargs parses a row's fields from command-line arguments: NAME=VALUE, NAME:=JSON, the content of
+// a file, or a JSON object. The caller opens any files.
 package fieldargs
 
 import (

@@ -1,6 +1,6 @@
-// Package autoconvert knows how spreadsheets reformat texts when they save a file: 9783161484100 becomes
-// 9.78316E+12, +4930123456 loses its plus, 1-2 becomes a date. It does not decide whether a change was
-// intended, which takes a whole column.
+// Package autoconvert recognizes the conversions that spreadsheets apply to texts when they open and save a
+// file: 9783161484100 becomes 9.78316E+12, +4930123456 loses its plus, 1-2 becomes a date. It does not decide
+// whether a change was intended; that requires the whole column.
 package autoconvert
 
 import (
@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// Manner is what a spreadsheet takes a text for.
+// Conversion is the way in which a spreadsheet reinterprets a text.
 type Manner uint8
 
 const (
@@ -40,12 +40,12 @@ const longDigits = 12
 // knownDigits is how many digits of a number spreadsheets know.
 const knownDigits = 15
 
-// Of returns in what manner a spreadsheet may write a text.
+// Classify returns the conversion that a spreadsheet may apply to a text.
 func Of(text string) Manner {
 	if text == "" || len(text) > 40 {
 		return AsIs
 	}
-	_, isPlain := number(text)
+	_, isPlain := parseNumber(text)
 	switch {
 	case text[0] == '=':
 		return Formula
@@ -65,15 +65,16 @@ func Of(text string) Manner {
 		return Moment
 	case hasTime(text):
 		return TimeOfDay
-	case isTruth(text):
+	case isBoolean(text):
 		return Truth
-	case len(someDay(text)) > 0 && !IsDate(text): // of dates the column's layout is known
+	case len(possibleDates(text)) > 0 && !IsDate(text): // of dates the column's layout is known
 		return DayOrMonth
 	}
 	return AsIs
 }
 
-// All returns the manners that apply to a text: that of Of unless it is AsIs, and Code or Date.
+// Conversions returns all conversions that may apply to a text: that of Classify unless it is AsIs, and Code
+// or Date.
 func All(text string) (all []Manner) {
 	if m := Of(text); m != AsIs {
 		all = append(all, m)
@@ -86,11 +87,11 @@ func All(text string) (all []Manner) {
 	return all
 }
 
-func isNumber(text string) bool { _, ok := number(text); return ok }
+func isNumber(text string) bool { _, ok := parseNumber(text); return ok }
 
-func isTruth(text string) bool { _, ok := locale.Truth([]byte(text)); return ok }
+func isBoolean(text string) bool { _, ok := locale.Truth([]byte(text)); return ok }
 
-// IsSame says whether after is what a spreadsheet makes of before, a text of this manner.
+// IsSame reports whether after can result from applying this conversion to before.
 func (m Manner) IsSame(before, after string) bool {
 	switch m {
 	case Code:
@@ -108,9 +109,9 @@ func (m Manner) IsSame(before, after string) bool {
 	case Exponent:
 		return sameNumber(before, after)
 	case Decimal:
-		return sameNumber(before, after) || isCut(before, after)
+		return sameNumber(before, after) || isTruncated(before, after)
 	case LongDecimal:
-		return len(after) < len(before) && isCut(before, after)
+		return len(after) < len(before) && isTruncated(before, after)
 	case Moment:
 		return lacksParts(before, after)
 	case TimeOfDay:
@@ -122,16 +123,16 @@ func (m Manner) IsSame(before, after string) bool {
 		b, ok := locale.Truth([]byte(after))
 		return ok && a == b
 	case DayOrMonth:
-		now := someDay(after)
-		return slices.ContainsFunc(someDay(before), func(d day) bool { return slices.ContainsFunc(now, d.isIn) })
+		now := possibleDates(after)
+		return slices.ContainsFunc(possibleDates(before), func(d dateParts) bool { return slices.ContainsFunc(now, d.isIn) })
 	case Formula:
 		return strings.HasPrefix(after, "#") && strings.ContainsAny(after[len(after)-1:], "!?0A") || strings.HasPrefix(after, "Err:")
 	}
 	return false
 }
 
-// number reads a number with a point or a comma before its decimals.
-func number(text string) (float64, bool) {
+// parseNumber reads a number with a point or a comma before its decimals.
+func parseNumber(text string) (float64, bool) {
 	if strings.Trim(text, "0123456789+-.,eE") != "" || !strings.ContainsAny(text, "0123456789") {
 		return 0, false
 	}
@@ -140,16 +141,16 @@ func number(text string) (float64, bool) {
 }
 
 func sameNumber(a, b string) bool {
-	x, ok := number(a)
-	y, also := number(b)
+	x, ok := parseNumber(a)
+	y, also := parseNumber(b)
 	return ok && also && x == y
 }
 
-// isRounded says whether a number is another one as a spreadsheet shows it: with 3 or 6 digits, or the 15
+// isRounded reports whether a number is another one as a spreadsheet shows it: with 3 or 6 digits, or the 15
 // that it knows.
 func isRounded(before, after string) bool {
-	x, ok := number(before)
-	y, also := number(after)
+	x, ok := parseNumber(before)
+	y, also := parseNumber(after)
 	if !ok || !also || len(before) < longDigits || before == after {
 		return false
 	}
@@ -161,11 +162,11 @@ func isRounded(before, after string) bool {
 	return false
 }
 
-// isCut says whether a number with many decimals is another one as a spreadsheet shows it: on 11 places, or
-// with the 15 digits that it knows.
-func isCut(before, after string) bool {
+// isTruncated reports whether a number with many decimals is another one as a spreadsheet shows it: on 11
+// places, or with the 15 digits that it knows.
+func isTruncated(before, after string) bool {
 	const places = 11
-	x, ok := number(before)
+	x, ok := parseNumber(before)
 	whole := strings.IndexAny(before, ".,")
 	if !ok || whole < 0 || len(before) <= places {
 		return false
@@ -173,15 +174,15 @@ func isCut(before, after string) bool {
 	return whole+1 < places && sameNumber(strconv.FormatFloat(x, 'f', places-whole-1, 64), after) || sameNumber(strconv.FormatFloat(x, 'e', knownDigits-1, 64), after)
 }
 
-// losesParts says whether a text is a date with seconds, or in a year that two digits do not tell.
+// losesParts reports whether a text is a date with seconds, or in a year that two digits do not tell.
 func losesParts(text string) bool {
 	const firstShortYear = 1969
 	at, t, ok := value.ParseDate([]byte(text))
 	return ok && t != value.TypeTime && (at.Second() != 0 || at.Year() < firstShortYear || at.Year() >= firstShortYear+100)
 }
 
-// lacksParts says whether a date is another one that was written without its seconds or its century, and read
-// again.
+// lacksParts reports whether a date is another one that was written without its seconds or its century, and
+// read again.
 func lacksParts(before, after string) bool {
 	a, _, _ := value.ParseDate([]byte(before))
 	b, _, ok := value.ParseDate([]byte(after))
@@ -191,10 +192,10 @@ func lacksParts(before, after string) bool {
 	return ok && (b.Equal(a) || b.Equal(a.Truncate(time.Minute)))
 }
 
-// IsDate says whether a text is a date like 2024-01-13.
+// IsDate reports whether a text is a date like 2024-01-13.
 func IsDate(text string) bool { _, err := time.Parse(time.DateOnly, text); return err == nil }
 
-// IsOtherDate says whether a text is a date in another way than 2024-01-13.
+// IsOtherDate reports whether a text is a date in another way than 2024-01-13.
 func IsOtherDate(text string) bool {
 	return slices.ContainsFunc(Dates, func(layout string) bool { _, err := time.Parse(layout, text); return err == nil })
 }
@@ -210,16 +211,16 @@ func clock(text string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// day is what a text says of a date; 0 for what it does not.
-type day struct{ year, month, day int }
+// dateParts is what a text says of a date; 0 for what it does not.
+type dateParts struct{ year, month, day int }
 
-// isIn says whether another text says all that this one does.
-func (d day) isIn(other day) bool {
+// isIn reports whether another text says all that this one does.
+func (d dateParts) isIn(other dateParts) bool {
 	return (d.year == 0 || d.year == other.year) && d.month == other.month && (d.day == 0 || d.day == other.day)
 }
 
-// someDay returns the days, or months, that a text may say.
-func someDay(text string) (out []day) {
+// possibleDates returns the days, or months, that a text may say.
+func possibleDates(text string) (out []dateParts) {
 	if len(text) < 3 || len(text) > 20 || !strings.ContainsAny(text, "0123456789") || !strings.ContainsAny(text, "-/. ") {
 		return nil
 	}
@@ -228,17 +229,17 @@ func someDay(text string) (out []day) {
 	}
 	for _, layout := range []string{"Jan 2006", "January 2006", "2006-01", "Jan-06"} {
 		if at, err := time.Parse(layout, text); err == nil {
-			out = append(out, day{year: at.Year(), month: int(at.Month())})
+			out = append(out, dateParts{year: at.Year(), month: int(at.Month())})
 		}
 	}
 	for _, layout := range []string{"1-2", "2-1", "1/2", "2/1", "2-Jan", "02-Jan", "2. Jan", "02. Jan", "Jan 2", "2 Jan"} {
 		if at, err := time.Parse(layout, text); err == nil {
-			out = append(out, day{month: int(at.Month()), day: at.Day()})
+			out = append(out, dateParts{month: int(at.Month()), day: at.Day()})
 		}
 	}
 	for _, layout := range append([]string{time.DateOnly}, Dates...) {
 		if at, err := time.Parse(layout, text); err == nil {
-			out = append(out, day{at.Year(), int(at.Month()), at.Day()})
+			out = append(out, dateParts{at.Year(), int(at.Month()), at.Day()})
 		}
 	}
 	return out
