@@ -18,7 +18,7 @@ import (
 var (
 	// ErrOpen says that a file was not written because a spreadsheet has it open, and would save over it.
 	ErrOpen = problem.New("files.open", "file is open in a spreadsheet")
-	// ErrCut says that a file seems to be saved only in part.
+	// ErrTruncated is wrapped when a file seems to be only partly saved.
 	ErrCut = problem.New("files.cut", "file ends in the middle of a line")
 )
 
@@ -37,7 +37,7 @@ func (t *Tree) checkClosed(name string) error {
 	if err != nil {
 		return err
 	}
-	if holder, open := Of(in.FS(), base); open {
+	if holder, open := findLockHolder(in.FS(), base); open {
 		return &openError{holder}
 	}
 	return nil
@@ -59,14 +59,14 @@ func (t *Tree) Touched() map[string]Stamp {
 	return out
 }
 
-// CheckWhole fails with ErrCut if an edited CSV or TSV file has lost both rows and its final line end.
+// CheckWhole fails with ErrTruncated if an edited CSV or TSV file has lost both rows and its final line end.
 // Truncated files of other formats fail to parse anyway.
 func (t *Tree) CheckWhole(e *Edited) error {
 	w := t.record.Files[e.Path]
 	if w == nil || e.Removed == 0 || !w.Reading.IsText() {
 		return nil
 	}
-	copied, err := t.kept(w.Copy)
+	copied, err := t.loadContent(w.Copy)
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (t *Tree) CheckWhole(e *Edited) error {
 	return err
 }
 
-// isEnded says whether a text in UTF-8, UTF-16 or a code page ends with the end of a line.
+// isEnded reports whether a text in UTF-8, UTF-16 or a code page ends with the end of a line.
 func isEnded(text []byte) bool {
 	text = bytes.TrimSuffix(text, []byte{0})
 	return bytes.HasSuffix(text, []byte("\n")) || bytes.HasSuffix(text, []byte("\r"))
@@ -85,7 +85,7 @@ func isEnded(text []byte) bool {
 
 // folder returns where a working file lies, and its name there.
 func (t *Tree) folder(name string) (*os.Root, string, error) {
-	if !isElsewhere(name) {
+	if !isExternal(name) {
 		return t.root, name, nil
 	}
 	at, base := filepath.Split(name)
@@ -144,7 +144,7 @@ func (t *Tree) stamp(name string) (Stamp, error) {
 }
 
 // file returns what a file holds now, and whether that may differ from what was written last.
-func (t *Tree) file(name string, w *written) (data []byte, edited bool, err error) {
+func (t *Tree) file(name string, w *fileState) (data []byte, edited bool, err error) {
 	now, err := t.stamp(name)
 	if err != nil {
 		return nil, false, err
@@ -156,16 +156,16 @@ func (t *Tree) file(name string, w *written) (data []byte, edited bool, err erro
 	return data, err == nil && nameOf(data) != w.Copy, err
 }
 
-// holds records data, which was just read from or written to a file, as its copy. If the file has been saved
-// since it was read, it counts as edited.
-func (t *Tree) holds(name string, w *written, data []byte) (err error) {
+// recordCopy records data, which was just read from or written to a file, as its copy. If the file has been
+// saved since it was read, it counts as edited.
+func (t *Tree) recordCopy(name string, w *fileState, data []byte) (err error) {
 	now, wasRead := t.seen[name]
 	if !wasRead {
 		if now, err = t.stamp(name); err != nil {
 			return err
 		}
 	}
-	id, err := t.keep(data)
+	id, err := t.storeContent(data)
 	if err == nil {
 		w.Copy, w.Bytes, w.Time = id, now.Bytes, now.Time
 	}

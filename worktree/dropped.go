@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// When a column or a table is dropped while a file has edits in it, the edits stay in the file. Taking them
-// in would undo the drop for everybody, so sync leaves that decision to a person.
-
 // DroppedError reports that a file has edits in dropped columns or in a dropped table. It matches
 // ErrDisputed.
+//
+// Such edits stay in the file. Staging them would undo the drop for everybody, so sync leaves that decision
+// to the user.
 type DroppedError struct {
 	Path, Table string
 	Columns     []string // none if the table was dropped

@@ -8,7 +8,7 @@ import (
 	"aergo/ops/importer/change"
 )
 
-// edits are the user's changes to a file since it was written or taken in. Copy and File are read only when
+// edits are the user's changes to a file since it was written or staged. Copy and File are read only when
 // needed. Changes is computed as if the file included unseen.
 type edits struct {
 	importer.Edits
@@ -67,59 +67,59 @@ func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*
 	if e.saved = true; !mayBeOld {
 		return e, nil
 	}
-	if err := t.descend(w, e); err != nil {
+	if err := t.findAncestor(w, e); err != nil {
 		return nil, err
 	}
 	return e, t.findDropped(name, w, e)
 }
 
 // readCopy opens the table and reads the copy, unless that has been done.
-func (t *Tree) readCopy(ctx context.Context, w *written, e *edits) (err error) {
+func (t *Tree) readCopy(ctx context.Context, w *fileState, e *edits) (err error) {
 	if e.Copy.Rows != nil {
 		return nil
 	}
 	if e.Table, err = t.table(ctx, w.Table); err != nil {
 		return err
 	}
-	if err := t.recall(w); err != nil {
+	if err := t.loadRowKeys(w); err != nil {
 		return err
 	}
-	data, err := t.kept(w.Copy)
+	data, err := t.loadContent(w.Copy)
 	if err == nil {
 		e.Copy, err = w.ReadCopy(ctx, e.Table, data)
 	}
 	return err
 }
 
-// For a keyless file, the keys of the copy's rows are stored beside the copy. Each time the file is read, its
-// rows are matched with those and get their keys.
-
-// recall loads the keys of a copy's rows into the file's reading.
-func (t *Tree) recall(w *written) error {
+// loadRowKeys loads the keys of a copy's rows into the file's reading.
+//
+// For a keyless file, those keys are stored beside the copy. Each time the file is read, its rows are matched
+// with the copy's and inherit their keys.
+func (t *Tree) loadRowKeys(w *fileState) error {
 	if w.Rows == "" {
 		return nil
 	}
-	data, err := t.kept(w.Rows)
+	data, err := t.loadContent(w.Rows)
 	if err == nil {
 		w.Reading.Known, err = keyless.Parse(data)
 	}
 	return err
 }
 
-// remember stores the keys of a keyless file's next copy.
-func (t *Tree) remember(w *written, copied importer.File) (err error) {
+// storeRowKeys stores the keys of a keyless file's next copy.
+func (t *Tree) storeRowKeys(w *fileState, copied importer.File) (err error) {
 	if w.Rows = ""; !copied.HidesKey() {
 		return nil
 	}
 	if w.Reading.Known, err = keyless.Remember(copied.Rows); err == nil {
-		w.Rows, err = t.keep(w.Reading.Known.Bytes())
+		w.Rows, err = t.storeContent(w.Reading.Known.Bytes())
 	}
 	return err
 }
 
-// identify is like remember for a copy that has the table's present rows. If the user has given the order of
-// day and month, it also records the copy's date formats, so that the order is not needed again.
-func (t *Tree) identify(ctx context.Context, w *written, shown *importer.Table, data []byte) (err error) {
+// storeTableKeys is like storeRowKeys for a copy that has the table's present rows. If the user has given the
+// order of day and month, it also records the copy's date formats, so that the order is not needed again.
+func (t *Tree) storeTableKeys(ctx context.Context, w *fileState, shown *importer.Table, data []byte) (err error) {
 	if w.Reading.Known, err = shown.Known(ctx, ""); err != nil {
 		return err
 	}
@@ -137,5 +137,5 @@ func (t *Tree) identify(ctx context.Context, w *written, shown *importer.Table, 
 	if err != nil {
 		return err
 	}
-	return t.remember(w, copied)
+	return t.storeRowKeys(w, copied)
 }

@@ -13,10 +13,10 @@ import (
 	"aergo/table"
 )
 
+// ErrForm is wrapped when a file's form has changed both locally and in the shared version.
+//
 // A file's form is shared through its row in TiesTable. It is stored only when the file is added or its form
-// is changed, so edits of cells never conflict there. This file takes forms in; anew.go writes them.
-
-// ErrForm says that a file's form has changed both locally and in the shared version.
+// is changed, so edits of cells never conflict there. This file stages forms; create.go writes them.
 var ErrForm = problem.New("files.form", "its form has changed both here and in the shared version")
 
 // Side says whose form a file is to have.
@@ -30,8 +30,8 @@ const (
 
 // formState is what is remembered of a file's form.
 type formState struct {
-	// Shared names the shared form that the copy descends from. It is empty if that never had one: the file
-	// was there before its tie came, or before forms were shared.
+	// Shared names the shared form that the copy descends from. It is empty if there is none: the file
+	// existed before it was tracked, or before forms were shared.
 	Shared string `json:"shared,omitempty"`
 	// Replaced is the gist of the form that aergo has written another one over, until the file is saved with
 	// that.
@@ -41,17 +41,17 @@ type formState struct {
 // outdated is the name of no shared form, so that the next write brings the one there is.
 const outdated = "outdated"
 
-// sharedForm returns a hash of a file's shared form, as of the last call of ties.
+// sharedForm returns a hash of a file's shared form, as of the last call of trackedFiles.
 func (t *Tree) sharedForm(name string) string {
-	layout, _ := table.Lookup(t.tieRows[name], form.LayoutField)
-	workbook, _ := table.Lookup(t.tieRows[name], form.WorkbookField)
+	layout, _ := table.Lookup(t.trackingRows[name], form.LayoutField)
+	workbook, _ := table.Lookup(t.trackingRows[name], form.WorkbookField)
 	sum := sha256.Sum256(append(append([]byte{}, layout...), workbook...))
 	return hex.EncodeToString(sum[:16])
 }
 
-// hasNewerForm says whether others have given a file a form that it has not got yet.
-func (t *Tree) hasNewerForm(name string, w *written) bool {
-	if isElsewhere(name) || !form.Has(formatOf(name)) {
+// hasNewerForm reports whether others have given a file a form that it has not got yet.
+func (t *Tree) hasNewerForm(name string, w *fileState) bool {
+	if isExternal(name) || !form.Has(formatOf(name)) {
 		return false
 	}
 	if w.Form.Shared == "" {
@@ -61,8 +61,8 @@ func (t *Tree) hasNewerForm(name string, w *written) bool {
 }
 
 // compareForms finds whether somebody has changed the form of a file since a version of it.
-func (e *edits) compareForms(name string, w *written, then importer.File) error {
-	if isElsewhere(name) {
+func (e *edits) compareForms(name string, w *fileState, then importer.File) error {
+	if isExternal(name) {
 		return nil
 	}
 	before := then.Names.Clone()
@@ -78,7 +78,7 @@ func (e *edits) compareForms(name string, w *written, then importer.File) error 
 // planForm adds the transaction that shares the form of a file, if that is to be done.
 func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) error {
 	switch {
-	case isElsewhere(p.Path) || !form.Has(formatOf(p.Path)):
+	case isExternal(p.Path) || !form.Has(formatOf(p.Path)):
 		return nil
 	case req.Form == Theirs, req.Form == "" && (e.hasOldForm || e.hasNewForm && req.Drops):
 		p.formSide, p.FormDropped = Theirs, req.Drops
@@ -99,7 +99,7 @@ func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) err
 	if file.Rows == nil {
 		file = e.Copy
 	}
-	put, err := importer.FormPut(p.Path, t.tieRows[p.Path], file.File, columnsIn(file, e.Table.Schema))
+	put, err := importer.FormPut(p.Path, t.trackingRows[p.Path], file.File, columnsIn(file, e.Table.Schema))
 	if p.formSide = Mine; len(put.Fields)+len(put.Unset) > 0 {
 		p.transactions, p.Form = append(p.transactions, []table.Spec{put}), true
 		p.Transactions++
@@ -118,13 +118,13 @@ func columnsIn(file importer.File, schema *table.Schema) *table.Schema {
 	return out
 }
 
-// tookForm remembers what planForm has decided, once its transaction is pending.
-func (t *Tree) tookForm(ctx context.Context, p *plan) (err error) {
+// recordStagedForm records the decision of planForm, once its transaction is pending.
+func (t *Tree) recordStagedForm(ctx context.Context, p *plan) (err error) {
 	switch {
 	case p.formSide == Theirs:
 		p.written.Form.Shared = outdated
 	case p.formSide == Mine:
-		_, err = t.ties(ctx)
+		_, err = t.trackedFiles(ctx)
 		p.written.Form = formState{Shared: t.sharedForm(p.Path)}
 	case p.edits != nil:
 		p.written.Form.Replaced = ""

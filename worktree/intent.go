@@ -6,32 +6,33 @@ import (
 	"aergo/ops/importer/change"
 )
 
+// intent is a write-ahead entry for a file's record: its next state, and how to tell whether the change has
+// happened.
+//
 // A table or a file is changed first, and the record afterwards. A crash in between leaves the same change on
-// both sides. That is harmless except in a counter, where it would count twice. So for tables with counters
-// the record first logs its next state, and how to tell whether the change has happened.
-
-// intent is what is to be remembered of a file once something has happened.
+// both sides. That is harmless except in a counter, where it would count twice, so only tables with counters
+// use intents.
 type intent struct {
-	Then  *written `json:"then"`
-	File  string   `json:"file,omitempty"`  // the file holds the content of this name; empty for edits that are taken in
-	After uint64   `json:"after,omitempty"` // else an add follows this operation
+	Then  *fileState `json:"then"`
+	File  string     `json:"file,omitempty"`  // the file holds the content of this name; empty for staged edits
+	After uint64     `json:"after,omitempty"` // else an add follows this operation
 }
 
-// intend saves that a file's record is to become another one with this copy, if its table has counters.
-func (t *Tree) intend(w *written, e *edits, then written, copied []byte, when intent) (err error) {
+// logIntent saves the next record and copy of a file, if its table has counters.
+func (t *Tree) logIntent(w *fileState, e *edits, then fileState, copied []byte, when intent) (err error) {
 	if len(change.CountersOf(e.Table.Schema).Columns) == 0 {
 		return nil
 	}
-	then.Shows, then.Bytes, then.Time, when.Then = place{}, 0, 0, &then
-	if then.Copy, err = t.keep(copied); err != nil {
+	then.Shows, then.Bytes, then.Time, when.Then = position{}, 0, 0, &then
+	if then.Copy, err = t.storeContent(copied); err != nil {
 		return err
 	}
 	w.Intent = &when
 	return t.save()
 }
 
-// settle completes or discards the intents that another process has left.
-func (t *Tree) settle(ctx context.Context) error {
+// resolveIntents completes or discards the intents that another process has left.
+func (t *Tree) resolveIntents(ctx context.Context) error {
 	for name, w := range t.record.Files {
 		when := w.Intent
 		if w.Intent = nil; when == nil || when.Then == nil {
@@ -53,8 +54,8 @@ func (t *Tree) hasHappened(ctx context.Context, name string, when *intent) (bool
 		data, err := t.read(name)
 		return err == nil && nameOf(data) == when.File, nil
 	}
-	for entry, err := range t.door.Operations(ctx) {
-		if err != nil || entry.N <= when.After || entry.Verb == addVerb {
+	for entry, err := range t.api.Operations(ctx) {
+		if err != nil || entry.N <= when.After || entry.Verb == addOperation {
 			return err == nil && entry.N > when.After, err
 		}
 	}

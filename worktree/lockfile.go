@@ -12,35 +12,33 @@ import (
 	"unicode/utf16"
 )
 
-// This file reads the files that spreadsheets keep beside a file while they have it open: ~$NAME of
-// Excel, and .~lock.NAME# of LibreOffice and OnlyOffice.
-//
-// It never writes or removes one, and does not judge whether the program that made it still runs: that may be
-// on another machine.
+// Spreadsheets create a lock file beside an open file: ~$NAME for Excel, and .~lock.NAME# for LibreOffice and
+// OnlyOffice. aergo only reads these. It cannot check whether their program still runs, since that may be on
+// another machine.
 
-// Holder is who has a file open.
+// Holder identifies the user who has a file open.
 type Holder struct {
 	Lock string // name of the lock file, without its folder
-	Who  string // printable; empty if the lock file does not tell
+	Who  string // printable; empty if the lock file names nobody
 }
 
-// mostBytes is how much of a lock file is read.
-const mostBytes = 1024
+// maxLockFileBytes is the number of bytes of a lock file that are read.
+const maxLockFileBytes = 1024
 
-// Of returns who has the file at a path open, and false if nobody has.
-func Of(in fs.FS, name string) (Holder, bool) {
+// findLockHolder returns the user who has the named file open, and false if it has no lock file.
+func findLockHolder(in fs.FS, name string) (Holder, bool) {
 	folder, base := path.Split(name)
 	for _, kind := range []struct {
 		lock string
 		who  func([]byte) string
-	}{{".~lock." + base + "#", inLibreOffice}, {"~$" + base, inExcel}} {
+	}{{".~lock." + base + "#", parseLibreOfficeLock}, {"~$" + base, parseExcelLock}} {
 		info, err := fs.Stat(in, folder+kind.lock)
 		if err != nil || !info.Mode().IsRegular() {
 			continue
 		}
 		var data []byte
 		if f, err := in.Open(folder + kind.lock); err == nil { // Excel may let nobody read it
-			data, _ = io.ReadAll(io.LimitReader(f, mostBytes))
+			data, _ = io.ReadAll(io.LimitReader(f, maxLockFileBytes))
 			_ = f.Close()
 		}
 		who := strings.Map(func(r rune) rune {
@@ -54,9 +52,9 @@ func Of(in fs.FS, name string) (Holder, bool) {
 	return Holder{}, false
 }
 
-// inLibreOffice reads NAME,LOGIN,HOST,TIME,PROFILE; in which a backslash stands before commas that belong to
-// a part.
-func inLibreOffice(data []byte) string {
+// parseLibreOfficeLock returns the user from NAME,LOGIN,HOST,TIME,PROFILE; in which a backslash escapes
+// commas.
+func parseLibreOfficeLock(data []byte) string {
 	parts := strings.Split(strings.NewReplacer(`\\`, `\`, `\,`, ",", `\;`, ";", ",", "\x00").Replace(string(data)), "\x00")
 	if len(parts) < 3 {
 		return ""
@@ -71,9 +69,9 @@ func inLibreOffice(data []byte) string {
 	return who + " on " + parts[2]
 }
 
-// inExcel reads a name that stands twice, each time behind its length: in the code page of Windows, and from
-// byte 55 on in UTF-16.
-func inExcel(data []byte) string {
+// parseExcelLock returns the user's name, which is stored twice with a length prefix: in the Windows code
+// page, and in UTF-16 from byte 55.
+func parseExcelLock(data []byte) string {
 	const wide = 55
 	if len(data) > wide+2 {
 		if n := int(binary.LittleEndian.Uint16(data[wide:])); n > 0 && wide+2+2*n <= len(data) {

@@ -20,11 +20,11 @@ func TestWhoHasItOpen(t *testing.T) {
 		{"~$a.csv", "", ""},
 	} {
 		files := fstest.MapFS{"in/" + c.lock: {Data: []byte(c.data)}, "in/~$b.csv": {Mode: fs.ModeDir}}
-		if got, open := Of(files, "in/a.csv"); !open || got != (Holder{c.lock, c.want}) {
+		if got, open := findLockHolder(files, "in/a.csv"); !open || got != (Holder{c.lock, c.want}) {
 			t.Errorf("%q: %+v has it open, want %q", c.data, got, c.want)
 		}
 		for _, other := range []string{"a.csv", "in/b.csv"} {
-			if got, open := Of(files, other); open {
+			if got, open := findLockHolder(files, other); open {
 				t.Errorf("%+v has %s open", got, other)
 			}
 		}

@@ -90,7 +90,7 @@ func (t *Tree) readMarker(name string) (*marker, error) {
 
 // describe returns the marker, without a token, of the clone in a folder for a file with the record w. w is
 // nil while a file is being added.
-func describe(folder string, w *written) marker {
+func describe(folder string, w *fileState) marker {
 	m := marker{About: markerAbout, Folder: folder}
 	m.Host, _ = os.Hostname() // only shown to people
 	if w != nil {
@@ -104,7 +104,7 @@ func describe(folder string, w *written) marker {
 }
 
 // base returns the name of the file's copy, or "" if there is none or it is being replaced.
-func (w *written) base() string {
+func (w *fileState) base() string {
 	if w == nil || w.Intent != nil {
 		return ""
 	}
@@ -184,7 +184,7 @@ func (t *Tree) setClaim(name string, c claim) {
 
 // refreshMarkers rewrites the markers of this clone that no longer describe its record.
 func (t *Tree) refreshMarkers() error {
-	for _, name := range paths(t.record.Claims) {
+	for _, name := range sortedPaths(t.record.Claims) {
 		c, w := t.record.Claims[name], t.record.Files[name]
 		m, _ := t.readMarker(name) // a disk that is away does not hold up the other files
 		if w == nil || !c.matches(m) || t.isCopyOfOwner(name, m) {

@@ -105,8 +105,8 @@ func (t *Tree) checkOwner(name string) error {
 	return nil
 }
 
-// acquire makes sure that this clone owns a file before it takes edits from it or writes it. confirmed is set
-// if the user has named the file.
+// acquire makes sure that this clone owns a file before it stages or writes it. confirmed is set if the user
+// has named the file.
 func (t *Tree) acquire(ctx context.Context, name string, confirmed bool) error {
 	w, c := t.record.Files[name], t.record.Claims[name]
 	_, missing := t.stat(name)
@@ -118,7 +118,7 @@ func (t *Tree) acquire(ctx context.Context, name string, confirmed bool) error {
 		return err
 	}
 	if missing != nil {
-		if !isElsewhere(name) && c.Lost { // the file is about to be written from the table
+		if !isExternal(name) && c.Lost { // the file is about to be written from the table
 			delete(t.record.Claims, name)
 		}
 		return nil
@@ -139,15 +139,15 @@ func (t *Tree) acquire(ctx context.Context, name string, confirmed bool) error {
 
 // needsMarker reports whether a file outside the clone's folder has no marker yet.
 func (t *Tree) needsMarker(name string) bool {
-	if !isElsewhere(name) {
+	if !isExternal(name) {
 		return false
 	}
 	m, err := t.readMarker(name)
 	return m == nil && err == nil
 }
 
-// claimFile creates a file's marker. A folder that cannot be written is tolerated if it does no harm when two
-// clones take in the same edit.
+// claimFile creates a file's marker. A read-only folder is tolerated if it does no harm when two clones stage
+// the same edit.
 func (t *Tree) claimFile(ctx context.Context, name string) error {
 	err := t.writeMarker(name, true)
 	if err == nil {
@@ -163,15 +163,15 @@ func (t *Tree) claimFile(ctx context.Context, name string) error {
 	return nil
 }
 
-// accumulates reports whether an edit changes a table again when it is taken in twice.
+// accumulates reports whether an edit changes a table again when it is staged twice.
 func (t *Tree) accumulates(ctx context.Context, tableName string) bool {
-	schema, _ := t.door.Schema(ctx, tableName, "") // callers read the table next, and report the error
+	schema, _ := t.api.Schema(ctx, tableName, "") // callers read the table next, and report the error
 	return schema != nil && (keyless.Is(schema.Key) || len(change.CountersOf(schema).Columns) > 0)
 }
 
 // checkUncounted guards the first claim on a file that was added before there were markers. If the file and
-// the table have both changed a counter, or both have new rows without a key, another clone may have taken
-// in these very edits.
+// the table have both changed a counter, or both have new rows without a key, another clone may have staged
+// these very edits.
 func (t *Tree) checkUncounted(ctx context.Context, name string) error {
 	if !t.accumulates(ctx, t.record.Files[name].Table) {
 		return nil
@@ -198,7 +198,7 @@ func (t *Tree) checkUncounted(ctx context.Context, name string) error {
 }
 
 // HasUnclaimedEdits reports whether a file that was added before there were markers may have been edited.
-// Such edits are checked against the table, so it is best to pull before taking them in.
+// Such edits are checked against the table, so it is best to pull before staging them.
 func (t *Tree) HasUnclaimedEdits() bool {
 	for name := range t.Touched() {
 		if t.record.Claims[name] == (claim{}) && t.needsMarker(name) {
@@ -210,7 +210,7 @@ func (t *Tree) HasUnclaimedEdits() bool {
 
 // absolute returns the absolute path of a working file.
 func (t *Tree) absolute(name string) string {
-	if isElsewhere(name) {
+	if isExternal(name) {
 		return name
 	}
 	return filepath.Join(t.root.Name(), filepath.FromSlash(name))
@@ -269,7 +269,7 @@ func isSameFile(a, b string) bool {
 
 // otherName returns another name under which this clone tracks a file, or which is among names; or "".
 func (t *Tree) otherName(name string, names []string) string {
-	for _, other := range slices.Concat(paths(t.record.Files), names) {
+	for _, other := range slices.Concat(sortedPaths(t.record.Files), names) {
 		if other != name && isSameFile(t.absolute(name), t.absolute(other)) {
 			return other
 		}

@@ -15,29 +15,29 @@ import (
 	"aergo/repo"
 )
 
-// A file outside the repository's parent folder is a working file in this clone only. It is identified by its
-// absolute path, and forgotten once it is deleted. Its tie is kept in the record and never shared. No other
-// clone may use it meanwhile (owner.go).
+// isExternal reports whether a file is outside the repository's parent folder. Such a file is tracked in this
+// clone only, by its absolute path in the record, and is forgotten once it is deleted. No other clone may use
+// it meanwhile (owner.go).
 
-func isElsewhere(name string) bool { return filepath.IsAbs(name) }
+func isExternal(name string) bool { return filepath.IsAbs(name) }
 
-// mayTie is check for a file that somebody has named, which may lie anywhere.
-func (t *Tree) mayTie(name string) error {
-	if !isElsewhere(name) || formatOf(name) == "" {
-		return t.check(name)
+// checkTrackable is like checkPath for a file that the user has named, which may be anywhere.
+func (t *Tree) checkTrackable(name string) error {
+	if !isExternal(name) || formatOf(name) == "" {
+		return t.checkPath(name)
 	}
-	return checkElsewhere(name)
+	return checkExternal(name)
 }
 
-// check says whether a path from a repository may be written to: below the folder, outside of the
-// repository, through no link, and to a table's kind of file.
-func (t *Tree) check(name string) error {
+// checkPath returns an error unless a path from a repository is safe to write: below the folder, outside the
+// repository, through no link, and to a supported file format.
+func (t *Tree) checkPath(name string) error {
 	refuse := func(why string) error { return fmt.Errorf("%s: %w: %s", name, ErrPath, why) }
 	if formatOf(name) == "" {
 		return refuse("only CSV, TSV, JSON, JSON lines, XLSX and ODS files are")
 	}
-	if isElsewhere(name) && t.record.Files[name] != nil {
-		return checkElsewhere(name)
+	if isExternal(name) && t.record.Files[name] != nil {
+		return checkExternal(name)
 	}
 	if !filepath.IsLocal(name) || path.Clean(name) != name || strings.ContainsAny(name, "\\:") {
 		return refuse("it is not below the folder of the repository")
@@ -89,14 +89,14 @@ func (t *Tree) Path(absolute string) (string, error) {
 		return "", fmt.Errorf("%s: %w: %w", absolute, ErrPath, err)
 	}
 	if !filepath.IsLocal(name) {
-		return absolute, checkElsewhere(absolute)
+		return absolute, checkExternal(absolute)
 	}
 	name = filepath.ToSlash(name)
-	return name, t.check(name)
+	return name, t.checkPath(name)
 }
 
-// checkElsewhere says whether a file elsewhere may be written to.
-func checkElsewhere(name string) error {
+// checkExternal returns an error unless an external file may be written.
+func checkExternal(name string) error {
 	info, err := os.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s: %w", name, fs.ErrNotExist)
@@ -107,11 +107,11 @@ func checkElsewhere(name string) error {
 	return err
 }
 
-// forgetGone ends the ties of files elsewhere that somebody has removed. Where the whole folder is missing,
-// as that of a disk that is not connected, they stay.
-func (t *Tree) forgetGone() {
-	maps.DeleteFunc(t.record.Files, func(name string, _ *written) bool {
-		if !isElsewhere(name) {
+// forgetDeleted untracks external files that have been removed. It spares files whose whole folder is
+// missing, as on a disconnected disk.
+func (t *Tree) forgetDeleted() {
+	maps.DeleteFunc(t.record.Files, func(name string, _ *fileState) bool {
+		if !isExternal(name) {
 			return false
 		}
 		_, gone := os.Lstat(name)
@@ -120,8 +120,8 @@ func (t *Tree) forgetGone() {
 	})
 }
 
-// FilesIn returns the files in a folder that have something to take in: edited working files at any depth,
-// and new table files in the folder itself. folder is absolute. The error wraps repo.ErrNothing if there are
+// FilesIn returns the files in a folder that have something to stage: edited working files at any depth, and
+// new table files in the folder itself. folder is absolute. The error wraps repo.ErrNothing if there are
 // none.
 func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
 	if !isWithin(folder, t.root.Name()) { // files elsewhere are named one by one
@@ -132,7 +132,7 @@ func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	ties, err := t.ties(ctx)
+	tracked, err := t.trackedFiles(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +157,7 @@ func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		if ties[name] == "" {
+		if tracked[name] == "" {
 			names = append(names, name)
 		}
 	}
@@ -167,12 +167,12 @@ func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
 	return names, nil
 }
 
-// isBelow says whether a working file lies in a folder, an absolute path, or in one of its folders.
+// isBelow reports whether a working file lies in a folder, an absolute path, or in one of its folders.
 func (t *Tree) isBelow(name, folder string) bool {
 	return isWithin(filepath.Dir(t.absolute(name)), folder)
 }
 
-// isWithin says whether a folder is another one or lies below it, links followed.
+// isWithin reports whether a folder is another one or lies below it, links followed.
 func isWithin(folder, other string) bool {
 	folder, err := filepath.EvalSymlinks(folder)
 	if err != nil {
@@ -185,7 +185,7 @@ func isWithin(folder, other string) bool {
 	return err == nil && filepath.IsLocal(rel)
 }
 
-// isTable says whether a file is surely a table: JSON and text may be anything. A spreadsheet that is open
+// isTable reports whether a file is surely a table: JSON and text may be anything. A spreadsheet that is open
 // keeps a file beside its own whose name begins with ~$.
 func isTable(e fs.DirEntry) bool {
 	switch strings.ToLower(path.Ext(e.Name())) {
@@ -201,6 +201,6 @@ func (t *Tree) TableOf(ctx context.Context, absolute string) (string, error) {
 	if err != nil {
 		return "", nil //nolint:nilerr // no working file can be there
 	}
-	ties, err := t.ties(ctx)
-	return ties[name], err
+	tracked, err := t.trackedFiles(ctx)
+	return tracked[name], err
 }

@@ -23,33 +23,33 @@ const (
 	recordFile = "files.json" // in ownFolder
 	lockFile   = "lock"       // likewise
 	version    = 1            // of the record
-	// keptPast is how many earlier states of a file are remembered, so that it comes back as it was.
-	keptPast = 3
+	// maxPastCopies is how many earlier states of a file are remembered, so that it comes back as it was.
+	maxPastCopies = 3
 )
 
 // record is what a clone remembers of its files. Others never see it.
 type record struct {
-	Version int                 `json:"version"`
-	None    bool                `json:"none,omitempty"`    // this clone has no working files
-	Files   map[string]*written `json:"files"`             // by path
-	Exports map[string]export   `json:"exports,omitempty"` // files elsewhere that were written once, by absolute path
-	Erased  []string            `json:"erased,omitempty"`  // tags of erasures that the lists of changes follow
-	Claims  map[string]claim    `json:"claims,omitempty"`  // on files that other clones can reach, by path
+	Version int                   `json:"version"`
+	None    bool                  `json:"none,omitempty"`    // this clone has no working files
+	Files   map[string]*fileState `json:"files"`             // by path
+	Exports map[string]export     `json:"exports,omitempty"` // files elsewhere that were written once, by absolute path
+	Erased  []string              `json:"erased,omitempty"`  // tags of erasures that the lists of changes follow
+	Claims  map[string]claim      `json:"claims,omitempty"`  // on files that other clones can reach, by path
 }
 
-// written is what is remembered of one file.
-type written struct {
+// fileState is the clone's record of one working file.
+type fileState struct {
 	Table string   `json:"table"`
-	Copy  string   `json:"copy"`            // name of the content that was written or taken in last
+	Copy  string   `json:"copy"`            // name of the content that was written or staged last
 	Since []string `json:"since,omitempty"` // names of lists of what aergo has changed in it, the newest first
 	Bytes int64    `json:"bytes"`           // size and time of the file when it held that
 	Time  int64    `json:"time"`            // in nanoseconds since 1970
 	importer.View
 	Disputed change.Cells `json:"disputed,omitempty"`
-	Shows    place        `json:"shows"` // when the table was as the copy
+	Shows    position     `json:"shows"` // when the table was as the copy
 	// Past are copies of earlier blocks, the newest first.
-	Past []past    `json:"past,omitempty"`
-	Form formState `json:"form,omitzero"`
+	Past []pastCopy `json:"past,omitempty"`
+	Form formState  `json:"form,omitzero"`
 	// Rows names what is known of the copy's rows, if the file shows no key.
 	Rows string `json:"rows,omitempty"`
 	// Ahead names the list of edits that the file held besides the copy's rows when aergo wrote it last.
@@ -58,20 +58,20 @@ type written struct {
 	Open bool `json:"open,omitempty"`
 	// Wider are the copies from which aergo has taken columns since somebody saved the file, the newest
 	// first.
-	Wider []wider `json:"wider,omitempty"`
+	Wider []widerCopy `json:"wider,omitempty"`
 	// Intent is nil unless a table or a file is being changed.
 	Intent *intent `json:"intent,omitempty"`
 }
 
-// past is what a file held when its table was as in a block.
-type past struct {
+// pastCopy is the content of a file when its table was as in a block.
+type pastCopy struct {
 	Block   string  `json:"block"`
 	Copy    string  `json:"copy"`
 	Reading Reading `json:"reading"`
 }
 
-// wider is a copy with columns that its table has dropped.
-type wider struct {
+// widerCopy is a copy with columns that its table has dropped.
+type widerCopy struct {
 	Copy string `json:"copy"`
 	importer.View
 }
@@ -82,8 +82,8 @@ type export struct {
 	Block string `json:"block"`
 }
 
-// keptExports is how many of them are remembered.
-const keptExports = 1000
+// maxExports is how many of them are remembered.
+const maxExports = 1000
 
 // load reads the record as it is now.
 func (t *Tree) load() error {
@@ -91,7 +91,7 @@ func (t *Tree) load() error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	r := record{Files: map[string]*written{}}
+	r := record{Files: map[string]*fileState{}}
 	if err == nil {
 		err = json.Unmarshal(data, &r)
 	}
@@ -101,13 +101,13 @@ func (t *Tree) load() error {
 	if err == nil {
 		t.record, t.text, t.found = r, data, map[string]*edits{}
 		clear(t.seen)
-		t.forgetGone()
+		t.forgetDeleted()
 	}
 	return err
 }
 
-// begin makes the folder of what is remembered.
-func (t *Tree) begin() error {
+// makeRecordFolder creates the folder that holds the record and the copies.
+func (t *Tree) makeRecordFolder() error {
 	if t.own != nil {
 		return nil
 	}
@@ -124,7 +124,7 @@ func (t *Tree) begin() error {
 
 // writeRecord writes the record alone.
 func (t *Tree) writeRecord() error {
-	if err := t.begin(); err != nil {
+	if err := t.makeRecordFolder(); err != nil {
 		return err
 	}
 	data, err := json.MarshalIndent(t.record, "", "\t")
@@ -165,7 +165,7 @@ func (t *Tree) save() error {
 }
 
 // uses marks the names of the contents that are kept for a file.
-func (w *written) uses(used map[string]bool) {
+func (w *fileState) uses(used map[string]bool) {
 	for _, name := range append([]string{w.Copy, w.Ahead, w.Rows}, w.Since...) {
 		used[name] = true
 	}
@@ -180,9 +180,9 @@ func (w *written) uses(used map[string]bool) {
 	}
 }
 
-// keep stores a content, and returns its name.
-func (t *Tree) keep(data []byte) (string, error) {
-	if err := t.begin(); err != nil {
+// storeContent stores a content and returns its name.
+func (t *Tree) storeContent(data []byte) (string, error) {
+	if err := t.makeRecordFolder(); err != nil {
 		return "", err
 	}
 	name := nameOf(data)
@@ -196,8 +196,8 @@ func (t *Tree) keep(data []byte) (string, error) {
 	return name, errors.Join(replace(t.own, name, w.EncodeAll(data, nil)), w.Close())
 }
 
-// kept returns a content by its name.
-func (t *Tree) kept(name string) ([]byte, error) {
+// loadContent returns a stored content by its name.
+func (t *Tree) loadContent(name string) ([]byte, error) {
 	packed, err := t.own.ReadFile(name)
 	if err != nil {
 		return nil, err
@@ -223,13 +223,13 @@ func nameOf(data []byte) string {
 // Forget turns working files off for this clone. Existing files stay on disk.
 func (t *Tree) Forget() error {
 	return t.update(context.Background(), func() error {
-		t.record.None, t.record.Files = true, map[string]*written{}
+		t.record.None, t.record.Files = true, map[string]*fileState{}
 		return nil
 	})
 }
 
-// Erased discards the stored history of the files, which may hold erased values, if the tags of erasures have
-// changed. Call it after Write.
+// PurgeErased discards the stored history of the files, which may hold erased values, if the tags of erasures
+// have changed. Call it after Write.
 func (t *Tree) Erased(tags []string) error {
 	if !t.Known() || slices.Equal(t.record.Erased, tags) {
 		return nil
@@ -243,14 +243,14 @@ func (t *Tree) Erased(tags []string) error {
 	})
 }
 
-// Exported records the table and the block from which the file at an absolute path was exported.
+// RecordExport records the table and the block from which the file at an absolute path was exported.
 func (t *Tree) Exported(absolute, tableName, block string) error {
 	return t.update(context.Background(), func() error {
 		if t.record.Exports == nil {
 			t.record.Exports = map[string]export{}
 		}
-		for at := range t.record.Exports { // those that are gone make room
-			if _, err := os.Lstat(at); err != nil || len(t.record.Exports) >= keptExports {
+		for at := range t.record.Exports { // forget deleted files first
+			if _, err := os.Lstat(at); err != nil || len(t.record.Exports) >= maxExports {
 				delete(t.record.Exports, at)
 			}
 		}

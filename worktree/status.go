@@ -12,7 +12,7 @@ import (
 	"aergo/repo"
 )
 
-// Edited says what somebody has changed in a file since it was written.
+// FileStatus describes the user's changes to a file since it was written.
 type Edited struct {
 	Path     string             `json:"file"`
 	Table    string             `json:"table"`
@@ -37,7 +37,7 @@ type Edited struct {
 	NotOwned string `json:"not_owned,omitempty"`
 }
 
-// IsEdited says whether there is anything to take in.
+// IsEdited reports whether there is anything to stage.
 func (e *Edited) IsEdited() bool {
 	return e.Added+e.Changed+e.Removed > 0 || len(e.Columns)+len(e.Renamed) > 0 || e.Form || e.Unread != ""
 }
@@ -47,7 +47,7 @@ func (e *Edited) IsUsable() bool { return !e.Missing && !e.TableDropped && e.Not
 
 // Status returns the working files that somebody has changed, and those that are missing, by path.
 func (t *Tree) Status(ctx context.Context) (out []Edited, err error) {
-	err = t.steady(ctx, func() (bool, error) {
+	err = t.readConsistent(ctx, func() (bool, error) {
 		out, err = t.status(ctx)
 		return len(out) == 0, err
 	})
@@ -56,7 +56,7 @@ func (t *Tree) Status(ctx context.Context) (out []Edited, err error) {
 
 func (t *Tree) status(ctx context.Context) ([]Edited, error) {
 	var out []Edited
-	for _, name := range paths(t.record.Files) {
+	for _, name := range sortedPaths(t.record.Files) {
 		if dropped, err := t.isDropped(ctx, t.record.Files[name].Table); err != nil || dropped {
 			if err != nil {
 				return nil, err
@@ -81,9 +81,10 @@ func (t *Tree) status(ctx context.Context) ([]Edited, error) {
 	return out, nil
 }
 
-// isDropped says whether a table has been dropped: what is left of it has no key. Its files stay as they are.
+// isDropped reports whether a table has been dropped: what is left of it has no key. Its files stay as they
+// are.
 func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {
-	schema, err := t.door.Schema(ctx, tableName, "")
+	schema, err := t.api.Schema(ctx, tableName, "")
 	if errors.Is(err, repo.ErrNoTable) {
 		return false, nil
 	}
@@ -91,12 +92,12 @@ func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {
 }
 
 // summary says in short what somebody has edited.
-func (e *edits) summary(name string, w *written) Edited {
+func (e *edits) summary(name string, w *fileState) Edited {
 	out := Edited{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Form: e.hasNewForm || e.hasOldForm, Missing: e.missing}
 	out.Added, out.Changed, out.Removed = e.count(e.Changes)
 	out.DroppedColumns = e.kept
 	out.Disputed = w.Disputed.With(e.disputed)
-	if back := e.back(); len(back) > 0 {
+	if back := e.overwritten(); len(back) > 0 {
 		out.Back, out.Example = uint64(len(back)), back[0]
 	}
 	if e.fault != nil {
@@ -113,7 +114,7 @@ func (e *edits) count(all change.List) (added, changed, removed uint64) {
 // Changes calls fn for each row that somebody has changed in a file, ascending by key.
 func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) error) error {
 	var e *edits
-	err := t.steady(ctx, func() (_ bool, err error) {
+	err := t.readConsistent(ctx, func() (_ bool, err error) {
 		if t.record.Files[name] == nil {
 			return false, fmt.Errorf("%s: %w", name, ErrUntied)
 		}
@@ -131,24 +132,24 @@ func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) 
 	return e.fault
 }
 
-// Behind is a file that does not show yet what others have changed in its table.
+// StaleFile is a file that does not show the changes that others have made to its table yet.
 type Behind struct {
 	Path  string `json:"file"`
 	Table string `json:"table"`
 	Rows  uint64 `json:"rows"` // that have changed; 0 if only the columns have
 }
 
-// Behind returns the files, sorted by path, that have not been written since others moved the branch, for
+// StaleFiles returns the files, sorted by path, that have not been written since others moved the branch, for
 // example by a push. It returns none while changes are pending, since the next commit updates the files.
 func (t *Tree) Behind(ctx context.Context) (out []Behind, err error) {
 	if len(t.record.Files) == 0 {
 		return nil, nil
 	}
-	at, err := t.place(ctx)
+	at, err := t.position(ctx)
 	if err != nil || at.Block == "" {
 		return nil, err
 	}
-	for _, name := range paths(t.record.Files) {
+	for _, name := range sortedPaths(t.record.Files) {
 		w := t.record.Files[name]
 		if _, err := t.stat(name); err != nil || w.Shows.Block == "" || w.Shows.Block == at.Block || t.checkOwner(name) != nil {
 			continue
@@ -163,7 +164,7 @@ func (t *Tree) Behind(ctx context.Context) (out []Behind, err error) {
 			}
 			continue
 		}
-		since, err := importer.ChangedSince(ctx, t.door, w.Table, w.Shows.Block)
+		since, err := importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block)
 		if err == nil && (len(since.Changes) > 0 || !since.IsAll) { // else the block may be gone, after an undo
 			out = append(out, Behind{name, w.Table, uint64(len(since.Changes))})
 		}

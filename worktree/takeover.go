@@ -17,7 +17,7 @@ import (
 	"aergo/table/value"
 )
 
-// admit checks that this clone may take in the file of a plan, and claims it. earlier are the files that the
+// admit checks that this clone may stage the file of a plan, and claims it. earlier are the files that the
 // same command has named before. After a takeover the plan has the file's table.
 func (t *Tree) admit(ctx context.Context, p *plan, req Request, earlier []string) error {
 	if req.TakeOver {
@@ -45,12 +45,12 @@ func sameFileError(other string) error {
 	return fmt.Errorf("%w: it is the same file as %s, and its edits would count twice", ErrPath, other)
 }
 
-// takeOver makes this clone the owner of a file. It rebuilds the last owner's base, so that the edits which
-// that clone has not taken in count here, and no others.
+// takeOver makes this clone the owner of a file. It rebuilds the last owner's base, so that exactly the edits
+// which that clone has not staged count here.
 func (t *Tree) takeOver(ctx context.Context, p *plan, req Request) error {
 	name, old := p.Path, t.record.Files[p.Path]
 	other := t.otherName(name, nil)
-	if other != "" && !isElsewhere(other) {
+	if other != "" && !isExternal(other) {
 		return sameFileError(other)
 	}
 	var refusal *OwnerError
@@ -87,22 +87,22 @@ func (t *Tree) takeOver(ctx context.Context, p *plan, req Request) error {
 	return t.seize(name)
 }
 
-// track makes w the record of a plan's file, and shares the tie if that is new.
-func (t *Tree) track(ctx context.Context, p *plan, w *written) error {
-	if p.Table == "" && !isElsewhere(p.Path) {
+// track makes w the record of a plan's file, and adds the file to TiesTable if it is new.
+func (t *Tree) track(ctx context.Context, p *plan, w *fileState) error {
+	if p.Table == "" && !isExternal(p.Path) {
 		put := table.Spec{Code: table.Put, Table: repo.TiesTable, Key: []key.Component{key.Text(p.Path)}}
 		put.Fields = []value.Field{{Name: repo.TieField, Enc: value.AppendText(nil, w.Table)}}
-		if _, err := t.door.Apply(ctx, addVerb, [][]table.Spec{{put}}); err != nil {
+		if _, err := t.api.Apply(ctx, addOperation, [][]table.Spec{{put}}); err != nil {
 			return err
 		}
 	}
-	if !isElsewhere(p.Path) {
+	if !isExternal(p.Path) {
 		w.Form.Shared = t.sharedForm(p.Path)
 	}
 	p.Table = w.Table
 	t.record.Files[p.Path] = w
 	delete(t.found, p.Path)
-	return t.untieMoved(ctx, p)
+	return t.untrackMoved(ctx, p)
 }
 
 // seize replaces the marks of a file's last owner, which stops using the file when it sees that.
@@ -114,7 +114,7 @@ func (t *Tree) seize(name string) error {
 	if hasLinks(info) || t.checkLinkTag(name) != nil {
 		t.writeLinkTag(name, info)
 	}
-	if isElsewhere(name) || t.enclosingOwner(name, false) != nil {
+	if isExternal(name) || t.enclosingOwner(name, false) != nil {
 		return t.writeMarker(name, t.needsMarker(name))
 	}
 	delete(t.record.Claims, name)
@@ -127,9 +127,9 @@ func (t *Tree) seize(name string) error {
 // rebuildBase returns a record whose copy is the file with the rows that the table had in the last owner's
 // block. Without that block the base is the table as it is now, which is right only if the file agrees with
 // the table or the user says that the file wins.
-func (t *Tree) rebuildBase(ctx context.Context, name, tableName string, last marker, req Request) (*written, error) {
+func (t *Tree) rebuildBase(ctx context.Context, name, tableName string, last marker, req Request) (*fileState, error) {
 	rev := last.Block
-	then, err := importer.Open(ctx, t.door, tableName, rev)
+	then, err := importer.Open(ctx, t.api, tableName, rev)
 	if err != nil || req.AsIs || last.Table != tableName {
 		rev = ""
 		if then, err = t.table(ctx, tableName); err != nil {
@@ -141,12 +141,12 @@ func (t *Tree) rebuildBase(ctx context.Context, name, tableName string, last mar
 		return nil, err
 	}
 
-	w := &written{Table: tableName, View: importer.View{Columns: change.NamesIn(then.Schema), Reading: last.Reading}}
+	w := &fileState{Table: tableName, View: importer.View{Columns: change.NamesIn(then.Schema), Reading: last.Reading}}
 	if req.Reading != nil {
 		w.Reading = *req.Reading
 	}
 	w.Reading.Format = formatOf(name)
-	if err := keepBelow(&w.Reading, data); err != nil {
+	if err := anchorLastRow(&w.Reading, data); err != nil {
 		return nil, err
 	}
 	if w.Reading.Known, err = then.Known(ctx, rev); err != nil {
@@ -172,15 +172,15 @@ func (t *Tree) rebuildBase(ctx context.Context, name, tableName string, last mar
 	if file, err = w.ReadOwn(then, data); err != nil {
 		return nil, err
 	}
-	if err := t.remember(w, file); err != nil {
+	if err := t.storeRowKeys(w, file); err != nil {
 		return nil, err
 	}
-	w.Copy, err = t.keep(data)
+	w.Copy, err = t.storeContent(data)
 	return w, err
 }
 
 // readKnownColumns reads a file without the columns that a table lacks.
-func (w *written) readKnownColumns(shown *importer.Table, data []byte) (importer.File, error) {
+func (w *fileState) readKnownColumns(shown *importer.Table, data []byte) (importer.File, error) {
 	file, err := w.Read(shown, w.Reading, data)
 	if err != nil {
 		return file, err
@@ -197,18 +197,18 @@ func (w *written) readKnownColumns(shown *importer.Table, data []byte) (importer
 }
 
 // Untrack makes this clone stop using files, and leaves them and their tables as they are. A file in the
-// clone's own folder can be untracked only while it belongs to another clone, since its tie is shared.
+// clone's own folder is tracked by all clones, so it can be untracked only while it belongs to another clone.
 func (t *Tree) Untrack(ctx context.Context, names []string) error {
 	return t.update(ctx, func() error {
-		ties, err := t.ties(ctx)
+		tracked, err := t.trackedFiles(ctx)
 		if err != nil {
 			return err
 		}
 		for _, name := range names {
-			if ties[name] == "" {
+			if tracked[name] == "" {
 				return fmt.Errorf("%s: %w", name, ErrUntied)
 			}
-			if !isElsewhere(name) {
+			if !isExternal(name) {
 				if !errors.Is(t.checkOwner(name), ErrOwned) {
 					return fmt.Errorf("%s: %w", name, ErrSharedTie)
 				}
@@ -220,5 +220,5 @@ func (t *Tree) Untrack(ctx context.Context, names []string) error {
 	})
 }
 
-// ErrSharedTie reports that a file cannot be untracked in one clone, because all clones have it.
+// ErrTrackedByAll reports that a file cannot be untracked in one clone, because all clones track it.
 var ErrSharedTie = problem.New("files.shared-tie", "it is a working file of every clone")

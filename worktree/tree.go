@@ -23,9 +23,9 @@ import (
 )
 
 var (
-	// ErrPath says that a file cannot be tied to a table because of where it is.
+	// ErrPath is wrapped when a file cannot be tracked because of its location.
 	ErrPath = problem.New("files.path", "file cannot be a working file")
-	// ErrUntied says that no table is tied to a file.
+	// ErrUntracked is wrapped when a file is not tracked.
 	ErrUntied = problem.New("files.untied", "file is not a working file")
 )
 
@@ -43,7 +43,7 @@ type Reading = importer.Reading
 // Tree is the working files of one repository. It is not safe for concurrent use; several processes
 // wait for each other.
 type Tree struct {
-	door   repo.Door
+	api    repo.Door
 	root   *os.Root // the folder that holds the repository
 	own    *os.Root // what is remembered of the files
 	lock   lock.Lock
@@ -53,19 +53,19 @@ type Tree struct {
 	Own   bool
 	found map[string]*edits // what has been compared already, by path
 
-	seen      map[string]Stamp    // what files were like when they were read, by path
-	tieRows   map[string][]byte   // of the table of ties, by path, as they were read last
-	elsewhere map[string]*os.Root // folders of files that do not lie below root
+	seen         map[string]Stamp    // what files were like when they were read, by path
+	trackingRows map[string][]byte   // of TiesTable, by path, as they were read last
+	elsewhere    map[string]*os.Root // folders of files that do not lie below root
 }
 
-// Open returns the working files beside a repository, given its open door and its folder. command is shown to
-// processes that wait for the lock.
-func Open(door repo.Door, repository, command string) (*Tree, error) {
+// Open returns the working files beside a repository, given the open repository and its folder. command is
+// shown to processes that wait for the lock.
+func Open(api repo.Door, repository, command string) (*Tree, error) {
 	root, err := os.OpenRoot(filepath.Dir(repository))
 	if err != nil {
 		return nil, err
 	}
-	t := &Tree{door: door, root: root, record: record{Version: version, Files: map[string]*written{}}, found: map[string]*edits{}, elsewhere: map[string]*os.Root{}}
+	t := &Tree{api: api, root: root, record: record{Version: version, Files: map[string]*fileState{}}, found: map[string]*edits{}, elsewhere: map[string]*os.Root{}}
 	t.seen = map[string]Stamp{}
 	own := filepath.Join(repository, ownFolder)
 	t.lock = lock.NewFile(filepath.Join(own, lockFile), command)
@@ -80,7 +80,7 @@ func Open(door repo.Door, repository, command string) (*Tree, error) {
 	return t, nil
 }
 
-// Close closes the folders, and leaves the door open.
+// Close closes the folders, and leaves the repository open.
 func (t *Tree) Close() error {
 	err := t.root.Close()
 	for _, folder := range t.elsewhere {
@@ -92,13 +92,13 @@ func (t *Tree) Close() error {
 	return err
 }
 
-// Known says whether the clone remembers any files.
+// HasFiles reports whether the clone has a record of any file.
 func (t *Tree) Known() bool { return len(t.record.Files) > 0 }
 
 // update runs fn behind the lock, with which nobody else changes the record. It reads that again before, and
 // saves it afterwards unless fn fails.
 func (t *Tree) update(ctx context.Context, fn func() error) error {
-	if err := t.begin(); err != nil {
+	if err := t.makeRecordFolder(); err != nil {
 		return err
 	}
 	release, err := t.lock.Acquire(ctx, nil)
@@ -110,7 +110,7 @@ func (t *Tree) update(ctx context.Context, fn func() error) error {
 	if err := t.load(); err != nil {
 		return err
 	}
-	if err := t.settle(ctx); err != nil {
+	if err := t.resolveIntents(ctx); err != nil {
 		return err
 	}
 	if err := fn(); err != nil {
@@ -137,22 +137,22 @@ func (t *Tree) releaseAfterFailure() error {
 }
 
 const (
-	// steadyTries is how often what seems to be edited is looked at again.
-	steadyTries = 5
-	// steadyPatience bounds how long a reader waits for a process that writes files.
-	steadyPatience = time.Second
+	// consistentTries is the number of times that an apparent edit is checked again.
+	consistentTries = 5
+	// consistentTimeout bounds how long a reader waits for a process that writes files.
+	consistentTimeout = time.Second
 )
 
-// steady calls read, which compares files with the record and says whether all are unchanged. Another process
-// may rewrite a file and then the record meanwhile, which looks like an edit or a missing copy. In that case
-// read is called again.
-func (t *Tree) steady(ctx context.Context, read func() (same bool, err error)) error {
+// readConsistent calls read, which compares files with the record and reports whether all are unchanged.
+// Another process may rewrite a file and then the record meanwhile, which looks like an edit or a missing
+// copy. In that case read is called again.
+func (t *Tree) readConsistent(ctx context.Context, read func() (same bool, err error)) error {
 	for tries := 1; ; tries++ {
-		if err := t.settle(ctx); err != nil {
+		if err := t.resolveIntents(ctx); err != nil {
 			return err
 		}
 		same, err := read()
-		if same && err == nil || ctx.Err() != nil || tries == steadyTries || !t.isReplaced(ctx) {
+		if same && err == nil || ctx.Err() != nil || tries == consistentTries || !t.isReplaced(ctx) {
 			return err
 		}
 		if err := t.load(); err != nil {
@@ -161,14 +161,14 @@ func (t *Tree) steady(ctx context.Context, read func() (same bool, err error)) e
 	}
 }
 
-// isReplaced says whether the record is another one than was read, once nobody is writing it.
+// isReplaced reports whether the record is another one than was read, once nobody is writing it.
 func (t *Tree) isReplaced(ctx context.Context) bool {
 	if t.own == nil {
 		return false
 	}
-	patient, done := context.WithTimeout(ctx, steadyPatience)
+	waitCtx, done := context.WithTimeout(ctx, consistentTimeout)
 	defer done()
-	release, err := t.lock.Acquire(patient, nil)
+	release, err := t.lock.Acquire(waitCtx, nil)
 	if err == nil { // else the caller has no right to the lock, or whoever has it does more than write files
 		defer release()
 	}
@@ -176,15 +176,15 @@ func (t *Tree) isReplaced(ctx context.Context) bool {
 	return (err == nil || errors.Is(err, fs.ErrNotExist)) && !bytes.Equal(now, t.text)
 }
 
-// ties returns the tables of the working files, by path.
-func (t *Tree) ties(ctx context.Context) (map[string]string, error) {
-	ties := map[string]string{}
-	t.tieRows = map[string][]byte{}
-	err := t.door.Rows(ctx, repo.TiesTable, "", func(row repo.Row) error {
+// trackedFiles returns the table of each working file, by path.
+func (t *Tree) trackedFiles(ctx context.Context) (map[string]string, error) {
+	tracked := map[string]string{}
+	t.trackingRows = map[string][]byte{}
+	err := t.api.Rows(ctx, repo.TiesTable, "", func(row repo.Row) error {
 		shows, _ := table.Lookup(row.Data, repo.TieField)
 		path, err := key.Decode(row.Tuple)
 		if name, ok := value.AsText(shows); ok && err == nil && len(path) == 1 {
-			ties[path[0].String()], t.tieRows[path[0].String()] = string(name), slices.Clone(row.Data)
+			tracked[path[0].String()], t.trackingRows[path[0].String()] = string(name), slices.Clone(row.Data)
 		}
 		return err
 	})
@@ -192,50 +192,50 @@ func (t *Tree) ties(ctx context.Context) (map[string]string, error) {
 		err = nil
 	}
 	for name, w := range t.record.Files {
-		if isElsewhere(name) {
-			ties[name] = w.Table
+		if isExternal(name) {
+			tracked[name] = w.Table
 		}
 	}
-	return ties, err
+	return tracked, err
 }
 
-// paths returns the paths of ties in order.
-func paths[T any](of map[string]T) []string { return slices.Sorted(maps.Keys(of)) }
+// sortedPaths returns the paths of the tracked files in order.
+func sortedPaths[T any](of map[string]T) []string { return slices.Sorted(maps.Keys(of)) }
 
 // table returns a table with what is pending.
 func (t *Tree) table(ctx context.Context, name string) (*importer.Table, error) {
-	return importer.Open(ctx, t.door, name, "")
+	return importer.Open(ctx, t.api, name, "")
 }
 
-// place says when a table was as the copy of its file has it. It makes the cost of writing a file follow
-// what has changed since, and not the table's size.
-type place struct {
+// position identifies the state of the repository in which a table matched the copy of its file. It makes the
+// cost of writing a file proportional to the changes since, not to the table's size.
+type position struct {
 	Operation uint64 `json:"operation"`       // the last in the operation log
 	Height    uint64 `json:"height"`          // of the head
 	Block     string `json:"block,omitempty"` // the head, if nothing was pending
 }
 
-// place returns where the repository stands.
-func (t *Tree) place(ctx context.Context) (p place, err error) {
-	for entry, err := range t.door.Operations(ctx) {
+// position returns the current position of the repository.
+func (t *Tree) position(ctx context.Context) (p position, err error) {
+	for entry, err := range t.api.Operations(ctx) {
 		if err != nil {
 			return p, err
 		}
 		p.Operation = entry.N
 		break
 	}
-	st, err := t.door.Status(ctx)
+	st, err := t.api.Status(ctx)
 	if p.Height = st.Height; st.Pending == 0 {
 		p.Block = st.Head.String()
 	}
 	return p, err
 }
 
-// isCurrent says whether nothing but commits of what was pending has happened since a place. They leave
-// the rows as they are.
-func (t *Tree) isCurrent(ctx context.Context, since, now place) (bool, error) {
+// isCurrent reports whether only commits of pending changes have happened since a position. These leave the
+// rows as they are.
+func (t *Tree) isCurrent(ctx context.Context, since, now position) (bool, error) {
 	commits := uint64(0)
-	for entry, err := range t.door.Operations(ctx) {
+	for entry, err := range t.api.Operations(ctx) {
 		switch {
 		case err != nil:
 			return false, err

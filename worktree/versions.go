@@ -15,12 +15,13 @@ import (
 	"aergo/table/normalize"
 )
 
+// maxSteps is the number of writes that are remembered separately. Beyond that the oldest are merged, so that
+// none is forgotten.
+//
 // A program that had a file open while aergo wrote it saves the old rows over the new ones. So each write is
-// remembered as a step, back to the version that somebody saved last, and a saved file is taken to descend
+// remembered as a step, back to the version that the user saved last, and a saved file is assumed to descend
 // from the version that explains it best.
-
-// keptSteps is how many writes are told apart. Beyond that the oldest become one, so that none is forgotten.
-const keptSteps = 32
+const maxSteps = 32
 
 // What one cell or row that aergo has written says about a saved file.
 const (
@@ -29,10 +30,10 @@ const (
 	countWeight  = 1 // so is a counter, of which two people often take as many
 )
 
-// descend finds the version that an edited file descends from, and takes what aergo has written since out
-// of its edits.
-func (t *Tree) descend(w *written, e *edits) error {
-	ahead, err := t.list(w.Ahead, e)
+// findAncestor finds the version that an edited file descends from, and removes aergo's later writes from its
+// edits.
+func (t *Tree) findAncestor(w *fileState, e *edits) error {
+	ahead, err := t.loadChanges(w.Ahead, e)
 	if err == nil {
 		err = e.MatchWith(ahead)
 	}
@@ -47,7 +48,7 @@ func (t *Tree) descend(w *written, e *edits) error {
 	var all, unseen change.List
 	best, d, chosen, add := 0, last, last, change.CountersOf(e.Table.Schema)
 	for i, name := range w.Since {
-		step, err := t.list(name, e)
+		step, err := t.loadChanges(name, e)
 		if err != nil {
 			return err
 		}
@@ -79,11 +80,11 @@ func (t *Tree) descend(w *written, e *edits) error {
 
 // findDropped takes the columns out of a file's edits that it has from a version before they were dropped.
 // One in which somebody has edited a cell stays, as a new column.
-func (t *Tree) findDropped(name string, w *written, e *edits) error {
+func (t *Tree) findDropped(name string, w *fileState, e *edits) error {
 	e.dropped = change.Names{}
 	for i := 0; i < len(w.Wider) && len(e.Fresh) > 0; i++ {
 		v := w.Wider[i]
-		data, err := t.kept(v.Copy)
+		data, err := t.loadContent(v.Copy)
 		if err != nil {
 			return err
 		}
@@ -161,8 +162,8 @@ func weigh(written change.List, saved map[string]*format.Change, add change.Coun
 	return score
 }
 
-// back returns the cells and rows that a file lacks since it was saved over them.
-func (e *edits) back() (cells change.Cells) {
+// overwritten returns the cells and rows that a file lacks because it was saved over them.
+func (e *edits) overwritten() (cells change.Cells) {
 	for _, c := range e.File.Within(e.unseen) {
 		if c.Added || c.Removed {
 			cells = append(cells, change.RowOf(c.Tuple, c.Added, "there"))
@@ -175,8 +176,8 @@ func (e *edits) back() (cells change.Cells) {
 	return cells
 }
 
-// step remembers what aergo has changed in a file, and the edits that it holds besides what its table has.
-func (t *Tree) step(w *written, e *edits, wrote, ahead change.List) (err error) {
+// recordStep records aergo's changes to a file, and the file's edits that its table lacks.
+func (t *Tree) recordStep(w *fileState, e *edits, wrote, ahead change.List) (err error) {
 	if e.saved { // nobody has an older version open any more
 		w.Since, w.Was, w.Open = nil, nil, len(e.Changes)+len(e.unseen) > 0
 	}
@@ -184,7 +185,7 @@ func (t *Tree) step(w *written, e *edits, wrote, ahead change.List) (err error) 
 		w.Wider = nil
 	}
 	if len(droppedIn(e.Copy)) > 0 && !t.Own {
-		w.Wider = append([]wider{{w.Copy, w.View}}, w.Wider[:min(len(w.Wider), keptPast-1)]...)
+		w.Wider = append([]widerCopy{{w.Copy, w.View}}, w.Wider[:min(len(w.Wider), maxPastCopies-1)]...)
 	}
 	w.Was = w.Was.Clone()
 	for field, name := range change.NamesIn(e.Table.Schema) {
@@ -192,44 +193,45 @@ func (t *Tree) step(w *written, e *edits, wrote, ahead change.List) (err error) 
 			w.Was[field] = old
 		}
 	}
-	if w.Ahead, err = t.keepList(ahead, e.Table.Schema); err != nil || len(wrote) == 0 {
+	if w.Ahead, err = t.storeChanges(ahead, e.Table.Schema); err != nil || len(wrote) == 0 {
 		return err
 	}
 	if t.Own && len(w.Since) == 0 {
 		return nil
 	}
-	name, err := t.keepList(wrote, e.Table.Schema)
+	name, err := t.storeChanges(wrote, e.Table.Schema)
 	if err != nil {
 		return err
 	}
 
 	w.Since = append([]string{name}, w.Since...)
 	if t.Own { // whoever saves what they have dropped means to make it again, so it is no version of its own
-		return t.fold(w, e, 0)
+		return t.mergeSteps(w, e, 0)
 	}
-	if len(w.Since) > keptSteps {
-		return t.fold(w, e, keptSteps-1)
+	if len(w.Since) > maxSteps {
+		return t.mergeSteps(w, e, maxSteps-1)
 	}
 	return nil
 }
 
-// fold makes one step of step i and the one before it.
-func (t *Tree) fold(w *written, e *edits, i int) error {
-	later, err := t.list(w.Since[i], e)
+// mergeSteps merges step i with the step before it.
+func (t *Tree) mergeSteps(w *fileState, e *edits, i int) error {
+	later, err := t.loadChanges(w.Since[i], e)
 	if err != nil {
 		return err
 	}
-	earlier, err := t.list(w.Since[i+1], e)
+	earlier, err := t.loadChanges(w.Since[i+1], e)
 	if err != nil {
 		return err
 	}
-	name, err := t.keepList(earlier.Then(later), e.Table.Schema)
+	name, err := t.storeChanges(earlier.Then(later), e.Table.Schema)
 	w.Since = slices.DeleteFunc(slices.Replace(w.Since, i, i+2, name), func(s string) bool { return s == "" })
 	return err
 }
 
-// keepList stores changes by the names of fields, which outlast those of columns. The name of none is empty.
-func (t *Tree) keepList(all change.List, schema *table.Schema) (string, error) {
+// storeChanges stores changes by field name, since those outlast column names. It returns the name of the
+// content, which is empty for no changes.
+func (t *Tree) storeChanges(all change.List, schema *table.Schema) (string, error) {
 	if len(all) == 0 {
 		return "", nil
 	}
@@ -237,15 +239,15 @@ func (t *Tree) keepList(all change.List, schema *table.Schema) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return t.keep(data)
+	return t.storeContent(data)
 }
 
-// list returns what keepList has stored, with the keys of the file if that has been read.
-func (t *Tree) list(name string, e *edits) (all change.List, err error) {
+// loadChanges returns the changes that storeChanges stored, with the keys of the file if that has been read.
+func (t *Tree) loadChanges(name string, e *edits) (all change.List, err error) {
 	if name == "" {
 		return nil, nil
 	}
-	data, err := t.kept(name)
+	data, err := t.loadContent(name)
 	if err == nil {
 		err = json.Unmarshal(data, &all)
 	}
@@ -307,7 +309,7 @@ func (d descent) weigh(written change.List, add change.Counters) int {
 	return score
 }
 
-// misses says whether the file lacks a column since it was saved over it.
+// misses reports whether the file lacks a column since it was saved over it.
 func (e *edits) misses(column string) bool {
 	return len(e.unseen) > 0 && e.File.Names.Reversed()[column] == "" &&
 		slices.ContainsFunc(e.unseen, func(c format.Change) bool { return change.FieldIn(&c, column) != nil })
@@ -315,7 +317,7 @@ func (e *edits) misses(column string) bool {
 
 // noteOnVersion says which version the file was taken to descend from, where there was a choice.
 func (e *edits) noteOnVersion() (notes []string) {
-	if back := e.back(); len(back) > 0 {
+	if back := e.overwritten(); len(back) > 0 {
 		notes = append(notes, fmt.Sprintf("it was saved over newer rows, and the table keeps %d of its cells and rows: %s; to change them, edit again and use aergo add --as-is", len(back), back[0]))
 	} else if c := e.returned; c.Field != "" {
 		notes = append(notes, fmt.Sprintf("%s %s goes back from %q to %q", c.Key, c.Field, c.Table, c.File))

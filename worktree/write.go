@@ -17,7 +17,7 @@ import (
 	"aergo/repo"
 )
 
-// Written says what became of a file when the tables had changed.
+// WriteResult describes the outcome of updating a file from its table.
 type Written struct {
 	Path, Table string
 	Rows        uint64 // that have changed in the file
@@ -29,42 +29,42 @@ type Written struct {
 	Recoded     string        // the encoding that it had and has no longer, as that lacks a character
 }
 
-// Write updates the files to match their tables, and keeps edits that are not taken in yet. It returns the
-// files that it has changed or had to skip.
+// Write updates the files to match their tables, preserving unstaged edits. It returns the files that it has
+// changed or had to skip.
 func (t *Tree) Write(ctx context.Context) (out []Written, err error) {
 	if t.record.None {
 		return nil, nil
 	}
-	if ties, err := t.ties(ctx); err != nil || len(ties)+len(t.record.Files)+len(t.record.Claims) == 0 {
+	if tracked, err := t.trackedFiles(ctx); err != nil || len(tracked)+len(t.record.Files)+len(t.record.Claims) == 0 {
 		return nil, err
 	}
 	err = t.update(ctx, func() error {
-		ties, err := t.ties(ctx) // somebody may have added a file while this one waited
+		tracked, err := t.trackedFiles(ctx) // somebody may have added a file while this one waited
 		if err != nil {
 			return err
 		}
-		// A file that has lost its tie stays, and is nobody's any more.
-		maps.DeleteFunc(t.record.Files, func(name string, w *written) bool { return ties[name] != w.Table })
+		// A file that is no longer tracked stays on disk, without an owner.
+		maps.DeleteFunc(t.record.Files, func(name string, w *fileState) bool { return tracked[name] != w.Table })
 
-		for _, name := range paths(ties) {
+		for _, name := range sortedPaths(tracked) {
 			if t.record.Claims[name].Untracked {
 				continue
 			}
-			w := Written{Path: name, Table: ties[name]}
-			err := t.check(name)
+			w := Written{Path: name, Table: tracked[name]}
+			err := t.checkPath(name)
 			if err == nil {
 				err = t.acquire(ctx, name, false)
 			}
 			if err == nil {
-				w, err = t.write(ctx, name, ties[name])
+				w, err = t.write(ctx, name, tracked[name])
 			}
 			if err == nil {
-				err = t.reform(ctx, &w)
+				err = t.applySharedForm(ctx, &w)
 			}
 			if t.record.Files[name] != nil && (errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey)) {
 				// This branch has other tables, or the table has been dropped.
 				if conflict := t.droppedTable(name); conflict != nil && errors.Is(err, ErrKey) {
-					out = append(out, Written{Path: name, Table: ties[name], Left: conflict})
+					out = append(out, Written{Path: name, Table: tracked[name], Left: conflict})
 				}
 				continue
 			}
@@ -95,7 +95,7 @@ func (t *Tree) write(ctx context.Context, name, tableName string) (out Written, 
 }
 
 // recode writes a file, and the copy of it, in UTF-8 with a mark by which spreadsheets know it.
-func (t *Tree) recode(name string, w *written) error {
+func (t *Tree) recode(name string, w *fileState) error {
 	enc, _, _ := format.Named(w.Reading.Encoding)
 	if enc == nil {
 		return fmt.Errorf("%w: %s", format.ErrEncoding, w.Reading.Encoding)
@@ -107,7 +107,7 @@ func (t *Tree) recode(name string, w *written) error {
 		text, err := enc.NewDecoder().Bytes(data)
 		return append([]byte("\ufeff"), text...), err
 	}
-	copied, err := t.kept(w.Copy)
+	copied, err := t.loadContent(w.Copy)
 	if err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (t *Tree) recode(name string, w *written) error {
 	}
 	w.Reading.Encoding = ""
 	if data == nil {
-		w.Copy, err = t.keep(copied)
+		w.Copy, err = t.storeContent(copied)
 		return err
 	}
 	return t.store(name, w, copied, data)
@@ -133,14 +133,14 @@ func (t *Tree) recode(name string, w *written) error {
 
 func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out Written, err error) {
 	out = Written{Path: name, Table: tableName}
-	if err := t.check(name); err != nil {
+	if err := t.checkPath(name); err != nil {
 		return out, err
 	}
 	w := t.record.Files[name]
 	if w == nil {
 		return t.create(ctx, out)
 	}
-	at, err := t.place(ctx)
+	at, err := t.position(ctx)
 	if err != nil {
 		return out, err
 	}
@@ -155,7 +155,7 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out Written
 			return out, err
 		}
 	}
-	since, _ := importer.ChangedSince(ctx, t.door, w.Table, w.Shows.Block) // else all rows tell
+	since, _ := importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block) // without it, all rows are compared
 	if out.Created || !since.IsAll || len(since.Changes) > 0 {
 		err = t.catchUp(ctx, &out, w, at.Block, since)
 	}
@@ -167,7 +167,7 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out Written
 
 // catchUp brings a file and its copy to what the table has at a block, which is empty if something is
 // pending.
-func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block string, since importer.Since) error {
+func (t *Tree) catchUp(ctx context.Context, out *Written, w *fileState, block string, since importer.Since) error {
 	e, err := t.edits(ctx, out.Path)
 	if err != nil {
 		return err
@@ -175,7 +175,7 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 	if err := t.readCopy(ctx, w, e); err != nil {
 		return err
 	}
-	base, err := w.shaped(e.Table, e.Copy, &edits{})
+	base, err := w.withTableColumns(e.Table, e.Copy, &edits{})
 	if err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 	}
 	if !out.Created && len(theirs)+len(e.unseen)+len(e.dropped) == 0 && bytes.Equal(base.Data, e.Copy.Data) {
 		delete(t.found, out.Path)
-		return t.remember(w, e.Copy) // whose cells may be of other types by now
+		return t.storeRowKeys(w, e.Copy) // whose cells may be of other types by now
 	}
 	if e.fault != nil {
 		return e.fault
@@ -201,7 +201,7 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 	if e.File.Rows == nil {
 		copied, reading, err = t.inOrder(ctx, w, block, e, copied, reading)
 		file = copied
-	} else if base, err = w.shaped(e.Table, e.File, e); err == nil {
+	} else if base, err = w.withTableColumns(e.Table, e.File, e); err == nil {
 		wrote = base.Within(wrote)
 		file, notes, err = edit(base, wrote)
 	}
@@ -210,17 +210,17 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 	}
 
 	now := *w // the record stays as it is unless the file is written
-	now.leave()
-	if err := t.step(&now, e, wrote, m.ForTable); err != nil {
+	now.recordPast()
+	if err := t.recordStep(&now, e, wrote, m.ForTable); err != nil {
 		return err
 	}
 	now.Reading, now.Columns = reading, change.NamesIn(e.Table.Schema)
-	if err := t.identify(ctx, &now, e.Table, copied); err != nil {
+	if err := t.storeTableKeys(ctx, &now, e.Table, copied); err != nil {
 		return err
 	}
 	disputed := e.disputed.With(m.Disputed)
 	now.Disputed = w.Disputed.With(disputed)
-	if err = t.intend(w, e, now, copied, intent{File: nameOf(file)}); err == nil {
+	if err = t.logIntent(w, e, now, copied, intent{File: nameOf(file)}); err == nil {
 		err = t.store(out.Path, &now, copied, file)
 	}
 	if w.Intent = nil; err != nil {
@@ -238,9 +238,9 @@ func (t *Tree) catchUp(ctx context.Context, out *Written, w *written, block stri
 // inOrder returns what a file that nobody has edited is to hold, and how that is read. next has the right
 // rows and columns; they get the order that they had at the block, if that is remembered. In a file that is
 // as aergo writes new ones, new columns stand where the table has them.
-func (t *Tree) inOrder(ctx context.Context, w *written, block string, e *edits, next []byte, r Reading) ([]byte, Reading, error) {
-	if i := slices.IndexFunc(w.Past, func(p past) bool { return p.Block == block }); i >= 0 {
-		data, err := t.kept(w.Past[i].Copy)
+func (t *Tree) inOrder(ctx context.Context, w *fileState, block string, e *edits, next []byte, r Reading) ([]byte, Reading, error) {
+	if i := slices.IndexFunc(w.Past, func(p pastCopy) bool { return p.Block == block }); i >= 0 {
+		data, err := t.loadContent(w.Past[i].Copy)
 		return data, w.Past[i].Reading, err
 	}
 	var fresh []string
@@ -264,19 +264,19 @@ func (t *Tree) inOrder(ctx context.Context, w *written, block string, e *edits, 
 	return next, r, err
 }
 
-// leave remembers what the file held at a block, before that changes.
-func (w *written) leave() {
+// recordPast records the content of the file at a block, before it changes.
+func (w *fileState) recordPast() {
 	if at := w.Shows.Block; at != "" {
-		w.Past = append([]past{{Block: at, Copy: w.Copy, Reading: w.Reading}}, slices.DeleteFunc(slices.Clone(w.Past), func(p past) bool { return p.Block == at })...)
-		w.Past = w.Past[:min(len(w.Past), keptPast)]
+		w.Past = append([]pastCopy{{Block: at, Copy: w.Copy, Reading: w.Reading}}, slices.DeleteFunc(slices.Clone(w.Past), func(p pastCopy) bool { return p.Block == at })...)
+		w.Past = w.Past[:min(len(w.Past), maxPastCopies)]
 	}
 }
 
 // store writes a file, and remembers what its table has. The copy is kept first: a file without one
 // would count as edited.
-func (t *Tree) store(name string, w *written, base, file []byte) error {
+func (t *Tree) store(name string, w *fileState, base, file []byte) error {
 	delete(t.found, name)
-	id, err := t.keep(base)
+	id, err := t.storeContent(base)
 	if err != nil {
 		return err
 	}
@@ -284,7 +284,7 @@ func (t *Tree) store(name string, w *written, base, file []byte) error {
 		return err
 	}
 	if string(base) == string(file) {
-		return t.holds(name, w, base)
+		return t.recordCopy(name, w, base)
 	}
 	w.Copy = id
 	w.Bytes, w.Time = 0, 0
@@ -311,10 +311,10 @@ func edit(c importer.File, all change.List) (data []byte, notes []string, err er
 	return data, notes, err
 }
 
-// shaped returns a version of the file with the columns that its table has now: under their present names,
-// with those that are new, and without those that are gone. What somebody has left out stays out, and the
-// columns that they have renamed keep their names.
-func (w *written) shaped(t *importer.Table, c importer.File, e *edits) (importer.File, error) {
+// withTableColumns returns a version of the file with the current columns of its table: renamed, added and
+// dropped ones. Columns that the user has left out stay out, and columns that the user has renamed keep their
+// names.
+func (w *fileState) withTableColumns(t *importer.Table, c importer.File, e *edits) (importer.File, error) {
 	schema := t.Schema
 	shape, has := format.Shape{Names: map[string]string{}, Drop: droppedIn(c)}, c.Names.Reversed()
 	for i, name := range schema.Key {

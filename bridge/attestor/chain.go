@@ -29,8 +29,8 @@ func openChain(ctx context.Context, r *round, req Request) (subject, error) {
 	return chain{r, node}, err
 }
 
-// judge looks at the last header, which names all before it. The contract checks that they are a chain.
-func (c chain) judge(ctx context.Context, body []byte) (witness.Word, error) {
+// verify checks the last header, whose hash covers all before it. The contract checks that they form a chain.
+func (c chain) verify(ctx context.Context, body []byte) (witness.Word, error) {
 	if len(body) == 0 || len(body)%block.HeaderBytes != 0 {
 		return witness.No, nil
 	}
@@ -50,7 +50,7 @@ func (c chain) judge(ctx context.Context, body []byte) (witness.Word, error) {
 	return witness.Yes, nil
 }
 
-func (c chain) news(ctx context.Context, _ Request) ([][]byte, error) {
+func (c chain) newStatements(ctx context.Context, _ Request) ([][]byte, error) {
 	headers, last, err := c.node.News(ctx)
 	if last == nil {
 		return nil, err
@@ -58,11 +58,11 @@ func (c chain) news(ctx context.Context, _ Request) ([][]byte, error) {
 	return [][]byte{headers}, err
 }
 
-func (c chain) use(_ context.Context, s *witness.Statement) ([]links.Call, error) {
+func (c chain) callsFor(_ context.Context, s *witness.Statement) ([]links.Call, error) {
 	return []links.Call{links.CallOf("follow", s.Link, (&bitcoin.Proof{Headers: s.Encode()}).Encode())}, nil
 }
 
-func (chain) about(body []byte) string { return counted(len(body)/block.HeaderBytes, "header") }
+func (chain) describe(body []byte) string { return plural(len(body)/block.HeaderBytes, "header") }
 
 // finish makes the link confirm what has become old enough, and reports if the headers have frozen it.
 func (c chain) finish(ctx context.Context, _ Request) error {
@@ -75,7 +75,7 @@ func (c chain) finish(ctx context.Context, _ Request) error {
 
 func (c chain) Close() error { return c.node.Close() }
 
-func counted(n int, thing string) string {
+func plural(n int, thing string) string {
 	if n == 1 {
 		return "1 " + thing
 	}

@@ -21,7 +21,7 @@ import (
 type database struct {
 	*round
 	db *sqlsource.Database
-	// isSQLite says which of the two dialects it speaks.
+	// isSQLite selects one of the two SQL dialects.
 	isSQLite bool
 }
 
@@ -31,8 +31,8 @@ func openDatabase(r *round) (subject, error) {
 	return database{round: r, db: db, isSQLite: strings.HasPrefix(address, SQLite)}, err
 }
 
-// judge looks at the same rows, and compares the statement that it would make of them.
-func (d database) judge(ctx context.Context, body []byte) (witness.Word, error) {
+// verify reads the same rows, and compares the statement that it would make of them.
+func (d database) verify(ctx context.Context, body []byte) (witness.Word, error) {
 	stated, err := witness.DecodeRows(body)
 	if err != nil {
 		return witness.No, nil
@@ -42,7 +42,7 @@ func (d database) judge(ctx context.Context, body []byte) (witness.Word, error) 
 		keys[i] = row.Key
 	}
 
-	seen, err := d.look(ctx, stated.Table.Name, keys)
+	seen, err := d.observe(ctx, stated.Table.Name, keys)
 	switch {
 	case err == nil && bytes.Equal(seen, body):
 		return witness.Yes, nil
@@ -52,10 +52,10 @@ func (d database) judge(ctx context.Context, body []byte) (witness.Word, error) 
 	return "", err
 }
 
-// look returns the body of a statement about some keys of a table.
-func (d database) look(ctx context.Context, name string, keys [][]lang.Value) ([]byte, error) {
+// observe returns the body of a statement about some keys of a table.
+func (d database) observe(ctx context.Context, name string, keys [][]lang.Value) ([]byte, error) {
 	if name == message.Inbox || name == message.Outbox {
-		return d.lookAtMessage(ctx, name, keys)
+		return d.observeMessage(ctx, name, keys)
 	}
 	t, err := d.table(ctx, name)
 	if err != nil {
@@ -68,7 +68,7 @@ func (d database) look(ctx context.Context, name string, keys [][]lang.Value) ([
 	return (&witness.Rows{Table: t, Rows: rows}).Encode()
 }
 
-func (d database) news(ctx context.Context, req Request) (bodies [][]byte, err error) {
+func (d database) newStatements(ctx context.Context, req Request) (bodies [][]byte, err error) {
 	if req.Messages {
 		if bodies, err = d.carry(ctx); err != nil {
 			return nil, err
@@ -84,22 +84,22 @@ func (d database) news(ctx context.Context, req Request) (bodies [][]byte, err e
 	}
 	keys := keysOf(t, req.Keys)
 	if len(req.Keys) == 0 {
-		keys, err = d.changed(ctx, t)
+		keys, err = d.changedKeys(ctx, t)
 	}
 	if err != nil {
 		return nil, err
 	}
 	for some := range slices.Chunk(keys, witness.MaxRows) {
-		if bodies, err = d.state(ctx, bodies, t.Name, some); err != nil {
+		if bodies, err = d.appendBodies(ctx, bodies, t.Name, some); err != nil {
 			return nil, err
 		}
 	}
 	return bodies, nil
 }
 
-// state appends as few bodies as possible for some keys.
-func (d database) state(ctx context.Context, bodies [][]byte, name string, keys [][]lang.Value) ([][]byte, error) {
-	body, err := d.look(ctx, name, keys)
+// appendBodies appends as few bodies as possible for some keys.
+func (d database) appendBodies(ctx context.Context, bodies [][]byte, name string, keys [][]lang.Value) ([][]byte, error) {
+	body, err := d.observe(ctx, name, keys)
 	switch {
 	case err != nil || len(body) <= witness.MaxBodyBytes:
 		return append(bodies, body), err
@@ -107,15 +107,15 @@ func (d database) state(ctx context.Context, bodies [][]byte, name string, keys 
 		return nil, fmt.Errorf("row %s of %s: %w: it has more than %d bytes", link.KeyOf(keys[0]), name, ErrValue, witness.MaxBodyBytes)
 	}
 
-	if bodies, err = d.state(ctx, bodies, name, keys[:len(keys)/2]); err != nil {
+	if bodies, err = d.appendBodies(ctx, bodies, name, keys[:len(keys)/2]); err != nil {
 		return nil, err
 	}
-	return d.state(ctx, bodies, name, keys[len(keys)/2:])
+	return d.appendBodies(ctx, bodies, name, keys[len(keys)/2:])
 }
 
-// changed returns the keys of the rows that differ from their quotes, ascending. If quotes grow old, that is
-// all.
-func (d database) changed(ctx context.Context, t *lang.Table) (keys [][]lang.Value, err error) {
+// changedKeys returns the keys of the rows that differ from their quotes, ascending. If quotes grow old, that
+// is all.
+func (d database) changedKeys(ctx context.Context, t *lang.Table) (keys [][]lang.Value, err error) {
 	quoted, err := d.client.Records(ctx, d.link.Name+"."+t.Name)
 	if err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func (d database) changed(ctx context.Context, t *lang.Table) (keys [][]lang.Val
 	return keys, nil
 }
 
-func (d database) use(ctx context.Context, s *witness.Statement) ([]links.Call, error) {
+func (d database) callsFor(ctx context.Context, s *witness.Statement) ([]links.Call, error) {
 	rows, err := witness.DecodeRows(s.Body)
 	if err != nil {
 		return nil, err
@@ -159,12 +159,12 @@ func (d database) use(ctx context.Context, s *witness.Statement) ([]links.Call, 
 	case message.Outbox:
 		return []links.Call{links.CallOf(message.Deliver, s.Link, s.Encode())}, nil
 	case message.Inbox:
-		return d.settle(ctx, rows, s)
+		return d.finalizeCall(ctx, rows, s)
 	}
 	return []links.Call{links.CallOf("quote", s.Link, s.Encode())}, nil
 }
 
-func (database) about(body []byte) string {
+func (database) describe(body []byte) string {
 	switch rows, err := witness.DecodeRows(body); {
 	case err != nil:
 		return "no rows"
@@ -173,7 +173,7 @@ func (database) about(body []byte) string {
 	case rows.Table.Name == message.Inbox:
 		return "the outcome of a message"
 	default:
-		return counted(len(rows.Rows), "row") + " of " + rows.Table.Name
+		return plural(len(rows.Rows), "row") + " of " + rows.Table.Name
 	}
 }
 

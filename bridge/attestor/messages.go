@@ -36,7 +36,7 @@ func (d database) carry(ctx context.Context) (bodies [][]byte, err error) {
 			return nil, err
 		}
 	}
-	sent, err := d.underWay(ctx)
+	sent, err := d.inFlight(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (d database) carry(ctx context.Context) (bodies [][]byte, err error) {
 		if err := d.deliver(ctx, row); err != nil {
 			return nil, err
 		}
-		if body, err := d.lookAtMessage(ctx, message.Inbox, [][]lang.Value{{row["id"]}}); err != nil {
+		if body, err := d.observeMessage(ctx, message.Inbox, [][]lang.Value{{row["id"]}}); err != nil {
 			return nil, err
 		} else if body != nil {
 			bodies = append(bodies, body)
@@ -62,8 +62,8 @@ func (d database) carry(ctx context.Context) (bodies [][]byte, err error) {
 	return bodies, err
 }
 
-// underWay returns the ledger's messages for the database that have no outcome yet.
-func (d database) underWay(ctx context.Context) ([]link.Record, error) {
+// inFlight returns the ledger's messages for the database that have no outcome yet.
+func (d database) inFlight(ctx context.Context) ([]link.Record, error) {
 	all, err := d.client.Records(ctx, message.Outbox)
 	return slices.DeleteFunc(all, func(r link.Record) bool { return r["link"].Text() != d.link.Name }), err
 }
@@ -94,7 +94,7 @@ func (d database) deliver(ctx context.Context, row link.Record) error {
 // outgoing writes the outcomes of the database's messages into its outbox, and returns those that have not
 // arrived.
 func (d database) outgoing(ctx context.Context) (waiting []message.Envelope, err error) {
-	rows, err := d.query(ctx, d.numbered(`SELECT * FROM aergo_outbox WHERE target = ?1 AND state IS NULL ORDER BY number`), link.Hex(d.lineage))
+	rows, err := d.query(ctx, d.numberParameters(`SELECT * FROM aergo_outbox WHERE target = ?1 AND state IS NULL ORDER BY number`), link.Hex(d.lineage))
 	if err != nil {
 		return nil, err
 	}
@@ -145,9 +145,9 @@ func (d database) envelope(row link.Record) (e message.Envelope, id string) {
 	return e, id
 }
 
-// lookAtMessage returns the body of a statement about one message of the outbox, or one outcome in the inbox;
-// nil if there is no such thing.
-func (d database) lookAtMessage(ctx context.Context, name string, keys [][]lang.Value) ([]byte, error) {
+// observeMessage returns the body of a statement about one message of the outbox or one outcome in the inbox,
+// or nil if there is none.
+func (d database) observeMessage(ctx context.Context, name string, keys [][]lang.Value) ([]byte, error) {
 	table, key := "aergo_inbox", "id"
 	if name == message.Outbox {
 		table, key = "aergo_outbox", "number"
@@ -192,9 +192,10 @@ func bodyOf(name, key string, row link.Record) ([]byte, error) {
 	return (&witness.Rows{Table: t, Rows: []link.Row{{Key: row.Values(t.Key), Values: row}}}).Encode()
 }
 
-// settle returns the call that ends the message whose outcome a statement has, none if it has ended.
-func (d database) settle(ctx context.Context, outcome *witness.Rows, s *witness.Statement) (calls []links.Call, err error) {
-	sent, err := d.underWay(ctx)
+// finalizeCall returns the call that ends the message whose outcome a statement has, or no call if it has
+// ended.
+func (d database) finalizeCall(ctx context.Context, outcome *witness.Rows, s *witness.Statement) (calls []links.Call, err error) {
+	sent, err := d.inFlight(ctx)
 	for _, row := range sent {
 		if slices.ContainsFunc(outcome.Rows, func(r link.Row) bool { return r.Key[0].Text() == row["id"].Text() }) {
 			args := []lang.Value{row["link"], row["number"], row["id"], lang.OfBytes(string(s.Encode()))}

@@ -179,13 +179,13 @@ func (d database) query(ctx context.Context, statement string, args ...lang.Valu
 // execute runs a statement that writes. Its parameters are written ?1, ?2 and so on, and it has no other
 // question mark.
 func (d database) execute(ctx context.Context, statement string, args ...lang.Value) error {
-	if _, err := d.db.ExecContext(ctx, d.numbered(statement), arguments(args)...); err != nil {
+	if _, err := d.db.ExecContext(ctx, d.numberParameters(statement), arguments(args)...); err != nil {
 		return fmt.Errorf("%w %s: %w", ErrDatabase, d.db.Name, err)
 	}
 	return nil
 }
 
-func (d database) numbered(statement string) string {
+func (d database) numberParameters(statement string) string {
 	return strings.ReplaceAll(statement, "?", d.db.Parameter(1)[:1])
 }
 

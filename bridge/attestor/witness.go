@@ -1,8 +1,8 @@
-// Package attestor does what a witness of a link does: it reads a database or a Bitcoin node, signs what it
-// sees, and submits that. It keeps nothing between rounds, so it may die at any point.
+// Package attestor implements a witness of a link: it reads a database or a Bitcoin node, signs what it
+// observes, and submits the signatures.
 //
-// It refuses to sign what it has not seen for itself. It writes to a database only when it is told to carry
-// messages.
+// It is stateless between rounds, so it can be killed at any point. It signs only its own observations, and
+// writes to a database only if asked to carry messages.
 package attestor
 
 import (
@@ -41,7 +41,7 @@ type Request struct {
 	Messages bool
 }
 
-// Report says how a statement stands after a round.
+// Report gives the status of a statement after a round.
 type Report struct {
 	*witness.Ballot
 	About      string   // what it says, in a few words
@@ -51,20 +51,20 @@ type Report struct {
 
 // subject is the other ledger of a link, as a witness sees it.
 type subject interface {
-	// judge says whether the body of a statement is true now, and nothing if that cannot be told yet.
-	judge(ctx context.Context, body []byte) (witness.Word, error)
-	// news returns the bodies of statements that are true, and that the link lacks.
-	news(ctx context.Context, req Request) ([][]byte, error)
-	// use returns the calls that act on a statement which has passed.
-	use(ctx context.Context, s *witness.Statement) ([]links.Call, error)
-	// about returns a few words for a body.
-	about(body []byte) string
+	// verify returns the witness's vote on the body of a statement, or no vote if it cannot be decided yet.
+	verify(ctx context.Context, body []byte) (witness.Word, error)
+	// newStatements returns the bodies of true statements that the link lacks.
+	newStatements(ctx context.Context, req Request) ([][]byte, error)
+	// callsFor returns the calls that act on a statement which has passed.
+	callsFor(ctx context.Context, s *witness.Statement) ([]links.Call, error)
+	// describe summarizes a body in a few words.
+	describe(body []byte) string
 	// finish does what is left after a round.
 	finish(ctx context.Context, req Request) error
 	Close() error
 }
 
-// round is one turn of a witness.
+// round is one run of a witness.
 type round struct {
 	client  *links.Client
 	key     key.Private
@@ -172,7 +172,7 @@ func (r *round) vote(ctx context.Context, _ Request) error {
 			continue
 		}
 		isRipe := r.client.NowMillis() >= b.RipeMillis(r.link) // before the look
-		word, err := r.subject.judge(ctx, b.Body)
+		word, err := r.subject.verify(ctx, b.Body)
 		if err != nil {
 			return err
 		}
@@ -180,7 +180,7 @@ func (r *round) vote(ctx context.Context, _ Request) error {
 			calls = append(calls, r.voteCall(b.Statement, word))
 		}
 	}
-	return r.handIn(ctx, r.reports, calls)
+	return r.submit(ctx, r.reports, calls)
 }
 
 // propose makes statements of what is new, and says yes to them unless they have to wait.
@@ -189,7 +189,7 @@ func (r *round) propose(ctx context.Context, req Request) error {
 		return err
 	}
 	looked := r.client.NowMillis()
-	bodies, err := r.subject.news(ctx, req)
+	bodies, err := r.subject.newStatements(ctx, req)
 	if err != nil {
 		return err
 	}
@@ -197,17 +197,17 @@ func (r *round) propose(ctx context.Context, req Request) error {
 	me := []key.Public{r.key.Public()}
 	waits := (&witness.Ballot{}).RipeMillis(r.link) > 0
 	isEnough := !waits && r.trust.Witnesses.Weight(me).Cmp(r.trust.Witnesses.Quorum()) >= 0
-	earlier, room := len(r.reports), witness.MaxOpen
+	earlier, limit := len(r.reports), witness.MaxOpen
 	for _, report := range r.reports {
 		if report.State == witness.Open && report.Votes[0].Key == me[0] {
-			room--
+			limit--
 		}
 	}
 
 	var calls []links.Call
 	for _, body := range bodies {
 		isMade := slices.ContainsFunc(r.reports, func(had *Report) bool { return had.State != witness.Rejected && bytes.Equal(had.Body, body) })
-		if isMade || !isEnough && len(r.reports)-earlier >= room {
+		if isMade || !isEnough && len(r.reports)-earlier >= limit {
 			continue
 		}
 
@@ -221,11 +221,11 @@ func (r *round) propose(ctx context.Context, req Request) error {
 			calls = append(calls, r.voteCall(s, witness.Yes))
 		}
 	}
-	return r.handIn(ctx, r.reports[earlier:], calls)
+	return r.submit(ctx, r.reports[earlier:], calls)
 }
 
 func (r *round) report(b *witness.Ballot) {
-	r.reports = append(r.reports, &Report{Ballot: b, About: r.subject.about(b.Body), Yes: new(big.Int)})
+	r.reports = append(r.reports, &Report{Ballot: b, About: r.subject.describe(b.Body), Yes: new(big.Int)})
 }
 
 func (r *round) sign(s *witness.Statement, word witness.Word) lang.Value {
@@ -239,10 +239,10 @@ func (r *round) voteCall(s *witness.Statement, word witness.Word) links.Call {
 	}}
 }
 
-// handIn submits calls, brings the reports of their statements up to date, and acts on those that have
-// passed. That is a batch of its own: were it refused with the votes, their signatures would be known and not
-// counted.
-func (r *round) handIn(ctx context.Context, reports []*Report, calls []links.Call) error {
+// submit submits calls, updates the reports of their statements, and acts on those that have passed. The
+// actions are a separate batch: if they were rejected together with the votes, the signatures would be public
+// but not counted.
+func (r *round) submit(ctx context.Context, reports []*Report, calls []links.Call) error {
 	if err := r.client.Submit(ctx, "Witness "+r.link.Name, calls...); err != nil {
 		r.reports = r.reports[:len(r.reports)-len(reports)]
 		return err
@@ -257,7 +257,7 @@ func (r *round) handIn(ctx context.Context, reports []*Report, calls []links.Cal
 			continue
 		}
 
-		uses, err := r.subject.use(ctx, report.Statement)
+		uses, err := r.subject.callsFor(ctx, report.Statement)
 		if err == nil {
 			err = r.client.Submit(ctx, fmt.Sprintf("Take %s from %s", report.About, r.link.Name), uses...)
 		}

@@ -1,7 +1,5 @@
 // Package bitcoinnode fetches the proofs for a link to Bitcoin from a node, by the JSON-RPC of Bitcoin Core
-// and btcd.
-//
-// It sends no transaction and follows no redirect, and its errors hold no password.
+// and btcd. It sends no transactions and follows no redirects, and its errors contain no password.
 package bitcoinnode
 
 import (
@@ -41,8 +39,8 @@ type Node struct {
 // Prefix stands before the URL in the address of a node.
 const Prefix = "bitcoin:"
 
-// At returns the node at bitcoin:http://USER:PASSWORD@HOST:PORT, or at such an address with https. Nothing is
-// connected to yet.
+// New returns the node at bitcoin:http://USER:PASSWORD@HOST:PORT, or at such an address with https. It does
+// not connect yet.
 func At(address string) (*Node, error) {
 	rest, isNode := strings.CutPrefix(address, Prefix)
 	u, err := url.Parse(rest) // whose error would repeat the password

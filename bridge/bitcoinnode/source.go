@@ -18,8 +18,8 @@ import (
 // ErrNoTransaction says that something else is to be quoted than transactions by their ids.
 var ErrNoTransaction = problem.New("witness.transaction", "of Bitcoin only outputs are quoted, by the id of their transaction")
 
-// Meet fills in the kind, the lineage and the trust of a link, on the word of a node. The link starts at the
-// last block that is deep enough and begins a period of one target.
+// Discover fills in the kind, the lineage and the trust of a link, trusting the node. The link starts at the
+// last block that is deep enough and begins a difficulty period.
 func (n *Node) Meet(ctx context.Context, l *link.Link, t *witness.Trust) error {
 	genesis, err := n.Header(ctx, 0)
 	if err != nil {
@@ -71,7 +71,7 @@ func Open(ctx context.Context, c *links.Client, l *link.Link) (links.Source, err
 	if err != nil {
 		return nil, err
 	}
-	if err := s.ripen(ctx); err != nil || t.NeedsWitnesses() {
+	if err := s.advanceIfConfirmable(ctx); err != nil || t.NeedsWitnesses() {
 		return s, err
 	}
 
@@ -89,9 +89,9 @@ func (s *Source) Entry(ctx context.Context, hash string) (*bitcoin.Entry, error)
 	return bitcoin.EntryOf(r), err
 }
 
-// ripen moves the source to the block behind the link's, if the link has that header and would confirm it
-// now.
-func (s *Source) ripen(ctx context.Context) error {
+// advanceIfConfirmable moves the source to the block after the link's, if the link has that header and would
+// confirm it now.
+func (s *Source) advanceIfConfirmable(ctx context.Context) error {
 	_, chain, err := bitcoin.ChainOf(s.link)
 	if err != nil {
 		return err
@@ -110,8 +110,8 @@ func (s *Source) ripen(ctx context.Context) error {
 	return err
 }
 
-// News returns the headers of the node's best chain that the link lacks, as many as a proof takes, and the
-// last of them. That is nil if there are none.
+// NewHeaders returns the headers of the node's best chain that the link lacks, as many as fit a proof, and
+// the last of them, which is nil if there are none.
 func (s *Source) News(ctx context.Context) (headers []byte, last *bitcoin.Entry, err error) {
 	best, err := s.Height(ctx)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package fetchers registers how the proofs of each kind of link are fetched. It fetches none itself.
+// Package fetchers builds a links.Client that can fetch the proofs of every kind of link.
 package fetchers
 
 import (
@@ -17,10 +17,10 @@ import (
 )
 
 // Client returns a client that knows all kinds. The caller closes it.
-func Client(door repo.Door, opts repo.Options) *links.Client {
-	return &links.Client{Door: door, Options: opts, Kinds: map[string]links.Opener{
+func Client(api repo.Door, opts repo.Options) *links.Client {
+	return &links.Client{Door: api, Options: opts, Kinds: map[string]links.Opener{
 		link.Aergo:           links.OpenLedger,
-		witness.DatabaseKind: witnessed,
+		witness.DatabaseKind: openWitnessed,
 		bitcoin.Name:         bitcoinnode.Open,
 		via.Name:             links.OpenVia,
 	}}
@@ -29,6 +29,6 @@ func Client(door repo.Door, opts repo.Options) *links.Client {
 // ErrWitnessed says that a link has no proofs to fetch. It is also an errors.ErrUnsupported.
 var ErrWitnessed = problem.New("witness.needed", "its rows come by witnesses")
 
-func witnessed(_ context.Context, _ *links.Client, l *link.Link) (links.Source, error) {
+func openWitnessed(_ context.Context, _ *links.Client, l *link.Link) (links.Source, error) {
 	return nil, fmt.Errorf("link %s is to a database: %w%.0w", l.Name, ErrWitnessed, errors.ErrUnsupported) // which prints nothing
 }

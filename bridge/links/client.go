@@ -1,8 +1,8 @@
-// Package links works with the links of a repository: it fetches proofs from other ledgers, and makes the
-// calls of the contract aergo.links. It goes through a Door, so it works alike in a folder, through a daemon
-// and on a network.
+// Package links manages a repository's links to other ledgers: it fetches their proofs, and makes the calls
+// of the contract aergo.links.
 //
-// It trusts nothing that it fetches, and decides nothing: the contract checks every proof.
+// It uses only the repository's API, so it works the same on a folder, through a daemon and on a network. It
+// need not trust the data it fetches, because the contract checks every proof.
 package links
 
 import (
@@ -24,8 +24,8 @@ import (
 // ErrNoLink says that no link has this name.
 var ErrNoLink = problem.New("links.no-link", "no such link")
 
-// Client works with the links of one repository. It is not safe for concurrent use. Package fetchers makes one
-// that knows all kinds.
+// Client works with the links of one repository. It is not safe for concurrent use. Package fetchers makes
+// one that knows all kinds.
 type Client struct {
 	Door repo.Door
 	// Options say how other repositories are reached, and what time it is: only OpenPath, Dial and Clock are
@@ -45,7 +45,7 @@ type Client struct {
 	remotes map[string]repo.Remote // that are reached over the network, by their addresses
 }
 
-// Close ends the connections of the client. It leaves the Door open.
+// Close ends the connections of the client. It leaves the repository open.
 func (c *Client) Close() (err error) {
 	for address, r := range c.remotes {
 		err = errors.Join(err, r.Close())
@@ -114,7 +114,7 @@ func CallOf(function, name string, proof []byte) Call {
 	return Call{Function: function, Args: []lang.Value{lang.OfText(name), lang.OfBytes(string(proof))}}
 }
 
-// Encode returns the call as a Door takes it.
+// Encode returns the call in the form that the repository's API takes.
 func (c Call) Encode() (*table.Call, error) {
 	out := &table.Call{Contract: cmp.Or(c.Contract, link.Contract), Function: c.Function, Steps: c.Steps}
 	for _, a := range c.Args {

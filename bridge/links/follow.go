@@ -28,8 +28,8 @@ func (c *Client) Follow(ctx context.Context, l *link.Link) (*link.Link, error) {
 	return l, err
 }
 
-// Keep is the Chore that follows a link. It skips blocks that do nothing but follow. Otherwise two ledgers
-// that link each other would answer each other's blocks for ever.
+// FollowTask is the Task that follows a link. It skips blocks that do nothing but follow. Otherwise two
+// ledgers that link each other would answer each other's blocks for ever.
 func Keep(ctx context.Context, c *Client, l *link.Link) error {
 	if err := c.follow(ctx, l, true); !errors.Is(err, ErrTooEarly) && !errors.Is(err, errors.ErrUnsupported) {
 		return err
@@ -60,12 +60,12 @@ func (c *Client) follow(ctx context.Context, l *link.Link, onlyNews bool) (err e
 	return c.Submit(ctx, fmt.Sprintf("Follow %s to height %d", l.Name, b.Height), CallOf("follow", l.Name, proof))
 }
 
-// hasChanges says whether the delegates have changed since the link last followed.
+// hasChanges reports whether the delegates have changed since the link last followed.
 func (s *Ledger) hasChanges() bool {
 	return s.proof.Finality != nil && len(s.proof.Finality.Changes) > 0
 }
 
-// hasNews says whether anything but links has changed since a link's block. In doubt it says yes.
+// hasNews reports whether anything but links has changed since a link's block. In doubt it says yes.
 func (s *Ledger) hasNews(ctx context.Context, l *link.Link) bool {
 	if l.State.IsZero() {
 		return true
@@ -107,10 +107,10 @@ func (c *Client) Convict(ctx context.Context, err error) error {
 	return err
 }
 
-// Standing is the state of a link in relation to its ledger.
+// Condition is the state of a link in relation to its ledger.
 type Standing string
 
-// The standings. A link is stuck in all but the first three.
+// The conditions. A link is stuck in all but the first three.
 const (
 	Current      Standing = "current"      // there is no later block that it may follow
 	Behind       Standing = "behind"       // there is one
@@ -122,7 +122,7 @@ const (
 	Waiting      Standing = "waiting" // its ledger has no block yet that it may follow
 )
 
-// Status is how a link stands, and why.
+// Status is the condition of a link, and the reason for it.
 type Status struct {
 	Standing Standing
 	Height   uint64 // of the newest block that it may follow; 0 if that is not known

@@ -23,10 +23,10 @@ type Ledger struct {
 	State
 	Remote repo.Remote
 
-	head  header     // that is vouched for
-	block header     // that proofs are about
-	proof link.Proof // of that block alone
-	way   *way       // by which others vouch for the head; nil if the link trusts the ledger itself
+	head  header       // that is vouched for
+	block header       // that proofs are about
+	proof link.Proof   // of that block alone
+	way   *provenRoute // by which others vouch for the head; nil if the link trusts the ledger itself
 	done  func() error
 }
 
@@ -52,7 +52,7 @@ func OpenLedger(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 		err = s.handOver(ctx, c, l)
 	}
 	if err == nil {
-		err = s.settle(ctx, l, t, c.NowMillis())
+		err = s.selectBlock(ctx, l, t, c.NowMillis())
 	}
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -200,14 +200,14 @@ func (s *Ledger) branch() object.Hash {
 	return b.ID
 }
 
-// settle goes down from the head to the newest block that a link may follow, and checks it against the link's
-// block.
-func (s *Ledger) settle(ctx context.Context, l *link.Link, t link.Trust, nowMillis uint64) (err error) {
+// selectBlock descends from the head to the newest block that a link may follow, and checks it against the
+// link's block.
+func (s *Ledger) selectBlock(ctx context.Context, l *link.Link, t link.Trust, nowMillis uint64) (err error) {
 	if err := s.descend(ctx, l, nowMillis); err != nil {
 		return err
 	}
 	if s.proof.Finality == nil {
-		return s.holdOwner(ctx, l)
+		return s.checkOwnerHistory(ctx, l)
 	}
 
 	was := lightclient.LogHead{Size: t.LogSize, Root: t.LogRoot}
@@ -215,7 +215,7 @@ func (s *Ledger) settle(ctx context.Context, l *link.Link, t link.Trust, nowMill
 		return &Contradiction{Link: l.Name, Why: err.Error(), Evidence: s.encode(&s.proof)}
 	}
 	s.proof.Then = lightclient.Consistency{} // which only convicts
-	return s.against(l)
+	return s.checkContradiction(l)
 }
 
 // descend finds the newest block that is deep and old enough.
@@ -235,8 +235,8 @@ func (s *Ledger) descend(ctx context.Context, l *link.Link, nowMillis uint64) (e
 	return nil
 }
 
-// against returns a *Contradiction if the block of the source is evidence against a link.
-func (s *Ledger) against(l *link.Link) error {
+// checkContradiction returns a *Contradiction if the block of the source is evidence against a link.
+func (s *Ledger) checkContradiction(l *link.Link) error {
 	why := l.Against(s.Block())
 	if s.block.Height == l.Height && !l.ID.IsZero() && s.block.id != l.ID {
 		why = fmt.Sprintf("it has block %s at height %d, in place of %s", s.block.id.Short(), l.Height, l.ID.Short())
@@ -247,9 +247,9 @@ func (s *Ledger) against(l *link.Link) error {
 	return &Contradiction{Link: l.Name, Why: why, Evidence: s.encode(&s.proof)}
 }
 
-// holdOwner returns a *Contradiction unless the owner's branch still has the block of a link.
-func (s *Ledger) holdOwner(ctx context.Context, l *link.Link) error {
-	if err := s.against(l); err != nil || l.ID.IsZero() {
+// checkOwnerHistory returns a *Contradiction unless the owner's branch still has the block of a link.
+func (s *Ledger) checkOwnerHistory(ctx context.Context, l *link.Link) error {
+	if err := s.checkContradiction(l); err != nil || l.ID.IsZero() {
 		return err
 	}
 	if s.head.Height < l.Height {
@@ -278,7 +278,7 @@ func (s *Ledger) holdOwner(ctx context.Context, l *link.Link) error {
 	if err != nil {
 		return err
 	}
-	return then.against(l)
+	return then.checkContradiction(l)
 }
 
 func (s *Ledger) seal(ctx context.Context, block object.Hash) error {

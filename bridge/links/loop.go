@@ -11,15 +11,15 @@ import (
 	"aergo/internal/backoff"
 )
 
-// Chore is what is done for a link whenever its ledger may have changed.
+// Task is work that is done for a link whenever its ledger may have changed.
 type Chore func(ctx context.Context, c *Client, l *link.Link) error
 
-// Loop runs chores for the links of one repository until it is stopped. Each chore has a goroutine for each
-// link, so a slow one holds up no other. Frozen links are left alone.
+// Loop runs tasks for the links of one repository until it is stopped. Each task has a goroutine for each
+// link, so a slow one holds up no other. Frozen links are skipped.
 type Loop struct {
-	// Client returns a new client for the repository, without a door.
+	// Client returns a new client that is not attached to the repository yet.
 	Client func() *Client
-	// Use runs fn with a client that has got a door of the repository.
+	// Use attaches a client to the open repository for the duration of fn.
 	Use    func(ctx context.Context, c *Client, fn func() error) error
 	Chores []Chore
 	// Changed signals that the set of links may have changed. Without it the loop notices within seconds.
@@ -46,7 +46,7 @@ func (p *Loop) Run(ctx context.Context, only ...string) {
 	running, trouble := map[string]context.CancelFunc{}, ""
 	for c := p.Client(); ctx.Err() == nil; {
 		names, err := p.names(ctx, c, only)
-		trouble = p.tell(ctx, "", trouble, err)
+		trouble = p.report(ctx, "", trouble, err)
 		for name, cancel := range running {
 			if err == nil && !slices.Contains(names, name) {
 				cancel()
@@ -84,14 +84,14 @@ func (p *Loop) names(ctx context.Context, c *Client, only []string) (names []str
 
 func (p *Loop) start(ctx context.Context, all *sync.WaitGroup, name string) context.CancelFunc {
 	ctx, cancel := context.WithCancel(ctx)
-	for _, chore := range p.Chores {
-		all.Go(func() { p.repeat(ctx, name, chore) })
+	for _, task := range p.Chores {
+		all.Go(func() { p.repeat(ctx, name, task) })
 	}
 	return cancel
 }
 
-// tell reports an error unless it equals the previous one, and returns its text for the next call.
-func (p *Loop) tell(ctx context.Context, name, before string, err error) (now string) {
+// report reports an error unless it equals the previous one, and returns its text for the next call.
+func (p *Loop) report(ctx context.Context, name, before string, err error) (now string) {
 	if err != nil {
 		now = err.Error()
 	}
@@ -101,8 +101,8 @@ func (p *Loop) tell(ctx context.Context, name, before string, err error) (now st
 	return now
 }
 
-// repeat does a chore whenever the ledger of a link changes.
-func (p *Loop) repeat(ctx context.Context, name string, chore Chore) {
+// repeat runs a task whenever the ledger of a link changes.
+func (p *Loop) repeat(ctx context.Context, name string, task Chore) {
 	c := p.Client()
 	defer func() { _ = c.Close() }() // nothing was written over its connections
 
@@ -114,13 +114,13 @@ func (p *Loop) repeat(ctx context.Context, name string, chore Chore) {
 			if l, err = c.Link(ctx, name); err != nil {
 				return err
 			}
-			return chore(ctx, c, l)
+			return task(ctx, c, l)
 		})
 		if err == nil {
-			changes, err = c.await(ctx, l, changes) // the count is from before the chore, so no change is missed
+			changes, err = c.await(ctx, l, changes) // the count is from before the task, so no change is missed
 		}
 
-		if trouble = p.tell(ctx, name, trouble, err); err != nil || round%roundsPerConnection == 0 {
+		if trouble = p.report(ctx, name, trouble, err); err != nil || round%roundsPerConnection == 0 {
 			_ = c.Close()
 		}
 		if err != nil {

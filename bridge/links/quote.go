@@ -11,7 +11,7 @@ import (
 	"aergo/contract/link"
 )
 
-// Quoted is what was quoted of one table.
+// QuoteResult describes the quotes from one table.
 type Quoted struct {
 	Link, Table string
 	link.Block
@@ -30,7 +30,7 @@ func (c *Client) Quote(ctx context.Context, name, table string, words ...string)
 	return err
 }
 
-// Named returns the choice of Quote.
+// ChooseNamed returns the Choice that Quote uses.
 func (c *Client) Named(ctx context.Context, name, table string, words ...string) Choice {
 	return func(s Source) (map[string][][]lang.Value, error) {
 		keys, err := s.Keys(ctx, table, words...)
@@ -42,8 +42,8 @@ func (c *Client) Named(ctx context.Context, name, table string, words ...string)
 	}
 }
 
-// Again returns the choice of all that is quoted from a link: from the named tables, or from all if none is
-// named.
+// ChooseQuoted returns the Choice of all rows already quoted from a link: from the named tables, or from all
+// if none is named.
 func (c *Client) Again(ctx context.Context, name string, tables ...string) Choice {
 	return func(s Source) (map[string][][]lang.Value, error) {
 		quotes, err := c.Quotes(ctx, name)

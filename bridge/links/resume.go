@@ -15,8 +15,8 @@ import (
 // ErrDropped says that a link would keep a block that its ledger does not have any more.
 var ErrDropped = problem.New("links.dropped", "the other ledger has dropped that block")
 
-// Resume resumes a link from a height, and marks the quotes above it as dropped. wanted is as for Meet; its
-// zero value keeps the link's trust. It returns the link as it is stored.
+// Resume resumes a link from a height, and marks the quotes above it as dropped. wanted is as for Discover;
+// its zero value keeps the link's trust. It returns the link as it is stored.
 func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted link.Trust) (*link.Link, error) {
 	quotes, err := c.Quotes(ctx, l.Name)
 	if err != nil {
@@ -29,7 +29,7 @@ func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted
 
 	call := Call{Function: "resume", Args: []lang.Value{link.Text(l.Name), link.Number(height), {}}, Steps: stepsFor(quotes)}
 	if l.Kind == link.Aergo {
-		if err := c.meetAgain(ctx, l, &next, wanted); err != nil {
+		if err := c.rediscover(ctx, l, &next, wanted); err != nil {
 			return nil, err
 		}
 		call.Args[2] = link.Text(next.Trust)
@@ -45,8 +45,8 @@ func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted
 	return c.start(ctx, fmt.Sprintf("Resume link %s from height %d", l.Name, height), call, &next)
 }
 
-// meetAgain gives next the trust with which a link goes on.
-func (c *Client) meetAgain(ctx context.Context, l, next *link.Link, wanted link.Trust) error {
+// rediscover gives next the trust with which a link continues.
+func (c *Client) rediscover(ctx context.Context, l, next *link.Link, wanted link.Trust) error {
 	was, err := link.ParseTrust(l.Trust)
 	if err != nil {
 		return err
@@ -73,8 +73,8 @@ func (c *Client) meetAgain(ctx context.Context, l, next *link.Link, wanted link.
 	return err
 }
 
-// Kept returns the greatest height up to which the repository of a link of the kind link.Aergo still has all
-// blocks that were followed or quoted.
+// IntactHeight returns the greatest height up to which the repository of a link of the kind link.Aergo still
+// has all blocks that were followed or quoted.
 func (c *Client) Kept(ctx context.Context, l *link.Link) (height uint64, err error) {
 	quotes, err := c.Quotes(ctx, l.Name)
 	if err != nil {

@@ -12,10 +12,10 @@ import (
 	"aergo/repo"
 )
 
-// ErrSelect says that a query does not tell which rows are to be quoted.
+// ErrSelect is wrapped when a query does not identify the rows to quote.
 var ErrSelect = problem.New("links.select", "the query names no rows")
 
-// Selected returns the choice of the rows of a table whose keys a query answers. The query is about the
+// ChooseByQuery returns the Choice of the rows of a table whose keys a query returns. The query is about the
 // tables of the other ledger, and runs here, in a repository that supplies only the SQL engine.
 func Selected(ctx context.Context, in *repo.Repo, table, sql string) Choice {
 	return func(source Source) (map[string][][]lang.Value, error) {
@@ -37,7 +37,7 @@ func Selected(ctx context.Context, in *repo.Repo, table, sql string) Choice {
 		there := query.WithPresent(ctx, func() (query.Snapshot, error) { return query.Snapshot{Ledger: l, Tree: s.tree}, nil })
 		err = in.Query(there, repo.QueryRequest{SQL: sql}, func(row repo.QueryRow) (err error) {
 			if row.Values == nil {
-				places, err = placesOf(t.Table, row)
+				places, err = keyPositions(t.Table, row)
 				return err
 			}
 
@@ -59,8 +59,8 @@ func Selected(ctx context.Context, in *repo.Repo, table, sql string) Choice {
 	}
 }
 
-// placesOf returns where the columns of a table's key stand in an answer.
-func placesOf(t *lang.Table, head repo.QueryRow) (places []int, err error) {
+// keyPositions returns the positions of a table's key columns in a query's result.
+func keyPositions(t *lang.Table, head repo.QueryRow) (places []int, err error) {
 	var names []string
 	for _, c := range head.Columns {
 		names = append(names, c.Name)

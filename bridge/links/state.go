@@ -67,8 +67,8 @@ func (s State) count(ctx context.Context, name string) (uint64, error) {
 	return s.tree.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
 }
 
-// Records calls fn for the rows of a table whose keys begin with some values, in the order of their keys.
-// There are or none if there is no such table. This proves nothing.
+// Records calls fn for the rows of a table whose keys begin with some values, in key order. A missing table
+// has no rows. This proves nothing.
 func (s State) Records(ctx context.Context, name string, key []lang.Value, fn func(link.Record) error) error {
 	t, err := s.Table(ctx, name)
 	if errors.Is(err, repo.ErrNoTable) {
@@ -132,7 +132,7 @@ func (s State) Keys(ctx context.Context, name string, words ...string) (keys [][
 		if err != nil {
 			return nil, err
 		}
-		tuple, err := s.spelled(ctx, name, comps)
+		tuple, err := s.storedKey(ctx, name, comps)
 		if err != nil {
 			return nil, err
 		}
@@ -145,8 +145,8 @@ func (s State) Keys(ctx context.Context, name string, words ...string) (keys [][
 	return keys, nil
 }
 
-// spelled returns a key as its row has it, encoded; as it is given if there is no such row.
-func (s State) spelled(ctx context.Context, name string, comps []rowkey.Component) ([]byte, error) {
+// storedKey returns the encoded key as its row has it, or as given if there is no such row.
+func (s State) storedKey(ctx context.Context, name string, comps []rowkey.Component) ([]byte, error) {
 	for _, other := range append([][]rowkey.Component{comps}, normalize.Others(comps)...) {
 		tuple := rowkey.Append(nil, other...)
 		if _, exists, err := s.tree.Get(ctx, rowkey.RowFromEncoded(name, tuple)); err != nil || exists {
@@ -188,7 +188,7 @@ func (s State) prove(ctx context.Context, name string, keys [][]lang.Value) (tup
 		tuple, ok, err := t.Tuple(key)
 		if err == nil && ok { // its row may have it in another spelling
 			comps, _ := rowkey.Decode(tuple)
-			tuple, err = s.spelled(ctx, name, comps)
+			tuple, err = s.storedKey(ctx, name, comps)
 		}
 		if !ok || len(key) != len(t.Key) {
 			err = fmt.Errorf("%s: %w of table %s", link.KeyOf(key), rowkey.ErrMalformed, name)

@@ -13,13 +13,13 @@ import (
 	"aergo/repo"
 )
 
-// way is a route as it stands: the proof of its hops but the last, and the links that it goes by.
-type way struct {
+// provenRoute is the current state of a route: the proof of all hops but the last, and the links on it.
+type provenRoute struct {
 	proof via.Proof
 	links []*link.Link
 }
 
-func (w *way) last() *link.Link { return w.links[len(w.links)-1] }
+func (w *provenRoute) last() *link.Link { return w.links[len(w.links)-1] }
 
 // OpenVia is the Opener of the kind via.Name. Its Source is a *Ledger, at the newest block that one of the
 // routes vouches for.
@@ -29,12 +29,12 @@ func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 		return nil, err
 	}
 
-	var best *way
+	var best *provenRoute
 	var failed error
 	for _, r := range routes {
 		w, err := c.walk(ctx, r)
 		if err == nil {
-			err = w.leadsTo(l)
+			err = w.checkDestination(l)
 		}
 		if failed = cmp.Or(failed, err); err == nil && (best == nil || w.last().Height > best.last().Height) {
 			best = w
@@ -52,9 +52,9 @@ func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 
 	// A route that is behind the link is no contradiction: another one may have brought it there.
 	if err = s.descend(ctx, l, c.NowMillis()); err == nil && s.head.Height < l.Height {
-		err = s.against(l)
+		err = s.checkContradiction(l)
 	} else if err == nil {
-		err = s.holdOwner(ctx, l)
+		err = s.checkOwnerHistory(ctx, l)
 	}
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -63,13 +63,13 @@ func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 }
 
 // walk reads and proves the links of a route, each in the ledger that the one before leads to.
-func (c *Client) walk(ctx context.Context, r via.Route) (*way, error) {
+func (c *Client) walk(ctx context.Context, r via.Route) (*provenRoute, error) {
 	first, err := c.Link(ctx, r.Links[0])
 	if err != nil {
 		return nil, err
 	}
 
-	w := &way{proof: via.Proof{Route: r.String()}, links: []*link.Link{first}}
+	w := &provenRoute{proof: via.Proof{Route: r.String()}, links: []*link.Link{first}}
 	s, err := c.Open(ctx, first)
 	for _, name := range r.Links[1:] {
 		if err == nil && len(w.links) > 1 {
@@ -78,13 +78,13 @@ func (c *Client) walk(ctx context.Context, r via.Route) (*way, error) {
 		if err != nil {
 			return nil, err
 		}
-		err = errors.Join(w.step(ctx, s, name), s.Close())
+		err = errors.Join(w.addHop(ctx, s, name), s.Close())
 	}
 	return w, err
 }
 
-// step adds a link that the last ledger of a way has.
-func (w *way) step(ctx context.Context, from Source, name string) error {
+// addHop appends a link that the last ledger of the route has.
+func (w *provenRoute) addHop(ctx context.Context, from Source, name string) error {
 	s, ok := from.(*Ledger)
 	if !ok {
 		return fmt.Errorf("link %s: %w: it leads to no repository", w.last().Name, errors.ErrUnsupported)
@@ -110,8 +110,8 @@ func (w *way) step(ctx context.Context, from Source, name string) error {
 	return err
 }
 
-// leadsTo refuses a way to another ledger than that of a link.
-func (w *way) leadsTo(l *link.Link) error {
+// checkDestination returns an error if the route leads to another ledger than that of a link.
+func (w *provenRoute) checkDestination(l *link.Link) error {
 	if to := w.last(); to.Lineage != l.Lineage || to.Branch != l.Branch {
 		return fmt.Errorf("%s: %w: route %s leads to branch %s of lineage %s", l.Name, ErrUntrusted, w.proof.Route, to.Branch, to.Lineage.Short())
 	}
@@ -142,8 +142,8 @@ func (s *Ledger) encode(p *link.Proof) []byte {
 	return whole.Encode()
 }
 
-// Held says why the ledgers on the way vouch for no later block, and nothing if they may, or the link has no
-// route.
+// BlockedReason returns why the ledgers on the route vouch for no later block. It is empty if they may, or if
+// the link has no route.
 func (s *Ledger) Held() string {
 	for i := 1; s.way != nil && i < len(s.way.links); i++ {
 		if l := s.way.links[i]; l.Frozen != "" {
@@ -153,11 +153,11 @@ func (s *Ledger) Held() string {
 	return ""
 }
 
-// MeetVia makes a link one that goes by some routes, each written as main/child/leaf, and fills in what it
-// lacks of lineage, branch and address. A route may begin with a link that has routes itself. The error wraps
+// DiscoverVia makes a link use the given routes, each written as main/child/leaf, and fills in its missing
+// lineage, branch and address. A route may begin with a link that has routes itself. The error wraps
 // ErrUntrusted unless all lead to one ledger.
 func (c *Client) MeetVia(ctx context.Context, l *link.Link, texts ...string) error {
-	texts, err := c.spellOut(ctx, texts)
+	texts, err := c.expandRoutes(ctx, texts)
 	if err != nil {
 		return err
 	}
@@ -174,15 +174,15 @@ func (c *Client) MeetVia(ctx context.Context, l *link.Link, texts ...string) err
 		}
 		to := w.last()
 		l.Lineage, l.Branch, l.Address = cmp.Or(l.Lineage, to.Lineage), cmp.Or(l.Branch, to.Branch), cmp.Or(l.Address, to.Address)
-		if err := w.leadsTo(l); err != nil {
+		if err := w.checkDestination(l); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// spellOut expands each route that begins with a link which has routes itself.
-func (c *Client) spellOut(ctx context.Context, texts []string) (all []string, err error) {
+// expandRoutes expands each route that begins with a link which has routes itself.
+func (c *Client) expandRoutes(ctx context.Context, texts []string) (all []string, err error) {
 	for _, text := range texts {
 		name, rest, _ := strings.Cut(text, "/")
 		first, err := c.Link(ctx, name)

@@ -252,7 +252,7 @@ func (p *plan) addHeld(ctx context.Context, l *link.Link, e *message.Envelope, h
 		p.steps = append(p.steps, &step{Report: Report{Link: l.Name, Message: here, IsIncoming: true, Waits: "the hub to decide"}})
 		return nil
 	}
-	call, err := expiring(e)
+	call, err := expireCall(e)
 	p.addIncoming(l, here, call)
 	return err
 }
@@ -281,7 +281,7 @@ func (p *plan) addPredecessors(ctx context.Context, l *link.Link, from Reader, r
 			return err
 		}
 		e := message.EnvelopeOf(found[0])
-		call, err := expiring(&e)
+		call, err := expireCall(&e)
 		p.addIncoming(l, found[0], call)
 		return err
 	}
@@ -291,8 +291,8 @@ func (p *plan) addPredecessors(ctx context.Context, l *link.Link, from Reader, r
 // maxLookBack bounds the search for a predecessor. A message that has one further back times out.
 const maxLookBack = 100 * message.MaxUnderWay
 
-// expiring returns the call that notes that a message has come too late.
-func expiring(e *message.Envelope) (*links.Call, error) {
+// expireCall returns the call that records that a message has come too late.
+func expireCall(e *message.Envelope) (*links.Call, error) {
 	list, err := e.Encode()
 	return &links.Call{Function: message.Expire, Args: []lang.Value{list}}, err
 }

@@ -1,9 +1,9 @@
-// Package relay carries messages between ledgers. A relay works for the ledger at which it may write, and
-// only reads the others: it brings the messages that linked ledgers have for this one, and the outcomes of
-// those that this one has sent.
+// Package relay carries messages between ledgers. A relay writes to one ledger and only reads the others. It
+// delivers the messages that linked ledgers have for this one, and the outcomes of the messages that this one
+// has sent.
 //
-// It keeps nothing between rounds, so it may die at any point, and any number of them may run. It refuses to
-// decide anything: the contract checks every proof, and does nothing for a second copy.
+// Relays are stateless between rounds, so they can be killed at any point, and any number can run at once.
+// They need no trust: the contract checks every proof and ignores duplicates.
 package relay
 
 import (
@@ -64,7 +64,7 @@ func (r *Relay) Run(ctx context.Context) error {
 		for i, c := range r.Ledgers {
 			var hasMoved bool
 			var err error
-			if left[i], hasMoved, err = r.turn(ctx, c); err != nil {
+			if left[i], hasMoved, err = r.relayFor(ctx, c); err != nil {
 				return err
 			}
 			goesOn = goesOn || hasMoved && !r.DryRun
@@ -81,8 +81,8 @@ func (r *Relay) Run(ctx context.Context) error {
 	return nil
 }
 
-// turn runs one round for a ledger, reports what was carried, and returns the other reports.
-func (r *Relay) turn(ctx context.Context, c *links.Client) (left []Report, hasMoved bool, err error) {
+// relayFor runs one round for a ledger, reports what was carried, and returns the other reports.
+func (r *Relay) relayFor(ctx context.Context, c *links.Client) (left []Report, hasMoved bool, err error) {
 	reports, err := r.round(ctx, c)
 	for _, report := range reports {
 		moved := report.IsCarried
@@ -160,12 +160,12 @@ func submit(ctx context.Context, c *links.Client, steps []*step) error {
 	return submit(ctx, c, steps[len(steps)/2:])
 }
 
-// wake marks an overdue message as expired at its target, if that is one of the relay's ledgers, and says
+// wake marks an overdue message as expired at its target, if that is one of the relay's ledgers, and reports
 // whether it did. The next round proves the timeout from that block, even where the target has no link to the
 // sender.
 func (r *Relay) wake(ctx context.Context, row message.Row) (bool, error) {
 	e := message.EnvelopeOf(row)
-	call, err := expiring(&e)
+	call, err := expireCall(&e)
 	if err != nil {
 		return false, err
 	}

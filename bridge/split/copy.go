@@ -64,7 +64,7 @@ func (s *source) insertOf(ctx context.Context, row repo.Row, to repo.Door) (tabl
 		if file, isFile := value.AsFile(f.Enc); isFile && err == nil {
 			err = s.copyFile(ctx, file, to)
 		} else if value.IsLong(f.Enc) && err == nil {
-			spec.Fields[i].Enc, err = s.door.ReadValue(ctx, f.Enc)
+			spec.Fields[i].Enc, err = s.api.ReadValue(ctx, f.Enc)
 		}
 	}
 	return spec, err
@@ -75,7 +75,7 @@ func (s *source) copyFile(ctx context.Context, file object.FileRef, to repo.Door
 	read := make(chan error)
 	go func() {
 		req := filetable.ReadRequest{SizeBytes: file.SizeBytes, Hash: file.Hash, Count: file.SizeBytes}
-		err := s.door.ReadFile(ctx, req, func(part []byte) error {
+		err := s.api.ReadFile(ctx, req, func(part []byte) error {
 			_, err := out.Write(part)
 			return err
 		})
@@ -95,7 +95,7 @@ func (s *source) copyFile(ctx context.Context, file object.FileRef, to repo.Door
 // so that none runs again.
 func (s *source) copyContracts(ctx context.Context, to repo.Door) error {
 	for _, name := range s.contracts {
-		row, err := s.door.Get(ctx, vm.ContractTable, name, s.at)
+		row, err := s.api.Get(ctx, vm.ContractTable, name, s.at)
 		if err != nil {
 			return err
 		}

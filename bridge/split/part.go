@@ -61,7 +61,7 @@ func parseValue(word string, typ value.Type) (lang.Value, error) {
 	return lang.Of(enc)
 }
 
-// isBelow says whether the beginning of a range lies before the end of one.
+// isBelow reports whether the beginning of a range lies before the end of one.
 func isBelow(from, to lang.Value) bool {
 	return from.Kind() == lang.Null || to.Kind() == lang.Null || lang.Compare(from, to) < 0
 }
@@ -73,7 +73,7 @@ func (s selection) has(v lang.Value) bool {
 	return (s.from.Kind() == lang.Null || lang.Compare(s.from, v) <= 0) && isBelow(v, s.to)
 }
 
-// overlaps says whether a row can be in both selections.
+// overlaps reports whether a row can be in both selections.
 func (s selection) overlaps(o selection) bool {
 	if len(s.values)+len(o.values) > 0 {
 		return slices.ContainsFunc(s.values, o.has) || slices.ContainsFunc(o.values, s.has)

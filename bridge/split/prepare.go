@@ -42,7 +42,7 @@ func (j *job) prepare(ctx context.Context, p *Part) (err error) {
 		return refuse("give the rows to a new ledger", "it has got other rows of %s before", j.Table)
 	}
 	if h.State == "" {
-		if err := j.checkRoom(ctx, p); err != nil {
+		if err := j.checkTargetEmpty(ctx, p); err != nil {
 			return err
 		}
 	}
@@ -52,9 +52,10 @@ func (j *job) prepare(ctx context.Context, p *Part) (err error) {
 	return j.fill(ctx, p)
 }
 
-// settle puts into a block what a run has submitted before it died. A daemon does so by itself.
-func settle(ctx context.Context, door repo.Door) error {
-	r, isHere := door.(*repo.Repo)
+// sealSubmitted puts into a block the batches that an interrupted run has submitted. A daemon does so by
+// itself.
+func sealSubmitted(ctx context.Context, api repo.Door) error {
+	r, isHere := api.(*repo.Repo)
 	if !isHere {
 		return nil
 	}
@@ -67,7 +68,7 @@ func settle(ctx context.Context, door repo.Door) error {
 
 // linkBack links the ledger of a part to the old one, unless it is linked already.
 func (j *job) linkBack(ctx context.Context, p *Part) error {
-	if err := settle(ctx, p.ledger.Door); err != nil {
+	if err := sealSubmitted(ctx, p.ledger.Door); err != nil {
 		return err
 	}
 	old, err := j.old.Door.Directory(ctx)
@@ -150,11 +151,11 @@ func (j *job) enlist(ctx context.Context, l *link.Link) error {
 	return j.old.Submit(ctx, "List "+l.Name, allow, links.ApplyCall(j.Index, l), vote)
 }
 
-// checkRoom refuses a ledger that has the table, or pending work of somebody else. It discards what an
-// earlier run has left pending, which it recognises by the table.
-func (j *job) checkRoom(ctx context.Context, p *Part) error {
-	door := p.ledger.Door
-	tables, err := door.Tables(ctx, "HEAD")
+// checkTargetEmpty rejects a ledger that has the table, or unrelated pending work. It discards the pending
+// work of an earlier run, which it recognises by the table.
+func (j *job) checkTargetEmpty(ctx context.Context, p *Part) error {
+	api := p.ledger.Door
+	tables, err := api.Tables(ctx, "HEAD")
 	if err != nil {
 		return err
 	}
@@ -162,22 +163,22 @@ func (j *job) checkRoom(ctx context.Context, p *Part) error {
 		return refuse("aergo log there shows the block that has made it", "it has a table %s already", j.Table)
 	}
 
-	status, err := door.Status(ctx)
+	status, err := api.Status(ctx)
 	if err != nil || status.Pending == 0 {
 		return err
 	}
-	err = checkPending(ctx, door, func(table string) bool { return table == j.Table }, vm.ContractTable, link.Table, handover.Table)
+	err = checkPending(ctx, api, func(table string) bool { return table == j.Table }, vm.ContractTable, link.Table, handover.Table)
 	if err == nil {
-		_, err = door.Restore(ctx, repo.RestoreRequest{})
+		_, err = api.Restore(ctx, repo.RestoreRequest{})
 	}
 	return err
 }
 
 // checkPending refuses pending transactions unless they are what a split has left: they change a table that
 // it writes, and no other one but some that go with that.
-func checkPending(ctx context.Context, door repo.Door, isWritten func(table string) bool, beside ...string) error {
+func checkPending(ctx context.Context, api repo.Door, isWritten func(table string) bool, beside ...string) error {
 	isBegun, isOther := false, false
-	err := door.Diff(ctx, "", "", "", func(d repo.Difference) error {
+	err := api.Diff(ctx, "", "", "", func(d repo.Difference) error {
 		isBegun = isBegun || isWritten(d.Table)
 		isOther = isOther || !isWritten(d.Table) && !slices.Contains(beside, d.Table)
 		return nil
@@ -191,7 +192,7 @@ func checkPending(ctx context.Context, door repo.Door, isWritten func(table stri
 // fill makes the rows of a part pending in its ledger, with their table and contracts, and checks that they
 // match their originals.
 func (j *job) fill(ctx context.Context, p *Part) error {
-	door := p.ledger.Door
+	api := p.ledger.Door
 	schema, err := p.from.schemaOf(p, j.Parts)
 	if err != nil {
 		return err
@@ -199,15 +200,15 @@ func (j *job) fill(ctx context.Context, p *Part) error {
 	if err := p.from.copyRows(ctx, p); err != nil {
 		return err
 	}
-	if _, err := door.Apply(ctx, "split", [][]table.Spec{{{Code: table.Define, Table: j.Table, Fields: schema}}}); err != nil {
+	if _, err := api.Apply(ctx, "split", [][]table.Spec{{{Code: table.Define, Table: j.Table, Fields: schema}}}); err != nil {
 		return err
 	}
-	if err := p.from.copyContracts(ctx, door); err != nil {
+	if err := p.from.copyContracts(ctx, api); err != nil {
 		return err
 	}
 
 	var d handover.Digest
-	err = door.Rows(ctx, j.Table, "", func(row repo.Row) error {
+	err = api.Rows(ctx, j.Table, "", func(row repo.Row) error {
 		d.Add(row.Tuple, row.Data)
 		return nil
 	})

@@ -18,7 +18,7 @@ import (
 
 // source is the table that is split, as it is at one block.
 type source struct {
-	door   repo.Door
+	api    repo.Door
 	at     string
 	table  string
 	by     string // the column
@@ -32,9 +32,9 @@ type source struct {
 }
 
 // sourceAt reads the table of a request at a block.
-func sourceAt(ctx context.Context, door repo.Door, req *Request, block object.Hash) (*source, error) {
-	s := &source{door: door, at: block.String(), table: req.Table, by: req.By}
-	tables, err := door.Tables(ctx, s.at)
+func sourceAt(ctx context.Context, api repo.Door, req *Request, block object.Hash) (*source, error) {
+	s := &source{api: api, at: block.String(), table: req.Table, by: req.By}
+	tables, err := api.Tables(ctx, s.at)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func sourceAt(ctx context.Context, door repo.Door, req *Request, block object.Ha
 		return nil, fmt.Errorf("table %q: %w", s.table, repo.ErrNoTable)
 	}
 	s.tables, s.rows = tables, tables[at].Rows
-	if s.schema, err = door.Schema(ctx, s.table, s.at); err != nil {
+	if s.schema, err = api.Schema(ctx, s.table, s.at); err != nil {
 		return nil, err
 	}
 
@@ -58,7 +58,7 @@ func sourceAt(ctx context.Context, door repo.Door, req *Request, block object.Ha
 	case t.Table.Place(s.by) < 0:
 		return nil, refuse("aergo schema TABLE shows the columns", "table %s has no column %q", s.table, s.by)
 	}
-	return s, s.findCompany(ctx)
+	return s, s.findDependents(ctx)
 }
 
 func (s *source) note(format string, args ...any) {
@@ -87,8 +87,9 @@ func (s *source) read(into []Target) (parts []*Part, err error) {
 	return parts, nil
 }
 
-// asShown returns a table for rows as a Door has them, with the names of their columns.
-func asShown(name string, schema *table.Schema) *relation.Table {
+// withColumnNames returns a table for rows as the repository's API returns them, with the names of their
+// columns.
+func withColumnNames(name string, schema *table.Schema) *relation.Table {
 	shown := schema.Copy()
 	for i := range shown.Columns {
 		shown.Columns[i].ID = ""
@@ -103,7 +104,7 @@ func keyOf(row repo.Row) string {
 
 // eachRow calls fn for the rows of some parts, in the order of their keys.
 func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo.Row) error) error {
-	t := asShown(s.table, s.schema)
+	t := withColumnNames(s.table, s.schema)
 	conditions := make([]rule.Handover, len(parts))
 	for i, p := range parts {
 		var err error
@@ -112,7 +113,7 @@ func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo
 		}
 	}
 
-	return s.door.Rows(ctx, s.table, s.at, func(row repo.Row) error {
+	return s.api.Rows(ctx, s.table, s.at, func(row repo.Row) error {
 		seen := &relation.Row{Table: t, Tuple: row.Tuple, Data: row.Data}
 		for i, p := range parts {
 			switch takes, err := conditions[i].Takes(seen); {
@@ -133,7 +134,7 @@ func (s *source) measure(ctx context.Context, parts []*Part) error {
 	for _, p := range parts {
 		digests[p] = &handover.Digest{}
 	}
-	named, err := s.named(ctx)
+	named, err := s.referencedRows(ctx)
 	if err != nil {
 		return err
 	}

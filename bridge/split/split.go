@@ -66,16 +66,16 @@ type Result struct {
 	Notes []string // about rules and contracts
 }
 
-// refusal is an ErrSplit with a hint.
-type refusal struct{ words, hint string }
+// splitError is an ErrSplit with a hint.
+type splitError struct{ words, hint string }
 
 func refuse(hint, format string, args ...any) error {
-	return refusal{fmt.Sprintf(format, args...), hint}
+	return splitError{fmt.Sprintf(format, args...), hint}
 }
 
-func (r refusal) Error() string { return r.words }
-func (r refusal) Hint() string  { return r.hint }
-func (refusal) Unwrap() error   { return ErrSplit }
+func (r splitError) Error() string { return r.words }
+func (r splitError) Hint() string  { return r.hint }
+func (splitError) Unwrap() error   { return ErrSplit }
 
 // job is a split under way.
 type job struct {
@@ -106,32 +106,34 @@ func Run(ctx context.Context, old *links.Client, req Request) (Result, error) {
 	for _, p := range open {
 		call, err := j.takeOver(ctx, p)
 		if err != nil {
-			return j.Result, underWay(fmt.Errorf("%s: %w", p.Name, err))
+			return j.Result, wrapIncomplete(fmt.Errorf("%s: %w", p.Name, err))
 		}
 		confirmations = append(confirmations, call)
 	}
-	return j.Result, underWay(old.Submit(ctx, "Confirm the split of "+req.Table, confirmations...))
+	return j.Result, wrapIncomplete(old.Submit(ctx, "Confirm the split of "+req.Table, confirmations...))
 }
 
-// stopped is an error after the rows have left.
-type stopped struct{ error }
+// incompleteError is an error that occurs after the rows have left the old ledger.
+type incompleteError struct{ error }
 
-func (s stopped) Unwrap() error { return s.error }
-func (stopped) Hint() string    { return "the rows are on their way, and the same command ends the split" }
+func (s incompleteError) Unwrap() error { return s.error }
+func (incompleteError) Hint() string {
+	return "the rows are on their way, and the same command ends the split"
+}
 
-func underWay(err error) error {
+func wrapIncomplete(err error) error {
 	if err == nil {
 		return nil
 	}
-	return stopped{err}
+	return incompleteError{err}
 }
 
 func (j *job) where(is func(*Part) bool) []*Part {
 	return slices.DeleteFunc(slices.Clone(j.Parts), func(p *Part) bool { return !is(p) })
 }
 
-// waiting returns the parts that were not handed over when the split began.
-func (j *job) waiting() []*Part { return j.where(func(p *Part) bool { return p.Before == "" }) }
+// remainingParts returns the parts that were not handed over when the split began.
+func (j *job) remainingParts() []*Part { return j.where(func(p *Part) bool { return p.Before == "" }) }
 
 // plan finds the parts, and how far each has come.
 func (j *job) plan(ctx context.Context) error {
@@ -152,7 +154,7 @@ func (j *job) plan(ctx context.Context) error {
 		}
 	}
 
-	waiting := j.waiting()
+	waiting := j.remainingParts()
 	if len(waiting) > 0 && status.Pending > 0 {
 		isOfIndex := func(table string) bool {
 			return j.Index != "" && strings.HasPrefix(table, j.Index+"_") && table != j.Table
@@ -188,7 +190,7 @@ func (j *job) status(ctx context.Context) (status repo.Status, err error) {
 	}
 
 	if !j.DryRun {
-		if err := settle(ctx, j.old.Door); err != nil {
+		if err := sealSubmitted(ctx, j.old.Door); err != nil {
 			return status, err
 		}
 	}
@@ -229,7 +231,7 @@ func handoverOf(ctx context.Context, c *links.Client, table, name string) (hando
 func (j *job) handOver(ctx context.Context) error {
 	var calls []links.Call
 	var names []string
-	for _, p := range j.waiting() {
+	for _, p := range j.remainingParts() {
 		args := []lang.Value{link.Text(j.Table), link.Text(p.Name), link.Text(p.Condition), link.Hex(p.digest), link.Text(p.from.at)}
 		calls, names = append(calls, links.Call{Function: "send_rows", Args: args, Steps: lang.MaxSteps}), append(names, p.Name)
 	}
@@ -241,7 +243,8 @@ func (j *job) handOver(ctx context.Context) error {
 	return err
 }
 
-// takeOver commits the rows of a part in its ledger, and returns the call that tells the old one.
+// takeOver commits the rows of a part in its ledger, and returns the call that confirms this to the old
+// ledger.
 func (j *job) takeOver(ctx context.Context, p *Part) (links.Call, error) {
 	h, err := handoverOf(ctx, p.ledger, j.Table, p.parent)
 	if err != nil {

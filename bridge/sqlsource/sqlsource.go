@@ -23,7 +23,7 @@ import (
 	"github.com/ncruces/go-sqlite3/driver"
 )
 
-// ErrTooMuch says that an answer is larger than its limit.
+// ErrTooLarge is wrapped when a result exceeds its limit.
 var ErrTooMuch = errors.New("the answer is too large")
 
 // Database is a pool of connections. It is safe for concurrent use.
@@ -34,7 +34,7 @@ type Database struct {
 	mark string // of a parameter
 }
 
-// IsFile says whether an address is the path of a file.
+// IsFile reports whether an address is the path of a file.
 func IsFile(address string) bool { return !strings.Contains(address, "://") }
 
 // Open returns the database at an address: the path of a file, or postgres://USER@HOST/DATABASE with the
@@ -75,7 +75,7 @@ type Result struct {
 	Rows    [][]any
 }
 
-// Select runs a query in a transaction that cannot write. The error wraps ErrTooMuch if the values have more
+// Select runs a query in a transaction that cannot write. The error wraps ErrTooLarge if the values have more
 // than limitBytes together.
 func (d *Database) Select(ctx context.Context, limitBytes int, query string, args ...any) (Result, error) {
 	tx, err := d.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
@@ -111,7 +111,7 @@ func read(rows *sql.Rows, limitBytes int) (out Result, err error) {
 		}
 
 		for i, v := range row {
-			row[i] = plain(v, types[i].DatabaseTypeName())
+			row[i] = normalizeValue(v, types[i].DatabaseTypeName())
 			left -= sizeOf(row[i])
 		}
 		if left < 0 {
@@ -122,8 +122,8 @@ func read(rows *sql.Rows, limitBytes int) (out Result, err error) {
 	return out, rows.Err()
 }
 
-// plain returns what a driver gives for a column of a type as one of the values of a Result.
-func plain(v any, typeName string) any {
+// normalizeValue converts a driver's value for a column of a type into one of the value types of a Result.
+func normalizeValue(v any, typeName string) any {
 	switch v := v.(type) {
 	case int64:
 		return json.Number(strconv.FormatInt(v, 10))
@@ -161,7 +161,7 @@ func sizeOf(v any) int {
 	return 1
 }
 
-// IsAboutValues says whether an error was caused by the values of a statement, so that a retry would fail
+// IsDataError reports whether an error was caused by the values of a statement, so that a retry would fail
 // again.
 func IsAboutValues(err error) bool {
 	if said := pq.As(err); said != nil {

@@ -1,7 +1,5 @@
-// Package bitrot finds the one bit that has changed in data whose CRC-32C is known. Disks and memories that
-// fail change single bits; a write that was interrupted does not.
-//
-// It refuses to guess: of two or more changed bits it finds none.
+// Package bitrot locates a single flipped bit in data whose CRC-32C is known. Failing disks and memory flip
+// single bits, whereas interrupted writes do not. Errors of several bits are not corrected.
 package bitrot
 
 import "hash/crc32"

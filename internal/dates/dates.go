@@ -1,5 +1,5 @@
 // Package dates parses times as people type them: 2026-01-31, "2026-01-31 12:00", yesterday, 12h, "2 weeks
-// ago". Times without a zone are local. It refuses ambiguous dates such as 01/02/2026.
+// ago". Times without a zone are local. Ambiguous dates such as 01/02/2026 are rejected.
 package dates
 
 import (
@@ -15,7 +15,7 @@ type Span struct{ First, Last time.Time }
 // Example says how to write a point in time.
 const Example = `2026-01-31, "2026-01-31 12:00" or "2 weeks ago"`
 
-// Parse reads a text. now is what "ago" counts from. It says whether the text names any time.
+// Parse reads a text. now is what "ago" counts from. It reports whether the text names any time.
 func Parse(text string, now time.Time) (Span, bool) {
 	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04"} {
 		if t, err := time.ParseInLocation(layout, text, time.Local); err == nil {
@@ -23,47 +23,47 @@ func Parse(text string, now time.Time) (Span, bool) {
 		}
 	}
 	if t, err := time.ParseInLocation(time.DateOnly, text, time.Local); err == nil {
-		return until(t, t.AddDate(0, 0, 1)), true
+		return spanUntil(t, t.AddDate(0, 0, 1)), true
 	}
 	if t, err := time.ParseInLocation("2006-01", text, time.Local); err == nil {
-		return until(t, t.AddDate(0, 1, 0)), true
+		return spanUntil(t, t.AddDate(0, 1, 0)), true
 	}
 	words := strings.TrimSpace(strings.TrimSuffix(strings.NewReplacer(".", " ", "_", " ").Replace(strings.ToLower(text)), "ago"))
 	switch today := midnight(now); words {
 	case "now":
 		return Span{now, now}, true
 	case "today":
-		return until(today, today.AddDate(0, 0, 1)), true
+		return spanUntil(today, today.AddDate(0, 0, 1)), true
 	case "yesterday":
-		return until(today.AddDate(0, 0, -1), today), true
+		return spanUntil(today.AddDate(0, 0, -1), today), true
 	}
 	end := strings.IndexFunc(words, func(r rune) bool { return r < '0' || r > '9' })
 	if end > 0 {
 		n, err := strconv.Atoi(words[:end])
-		if at, ok := back(now, n, strings.TrimSpace(words[end:])); ok && err == nil {
+		if at, ok := subtract(now, n, strings.TrimSpace(words[end:])); ok && err == nil {
 			return Span{at, at}, true
 		}
 	}
 	return Span{}, false
 }
 
-// IsCalendar says whether a text is a month, a day, or a time on a day, and nothing that depends on when it
-// is read.
+// IsCalendar reports whether a text is a month, a day, or a time on a day, and nothing that depends on when
+// it is read.
 func IsCalendar(text string) bool {
 	_, ok := Parse(text, time.Time{})
 	return ok && len(text) >= len("2006-01") && text[4] == '-'
 }
 
-// until returns the span from a time to the millisecond before another one.
-func until(first, next time.Time) Span { return Span{first, next.Add(-time.Millisecond)} }
+// spanUntil returns the span from a time to the millisecond before another one.
+func spanUntil(first, next time.Time) Span { return Span{first, next.Add(-time.Millisecond)} }
 
 func midnight(t time.Time) time.Time {
 	year, month, day := t.Local().Date()
 	return time.Date(year, month, day, 0, 0, 0, 0, time.Local)
 }
 
-// back goes back some units of time, which may be short or in the plural.
-func back(now time.Time, n int, unit string) (time.Time, bool) {
+// subtract goes back by a number of units, whose name may be abbreviated or plural.
+func subtract(now time.Time, n int, unit string) (time.Time, bool) {
 	if len(unit) > 1 {
 		unit = strings.TrimSuffix(unit, "s")
 	}

@@ -1,7 +1,7 @@
-// Package hint attaches advice to errors: the line that follows "hint:" when one is shown.
+// Package hint attaches advice to errors, which the command line prints after "hint:".
 //
-// It shows nothing itself. Package problem looks for the outermost error with a method Hint() string, so an
-// error type with fields of its own can have that method without this package.
+// Package problem uses the outermost error that has a method Hint() string, so an error type can also
+// implement that method itself.
 package hint
 
 // With returns err with advice on what to type, and nil for nil. The text of err stays as it is, and
@@ -10,13 +10,13 @@ func With(err error, advice string) error {
 	if err == nil {
 		return nil
 	}
-	return &hinted{err, advice}
+	return &hintError{err, advice}
 }
 
-type hinted struct {
+type hintError struct {
 	error
 	advice string
 }
 
-func (e *hinted) Unwrap() error { return e.error }
-func (e *hinted) Hint() string  { return e.advice }
+func (e *hintError) Unwrap() error { return e.error }
+func (e *hintError) Hint() string  { return e.advice }

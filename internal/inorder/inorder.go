@@ -1,7 +1,4 @@
-// Package inorder runs work on several goroutines at once, and returns the results in the order of
-// submission.
-//
-// It refuses to know what the work is.
+// Package inorder runs tasks concurrently and delivers their results in the order of submission.
 package inorder
 
 import "runtime"

@@ -109,5 +109,5 @@ func (d *disk) Chroot(name string) (billy.Filesystem, error) { return Disk(d.pat
 // ReadDir implements billy.Filesystem. It skips files that disappear while it reads, where osfs would report
 // that the folder does not exist.
 func (d *disk) ReadDir(name string) ([]os.FileInfo, error) {
-	return listed(d.path(name), (*os.File).Readdir, func(a, b os.FileInfo) int { return strings.Compare(a.Name(), b.Name()) })
+	return readSorted(d.path(name), (*os.File).Readdir, func(a, b os.FileInfo) int { return strings.Compare(a.Name(), b.Name()) })
 }

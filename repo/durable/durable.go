@@ -1,9 +1,9 @@
-// Package durable makes files, and the names in folders, survive a crash, as far as the filesystem can.
+// Package durable makes files and directory entries survive a crash, as far as the filesystem allows.
 //
-// A billy filesystem does not promise to sync: those on disk give files a Sync, those in
-// memory do not, and cannot open folders. The package asks for what there is. It refuses to
-// take an error of the operating system for the lack of it: a folder that is there and
-// cannot be opened is an error, for its names may be lost.
+// A billy filesystem need not support syncing: files on disk have a Sync method, while in-memory filesystems
+// have none and cannot open folders. The package syncs whatever it can. It does not mistake an error of the
+// operating system for missing support: failing to open an existing folder is an error, since its entries
+// could be lost.
 package durable
 
 import (

@@ -36,8 +36,8 @@ func createFile(root, at string, flag int, perm fs.FileMode) (*os.File, error) {
 }
 
 // reclaim recreates a file, or its folder, that another member of the group made but was killed before
-// handing over, so it is empty. It says whether it did. The caller is about to write the file, and so keeps
-// other writers away.
+// handing over, so it is empty. It reports whether it did. The caller is about to write the file, and so
+// keeps other writers away.
 func reclaim(root, at string) bool {
 	info, err := os.Lstat(at)
 	if err != nil {
@@ -80,7 +80,7 @@ func makeFolders(at string, perm fs.FileMode) error {
 	return nil
 }
 
-// KeepGroup tells GiveToGroup to use the group that the folder has.
+// KeepGroup makes GiveToGroup use the folder's current group.
 const KeepGroup = -1
 
 // GiveToGroup lets a group, by its number, read and write a folder, everything in it, and everything that a
@@ -96,7 +96,7 @@ func GiveToGroup(folder string, group int) error {
 
 	return filepath.WalkDir(folder, func(at string, e fs.DirEntry, err error) error {
 		if err == nil {
-			err = giveEntry(at, e, group)
+			err = shareEntry(at, e, group)
 		}
 		if errors.Is(err, fs.ErrNotExist) && at != folder {
 			return nil // another command has removed it meanwhile
@@ -105,9 +105,9 @@ func GiveToGroup(folder string, group int) error {
 	})
 }
 
-// giveEntry changes group and rights of one file or folder, unless they are right: it may be another
+// shareEntry changes group and rights of one file or folder, unless they are right: it may be another
 // member's.
-func giveEntry(at string, e fs.DirEntry, group int) error {
+func shareEntry(at string, e fs.DirEntry, group int) error {
 	info, err := e.Info()
 	if err != nil {
 		return err

@@ -102,7 +102,7 @@ func OtherNames(fs billy.Filesystem, name string) (paths []string, more int) {
 	return paths, max(0, namesOf(file)-1-len(paths))
 }
 
-// isSame says whether two paths lead to one file.
+// isSame reports whether two paths lead to one file.
 func isSame(a, b string) bool {
 	first, err := os.Stat(a)
 	second, otherErr := os.Stat(b)

@@ -4,7 +4,7 @@ package durable
 
 import "os"
 
-// isOwn says whether a file belongs to the user of this process. Where that is not known it says no.
+// isOwn reports whether a file belongs to the user of this process. Where that is not known it says no.
 func isOwn(os.FileInfo) bool { return false }
 
 // namesOf returns how many names a file has, as far as that is known.

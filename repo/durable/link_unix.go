@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// isOwn says whether a file belongs to the user of this process.
+// isOwn reports whether a file belongs to the user of this process.
 func isOwn(info os.FileInfo) bool {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	return ok && int(stat.Uid) == os.Geteuid()

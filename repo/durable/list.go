@@ -35,7 +35,7 @@ func List(from billy.Filesystem, folder string) ([]os.FileInfo, error) {
 // little.
 func Names(from billy.Filesystem, folder string) ([]string, error) {
 	if d, ok := from.(*disk); ok {
-		return listed(d.path(folder), (*os.File).Readdirnames, strings.Compare)
+		return readSorted(d.path(folder), (*os.File).Readdirnames, strings.Compare)
 	}
 	infos, err := List(from, folder)
 	names := make([]string, len(infos))
@@ -45,8 +45,8 @@ func Names(from billy.Filesystem, folder string) ([]string, error) {
 	return names, err
 }
 
-// listed returns all that a folder gives, in an order.
-func listed[T any](at string, read func(*os.File, int) ([]T, error), order func(a, b T) int) ([]T, error) {
+// readSorted returns all that a folder gives, in an order.
+func readSorted[T any](at string, read func(*os.File, int) ([]T, error), order func(a, b T) int) ([]T, error) {
 	f, err := os.Open(at)
 	if err != nil {
 		return nil, err

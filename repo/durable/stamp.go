@@ -25,7 +25,7 @@ func StampOf(fs billy.Filesystem, name string) Stamp {
 	return Stamp{info}
 }
 
-// Holds says whether the file still looks the same.
+// Holds reports whether the file still looks the same.
 func (s Stamp) Holds(fs billy.Filesystem, name string) bool {
 	if s.info == nil {
 		return false

@@ -1,17 +1,13 @@
-// Package key holds identities' keys: it makes them, keeps them in files, signs with
-// them and verifies what others signed.
+// Package key generates signing keys, stores them in files, and makes and verifies signatures.
 //
-// Signatures are Ed25519 under the rules of ZIP-215, cofactored, the same for a single
-// signature and for a batch: whatever one accepts, the other accepts. One rule is
-// stricter than ZIP-215: a public key of small order is refused everywhere, because a
-// signature under such a key fits any message.
+// Signatures are Ed25519 with the cofactored rules of ZIP-215, so single and batch verification accept the
+// same signatures. One rule is stricter: public keys of small order are rejected, because a signature under
+// such a key fits any message.
 //
-// Every signature covers a domain, a lineage and the hash of one record, so that a
-// signature made for one purpose or for one ledger is void for any other. See Domain.
+// Every signature covers a [Domain], a lineage and the hash of one record, so it is invalid for any other
+// purpose or ledger. The only other messages that can be signed are handshakes and checkpoints, which are
+// recognized by their prefixes.
 //
-// What the package refuses to do: it never prints or marshals a private key, never
-// overwrites a key file, never reads a key file that others may read, and never signs
-// bytes that are not a hash, but for handshakes and checkpoints, which it tells by how they
-// begin. It does not encrypt key files, and it does not know which
-// identity may do what: the Directory does.
+// A private key is never printed or marshalled. A key file is never overwritten, and is not read if other
+// users can read it. Key files are not encrypted. Which identity may do what is up to the Directory.
 package key

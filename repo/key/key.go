@@ -85,7 +85,7 @@ func (p Public) String() string { return hex.EncodeToString(p[:]) }
 // Short returns the first eight hex digits, for people.
 func (p Public) Short() string { return hex.EncodeToString(p[:4]) }
 
-// IsZero says whether p stands for "none".
+// IsZero reports whether p stands for "none".
 func (p Public) IsZero() bool { return p == Public{} }
 
 // MarshalText makes a public key a hex string in JSON.
@@ -184,7 +184,7 @@ func (p Private) Public() Public {
 	return Public(p.secret()[SeedSize:])
 }
 
-// IsZero says whether p is the zero Private.
+// IsZero reports whether p is the zero Private.
 func (p Private) IsZero() bool { return p.secret == nil }
 
 // Sign signs the record id for one purpose in one lineage. The signature is

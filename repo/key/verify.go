@@ -43,7 +43,7 @@ func Verify(pub Public, d Domain, lineage, id object.Hash, sig Signature) error 
 type Cache struct {
 	keys   cache.Cache
 	points *lru.Cache[Public, *curve.EdwardsPoint]
-	good   *lru.Cache[object.Hash, signed] // by what they sign
+	good   *lru.Cache[object.Hash, signedMessage] // by what they sign
 }
 
 // maxGood is the number of good signatures that one Verifier adds to a Cache, which holds twice as many.
@@ -55,12 +55,12 @@ func NewCache(keys int) *Cache {
 	keys = max(keys, 1)
 	c := &Cache{keys: cache.NewLRUCache(keys)}
 	c.points, _ = lru.New[Public, *curve.EdwardsPoint](2 * keys) // fails only for a size below 1
-	c.good, _ = lru.New[object.Hash, signed](2 * maxGood)
+	c.good, _ = lru.New[object.Hash, signedMessage](2 * maxGood)
 	return c
 }
 
-// knows says whether a signature is known to be good.
-func (c *Cache) knows(s *signed) bool {
+// isKnownValid reports whether a signature has been verified before.
+func (c *Cache) isKnownValid(s *signedMessage) bool {
 	known, is := c.good.Get(s.id)
 	return is && known == *s
 }
@@ -82,8 +82,8 @@ func (c *Cache) expanded(pub Public) *ed25519.ExpandedPublicKey {
 // Verify is the function Verify with the expanded key taken from the cache: faster from
 // the second signature by one key on.
 func (c *Cache) Verify(pub Public, d Domain, lineage, id object.Hash, sig Signature) error {
-	s := signed{pub: pub, domain: d, lineage: lineage, id: id, sig: sig}
-	if c.knows(&s) {
+	s := signedMessage{pub: pub, domain: d, lineage: lineage, id: id, sig: sig}
+	if c.isKnownValid(&s) {
 		return nil
 	}
 	if !c.verify(&s) {
@@ -94,7 +94,7 @@ func (c *Cache) Verify(pub Public, d Domain, lineage, id object.Hash, sig Signat
 }
 
 // verify checks one signature.
-func (c *Cache) verify(s *signed) bool {
+func (c *Cache) verify(s *signedMessage) bool {
 	var buf [messageCap]byte
 	key := c.expanded(s.pub)
 	return key != nil && ed25519.VerifyExpandedWithOptions(key, s.domain.appendMessage(buf[:0], s.lineage, s.id), s.sig[:], options())
@@ -120,12 +120,12 @@ func (e *BatchError) Unwrap() error { return ErrBadSignature }
 // one, too. A Verifier is not safe for concurrent use; the Cache that it shares with others is.
 type Verifier struct {
 	cache *Cache
-	items []signed
+	items []signedMessage
 	index []int // of each item, in the order of Add: those that are known to be good are left out
 	added int
 }
 
-type signed struct {
+type signedMessage struct {
 	pub         Public
 	domain      Domain
 	lineage, id object.Hash
@@ -137,14 +137,14 @@ func NewVerifier(c *Cache) *Verifier { return &Verifier{cache: c} }
 
 // Add queues one signature; nothing is checked before VerifyAll.
 func (v *Verifier) Add(pub Public, d Domain, lineage, id object.Hash, sig Signature) {
-	s := signed{pub: pub, domain: d, lineage: lineage, id: id, sig: sig}
-	if !v.cache.knows(&s) {
+	s := signedMessage{pub: pub, domain: d, lineage: lineage, id: id, sig: sig}
+	if !v.cache.isKnownValid(&s) {
 		v.items, v.index = append(v.items, s), append(v.index, v.added)
 	}
 	v.added++
 }
 
-// Grow makes room for so many more signatures.
+// Grow reserves capacity for that many more signatures.
 func (v *Verifier) Grow(n int) { v.items = slices.Grow(v.items, max(n, 0)) }
 
 // Len returns the number of queued signatures.
@@ -174,19 +174,19 @@ func (v *Verifier) VerifyAll(ctx context.Context, workers int) error {
 	var bad atomic.Int64  // the lowest bad index so far
 	bad.Store(int64(len(v.items)))
 	work := func() {
-		var group together
+		var group batchVerifier
 		for ctx.Err() == nil {
 			start := int(next.Add(1)-1) * size
 			if start >= len(v.items) {
 				return
 			}
 			members := order[start:min(start+size, len(order))]
-			if group.good(v.cache, v.items, members) {
+			if group.verify(v.cache, v.items, members) {
 				continue
 			}
 			for _, i := range members {
 				if int64(i) < bad.Load() && !v.cache.verify(&v.items[i]) {
-					lower(&bad, int64(i))
+					storeMin(&bad, int64(i))
 				}
 			}
 		}
@@ -239,8 +239,8 @@ func (v *Verifier) byAuthor() []int32 {
 	return order
 }
 
-// lower sets a to n if n is less.
-func lower(a *atomic.Int64, n int64) {
+// storeMin sets a to n if n is less.
+func storeMin(a *atomic.Int64, n int64) {
 	for old := a.Load(); n < old; old = a.Load() {
 		if a.CompareAndSwap(old, n) {
 			return

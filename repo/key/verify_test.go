@@ -20,13 +20,13 @@ import (
 // verdict is a signature together with what every way of verifying must say of it.
 type verdict struct {
 	name string
-	item signed
+	item signedMessage
 	good bool
 }
 
 // torsionSignature signs with a key that has a component of small order, and gives R one
 // as well. Cofactored verification accepts this; the standard library does not.
-func torsionSignature(t testing.TB) signed {
+func torsionSignature(t testing.TB) signedMessage {
 	t.Helper()
 	torsion := smallOrder(t)[10] // of order 8
 	var T, A, R curve.EdwardsPoint
@@ -57,7 +57,7 @@ func torsionSignature(t testing.TB) signed {
 	var s scalar.Scalar
 	s.Mul(k, a)
 	s.Add(&s, r)
-	it := signed{pub: Public(encA), domain: DomainTag, lineage: testLineage, id: testID}
+	it := signedMessage{pub: Public(encA), domain: DomainTag, lineage: testLineage, id: testID}
 	copy(it.sig[:32], encR[:])
 	must.Do(t, s.ToBytes(it.sig[32:]))
 	if stdlib.Verify(it.pub[:], message, it.sig[:]) {
@@ -68,23 +68,23 @@ func torsionSignature(t testing.TB) signed {
 
 func verdicts(t testing.TB) []verdict {
 	t.Helper()
-	sign := func(n byte) signed {
+	sign := func(n byte) signedMessage {
 		priv := testKey(n)
-		return signed{priv.Public(), DomainBatch, testLineage, testID, priv.Sign(DomainBatch, testLineage, testID)}
+		return signedMessage{priv.Public(), DomainBatch, testLineage, testID, priv.Sign(DomainBatch, testLineage, testID)}
 	}
 	list := []verdict{{"plain", sign(1), true}, {"torsion in key and R", torsionSignature(t), true}}
-	add := func(name string, change func(*signed)) {
+	add := func(name string, change func(*signedMessage)) {
 		it := sign(2)
 		change(&it)
 		list = append(list, verdict{name, it, false})
 	}
-	add("other domain", func(s *signed) { s.domain = DomainBlock })
-	add("flipped R", func(s *signed) { s.sig[3] ^= 4 })
-	add("flipped S", func(s *signed) { s.sig[35] ^= 4 })
-	add("other key", func(s *signed) { s.pub = testKey(9).Public() })
-	add("key off the curve", func(s *signed) { s.pub = Public{2} })
-	add("R off the curve", func(s *signed) { clear(s.sig[:32]); s.sig[0] = 2 })
-	add("S not reduced", func(s *signed) {
+	add("other domain", func(s *signedMessage) { s.domain = DomainBlock })
+	add("flipped R", func(s *signedMessage) { s.sig[3] ^= 4 })
+	add("flipped S", func(s *signedMessage) { s.sig[35] ^= 4 })
+	add("other key", func(s *signedMessage) { s.pub = testKey(9).Public() })
+	add("key off the curve", func(s *signedMessage) { s.pub = Public{2} })
+	add("R off the curve", func(s *signedMessage) { clear(s.sig[:32]); s.sig[0] = 2 })
+	add("S not reduced", func(s *signedMessage) {
 		// S + L is the same scalar: accepting it would make signatures malleable.
 		order := [32]byte{0xed, 0xd3, 0xf5, 0x5c, 0x1a, 0x63, 0x12, 0x58, 0xd6, 0x9c, 0xf7, 0xa2, 0xde, 0xf9, 0xde, 0x14, 31: 0x10}
 		carry := 0
@@ -95,7 +95,7 @@ func verdicts(t testing.TB) []verdict {
 	})
 	for i, p := range smallOrder(t) {
 		// R = identity and S = 0 satisfy the equation for each of these keys.
-		add(fmt.Sprintf("small order key %d", i), func(s *signed) { s.pub, s.sig = p, Signature{0: 1} })
+		add(fmt.Sprintf("small order key %d", i), func(s *signedMessage) { s.pub, s.sig = p, Signature{0: 1} })
 	}
 	return list
 }
@@ -177,7 +177,7 @@ func TestVerifyAllNamesTheFirstBad(t *testing.T) {
 	must.Do(t, v.VerifyAll(t.Context(), 3))
 	for range 4 {
 		first := n
-		saved := make(map[int]signed)
+		saved := make(map[int]signedMessage)
 		for range 1 + rng.IntN(3) {
 			i := rng.IntN(n)
 			if _, done := saved[i]; done {

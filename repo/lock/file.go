@@ -33,25 +33,25 @@ const holderMaxBytes = 200
 
 // Acquire implements Lock.
 func (l *File) Acquire(ctx context.Context, wait func(holder string)) (func(), error) {
-	told := false
-	tell := func(holder string) {
-		if wait != nil && !told {
-			told = true
+	notified := false
+	notify := func(holder string) {
+		if wait != nil && !notified {
+			notified = true
 			wait(holder)
 		}
 	}
-	releaseLocal, err := l.local.Acquire(ctx, tell)
+	releaseLocal, err := l.local.Acquire(ctx, notify)
 	if err != nil {
 		return nil, err
 	}
-	f, err := l.acquireFile(ctx, tell)
+	f, err := l.acquireFile(ctx, notify)
 	if err != nil {
 		releaseLocal()
 		return nil, err
 	}
 	l.write(f)
 	return sync.OnceFunc(func() {
-		giveBack(f)
+		unlockAndClose(f)
 		releaseLocal()
 	}), nil
 }
@@ -73,7 +73,7 @@ func (l *File) Try() (release func(), holder string, err error) {
 		return nil, holder, ErrBusy
 	}
 	l.write(f)
-	return sync.OnceFunc(func() { giveBack(f) }), "", nil
+	return sync.OnceFunc(func() { unlockAndClose(f) }), "", nil
 }
 
 // open opens the lock file. Only those who may write in its folder get access, since anyone who can open it
@@ -98,16 +98,16 @@ func (l *File) open() (*os.File, error) {
 	return f, nil
 }
 
-// giveBack gives a lock back. Closing the file is not enough: a process that this one is just starting
-// has it open as well, until the other program runs.
-func giveBack(f *os.File) {
+// unlockAndClose releases a lock. Closing the file is not enough, because a child process that is just
+// starting has it open too, until it calls exec.
+func unlockAndClose(f *os.File) {
 	_ = f.Truncate(0)
 	_ = unlock(f)
 	_ = f.Close()
 }
 
 // acquireFile returns the lock file, open and locked.
-func (l *File) acquireFile(ctx context.Context, tell func(holder string)) (*os.File, error) {
+func (l *File) acquireFile(ctx context.Context, notify func(holder string)) (*os.File, error) {
 	f, err := l.open()
 	if err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func (l *File) acquireFile(ctx context.Context, tell func(holder string)) (*os.F
 	if ok {
 		return f, nil
 	}
-	tell(readHolder(f))
+	notify(readHolder(f))
 
 	// The kernel's own queue wakes the next in line at once, but cannot be left: when
 	// ctx ends, the goroutine stays behind and gives back what it gets too late.
@@ -138,7 +138,7 @@ func (l *File) acquireFile(ctx context.Context, tell func(holder string)) (*os.F
 			<-got //nolint:errcheck // whether it was taken or not, the file goes
 			f.Close()
 		}()
-		return nil, busy(ctx.Err())
+		return nil, busyError(ctx.Err())
 	}
 }
 

@@ -1,13 +1,11 @@
-// Package lock makes the commands that change one repository wait for each other.
+// Package lock serializes the commands that change a repository.
 //
-// The lock is advisory: it blocks only those who ask for it, so readers never
-// wait. A lock on a file is held by the operating system on behalf of a process and ends
-// with it, however the process ends; nothing has to be cleaned up after a crash, and no
-// lock is ever broken by guessing that its holder is gone. The file itself stays and
-// says who holds the lock, for people only: nothing depends on what it says.
+// The lock is advisory, so readers never wait. The operating system releases a file lock when its process
+// ends, so a crash needs no cleanup, and a lock is never broken on the guess that its holder is gone. The
+// lock file describes the holder, for messages only.
 //
-// The package does not work on network filesystems that ignore flock, and does not count nested locking:
-// acquiring a lock twice deadlocks.
+// The lock does not work on network filesystems that ignore flock. It is not reentrant: acquiring it twice
+// deadlocks.
 package lock
 
 import (
@@ -32,7 +30,7 @@ type Lock interface {
 	Acquire(ctx context.Context, wait func(holder string)) (release func(), err error)
 }
 
-// unknownHolder is what wait is told when the holder has not said who it is.
+// unknownHolder is passed to wait if the holder has not described itself.
 const unknownHolder = "another command"
 
 // Memory is a Lock within one process, for repositories in memory.
@@ -52,11 +50,11 @@ func NewMemory(command string) *Memory {
 // Acquire implements Lock.
 func (m *Memory) Acquire(ctx context.Context, wait func(holder string)) (func(), error) {
 	if err := ctx.Err(); err != nil {
-		return nil, busy(err)
+		return nil, busyError(err)
 	}
 	select {
 	case m.token <- struct{}{}:
-		return m.held(), nil
+		return m.releaseFunc(), nil
 	default:
 	}
 	if wait != nil {
@@ -67,13 +65,13 @@ func (m *Memory) Acquire(ctx context.Context, wait func(holder string)) (func(),
 	}
 	select {
 	case m.token <- struct{}{}:
-		return m.held(), nil
+		return m.releaseFunc(), nil
 	case <-ctx.Done():
-		return nil, busy(ctx.Err())
+		return nil, busyError(ctx.Err())
 	}
 }
 
-func (m *Memory) held() func() {
+func (m *Memory) releaseFunc() func() {
 	m.setHolder(m.command)
 	return sync.OnceFunc(func() {
 		m.setHolder("")
@@ -94,4 +92,4 @@ func holderOr(s string) string {
 	return s
 }
 
-func busy(err error) error { return fmt.Errorf("repository: %w: %w", ErrBusy, err) }
+func busyError(err error) error { return fmt.Errorf("repository: %w: %w", ErrBusy, err) }

@@ -63,7 +63,7 @@ func (e Entry) Start() uint64 {
 }
 
 // Combine returns the net effect of entries, which are given newest first. The result has the number, time
-// and verb of the newest entry. There must be at least one.
+// and Verb of the newest entry. There must be at least one.
 func Combine(entries []Entry) Entry {
 	out := entries[0]
 	if len(entries) == 1 {

@@ -1,28 +1,22 @@
-// Package oplog is the operation log of a repository: what each command changed, in
-// order, so that it can be shown, named and undone.
+// Package oplog implements the operation log of a repository: the changes of each command, in order, so that
+// they can be shown and undone.
 //
-// The log is one file to which lines are appended. A line is durable when Append returns.
-// Appending and reading the newest entries cost the same however long the log is.
-//
-// The package keeps what it is given and interprets none of it: what a ref or a pool is,
-// and how a change is undone, its callers know. It never rewrites an entry and never
-// drops one, and it does not lock: writers of several processes hold the repository's
-// lock, readers need none.
+// The log is an append-only file of lines. An entry is durable when Append returns. Appending, and reading
+// the newest entries, take the same time however long the log is. The package does not interpret changes or
+// undo them. It does not lock: writers hold the repository's lock, and readers need none.
 //
 // # File
 //
-// Each line is eight hex digits, a space, a JSON object and a line feed. The digits are
-// the CRC-32C of the object's bytes. The object is an Entry as encoding/json writes it,
-// HTML characters not escaped, with First, Command and Daemon stored at the end of "args"
-// (see command.go). Entries are numbered from 1 without gaps. There is exactly
-// one encoding of an entry. That is version 1. An entry of a later version has the member
-// "version" before all others, with its number: it is no damage, and ends reading.
+// Each line is eight hex digits, a space, a JSON object and a line feed. The digits are the CRC-32C of the
+// object. The object is an Entry as encoding/json writes it without HTML escaping, with First, Command and
+// Daemon stored at the end of "args" (see command.go). Entries are numbered from 1 without gaps, and each has
+// exactly one encoding. This is version 1. An entry of a later version begins with the member "version"; it
+// ends reading, but is not damage.
 //
-// A line that is not whole, at the very end, is an append that was interrupted before it
-// was acknowledged: readers pass over it and the next Append removes it. Anything else
-// that is not a sound line is damage, reported with file and offset; a last line in which
-// one bit has changed is, too. A note beside the log names the newest entry, so that what
-// was acknowledged and is lost at the end is not taken for such an append.
+// An incomplete last line is an append that was interrupted before it was acknowledged: readers skip it, and
+// the next Append removes it. Any other invalid line, including a last line with one flipped bit, is damage,
+// and is reported with its file and offset. A note beside the log names the newest entry, so that the loss of
+// an acknowledged entry is not mistaken for an interrupted append.
 package oplog
 
 import (

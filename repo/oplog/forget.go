@@ -8,12 +8,12 @@ import (
 	"aergo/repo/durable"
 )
 
-// forgotten replaces an argument that held an erased word.
-const forgotten = "(erased)"
+// erasedArg replaces an argument that held an erased word.
+const erasedArg = "(erased)"
 
-// leastPart is the least length at which a word is looked for inside arguments: shorter ones occur in too
+// minSubstring is the least length at which a word is looked for inside arguments: shorter ones occur in too
 // many.
-const leastPart = 4
+const minSubstring = 4
 
 // Forget takes arguments with certain words out of the log, such as a password that was typed. Nothing else
 // changes. The caller holds the repository's lock.
@@ -26,7 +26,7 @@ func (l *Log) Forget(ctx context.Context, words []string) error {
 		}
 		for i, arg := range e.Args {
 			if slices.ContainsFunc(words, func(word string) bool { return holdsWord(arg, word) }) {
-				e.Args[i], changed = forgotten, true
+				e.Args[i], changed = erasedArg, true
 			}
 		}
 		entries = append(entries, e)
@@ -51,5 +51,5 @@ func holdsWord(arg, word string) bool {
 	if word == "" {
 		return false
 	}
-	return arg == word || strings.HasSuffix(arg, "="+word) || len(word) >= leastPart && strings.Contains(arg, word)
+	return arg == word || strings.HasSuffix(arg, "="+word) || len(word) >= minSubstring && strings.Contains(arg, word)
 }

@@ -117,7 +117,7 @@ func (l *Log) each(ctx context.Context, fn func(Entry) bool) error {
 	f, err := l.fs.Open(l.path)
 	switch {
 	case errors.Is(err, os.ErrNotExist) && newest > 0:
-		return l.lacks(0, newest)
+		return l.truncatedError(0, newest)
 	case errors.Is(err, os.ErrNotExist):
 		return nil
 	case err != nil:
@@ -129,9 +129,9 @@ func (l *Log) each(ctx context.Context, fn func(Entry) bool) error {
 	if err != nil || end == 0 || !fn(newer) {
 		return err
 	}
-	lines := backwards{f: f, at: end}
+	lines := reverseReader{f: f, at: end}
 	if _, _, err = lines.next(); err != nil { // newer's own
-		return l.damaged(0, err)
+		return l.damageError(0, err)
 	}
 
 	for newer.N > 1 {
@@ -147,7 +147,7 @@ func (l *Log) each(ctx context.Context, fn func(Entry) bool) error {
 			err = fmt.Errorf("operation %d stands before %d", e.N, newer.N)
 		}
 		if err != nil {
-			return l.damaged(offset, err)
+			return l.damageError(offset, err)
 		}
 		if !fn(e) {
 			return nil
@@ -155,7 +155,7 @@ func (l *Log) each(ctx context.Context, fn func(Entry) bool) error {
 		newer = e
 	}
 	if lines.more() {
-		return l.damaged(0, errors.New("text before operation 1"))
+		return l.damageError(0, errors.New("text before operation 1"))
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func (l *Log) each(ctx context.Context, fn func(Entry) bool) error {
 func (l *Log) tail(f billy.File, newest uint64) (last Entry, end, size int64, err error) {
 	last, end, size, err = l.lastSound(f)
 	if err == nil && last.N < newest {
-		return Entry{}, 0, 0, l.lacks(end, newest)
+		return Entry{}, 0, 0, l.truncatedError(end, newest)
 	}
 	return last, end, size, err
 }
@@ -177,7 +177,7 @@ func (l *Log) lastSound(f billy.File) (last Entry, end, size int64, err error) {
 	if err != nil {
 		return Entry{}, 0, 0, fmt.Errorf("operation log %s: %w", l.path, err)
 	}
-	lines := backwards{f: f, at: size}
+	lines := reverseReader{f: f, at: size}
 	for range 2 { // only the very last line may be torn
 		if !lines.more() {
 			return Entry{}, 0, size, nil
@@ -185,35 +185,34 @@ func (l *Log) lastSound(f billy.File) (last Entry, end, size int64, err error) {
 		end = lines.position()
 		line, offset, lineErr := lines.next()
 		if lineErr != nil {
-			return Entry{}, 0, 0, l.damaged(offset, lineErr)
+			return Entry{}, 0, 0, l.damageError(offset, lineErr)
 		}
 		last, err = decode(line)
 		if err == nil {
 			return last, end, size, nil
 		}
-		err = l.damaged(offset, err)
-		if wholeBytes(line) > 0 || errors.Is(err, object.ErrLater) || mendLine(line) != nil {
+		err = l.damageError(offset, err)
+		if wholeBytes(line) > 0 || errors.Is(err, object.ErrLater) || repairLine(line) != nil {
 			break
 		}
 	}
 	return Entry{}, 0, 0, err
 }
 
-// lacks says that the log ends before an entry that it had.
-func (l *Log) lacks(end int64, newest uint64) error {
-	return l.damaged(end, fmt.Errorf("it ends before operation %d, which it had", newest))
+// truncatedError returns the error for a log that ends before an entry that it once had.
+func (l *Log) truncatedError(end int64, newest uint64) error {
+	return l.damageError(end, fmt.Errorf("it ends before operation %d, which it had", newest))
 }
 
-// damaged says where the file holds what this package does not read. What a later version wrote is
-// no damage.
-func (l *Log) damaged(offset int64, err error) error {
+// damageError returns the error for an unreadable line. A line of a later version is not reported as damage.
+func (l *Log) damageError(offset int64, err error) error {
 	if errors.Is(err, object.ErrLater) {
 		return fmt.Errorf("operation log %s at byte %d: %w", l.path, offset, err)
 	}
 	return fmt.Errorf("%w: %s at byte %d: %w", ErrDamaged, l.path, offset, err)
 }
 
-// open opens the file for appending, and says whether this made it.
+// open opens the file for appending, and reports whether this made it.
 func (l *Log) open() (f billy.File, isNew bool, err error) {
 	f, err = l.fs.OpenFile(l.path, os.O_RDWR, 0)
 	if errors.Is(err, os.ErrNotExist) {
@@ -237,8 +236,8 @@ func (l *Log) write(f billy.File, offset int64, line []byte, isNew bool) error {
 	return durable.Folder(l.fs, slashpath.Dir(l.path))
 }
 
-// backwards reads the lines of a file from the end.
-type backwards struct {
+// reverseReader reads the lines of a file from the end.
+type reverseReader struct {
 	f   io.ReaderAt
 	at  int64  // offset of what has been read but not returned
 	buf []byte // what has been read but not returned: it begins at at
@@ -247,13 +246,13 @@ type backwards struct {
 const backwardsChunkBytes = 16 << 10
 
 // position returns the offset at which the next line ends.
-func (b *backwards) position() int64 { return b.at + int64(len(b.buf)) }
+func (b *reverseReader) position() int64 { return b.at + int64(len(b.buf)) }
 
-func (b *backwards) more() bool { return b.position() > 0 }
+func (b *reverseReader) more() bool { return b.position() > 0 }
 
 // next returns a line, with its line feed if it has one, and its offset. The line is
 // valid until the next call. What is longer than LineMaxBytes is an error.
-func (b *backwards) next() (line []byte, offset int64, err error) {
+func (b *reverseReader) next() (line []byte, offset int64, err error) {
 	for chunk := int64(backwardsChunkBytes); ; chunk *= 2 {
 		// The last byte may be this line's own line feed: the one before it is sought.
 		if i := bytes.LastIndexByte(b.buf[:max(len(b.buf)-1, 0)], '\n'); i >= 0 || b.at == 0 {

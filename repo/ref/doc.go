@@ -1,17 +1,14 @@
-// Package ref keeps the few things in a repository that change: which block each branch,
-// each tag and each branch of a remote stands at, and what is checked out.
+// Package ref stores the mutable names of a repository: the block of each branch, tag and remote branch, and
+// which of them is checked out.
 //
-// A ref is a small text file that is replaced as a whole. Every change names the value
-// that it replaces and fails if the ref has another one by then (compare-and-set), so no
-// writer overwrites what it has not seen. A Store serialises the changes made through it;
-// changes from several processes are serialised by the repository's lock, which a writer
-// holds from before it reads until after it writes. Readers need no lock: they see the
-// value before a change or the one after it.
+// A ref is a small text file that is replaced atomically. Every change is a compare-and-set, so no writer
+// overwrites a value that it has not seen. A [Store] serializes its own changes. Processes are serialized by
+// the repository's lock, which a writer must hold from before it reads until after it writes. Readers need no
+// lock.
 //
-// The package refuses to follow what it cannot check: a file that is not exactly what the
-// Store would have written is reported as damaged, by name, and never served. It does not
-// change several refs at once, keeps no history (the operation log does), and does not
-// know whether the blocks that it names exist.
+// A file that is not exactly as a Store would write it is reported as damaged. The package cannot change
+// several refs atomically, keeps no history (see package oplog), and does not check that the named blocks
+// exist.
 //
 // # Files
 //
@@ -20,14 +17,13 @@
 //	tags/NAME               a tag
 //	remotes/REMOTE/NAME     a branch as it was last seen on a remote
 //
-// A slash in a name is a "~" in that of its file, which no name has: so a branch a is not in the way of a/b.
+// In a file name, each slash of NAME becomes "~", which names cannot contain. So the branches a and a/b can
+// coexist.
 //
-// Each begins with the line "aergo-ref 1" and a line "kind K", K one of head, branch,
-// tag, remote. Then come "KEY VALUE" lines, one for each field of the record, in the
-// order of the Go struct, keys in lower case. Hashes are 64 lower-case hex digits,
-// numbers decimal without leading zeros, and "-" stands for no hash or no name. The last
-// line is "crc" and eight hex digits, CRC-32C over all bytes before it. Every line ends in a
-// line feed. There is exactly one encoding of a record.
-//
-// Files that begin with a dot are leftovers of interrupted changes; Clean removes them.
+// A file begins with the lines "aergo-ref 1" and "kind K", where K is head, branch, tag or remote. One "KEY
+// VALUE" line follows for each field of the record, in the order of the Go struct, with keys in lower case.
+// Hashes are 64 lower-case hex digits, numbers are decimal without leading zeros, and "-" stands for no hash
+// or no name. The last line is "crc" and eight hex digits: the CRC-32C of all bytes before it. Every line
+// ends in a line feed, and a record has exactly one encoding. Files that begin with a dot are left over from
+// interrupted changes; Clean removes them.
 package ref

@@ -42,14 +42,14 @@ func (s *Store) readDir(folder string) ([]os.FileInfo, error) {
 
 // replace gives path a new content, durably: readers see the old file or the new one.
 func (s *Store) replace(path string, data []byte) error {
-	if err := s.show(path, data); err != nil {
+	if err := s.replaceUnsynced(path, data); err != nil {
 		return err
 	}
 	return durable.Folder(s.fs, folderOf(path))
 }
 
-// show is replace without the sync of the folder, so a crash may leave the old file.
-func (s *Store) show(path string, data []byte) error {
+// replaceUnsynced is like replace but does not sync the folder, so a crash may leave the old file.
+func (s *Store) replaceUnsynced(path string, data []byte) error {
 	folder := folderOf(path)
 	if err := s.makeFolder(folder); err != nil {
 		return err

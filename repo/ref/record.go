@@ -281,14 +281,14 @@ func decode[R record](text []byte, parse func(*reader) R) (R, error) {
 	return rec, nil
 }
 
-// isWhole says whether a file ends with the checksum of the text before it, as those of every
+// isWhole reports whether a file ends with the checksum of the text before it, as those of every
 // version do.
 func isWhole(text []byte) bool {
 	at := bytes.LastIndex(text, []byte("crc "))
 	return at >= 0 && string(text[at:]) == fmt.Sprintf("crc %08x\n", checksum(text[:at]))
 }
 
-// isFlipped says whether a file that claims another version is damaged: one bit turns "1" into "3", "5" or
+// isFlipped reports whether a file that claims another version is damaged: one bit turns "1" into "3", "5" or
 // "9".
 func isFlipped(text []byte, claimed uint64) bool {
 	return claimed < 10 && bits.OnesCount64(claimed^version) == 1 && isWhole(bytes.Replace(text, fmt.Appendf(nil, "aergo-ref %d", claimed), []byte(fileHeader), 1))

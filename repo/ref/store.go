@@ -74,8 +74,8 @@ func (s *Store) Changes() uint64 {
 	return s.changes
 }
 
-// note notes that a ref is about to be edited. The caller holds the lock of changes.
-func (s *Store) note(path string) {
+// markEdited records that a ref is about to be edited. The caller holds the lock of changes.
+func (s *Store) markEdited(path string) {
 	folder, name, _ := strings.Cut(path, "/")
 	if s.edited != nil && (folder == branchesFolder || folder == tagsFolder) {
 		if name, err := OfFile(name); err == nil {
@@ -176,7 +176,7 @@ func (s *Store) SetRemoteBranch(ctx context.Context, old, new RemoteBranch) erro
 // ShowRemoteBranch is SetRemoteBranch for a caller that will set the ref again after a crash, which may bring
 // back the old record. It syncs once instead of twice.
 func (s *Store) ShowRemoteBranch(ctx context.Context, old, new RemoteBranch) error {
-	return setBy(ctx, s, s.show, old, new, parseRemote)
+	return setBy(ctx, s, s.replaceUnsynced, old, new, parseRemote)
 }
 
 // DeleteRemoteBranch removes a branch of a remote that must be exactly old.
@@ -340,7 +340,7 @@ func setBy[R record](ctx context.Context, s *Store, write func(path string, data
 	if err := expect(ctx, s, old, new, parse); err != nil {
 		return err
 	}
-	s.note(new.path())
+	s.markEdited(new.path())
 	if err := write(new.path(), encode(new)); err != nil {
 		return fmt.Errorf("write %s: %w", new.label(), err)
 	}
@@ -357,7 +357,7 @@ func remove[R record](ctx context.Context, s *Store, old R, parse func(*reader) 
 	if err := expect(ctx, s, old, old, parse); err != nil {
 		return err
 	}
-	s.note(old.path())
+	s.markEdited(old.path())
 	if err := s.unlink(old.path()); err != nil {
 		return fmt.Errorf("delete %s: %w", old.label(), err)
 	}

@@ -25,7 +25,7 @@ func (e *TwinError) Taken() error {
 	return fmt.Errorf("%s: %w: as %s, and this file system does not tell the two names apart", e.Wanted, ErrExists, e.There)
 }
 
-// isTwin says whether a file that can be opened is listed under another name.
+// isTwin reports whether a file that can be opened is listed under another name.
 func (s *Store) isTwin(ctx context.Context, file string) bool {
 	names, err := s.entries(ctx, folderOf(file))
 	return err == nil && !slices.Contains(names, path.Base(file))

@@ -14,9 +14,9 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// growth is what a writer adds to one pack. Until it is published, the pack itself does
-// not know of it. The writer's mu guards it.
-type growth struct {
+// packAppend is the data that a writer has added to one pack. Readers of the pack do not see it until it is
+// published. The writer's mu guards it.
+type packAppend struct {
 	pack   *pack
 	fresh  bool            // the writer made the pack
 	shared bool            // its files are another store's, too
@@ -28,7 +28,7 @@ type growth struct {
 }
 
 // objects calls fn for each new object.
-func (g *growth) objects(fn func(h object.Hash, e packfile.Entry)) {
+func (g *packAppend) objects(fn func(h object.Hash, e packfile.Entry)) {
 	for _, f := range g.frames {
 		for i := range f.entries {
 			fn(f.entries[i].Hash, f.entry(i))
@@ -37,7 +37,7 @@ func (g *growth) objects(fn func(h object.Hash, e packfile.Entry)) {
 }
 
 // complete makes the table of the whole pack.
-func (g *growth) complete() {
+func (g *packAppend) complete() {
 	count := 0
 	for _, f := range g.frames {
 		count += len(f.entries)
@@ -58,7 +58,7 @@ func (g *growth) complete() {
 }
 
 // remove removes the files of a pack that the writer has made or linked.
-func (g *growth) remove(dir *Folder) error {
+func (g *packAppend) remove(dir *packDir) error {
 	err := g.pack.close()
 	if g.shared {
 		err = errors.Join(err, dir.Remove(indexName(g.pack.number)))
@@ -67,19 +67,19 @@ func (g *growth) remove(dir *Folder) error {
 }
 
 // findStored returns where an object is that has been appended.
-func (w *diskWriter) findStored(h object.Hash) (place, bool) {
+func (w *diskWriter) findStored(h object.Hash) (location, bool) {
 	if p, ok := w.pending[h]; ok {
 		f := w.frames[p.frame]
 		if g := f.grown; g != nil {
-			return place{g.pack, g.slots[f.number], f.entry(int(p.pos))}, true
+			return location{g.pack, g.slots[f.number], f.entry(int(p.pos))}, true
 		}
-		return place{}, false
+		return location{}, false
 	}
 	return w.findComplete(h)
 }
 
 // findComplete returns where an object is in a pack that does not grow any more.
-func (w *diskWriter) findComplete(h object.Hash) (place, bool) {
+func (w *diskWriter) findComplete(h object.Hash) (location, bool) {
 	for _, g := range w.grown {
 		if g.shared {
 			if at, ok := g.pack.find(h); ok {
@@ -90,10 +90,10 @@ func (w *diskWriter) findComplete(h object.Hash) (place, bool) {
 			continue
 		}
 		if e, ok := g.table.Find(h); ok {
-			return place{g.pack, g.slots[e.Frame], e}, true
+			return location{g.pack, g.slots[e.Frame], e}, true
 		}
 	}
-	return place{}, false
+	return location{}, false
 }
 
 // appender writes to the end of the pack that grows. The writer's outMu guards it.
@@ -118,7 +118,7 @@ func (o *appender) syncAhead(written int) error {
 	if o.unasked += written; o.unasked < syncAheadBytes {
 		return nil
 	}
-	if err := o.synced(); err != nil {
+	if err := o.awaitSync(); err != nil {
 		return err
 	}
 	file, done := o.file, make(chan error, 1)
@@ -127,9 +127,8 @@ func (o *appender) syncAhead(written int) error {
 	return nil
 }
 
-// synced waits for the sync under way, and returns its error. A later sync would not fail again for what was
-// lost then.
-func (o *appender) synced() error {
+// awaitSync waits for the background sync and returns its error, which a later sync would not report again.
+func (o *appender) awaitSync() error {
 	o.unasked = 0
 	if o.ahead == nil {
 		return nil
@@ -157,7 +156,7 @@ func (w *diskWriter) append(f *pendingFrame, how byte, stored []byte) error {
 	size := len(o.buf) - before
 	o.group.Frames++
 	o.group.Sums = crc32.Update(o.group.Sums, packfile.Castagnoli(), o.buf[len(o.buf)-packfile.ChecksumBytes:])
-	w.appended(f, &slot{offset: o.offset, bytes: size})
+	w.recordFrame(f, &slot{offset: o.offset, bytes: size})
 	o.offset += int64(size)
 	if len(o.buf) >= w.d.opt.bufferBytes {
 		return w.writeOut()
@@ -165,9 +164,9 @@ func (w *diskWriter) append(f *pendingFrame, how byte, stored []byte) error {
 	return nil
 }
 
-// appended notes where in the pack that grows the objects of f are, and gives its memory
-// to frames to come.
-func (w *diskWriter) appended(f *pendingFrame, s *slot) {
+// recordFrame records the locations of the objects of f in the growing pack, and recycles the frame's
+// buffers.
+func (w *diskWriter) recordFrame(f *pendingFrame, s *slot) {
 	w.mu.Lock()
 	g := w.grown[len(w.grown)-1]
 	f.grown, f.number = g, uint32(len(g.slots))
@@ -189,7 +188,7 @@ func (w *diskWriter) openPack() error {
 	}
 	w.d.mu.RUnlock()
 	w.mu.Lock()
-	g := w.continued(last)
+	g := w.startAppend(last)
 	w.mu.Unlock()
 
 	file, err := w.d.dir.OpenWrite(g.pack.name, g.start)
@@ -215,12 +214,12 @@ func (w *diskWriter) openPack() error {
 	return nil
 }
 
-// continued notes what the writer appends to next. It takes the store's last pack only at
+// startAppend records which pack the writer appends to next. It continues the store's last pack only at
 // first, and only if that is not sealed.
-func (w *diskWriter) continued(last *pack) *growth {
+func (w *diskWriter) startAppend(last *pack) *packAppend {
 	if last != nil && !last.sealed && !w.compacting && len(w.grown) == 0 {
 		slots := append([]*slot(nil), last.slots.made...)
-		w.grown = append(w.grown, &growth{pack: last, start: last.end, slots: slots})
+		w.grown = append(w.grown, &packAppend{pack: last, start: last.end, slots: slots})
 		return w.grown[0]
 	}
 	number := w.after + 1
@@ -232,7 +231,7 @@ func (w *diskWriter) continued(last *pack) *growth {
 	}
 	p := &pack{number: number, name: packName(number), version: w.d.opt.packVersion(), index: &packfile.Scanned{}}
 	_, _ = rand.Read(p.salt[:]) // never fails
-	w.grown = append(w.grown, &growth{pack: p, fresh: true})
+	w.grown = append(w.grown, &packAppend{pack: p, fresh: true})
 	return w.grown[len(w.grown)-1]
 }
 
@@ -284,7 +283,7 @@ func (w *diskWriter) endGroup() error {
 	if err := w.writeOut(); err != nil {
 		return err
 	}
-	if err := errors.Join(o.synced(), durable.File(o.file)); err != nil {
+	if err := errors.Join(o.awaitSync(), durable.File(o.file)); err != nil {
 		return fmt.Errorf("sync %s: %w", g.pack.name, err)
 	}
 	err := o.file.Close()
@@ -326,7 +325,7 @@ func (w *diskWriter) finish() error {
 	used := w.out.buf
 	w.out.buf = nil
 	w.d.buffers.Put(&used) // a store that commits small blocks needs it again soon
-	if slices.ContainsFunc(grown, func(g *growth) bool { return g.fresh }) {
+	if slices.ContainsFunc(grown, func(g *packAppend) bool { return g.fresh }) {
 		if err := w.d.dir.SyncNames(); err != nil {
 			return fmt.Errorf("sync folder of packs: %w", err)
 		}
@@ -376,7 +375,7 @@ func (w *diskWriter) publish() {
 func (w *diskWriter) undo() error {
 	var errs []error
 	if w.out.file != nil {
-		_ = w.out.synced() // what it has written goes
+		_ = w.out.awaitSync() // what it has written goes
 		errs = append(errs, w.out.file.Close())
 		w.out.file = nil
 	}

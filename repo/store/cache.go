@@ -8,8 +8,8 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// slot is the place of one frame of a pack, and of its decompressed form while that is
-// cached. Reading a cached frame takes no lock.
+// slot holds the extent of one frame of a pack, and the decompressed frame while it is cached. Reading a
+// cached frame takes no lock.
 type slot struct {
 	offset int64
 	bytes  int

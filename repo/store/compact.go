@@ -11,22 +11,20 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// Compact removes the objects that keep rejects, and frees their space. It copies the remaining objects of
-// packs that hold garbage, were compressed in a hurry, are unsealed or are small into fresh sealed packs, and
-// removes the old ones once the copies are durable. A crash at any point loses nothing: the store is as
-// before, or holds some objects twice until the next Compact. Where there is nothing to gain it does nothing,
-// so it is idempotent.
+// Compact removes the objects for which keep returns false, and frees their space. It rewrites the packs that
+// hold garbage, used fast compression, are unsealed or are small into new sealed packs, and removes the old
+// packs once the new ones are durable. A crash loses nothing: at worst some objects are stored twice until
+// the next Compact. It does nothing if there is nothing to gain.
 //
-// The caller holds the repository's lock. Every copied object is verified; the first
-// damage ends Compact with a *CorruptError, and nothing is removed. keep must give the
-// same answer for a hash each time.
+// The caller must hold the repository's lock, and keep must be deterministic. Every copied object is
+// verified; on the first damage Compact returns a *CorruptError and removes nothing.
 func (d *Disk) Compact(ctx context.Context, keep func(object.Hash) bool) error {
 	return d.compact(ctx, keep, false)
 }
 
-// Join is Compact that keeps every object, and decompresses almost nothing: it copies frames as they are,
-// once their checksums match. Only frames that are small, were compressed in a hurry or hold a duplicate are
-// verified and packed again.
+// Join is like Compact keeping every object, but copies frames without decompressing them once their
+// checksums match. It verifies and repacks only frames that are small, used fast compression or hold a
+// duplicate.
 func (d *Disk) Join(ctx context.Context) error {
 	return d.compact(ctx, func(object.Hash) bool { return true }, true)
 }
@@ -39,7 +37,7 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 	if _, err := d.checkIndexes(); err != nil {
 		return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
 	}
-	keep = d.keeping(keep)
+	keep = d.withReplacements(keep)
 	packs := d.allPacks()
 	kept, rewritten := d.planCompaction(packs, keep)
 	// Other processes look at the last pack to see whether something has changed: else they would take what
@@ -75,7 +73,7 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool) (kept, rewritten []*pack) {
 	small := 0
 	for _, p := range packs {
-		if !p.sealed || !allLive(p, kept, keep) || d.wasHurried(p) {
+		if !p.sealed || !allLive(p, kept, keep) || d.wasCompressedFast(p) {
 			rewritten = append(rewritten, p)
 			continue
 		}
@@ -164,8 +162,8 @@ func (w *diskWriter) copyFrame(p *pack, s *slot, live int) (copied bool, err err
 		return false, p.corrupt(s.offset, err.Error())
 	}
 
-	hurried := head.Codec == packfile.CodecS2 && !w.d.opt.Quick
-	if len(entries) != live || hurried || head.PlainBytes < w.d.opt.FrameBytes/4 {
+	fast := head.Codec == packfile.CodecS2 && !w.d.opt.Quick
+	if len(entries) != live || fast || head.PlainBytes < w.d.opt.FrameBytes/4 {
 		return false, nil
 	}
 

@@ -19,7 +19,7 @@ import (
 // Disk is a Store in pack files. Several processes may read while one writes: a reader
 // takes what was committed when it first looked, and looks again when it misses an object.
 type Disk struct {
-	dir   Folder
+	dir   packDir
 	opt   Options
 	codec codec
 	cache cache
@@ -48,7 +48,7 @@ func Open(fs billy.Filesystem, opt Options) (*Disk, error) {
 		return nil, errors.New("open store: no filesystem")
 	}
 	opt = opt.withDefaults()
-	d := &Disk{dir: Folder{FS: fs}, opt: opt, codec: newCodec(opt), cache: cache{maxBytes: opt.CacheBytes}}
+	d := &Disk{dir: packDir{FS: fs}, opt: opt, codec: newCodec(opt), cache: cache{maxBytes: opt.CacheBytes}}
 	d.raw.New = func() any { return new([]byte) }
 	return d, nil
 }
@@ -78,9 +78,9 @@ func (d *Disk) load() error {
 	return fmt.Errorf("open store: %w", err)
 }
 
-// keptGenerations is how many times packs may be dropped before those that went first are
-// closed. A reader that is later still fails to read, and looks again.
-const keptGenerations = 4
+// retiredGenerations is the number of times that packs can be dropped before the oldest dropped packs are
+// closed. A reader that still uses one then fails, and retries its lookup.
+const retiredGenerations = 4
 
 // retire keeps packs that have been dropped for those who still read them, for a while. The
 // caller holds the lock.
@@ -89,7 +89,7 @@ func (d *Disk) retire(packs []*pack) {
 		return
 	}
 	d.retired = append(d.retired, packs)
-	for len(d.retired) > keptGenerations {
+	for len(d.retired) > retiredGenerations {
 		for _, p := range d.retired[0] {
 			_ = p.close() // nothing was written by it
 		}
@@ -130,7 +130,7 @@ func (d *Disk) listPacks() ([]*pack, error) {
 	return packs, nil
 }
 
-// refresh takes in what other processes have committed.
+// refresh picks up the commits of other processes.
 func (d *Disk) refresh() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -160,7 +160,7 @@ func (d *Disk) catchUp() error {
 	if err != nil {
 		return d.load()
 	}
-	same, err := d.sameLast(last, file)
+	same, err := d.refreshLast(last, file)
 	if err = errors.Join(err, file.Close()); err != nil {
 		return err
 	}
@@ -170,9 +170,8 @@ func (d *Disk) catchUp() error {
 	return d.load()
 }
 
-// sameLast takes in what was appended to the last pack. It says false where everything
-// has to be loaded anew.
-func (d *Disk) sameLast(last *pack, file billy.File) (bool, error) {
+// refreshLast reads the new frames of the last pack. It returns false if all packs must be reloaded.
+func (d *Disk) refreshLast(last *pack, file billy.File) (bool, error) {
 	size, err := d.dir.Size(file)
 	if err != nil {
 		return false, err
@@ -190,7 +189,7 @@ func (d *Disk) sameLast(last *pack, file billy.File) (bool, error) {
 	case last.sealed || last.damage != nil:
 		return size == last.size, nil
 	}
-	if same, err := last.sameEnd(&d.dir, file); !same || size == last.size {
+	if same, err := last.endUnchanged(&d.dir, file); !same || size == last.size {
 		return same, err
 	}
 	return last.scanTail(&d.dir, file, size)
@@ -221,25 +220,25 @@ func (d *Disk) reload() {
 }
 
 // lookup finds h, or fails with ErrNotFound, or with the damage that may hide it.
-func (d *Disk) lookup(ctx context.Context, h object.Hash) (place, error) {
+func (d *Disk) lookup(ctx context.Context, h object.Hash) (location, error) {
 	if err := ctx.Err(); err != nil {
-		return place{}, err
+		return location{}, err
 	}
 	at, ok, err := d.find(h)
 	if ok || err != nil {
 		return at, err
 	}
 	if d.opt.Elsewhere != nil && d.opt.Elsewhere(h) {
-		return place{}, notFound(h)
+		return location{}, notFound(h)
 	}
 	if err := d.refresh(); err != nil {
-		return place{}, err
+		return location{}, err
 	}
 	if at, ok, err = d.find(h); ok || err != nil {
 		return at, err
 	}
 	if read, err := d.checkIndexes(); err != nil {
-		return place{}, err
+		return location{}, err
 	} else if read {
 		if at, ok, err = d.find(h); ok || err != nil {
 			return at, err
@@ -249,9 +248,9 @@ func (d *Disk) lookup(ctx context.Context, h object.Hash) (place, error) {
 		return at, nil
 	}
 	if damage := d.damage(); damage != nil {
-		return place{}, fmt.Errorf("%s: %w", h, damage)
+		return location{}, fmt.Errorf("%s: %w", h, damage)
 	}
-	return place{}, notFound(h)
+	return location{}, notFound(h)
 }
 
 // damage returns the damage of a pack's structure, if there is any: the index of such a
@@ -267,11 +266,11 @@ func (d *Disk) damage() error {
 	return nil
 }
 
-func (d *Disk) find(h object.Hash) (place, bool, error) {
+func (d *Disk) find(h object.Hash) (location, bool, error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	if d.closed {
-		return place{}, false, fmt.Errorf("store: %w", ErrClosed)
+		return location{}, false, fmt.Errorf("store: %w", ErrClosed)
 	}
 	at, ok := d.findLocked(h)
 	return at, ok, nil
@@ -280,7 +279,7 @@ func (d *Disk) find(h object.Hash) (place, bool, error) {
 // findLocked looks first where the last object was found, then in the two newest packs and in the first one:
 // what all commands need lies there, the newest blocks and the Directory. Then it goes from the newest pack
 // back.
-func (d *Disk) findLocked(h object.Hash) (place, bool) {
+func (d *Disk) findLocked(h object.Hash) (location, bool) {
 	hint := d.hint.Load()
 	if hint != nil {
 		if at, ok := hint.find(h); ok {
@@ -305,11 +304,11 @@ func (d *Disk) findLocked(h object.Hash) (place, bool) {
 			return at, true
 		}
 	}
-	return place{}, false
+	return location{}, false
 }
 
 // frame returns the frame that holds at, and has checked that h is where it should be.
-func (d *Disk) frame(at place, h object.Hash) (*packfile.Frame, error) {
+func (d *Disk) frame(at location, h object.Hash) (*packfile.Frame, error) {
 	f := at.slot.cached()
 	if f == nil {
 		var err error
@@ -318,14 +317,14 @@ func (d *Disk) frame(at place, h object.Hash) (*packfile.Frame, error) {
 		}
 		f = d.cache.add(at.slot, f)
 	}
-	if err := at.checkPlace(f, h); err != nil {
+	if err := at.checkHash(f, h); err != nil {
 		return nil, err
 	}
 	return f, nil
 }
 
-// checkPlace fails if a frame does not have an object where it should be.
-func (at place) checkPlace(f *packfile.Frame, h object.Hash) error {
+// checkHash returns an error unless the frame has the expected hash at this location.
+func (at location) checkHash(f *packfile.Frame, h object.Hash) error {
 	if int(at.Pos) >= len(f.Objects) || f.Objects[at.Pos].Hash != h {
 		damage := at.pack.corrupt(at.slot.offset, "frame does not hold what its index says")
 		damage.Object = h
@@ -335,8 +334,8 @@ func (at place) checkPlace(f *packfile.Frame, h object.Hash) error {
 }
 
 // check fails if a frame does not have an object where it should be, or other bytes.
-func (at place) check(f *packfile.Frame, h object.Hash) error {
-	if err := at.checkPlace(f, h); err != nil {
+func (at location) check(f *packfile.Frame, h object.Hash) error {
+	if err := at.checkHash(f, h); err != nil {
 		return err
 	}
 	if actual, ok := f.Verify(int(at.Pos)); !ok {
@@ -357,8 +356,8 @@ func (d *Disk) readFrame(p *pack, s *slot) (*packfile.Frame, error) {
 	return f, err
 }
 
-// verified is frame, and has checked the bytes of the object.
-func (d *Disk) verified(at place, h object.Hash) (*packfile.Frame, error) {
+// verifiedFrame is like frame, but also verifies the object's bytes.
+func (d *Disk) verifiedFrame(at location, h object.Hash) (*packfile.Frame, error) {
 	f, err := d.frame(at, h)
 	if err != nil {
 		return nil, err
@@ -371,7 +370,7 @@ func (d *Disk) verified(at place, h object.Hash) (*packfile.Frame, error) {
 
 // fetch finds h and reads it with the given function. If that fails it looks again, and
 // tries a second time if the object now lies elsewhere.
-func (d *Disk) fetch(ctx context.Context, h object.Hash, read func(place, object.Hash) (*packfile.Frame, error)) (*packfile.Frame, int, error) {
+func (d *Disk) fetch(ctx context.Context, h object.Hash, read func(location, object.Hash) (*packfile.Frame, error)) (*packfile.Frame, int, error) {
 	at, err := d.lookup(ctx, h)
 	if err != nil {
 		return nil, 0, err

@@ -1,14 +1,11 @@
-// Package store keeps objects: immutable bytes named by their hash, each with a kind and
-// perhaps a seal, a short string such as a signature that lies beside the object and is
-// not covered by its hash.
+// Package store is a content-addressed object store. An object is an immutable byte string named by its hash.
+// It has a kind and may have a seal: a short string, such as a signature, that its hash does not cover.
 //
-// Disk keeps them in append-only pack files, compressed in frames, through a go-billy
-// filesystem; FORMAT.md specifies the files. Memory keeps them in a map. Both are a
-// Store: readers at any time, one Writer at a time, and a commit that is durable.
+// [Disk] stores objects in append-only pack files of compressed frames, on a go-billy filesystem; FORMAT.md
+// specifies the files. [Memory] stores them in a map. Both implement [Store], which allows any number of
+// readers and one [Writer] at a time.
 //
-// The store refuses to serve what it has not verified, and to repair in silence: the
-// tail that a crash tore off an unfinished commit is cut, any other damage is a
-// *CorruptError that names the file and the offset. It knows nothing of what objects say
-// or how they refer to each other, and takes no lock against other writing processes:
-// the repository does both.
+// Every object is verified before it is returned. The torn tail of an interrupted commit is cut off silently;
+// any other damage is a *CorruptError with the file and offset. The store does not interpret objects or
+// follow their references, and relies on the repository's lock to exclude other writing processes.
 package store

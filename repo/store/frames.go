@@ -194,7 +194,7 @@ func (w *diskWriter) PutFrame(b []byte) (objects, sizeBytes int, err error) {
 		w.jobs <- full
 		return len(f.Objects), head.PlainBytes, nil
 	}
-	for i := range f.Objects { // some are here already: the others go where there is room
+	for i := range f.Objects { // some are here already: pack the others anew
 		o := &f.Objects[i]
 		if err := w.PutSealed(o.Kind, o.Hash, f.Data(i), f.Seal(i)); err != nil {
 			return 0, 0, err
@@ -227,13 +227,13 @@ func (w *diskWriter) addWhole(out *pendingFrame) (*pendingFrame, error) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if err := w.usable(); err != nil {
+	if err := w.checkUsable(); err != nil {
 		return nil, err
 	}
 
 	entries := out.entries
 	for _, e := range entries {
-		if has, err := w.holds(e.Hash); has || err != nil || w.d.inPlaceOf(e.Hash) != e.Hash {
+		if has, err := w.holds(e.Hash); has || err != nil || w.d.replacementOf(e.Hash) != e.Hash {
 			return nil, err
 		}
 	}
@@ -241,7 +241,7 @@ func (w *diskWriter) addWhole(out *pendingFrame) (*pendingFrame, error) {
 	out.id = uint32(len(w.frames))
 	before := len(w.pending)
 	for i := range entries {
-		w.pending[entries[i].Hash] = pendingPlace{out.id, uint32(i)}
+		w.pending[entries[i].Hash] = pendingLocation{out.id, uint32(i)}
 	}
 	if len(w.pending) != before+len(entries) { // an object twice in one frame
 		for i := range entries {

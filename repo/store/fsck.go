@@ -31,16 +31,16 @@ func (d *Disk) Fsck(ctx context.Context, fn func(problem *CorruptError) error) (
 	c := &checker{d: d, ctx: ctx, report: fn}
 	done := map[uint32]bool{}
 	for {
-		whole, err := c.packs(done)
+		whole, err := c.checkPacks(done)
 		if whole || err != nil {
 			return c.Stats, err
 		}
 	}
 }
 
-// packs checks the packs that are listed now and are not done yet. It says false where another process has
-// removed one meanwhile: what was in it lies in a new one.
-func (c *checker) packs(done map[uint32]bool) (whole bool, err error) {
+// checkPacks checks the packs that are listed now and are not done yet. It returns false where another
+// process has removed one meanwhile: what was in it lies in a new one.
+func (c *checker) checkPacks(done map[uint32]bool) (whole bool, err error) {
 	sizes, err := c.d.dir.List()
 	if err != nil {
 		return false, fmt.Errorf("fsck: %w", err)
@@ -53,7 +53,7 @@ func (c *checker) packs(done map[uint32]bool) (whole bool, err error) {
 		p := &pack{number: n, name: packName(n), size: sizes[packName(n)]}
 		_, hasIndex := sizes[indexName(n)]
 		p.sealed = hasIndex || i < len(numbers)-1
-		err := errors.Join(c.pack(p, hasIndex), p.close())
+		err := errors.Join(c.checkPack(p, hasIndex), p.close())
 		if errors.Is(err, os.ErrNotExist) && !c.d.dir.Exists(p.name) {
 			return false, nil
 		}
@@ -72,14 +72,14 @@ type checker struct {
 	Stats
 }
 
-func (c *checker) problem(e *CorruptError) error {
+func (c *checker) reportProblem(e *CorruptError) error {
 	c.Problems++
 	return c.report(e)
 }
 
-// pack checks one pack: first its structure, then its frames, then its index. One that is written meanwhile
-// describes more than was read.
-func (c *checker) pack(p *pack, hasIndex bool) error {
+// checkPack checks one pack: first its structure, then its frames, then its index. One that is written
+// meanwhile describes more than was read.
+func (c *checker) checkPack(p *pack, hasIndex bool) error {
 	file, err := c.d.dir.Open(p.name)
 	if err != nil {
 		return err
@@ -92,33 +92,33 @@ func (c *checker) pack(p *pack, hasIndex bool) error {
 	c.Packs++
 	c.PackBytes += p.size
 	if !p.sealed && len(s.damage) == 0 {
-		if err := c.tail(p, s); err != nil {
+		if err := c.checkTail(p, s); err != nil {
 			return err
 		}
 	}
 	for _, e := range append(s.damage, s.sums...) {
-		if err := c.problem(e); err != nil {
+		if err := c.reportProblem(e); err != nil {
 			return err
 		}
 	}
 	seen := make(map[int64]bool, len(s.frames))
 	for _, f := range s.frames {
 		seen[f.offset] = true
-		if err := c.frame(p, &slot{offset: f.offset, bytes: f.bytes}); err != nil {
+		if err := c.checkFrame(p, &slot{offset: f.offset, bytes: f.bytes}); err != nil {
 			return err
 		}
 	}
 	if !hasIndex {
 		return nil
 	}
-	t, err := c.index(p, s)
+	t, err := c.checkIndex(p, s)
 	if t == nil || err != nil {
 		return err
 	}
 	// Frames that the damaged structure of the pack hides from a scan.
 	for i := range t.Frames() {
 		if x := t.Extent(i); !seen[int64(x.Offset)] {
-			if err := c.frame(p, &slot{offset: int64(x.Offset), bytes: int(x.Bytes)}); err != nil {
+			if err := c.checkFrame(p, &slot{offset: int64(x.Offset), bytes: int(x.Bytes)}); err != nil {
 				return err
 			}
 		}
@@ -126,8 +126,8 @@ func (c *checker) pack(p *pack, hasIndex bool) error {
 	return nil
 }
 
-// holdsBefore says whether an object lies elsewhere than behind an offset of a pack, where this process may
-// have seen it before that was damaged.
+// holdsBefore reports whether an object lies elsewhere than behind an offset of a pack, where this process
+// may have seen it before that was damaged.
 func (d *Disk) holdsBefore(h object.Hash, number uint32, offset int64) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -139,13 +139,13 @@ func (d *Disk) holdsBefore(h object.Hash, number uint32, offset int64) bool {
 	return false
 }
 
-// tail tells a damaged commit at the end of the last pack from the leftovers of an interrupted one, and reads
-// what is left of it.
-func (c *checker) tail(p *pack, s *scanner) error {
+// checkTail distinguishes a damaged commit at the end of the last pack from an interrupted one, and reads its
+// remains.
+func (c *checker) checkTail(p *pack, s *scanner) error {
 	if err := c.d.refresh(); err != nil {
 		return err
 	}
-	damage, err := c.d.lostWith(c.ctx, s.tail(), func(h object.Hash) bool { return c.d.holdsBefore(h, p.number, s.end) })
+	damage, err := c.d.checkTailUnreferenced(c.ctx, s.tail(), func(h object.Hash) bool { return c.d.holdsBefore(h, p.number, s.end) })
 	if err != nil {
 		return err
 	}
@@ -155,21 +155,21 @@ func (c *checker) tail(p *pack, s *scanner) error {
 	}
 	s.damage = append(s.damage, damage)
 	for _, f := range s.behind {
-		if err := c.frame(p, &slot{offset: f.offset, bytes: f.bytes}); err != nil {
+		if err := c.checkFrame(p, &slot{offset: f.offset, bytes: f.bytes}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *checker) frame(p *pack, s *slot) error {
+func (c *checker) checkFrame(p *pack, s *slot) error {
 	if err := c.ctx.Err(); err != nil {
 		return err
 	}
 	f, err := c.d.readFrame(p, s)
 	var damage *CorruptError
 	if errors.As(err, &damage) {
-		return c.problem(damage)
+		return c.reportProblem(damage)
 	}
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func (c *checker) frame(p *pack, s *slot) error {
 	for i := range f.Objects {
 		c.Objects++
 		if actual, ok := f.Verify(i); !ok {
-			if err := c.problem(p.badObject(s.offset, f.Objects[i].Hash, actual)); err != nil {
+			if err := c.reportProblem(p.badObject(s.offset, f.Objects[i].Hash, actual)); err != nil {
 				return err
 			}
 		}
@@ -187,9 +187,9 @@ func (c *checker) frame(p *pack, s *slot) error {
 	return nil
 }
 
-// index checks the index file of p against a scan of the pack, and returns it if it can
+// checkIndex checks the index file of p against a scan of the pack, and returns it if it can
 // be read. A missing one is no damage.
-func (c *checker) index(p *pack, s *scanner) (*packfile.Table, error) {
+func (c *checker) checkIndex(p *pack, s *scanner) (*packfile.Table, error) {
 	name := indexName(p.number)
 	raw, err := c.d.dir.ReadAll(name, maxIndexBytes)
 	if errors.Is(err, os.ErrNotExist) {
@@ -202,15 +202,15 @@ func (c *checker) index(p *pack, s *scanner) (*packfile.Table, error) {
 	c.IndexBytes += int64(len(raw))
 	t, err := packfile.DecodeTable(raw)
 	if err != nil {
-		return nil, c.problem(&CorruptError{File: name, Reason: err.Error()})
+		return nil, c.reportProblem(&CorruptError{File: name, Reason: err.Error()})
 	}
 	if len(s.damage) > 0 {
 		return t, nil
 	}
 	p.index, p.salt = &packfile.Scanned{}, s.salt
-	p.take(s)
+	p.applyScan(s)
 	if built := packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), p.index.(*packfile.Scanned).Whole().All()); !bytes.Equal(built.Raw, raw) {
-		return t, c.problem(&CorruptError{File: name, Reason: "index does not describe its pack"})
+		return t, c.reportProblem(&CorruptError{File: name, Reason: "index does not describe its pack"})
 	}
 	return t, nil
 }

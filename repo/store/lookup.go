@@ -12,8 +12,8 @@ func kindIn(k object.Kind, kinds []object.Kind) bool {
 	return len(kinds) == 0 || slices.Contains(kinds, k)
 }
 
-// found turns the error of a lookup into the answer of Has.
-func found(err error) (bool, error) {
+// hasResult converts the error of a lookup into the results of Has.
+func hasResult(err error) (bool, error) {
 	if errors.Is(err, ErrNotFound) {
 		return false, nil
 	}

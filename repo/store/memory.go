@@ -64,7 +64,7 @@ func (m *Memory) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 // Has implements Reader.
 func (m *Memory) Has(ctx context.Context, h object.Hash) (bool, error) {
 	_, err := m.find(ctx, h)
-	return found(err)
+	return hasResult(err)
 }
 
 // Stat implements Store.
@@ -223,7 +223,7 @@ func (w *memoryWriter) Seal(ctx context.Context, h object.Hash) ([]byte, error) 
 
 func (w *memoryWriter) Has(ctx context.Context, h object.Hash) (bool, error) {
 	_, err := w.find(ctx, h)
-	return found(err)
+	return hasResult(err)
 }
 
 // Replaces implements Writer: nothing is ever replaced here.

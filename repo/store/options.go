@@ -22,8 +22,8 @@ type Options struct {
 	// Quick compresses at a gigabyte a second, but only half as well. It is for writing so much that better
 	// compression would not pay. Compact of a store that is opened without it compresses again.
 	Quick bool
-	// Columns compresses large records column by column, into two thirds of the room. Releases before the
-	// packs of version 2 cannot read them.
+	// Columns compresses large records column by column, which saves a third. It needs packs of version 2,
+	// which older releases cannot read.
 	Columns bool
 	// CacheBytes bounds the memory of decompressed frames: 32 MiB if it is 0.
 	CacheBytes int64

@@ -73,7 +73,7 @@ func packNumbers(sizes map[string]int64) []uint32 {
 }
 
 // open returns the file of the pack, for reading.
-func (p *pack) open(dir *Folder) (billy.File, error) {
+func (p *pack) open(dir *packDir) (billy.File, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.file == nil {
@@ -109,7 +109,7 @@ func (p *pack) close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var err error
-	if s, ok := p.index.(*sparse); ok {
+	if s, ok := p.index.(*sparseIndex); ok {
 		err = s.close()
 	}
 	if p.file == nil {
@@ -140,7 +140,7 @@ const maxIndexBytes = 1 << 30
 
 // load finds out what is in the pack: from its index file if it has a good one, by a scan
 // if not. size is that of the file; last says that no later pack exists.
-func (p *pack) load(dir *Folder, size int64, hasIndex, last bool) error {
+func (p *pack) load(dir *packDir, size int64, hasIndex, last bool) error {
 	p.size, p.sealed = size, hasIndex || !last
 	if hasIndex {
 		s, err := openSparse(dir, p.number)
@@ -166,7 +166,7 @@ func (p *pack) load(dir *Folder, size int64, hasIndex, last bool) error {
 }
 
 // scan reads the pack from its start.
-func (p *pack) scan(dir *Folder) error {
+func (p *pack) scan(dir *packDir) error {
 	file, err := dir.Open(p.name)
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func (p *pack) scan(dir *Folder) error {
 	p.file, p.checked = file, true
 	p.mu.Unlock()
 	p.index, p.slots = &packfile.Scanned{}, slots{}
-	p.take(s)
+	p.applyScan(s)
 	p.salt, p.version = s.salt, s.version
 	if p.sealed && p.damage == nil {
 		p.seal()
@@ -187,9 +187,9 @@ func (p *pack) scan(dir *Folder) error {
 	return nil
 }
 
-// sameEnd says whether the last commit record of an unsealed pack is still the one it was:
-// if so, all before it is too.
-func (p *pack) sameEnd(dir *Folder, file billy.File) (bool, error) {
+// endUnchanged reports whether the last commit record of an unsealed pack is unchanged, which implies that
+// everything before it is too.
+func (p *pack) endUnchanged(dir *packDir, file billy.File) (bool, error) {
 	if p.end <= packfile.PackHeaderBytes {
 		return p.end == packfile.PackHeaderBytes, nil
 	}
@@ -201,9 +201,9 @@ func (p *pack) sameEnd(dir *Folder, file billy.File) (bool, error) {
 	return last == p.last, err
 }
 
-// scanTail takes in what was appended to an unsealed pack whose end is the same. It says
-// false if only a full scan can tell what is there.
-func (p *pack) scanTail(dir *Folder, file billy.File, size int64) (bool, error) {
+// scanTail reads the frames appended to an unsealed pack after its known end. It returns false if a full scan
+// is needed.
+func (p *pack) scanTail(dir *packDir, file billy.File, size int64) (bool, error) {
 	s := newScan(dir, file, p, size, false)
 	s.salt = p.salt
 	if err := s.runFrom(p.end); err != nil || len(s.damage) > 0 {
@@ -213,12 +213,12 @@ func (p *pack) scanTail(dir *Folder, file billy.File, size int64) (bool, error) 
 		s.last = p.last
 	}
 	p.size = size
-	p.take(s)
+	p.applyScan(s)
 	return true, nil
 }
 
-// take adds what a scan found.
-func (p *pack) take(s *scanner) {
+// applyScan adds the result of a scan to the pack.
+func (p *pack) applyScan(s *scanner) {
 	p.end, p.last, p.tail = s.end, s.last, s.tail()
 	if len(s.damage) > 0 {
 		p.damage = s.damage[0]
@@ -262,7 +262,7 @@ func (p *pack) each(fn func(object.Hash, packfile.Entry) bool) {
 }
 
 // writeIndex writes the index file of a sealed pack that wants one.
-func (p *pack) writeIndex(dir *Folder) error {
+func (p *pack) writeIndex(dir *packDir) error {
 	t, ok := p.index.(*packfile.Table)
 	if !p.wantsIndex || !ok {
 		return nil
@@ -274,18 +274,18 @@ func (p *pack) writeIndex(dir *Folder) error {
 	return nil
 }
 
-// place is where an object lies.
-type place struct {
+// location is the position of an object in a pack.
+type location struct {
 	pack *pack
 	slot *slot
 	packfile.Entry
 }
 
-func (p *pack) find(h object.Hash) (place, bool) {
+func (p *pack) find(h object.Hash) (location, bool) {
 	e, ok := p.index.Find(h)
 	if !ok {
-		return place{}, false
+		return location{}, false
 	}
 	s := p.slots.at(int(e.Frame))
-	return place{p, s, e}, s != nil
+	return location{p, s, e}, s != nil
 }

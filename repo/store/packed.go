@@ -62,14 +62,14 @@ func (d *Disk) Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeByte
 
 // Stored implements StoredReader.
 func (d *Disk) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
-	h = d.inPlaceOf(h)
+	h = d.replacementOf(h)
 	at, err := d.lookup(ctx, h)
 	if err != nil || at.Pos != 0 || at.SealBytes != 0 || int(at.Size) < d.opt.FrameBytes {
 		return nil, 0
 	}
 	err = d.readStored(at.pack, at.slot, func(b []byte) error {
 		f, err := packfile.DecodeFrameHeader(b)
-		if err != nil || !d.takes(f.Codec) || f.Count != 1 || len(b) != f.FrameBytes() || !packfile.FrameChecksumMatches(b) {
+		if err != nil || !d.acceptsCodec(f.Codec) || f.Count != 1 || len(b) != f.FrameBytes() || !packfile.FrameChecksumMatches(b) {
 			return err
 		}
 		entries, err := packfile.DecodeDirectory(f, b[:f.HeadBytes()])
@@ -84,8 +84,8 @@ func (d *Disk) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBy
 	return packed, int(at.Size)
 }
 
-// takes says whether a large object that is compressed so can go from store to store as it is.
-func (d *Disk) takes(how byte) bool {
+// acceptsCodec reports whether a large object with this compression can be copied between stores as it is.
+func (d *Disk) acceptsCodec(how byte) bool {
 	return how == packfile.CodecZstd || how == packfile.CodecColumns && d.opt.Columns
 }
 
@@ -126,14 +126,14 @@ func (w *diskWriter) PutPacked(kind object.Kind, h object.Hash, packed []byte, s
 	if err != nil {
 		return fmt.Errorf("%w: %s %s: %w", ErrRefused, kind, h.Short(), err)
 	}
-	h = w.d.inPlaceOf(h)
+	h = w.d.replacementOf(h)
 	if err := checkPut(kind, h, plain, nil, true); err != nil {
 		return err
 	}
 	if actual, err := object.KindOf(plain); err != nil || actual != kind {
 		return fmt.Errorf("%w: %s is a %s, not a %s", ErrRefused, h.Short(), actual, kind)
 	}
-	if sizeBytes < w.d.opt.FrameBytes || !w.d.takes(how) {
+	if sizeBytes < w.d.opt.FrameBytes || !w.d.acceptsCodec(how) {
 		return w.Put(kind, h, plain) // it shares a frame with others, or is compressed again
 	}
 	return w.put(packfile.DirEntry{Hash: h, Kind: kind, Size: uint32(sizeBytes)}, plain, nil, packed)

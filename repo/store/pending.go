@@ -7,11 +7,10 @@ import (
 	"aergo/repo/object"
 )
 
-// What a writer has put and not committed lies in one of three places: in a frame that is
-// not compressed yet, in the buffer of the appender, or in a pack behind its last commit
-// record. These methods read it from there.
-
 // Get implements Reader.
+//
+// An uncommitted object is in a frame that is not compressed yet, in the appender's buffer, or in a pack
+// after its last commit record. Get, Seal and Has look in all three.
 func (w *diskWriter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	data, _, err := w.read(ctx, h)
 	return data, err
@@ -29,19 +28,19 @@ func (w *diskWriter) Has(ctx context.Context, h object.Hash) (bool, error) {
 		return false, err
 	}
 	w.mu.Lock()
-	err := w.usable()
+	err := w.checkUsable()
 	has := false
 	if err == nil {
-		has, err = w.holds(w.d.inPlaceOf(h))
+		has, err = w.holds(w.d.replacementOf(h))
 	}
 	w.mu.Unlock()
 	return has, err
 }
 
 func (w *diskWriter) read(ctx context.Context, h object.Hash) (data, seal []byte, err error) {
-	h = w.d.inPlaceOf(h)
+	h = w.d.replacementOf(h)
 	w.mu.Lock()
-	if err := w.usable(); err != nil {
+	if err := w.checkUsable(); err != nil {
 		w.mu.Unlock()
 		return nil, nil, err
 	}
@@ -53,7 +52,7 @@ func (w *diskWriter) read(ctx context.Context, h object.Hash) (data, seal []byte
 	at, ok := w.findStored(h)
 	w.mu.Unlock()
 	if !ok {
-		f, i, err := w.d.fetch(ctx, h, w.d.verified)
+		f, i, err := w.d.fetch(ctx, h, w.d.verifiedFrame)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -64,7 +63,7 @@ func (w *diskWriter) read(ctx context.Context, h object.Hash) (data, seal []byte
 			return nil, nil, err
 		}
 	}
-	f, err := w.d.verified(at, h)
+	f, err := w.d.verifiedFrame(at, h)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -151,7 +151,7 @@ func TestOldPacksAreClosed(t *testing.T) {
 	writer, reader := mustOpen(t, fs, tiny()), mustOpen(t, fs, tiny())
 	all := sample{}
 	dropped := map[*pack]bool{}
-	for range 5 * keptGenerations {
+	for range 5 * retiredGenerations {
 		past := history{sample{}, sample{}, sample{}}
 		must.Do(t, past.write(writer, randomObjects(rng, 20), true))
 		maps.Copy(all, past.committed)
@@ -168,7 +168,7 @@ func TestOldPacksAreClosed(t *testing.T) {
 		all.checkReader(t, reader)
 	}
 	for _, d := range []*Disk{writer, reader} {
-		if len(d.retired) > keptGenerations {
+		if len(d.retired) > retiredGenerations {
 			t.Errorf("%d generations are kept", len(d.retired))
 		}
 		for _, p := range slices.Concat(append(d.retired, d.packs)...) {

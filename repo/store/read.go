@@ -12,7 +12,7 @@ import (
 
 // Get implements Reader.
 func (d *Disk) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	f, i, err := d.fetch(ctx, d.inPlaceOf(h), d.verified)
+	f, i, err := d.fetch(ctx, d.replacementOf(h), d.verifiedFrame)
 	if err != nil {
 		return nil, err
 	}
@@ -25,9 +25,9 @@ type Passage struct{ stored, plain []byte }
 // GetOnce is Get for a caller that reads much and nothing twice: large objects do not stay in the cache. The
 // bytes are good until the next call with the same memory.
 func (d *Disk) GetOnce(ctx context.Context, h object.Hash, memory *Passage) ([]byte, error) {
-	f, i, err := d.fetch(ctx, d.inPlaceOf(h), func(at place, h object.Hash) (*packfile.Frame, error) {
+	f, i, err := d.fetch(ctx, d.replacementOf(h), func(at location, h object.Hash) (*packfile.Frame, error) {
 		if at.slot.cached() != nil || int(at.Size) < d.opt.FrameBytes {
-			return d.verified(at, h)
+			return d.verifiedFrame(at, h)
 		}
 		if err := d.readStoredInto(at.pack, at.slot, &memory.stored); err != nil {
 			return nil, err
@@ -46,7 +46,7 @@ func (d *Disk) GetOnce(ctx context.Context, h object.Hash, memory *Passage) ([]b
 
 // Seal implements Reader.
 func (d *Disk) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
-	f, i, err := d.fetch(ctx, d.inPlaceOf(h), d.frame)
+	f, i, err := d.fetch(ctx, d.replacementOf(h), d.frame)
 	if err != nil {
 		return nil, err
 	}
@@ -55,25 +55,25 @@ func (d *Disk) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 
 // Has implements Reader.
 func (d *Disk) Has(ctx context.Context, h object.Hash) (bool, error) {
-	_, err := d.lookup(ctx, d.inPlaceOf(h))
-	return found(err)
+	_, err := d.lookup(ctx, d.replacementOf(h))
+	return hasResult(err)
 }
 
-// Holds returns a function for many lookups, which says whether an object is here now. It does not see what
-// others write later.
+// Holds returns a function for many lookups, which reports whether an object is here now. It does not see
+// what others write later.
 func (d *Disk) Holds() (func(object.Hash) bool, error) {
 	if err := d.refreshAll(); err != nil {
 		return nil, err
 	}
 	return func(h object.Hash) bool {
-		_, ok, err := d.find(d.inPlaceOf(h))
+		_, ok, err := d.find(d.replacementOf(h))
 		return ok && err == nil
 	}, d.damage()
 }
 
 // Stat implements Store.
 func (d *Disk) Stat(ctx context.Context, h object.Hash) (Info, error) {
-	h = d.inPlaceOf(h)
+	h = d.replacementOf(h)
 	at, err := d.lookup(ctx, h)
 	if err != nil {
 		return Info{}, err

@@ -97,7 +97,7 @@ func (d *Disk) beginRepair(damaged map[string]bool) (*diskWriter, error) {
 	if err := d.load(); err != nil {
 		return nil, err
 	}
-	w := &diskWriter{d: d, compacting: true, pending: map[object.Hash]pendingPlace{}}
+	w := &diskWriter{d: d, compacting: true, pending: map[object.Hash]pendingLocation{}}
 	for i, p := range d.packs {
 		if damaged[p.name] || i == len(d.packs)-1 {
 			w.replaced = append(w.replaced, p)
@@ -107,7 +107,7 @@ func (d *Disk) beginRepair(damaged map[string]bool) (*diskWriter, error) {
 	return w, nil
 }
 
-// salvage puts the objects of a pack that can be read, and says whether that is all of it.
+// salvage puts the objects of a pack that can be read, and reports whether that is all of it.
 func (w *diskWriter) salvage(ctx context.Context, p *pack, out *Repaired) (whole bool, err error) {
 	file, err := w.d.dir.Open(p.name)
 	if err != nil {
@@ -120,7 +120,7 @@ func (w *diskWriter) salvage(ctx context.Context, p *pack, out *Repaired) (whole
 		if err := ctx.Err(); err != nil {
 			return false, err
 		}
-		frame, mended, err := in.frame(at)
+		frame, repaired, err := in.frame(at)
 		if err != nil {
 			return false, err
 		}
@@ -133,7 +133,7 @@ func (w *diskWriter) salvage(ctx context.Context, p *pack, out *Repaired) (whole
 			at = next
 			continue
 		}
-		if mended {
+		if repaired {
 			out.Bits++
 		}
 		at += int64(len(frame))
@@ -146,7 +146,7 @@ func (w *diskWriter) salvage(ctx context.Context, p *pack, out *Repaired) (whole
 	return whole, nil
 }
 
-// putFrame puts the objects of a frame whose checksums are right, and says whether their hashes are, too.
+// putFrame puts the objects of a frame whose checksums are right, and reports whether their hashes are, too.
 func (w *diskWriter) putFrame(stored []byte, out *Repaired) (bool, error) {
 	f, err := w.d.codec.decodeFrame(stored)
 	if err != nil {
@@ -168,9 +168,9 @@ func (w *diskWriter) putFrame(stored []byte, out *Repaired) (bool, error) {
 	return good, nil
 }
 
-// frame returns the frame at an offset, nil if there is none that can be read. mended says that one of its
-// bits had changed.
-func (w *window) frame(at int64) (frame []byte, mended bool, err error) {
+// frame returns the frame at an offset, or nil if none can be read. The repaired result is set if a flipped
+// bit had to be corrected.
+func (w *window) frame(at int64) (frame []byte, repaired bool, err error) {
 	b, err := w.at(at, packfile.FrameHeaderBytes)
 	if err != nil {
 		return nil, false, err
@@ -189,7 +189,7 @@ func (w *window) frame(at int64) (frame []byte, mended bool, err error) {
 	if b, err = w.at(at, maxFrameBytes); err != nil {
 		return nil, false, err
 	}
-	frame = mendFrame(bytes.Clone(b))
+	frame = repairFrame(bytes.Clone(b))
 	return frame, frame != nil, nil
 }
 
@@ -216,15 +216,15 @@ func (w *window) nextFrame(at int64) (next int64, skipped bool, err error) {
 // maxFrameBytes is the size of the largest frame.
 const maxFrameBytes = packfile.FrameHeaderBytes + packfile.MaxFrameObjects*packfile.DirEntryBytes + packfile.MaxFramePlainBytes + packfile.ChecksumBytes
 
-// isFrame says whether a frame is whole, and all of its checksums match.
+// isFrame reports whether a frame is whole, and all of its checksums match.
 func isFrame(b []byte) bool {
 	_, _, err := checkFrame(b)
 	return err == nil
 }
 
-// mendFrame returns the frame with which b begins with one bit changed so that its checksums match, nil if
-// there is no such bit. It changes b.
-func mendFrame(b []byte) []byte {
+// repairFrame finds a bit flip that makes the checksums of the frame at the start of b match, and returns the
+// corrected frame, or nil. It modifies b.
+func repairFrame(b []byte) []byte {
 	if len(b) < packfile.FrameHeaderBytes {
 		return nil
 	}

@@ -6,8 +6,8 @@ import "aergo/repo/object"
 // whose hash differs. An object that is replaced cannot be put any more, and the next Compact removes it.
 func (d *Disk) SetReplaced(by map[object.Hash]object.Hash) { d.replaced.Store(&by) }
 
-// inPlaceOf returns the object that is stored in the place of another one, which is h itself for most.
-func (d *Disk) inPlaceOf(h object.Hash) object.Hash {
+// replacementOf returns the hash of the object that replaces h, or h itself.
+func (d *Disk) replacementOf(h object.Hash) object.Hash {
 	if all := d.replaced.Load(); all != nil {
 		if by, ok := (*all)[h]; ok {
 			return by
@@ -17,11 +17,10 @@ func (d *Disk) inPlaceOf(h object.Hash) object.Hash {
 }
 
 // Replaces implements Writer.
-func (w *diskWriter) Replaces(h object.Hash) bool { return w.d.inPlaceOf(h) != h }
+func (w *diskWriter) Replaces(h object.Hash) bool { return w.d.replacementOf(h) != h }
 
-// keeping returns a function that keeps what keep does, except objects that are replaced, and those in their
-// places.
-func (d *Disk) keeping(keep func(object.Hash) bool) func(object.Hash) bool {
+// withReplacements wraps a keep function so that it drops replaced objects and retains their replacements.
+func (d *Disk) withReplacements(keep func(object.Hash) bool) func(object.Hash) bool {
 	all := d.replaced.Load()
 	if all == nil || len(*all) == 0 {
 		return keep

@@ -33,8 +33,8 @@ type scannedFrame struct {
 	torn      bool // its checksum does not match; false in a sealed pack
 }
 
-// scanned is what a scan found.
-type scanned struct {
+// scanResult is the result of scanning a pack.
+type scanResult struct {
 	salt    packfile.Salt
 	version byte
 	frames  []scannedFrame
@@ -51,7 +51,7 @@ type scanned struct {
 
 // window reads a file forwards in pieces.
 type window struct {
-	dir   *Folder
+	dir   *packDir
 	file  billy.File
 	size  int64
 	start int64
@@ -116,7 +116,7 @@ type scanner struct {
 	window
 	name   string
 	sealed bool // a later pack or an index exists: all of it was once durable
-	scanned
+	scanResult
 
 	pos   int64
 	group group
@@ -131,7 +131,7 @@ type group struct {
 }
 
 // newScan begins a scan at the start of a pack.
-func newScan(dir *Folder, file billy.File, p *pack, size int64, sealed bool) *scanner {
+func newScan(dir *packDir, file billy.File, p *pack, size int64, sealed bool) *scanner {
 	return &scanner{window: window{dir: dir, file: file, size: size}, name: p.name, sealed: sealed}
 }
 
@@ -148,7 +148,7 @@ func (s *scanner) run(number uint32) error {
 	if err != nil {
 		// The header is durable before anything follows it.
 		if s.sealed || s.size > packfile.PackHeaderBytes {
-			s.blame(0, err.Error())
+			s.markCorrupt(0, err.Error())
 		} else {
 			s.breakOff(0, err.Error(), true)
 		}
@@ -164,7 +164,7 @@ func (s *scanner) runFrom(start int64) error {
 	lastGroup := s.group
 	for s.pos < s.size {
 		before := s.group
-		bad, err := s.record()
+		bad, err := s.readRecord()
 		if err != nil {
 			return err
 		}
@@ -184,7 +184,7 @@ func (s *scanner) runFrom(start int64) error {
 		}
 	}
 	if s.pos > s.group.start && s.sealed {
-		s.blame(s.pos, "pack ends without a commit record")
+		s.markCorrupt(s.pos, "pack ends without a commit record")
 		return nil
 	}
 	if s.pos > s.group.start {
@@ -193,9 +193,9 @@ func (s *scanner) runFrom(start int64) error {
 	return s.finish(lastGroup)
 }
 
-// record reads the frame or the commit record at pos. The first error is what is wrong
+// readRecord reads the frame or the commit record at pos. The first error is what is wrong
 // with it, the second one of reading.
-func (s *scanner) record() (bad, err error) {
+func (s *scanner) readRecord() (bad, err error) {
 	b, err := s.at(s.pos, packfile.CommitBytes)
 	if err != nil {
 		return nil, err
@@ -218,7 +218,7 @@ func (s *scanner) record() (bad, err error) {
 	if end > s.size {
 		return errors.New("file ends inside a frame"), nil
 	}
-	found := scannedFrame{offset: s.pos, bytes: f.FrameBytes(), directory: s.keep(directory)}
+	found := scannedFrame{offset: s.pos, bytes: f.FrameBytes(), directory: s.copyDirectory(directory)}
 	actual := uint32(0)
 	if !s.sealed { // its last group may be torn, and what is read once need not be read again
 		if actual, err = s.checksum(s.pos, end-packfile.ChecksumBytes); err != nil {
@@ -236,8 +236,8 @@ func (s *scanner) record() (bad, err error) {
 	return nil, nil
 }
 
-// keep copies a directory to memory that many share.
-func (s *scanner) keep(d packfile.Directory) packfile.Directory {
+// copyDirectory copies a frame's directory into a shared buffer.
+func (s *scanner) copyDirectory(d packfile.Directory) packfile.Directory {
 	if cap(s.kept)-len(s.kept) < len(d) {
 		s.kept = make([]byte, 0, max(min(2*cap(s.kept), windowBytes), 4<<10, len(d)))
 	}
@@ -266,7 +266,7 @@ func (s *scanner) commit(b []byte) error {
 	return nil
 }
 
-// badRecord decides what a bad record at pos is. It says whether to go on.
+// badRecord decides what a bad record at pos is. It reports whether to go on.
 func (s *scanner) badRecord(bad error) (bool, error) {
 	next, err := s.laterGroup(s.pos)
 	if err != nil {
@@ -275,13 +275,13 @@ func (s *scanner) badRecord(bad error) (bool, error) {
 	if next == 0 && !s.sealed {
 		return false, nil
 	}
-	s.blame(s.pos, bad.Error())
+	s.markCorrupt(s.pos, bad.Error())
 	s.pos = next
 	s.group = group{start: next, first: len(s.frames)}
 	return next != 0, nil
 }
 
-func (s *scanner) blame(offset int64, reason string) {
+func (s *scanner) markCorrupt(offset int64, reason string) {
 	s.damage = append(s.damage, &CorruptError{File: s.name, Offset: offset, Reason: reason})
 }
 

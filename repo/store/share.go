@@ -102,7 +102,7 @@ func (w *diskWriter) Link(s *Shared) error {
 		return errors.ErrUnsupported
 	}
 	for _, p := range s.packs {
-		g := &growth{pack: &pack{number: p.number, name: p.name}, fresh: true, shared: true, end: p.size}
+		g := &packAppend{pack: &pack{number: p.number, name: p.name}, fresh: true, shared: true, end: p.size}
 		w.linked, w.after = append(w.linked, g), p.number
 		if err := w.link(s, p, g.pack); err != nil {
 			return errors.Join(err, w.unlink())
@@ -124,7 +124,7 @@ func (w *diskWriter) link(s *Shared, from, to *pack) error {
 	if err == nil {
 		err = to.load(&w.d.dir, from.size, true, false)
 	}
-	if _, ok := to.index.(*sparse); err == nil && !ok { // it would want another index
+	if _, ok := to.index.(*sparseIndex); err == nil && !ok { // it would want another index
 		err = errors.ErrUnsupported
 	}
 	return err
@@ -153,8 +153,8 @@ func (w *diskWriter) PutShared(ctx context.Context) (objects, sizeBytes uint64, 
 	return objects, sizeBytes, nil
 }
 
-// checkedAtOnce is how many frames of a pack are read at once to compare their checksums.
-const checkedAtOnce = 16
+// framesPerCheck is how many frames of a pack are read at once to compare their checksums.
+const framesPerCheck = 16
 
 // check compares the checksums of all frames of a pack that has a good index, on all cores. It adds up the
 // objects and their size.
@@ -176,9 +176,9 @@ func (p *pack) check(ctx context.Context, d *Disk, objects, sizeBytes *uint64) e
 		return p.noFrame(n)
 	}
 
-	groups := (n + checkedAtOnce - 1) / checkedAtOnce
+	groups := (n + framesPerCheck - 1) / framesPerCheck
 	return parallel.For(ctx, runtime.GOMAXPROCS(0), groups, func(_, i int) error {
-		from, to := i*checkedAtOnce, min((i+1)*checkedAtOnce, n)
+		from, to := i*framesPerCheck, min((i+1)*framesPerCheck, n)
 		return p.checkFrames(d, extents[from*packfile.ExtentBytes:to*packfile.ExtentBytes], objects, sizeBytes)
 	})
 }

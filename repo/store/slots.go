@@ -6,8 +6,8 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// slots are the places of a pack's frames. Those of a pack with an index file are made when they are first
-// asked for: a command that reads little of a large repository does not pay for the rest.
+// slots holds the slots of a pack's frames. For a pack with an index file they are allocated on first use, so
+// that a command that reads little of a large repository pays only for that.
 type slots struct {
 	made  []*slot // of a pack without an index file, or one that was written by this store
 	index extents // of any other

@@ -18,13 +18,12 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// sparse is an index file of which no more is read than a process asks for, so that a command costs the same
-// however much a repository holds. A hit is reliable, since the frame confirms it. A miss is not, since the
-// checksum has not been compared: see Disk.checkIndexes, which every answer that an object is missing waits
-// for.
-type sparse struct {
+// sparseIndex reads an index file piecemeal, so that the cost of a command does not grow with the repository.
+// A hit is reliable, because the frame confirms it. A miss is not, because the file's checksum is unverified,
+// so Disk.checkIndexes runs before any object is reported missing.
+type sparseIndex struct {
 	*packfile.Table // its header, fan-out and first extents; the rest is missing
-	dir             *Folder
+	dir             *packDir
 	file            billy.File // nil once the index is whole, or its pack closed
 
 	reading sync.Mutex // guards memory
@@ -44,7 +43,7 @@ const (
 
 // openSparse reads the head of an index file of the pack with this number. It fails if that is not as it
 // should be.
-func openSparse(dir *Folder, number uint32) (_ *sparse, err error) {
+func openSparse(dir *packDir, number uint32) (_ *sparseIndex, err error) {
 	file, err := dir.Open(indexName(number))
 	if err != nil {
 		return nil, err
@@ -76,11 +75,11 @@ func openSparse(dir *Folder, number uint32) (_ *sparse, err error) {
 	if t.PackSize < packfile.PackHeaderBytes || t.PackSize > packfile.MaxPackBytes {
 		return nil, fmt.Errorf("index is of a pack of %d bytes", t.PackSize)
 	}
-	return &sparse{Table: t, dir: dir, file: file}, nil
+	return &sparseIndex{Table: t, dir: dir, file: file}, nil
 }
 
 // close closes the file. Nobody looks for an object meanwhile.
-func (s *sparse) close() error {
+func (s *sparseIndex) close() error {
 	if s.file == nil {
 		return nil
 	}
@@ -90,7 +89,7 @@ func (s *sparse) close() error {
 }
 
 // ExtentsOf implements extents.
-func (s *sparse) ExtentsOf(from, n int) []byte {
+func (s *sparseIndex) ExtentsOf(from, n int) []byte {
 	if t := s.whole.Load(); t != nil {
 		return t.ExtentsOf(from, n)
 	}
@@ -110,7 +109,7 @@ func (s *sparse) ExtentsOf(from, n int) []byte {
 }
 
 // all returns the whole index, nil if it cannot be read or is damaged.
-func (s *sparse) all() *packfile.Table {
+func (s *sparseIndex) all() *packfile.Table {
 	s.once.Do(func() {
 		raw, err := s.dir.ReadAll(indexName(s.Number), maxIndexBytes)
 		if err != nil {
@@ -123,7 +122,7 @@ func (s *sparse) all() *packfile.Table {
 	return s.whole.Load()
 }
 
-func (s *sparse) Find(h object.Hash) (packfile.Entry, bool) {
+func (s *sparseIndex) Find(h object.Hash) (packfile.Entry, bool) {
 	t := s.whole.Load()
 	if t == nil && s.reads.Add(1) > sparseReads {
 		t = s.all()
@@ -153,7 +152,7 @@ func (s *sparse) Find(h object.Hash) (packfile.Entry, bool) {
 
 // findIn looks for a hash between two positions. Of one that is not there the entry is zero, and side is
 // below 0 if it belongs before them, and above 0 if it belongs behind them.
-func (s *sparse) findIn(h object.Hash, low, high int) (e packfile.Entry, side int) {
+func (s *sparseIndex) findIn(h object.Hash, low, high int) (e packfile.Entry, side int) {
 	hashesAt := int64(packfile.IndexHeaderBytes + packfile.FanoutBytes + s.Frames()*packfile.ExtentBytes)
 	size := (high - low) * object.HashSize
 	s.memory = slices.Grow(s.memory[:0], size)[:size]
@@ -177,20 +176,20 @@ func (s *sparse) findIn(h object.Hash, low, high int) (e packfile.Entry, side in
 	return e, 1
 }
 
-func (s *sparse) Scan(low, high object.Hash, fn func(object.Hash, packfile.Entry) bool) {
+func (s *sparseIndex) Scan(low, high object.Hash, fn func(object.Hash, packfile.Entry) bool) {
 	if t := s.all(); t != nil {
 		t.Scan(low, high, fn)
 	}
 }
 
 // checkIndexes reads the index files whole of which only parts have been read, and compares their checksums.
-// Packs with a bad one are scanned. It says whether there were any to read.
+// Packs with a bad one are scanned. It reports whether there were any to read.
 func (d *Disk) checkIndexes() (bool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	read := false
 	for _, p := range d.packs {
-		s, ok := p.index.(*sparse)
+		s, ok := p.index.(*sparseIndex)
 		if !ok {
 			continue
 		}

@@ -58,7 +58,7 @@ func TestFewLookupsReadLittle(t *testing.T) {
 	}
 	parts := 0
 	for _, p := range d.packs {
-		if s, ok := p.index.(*sparse); ok && s.whole.Load() == nil {
+		if s, ok := p.index.(*sparseIndex); ok && s.whole.Load() == nil {
 			parts++
 		}
 	}
@@ -69,7 +69,7 @@ func TestFewLookupsReadLittle(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range d.packs {
-		if _, ok := p.index.(*sparse); ok {
+		if _, ok := p.index.(*sparseIndex); ok {
 			t.Errorf("%s: that an object is absent was said without the whole index", p.name)
 		}
 	}
@@ -90,8 +90,8 @@ func TestEachHashIsFoundInPartsOfAnIndex(t *testing.T) {
 	table := packfile.NewTable(1, packfile.Salt{}, 1<<20, []packfile.Extent{{Offset: 24, Bytes: 1 << 10}}, objects)
 	fs := faultfs.New()
 	writeFile(t, fs, indexName(1), table.Raw)
-	dir := Folder{FS: fs}
-	var s *sparse
+	dir := packDir{FS: fs}
+	var s *sparseIndex
 	for i, o := range objects {
 		if i%(sparseReads/2) == 0 { // before it is read whole
 			if s != nil {

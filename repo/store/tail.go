@@ -9,9 +9,8 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// Tail is what follows the last commit of the last pack: the remains of an interrupted commit, the work of a
-// writer at this moment, or a damaged commit. The packs alone cannot tell which; the code that names objects
-// can.
+// Tail is the data after the last commit of the last pack. It may be an interrupted commit, the work of a
+// running writer, or a damaged commit. Only the code that refers to objects can tell which.
 type Tail struct {
 	index  *packfile.Scanned
 	slots  []*slot
@@ -20,7 +19,7 @@ type Tail struct {
 	kept   func(object.Hash) bool
 }
 
-// Holds says whether an object lies in the tail and nowhere else.
+// Holds reports whether an object lies in the tail and nowhere else.
 func (t *Tail) Holds(h object.Hash) bool {
 	_, ok := t.index.Find(h)
 	return ok && !t.kept(h)
@@ -61,7 +60,7 @@ func (s *scanner) laterFrames() error {
 		}
 		s.pos = at + int64(i)
 		at = s.pos + 1
-		bad, err := s.record()
+		bad, err := s.readRecord()
 		if err != nil {
 			return err
 		}
@@ -73,26 +72,26 @@ func (s *scanner) laterFrames() error {
 }
 
 // findTail finds an object behind the last commit. Its bytes are checked as those of all others are.
-func (d *Disk) findTail(h object.Hash) (place, bool) {
+func (d *Disk) findTail(h object.Hash) (location, bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	if len(d.packs) == 0 || d.writer != nil {
-		return place{}, false
+		return location{}, false
 	}
 	p := d.packs[len(d.packs)-1]
 	if p.tail == nil {
-		return place{}, false
+		return location{}, false
 	}
 	e, ok := p.tail.index.Find(h)
 	if !ok {
-		return place{}, false
+		return location{}, false
 	}
-	return place{p, p.tail.slots[e.Frame], e}, true
+	return location{p, p.tail.slots[e.Frame], e}, true
 }
 
-// lostWith returns the damage of a tail, if the owner of the store names an object that lies there: then it
-// is no leftover of an interrupted commit, and must not be cut off.
-func (d *Disk) lostWith(ctx context.Context, t *Tail, kept func(object.Hash) bool) (*CorruptError, error) {
+// checkTailUnreferenced returns a CorruptError if the store's owner refers to an object in the tail. Such a
+// tail is a damaged commit, and must not be cut off.
+func (d *Disk) checkTailUnreferenced(ctx context.Context, t *Tail, kept func(object.Hash) bool) (*CorruptError, error) {
 	if t == nil || d.opt.Named == nil {
 		return nil, nil
 	}

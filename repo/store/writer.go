@@ -28,16 +28,16 @@ type diskWriter struct {
 
 	endMu sync.Mutex // held by Commit and Rollback
 
-	mu      sync.Mutex
-	ended   bool
-	failed  error // the first failure of a write
-	filling *pendingFrame
-	pending map[object.Hash]pendingPlace // what was put, but for what is in complete packs
-	frames  []*pendingFrame              // nil for those of complete packs
-	linked  []*growth                    // packs of another store that have a name here, and are not put yet
-	after   uint32                       // no pack is made with this number or one below
-	grown   []*growth                    // packs appended to, in order; only the last one still grows
-	hurried uint32                       // the frame from which on small ones are compressed quickly; 0 for none
+	mu       sync.Mutex
+	ended    bool
+	failed   error // the first failure of a write
+	filling  *pendingFrame
+	pending  map[object.Hash]pendingLocation // what was put, but for what is in complete packs
+	frames   []*pendingFrame                 // nil for those of complete packs
+	linked   []*packAppend                   // packs of another store that have a name here, and are not put yet
+	after    uint32                          // no pack is made with this number or one below
+	grown    []*packAppend                   // packs appended to, in order; only the last one still grows
+	fastFrom uint32                          // the frame from which on small ones are compressed quickly; 0 for none
 
 	jobs    chan *pendingFrame // nil until the first frame is full
 	sending sync.WaitGroup     // goroutines that send to jobs
@@ -57,9 +57,9 @@ type pendingFrame struct {
 	stored  []byte // plain as it is stored, if it came so
 	codec   byte   // of stored
 	entries []packfile.DirEntry
-	id      uint32  // among the frames of the writer
-	grown   *growth // where it was appended; then plain and seals are gone
-	number  uint32  // among the frames there
+	id      uint32      // among the frames of the writer
+	grown   *packAppend // where it was appended; then plain and seals are gone
+	number  uint32      // among the frames there
 
 	// packedBytes is the size that plain would have, of a frame that has not been unpacked. Nobody reads from
 	// such a writer.
@@ -72,9 +72,9 @@ func (f *pendingFrame) entry(i int) packfile.Entry {
 	return packfile.Entry{Frame: f.number, Pos: uint16(i), Kind: e.Kind, Size: e.Size, SealBytes: e.SealBytes}
 }
 
-// pendingPlace is the number of a frame of the writer and a position in it. There are many,
-// and without pointers the garbage collector need not look at them.
-type pendingPlace struct{ frame, pos uint32 }
+// pendingLocation is the number of one of the writer's frames and a position in it. It has no pointers, so
+// that the garbage collector need not scan the many instances.
+type pendingLocation struct{ frame, pos uint32 }
 
 // Begin implements Store. It cuts a torn tail off the last pack, and writes index files
 // that are missing. It fails with a *CorruptError if the structure of a pack is damaged, and
@@ -104,12 +104,12 @@ func (d *Disk) begin(ctx context.Context, compacting bool) (*diskWriter, error) 
 	if err := d.prepare(ctx); err != nil {
 		return nil, fmt.Errorf("begin: %w", err)
 	}
-	d.writer = &diskWriter{d: d, compacting: compacting, pending: make(map[object.Hash]pendingPlace, min(d.usual, maxUsual))}
+	d.writer = &diskWriter{d: d, compacting: compacting, pending: make(map[object.Hash]pendingLocation, min(d.usual, maxInitialCapacity))}
 	return d.writer, nil
 }
 
-// maxUsual bounds the memory that a writer begins with.
-const maxUsual = 1 << 15
+// maxInitialCapacity bounds the memory that a writer starts with.
+const maxInitialCapacity = 1 << 15
 
 // prepare makes the packs fit to be appended to. The caller holds the lock.
 func (d *Disk) prepare(ctx context.Context) error {
@@ -137,7 +137,7 @@ func (d *Disk) prepare(ctx context.Context) error {
 	if last.sealed {
 		return nil
 	}
-	damage, err := d.lostWith(ctx, last.tail, func(h object.Hash) bool { _, ok := d.findLocked(h); return ok })
+	damage, err := d.checkTailUnreferenced(ctx, last.tail, func(h object.Hash) bool { _, ok := d.findLocked(h); return ok })
 	if err != nil {
 		return err
 	}
@@ -171,7 +171,7 @@ func (w *diskWriter) Put(kind object.Kind, h object.Hash, data []byte) error {
 
 // PutSealed implements Writer.
 func (w *diskWriter) PutSealed(kind object.Kind, h object.Hash, data, seal []byte) error {
-	if by := w.d.inPlaceOf(h); by != h {
+	if by := w.d.replacementOf(h); by != h {
 		if object.Sum(data) != by {
 			return nil // what was erased does not come back
 		}
@@ -198,7 +198,7 @@ func (w *diskWriter) put(e packfile.DirEntry, data, seal, packed []byte) error {
 func (w *diskWriter) add(e packfile.DirEntry, data, seal, packed []byte) (full *pendingFrame, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if err := w.usable(); err != nil {
+	if err := w.checkUsable(); err != nil {
 		return nil, err
 	}
 	if has, err := w.holds(e.Hash); has || err != nil {
@@ -209,20 +209,20 @@ func (w *diskWriter) add(e packfile.DirEntry, data, seal, packed []byte) (full *
 		// A large object has a frame of its own, and the one being filled goes on.
 		alone := w.newFrame()
 		alone.codec, alone.stored = compress.HowPacked(packed), packed
-		w.place(alone, e, data, seal)
-		return w.full(alone), nil
+		w.addToFrame(alone, e, data, seal)
+		return w.finishFrame(alone), nil
 	}
 	if f := w.filling; f != nil && (len(f.plain)+len(f.seals)+size > w.d.opt.FrameBytes || len(f.entries) == packfile.MaxFrameObjects) {
-		full, w.filling = w.full(f), nil
+		full, w.filling = w.finishFrame(f), nil
 	}
 	if w.filling == nil {
 		w.filling = w.newFrame()
 	}
-	w.place(w.filling, e, data, seal)
+	w.addToFrame(w.filling, e, data, seal)
 	return full, nil
 }
 
-func (w *diskWriter) usable() error {
+func (w *diskWriter) checkUsable() error {
 	if w.ended {
 		return fmt.Errorf("writer: %w", ErrClosed)
 	}
@@ -240,15 +240,15 @@ func (w *diskWriter) holds(h object.Hash) (bool, error) {
 	return ok, err
 }
 
-func (w *diskWriter) place(f *pendingFrame, e packfile.DirEntry, data, seal []byte) {
-	w.pending[e.Hash] = pendingPlace{f.id, uint32(len(f.entries))}
+func (w *diskWriter) addToFrame(f *pendingFrame, e packfile.DirEntry, data, seal []byte) {
+	w.pending[e.Hash] = pendingLocation{f.id, uint32(len(f.entries))}
 	f.plain = append(f.plain, data...)
 	f.seals = append(f.seals, seal...)
 	f.entries = append(f.entries, e)
 }
 
-// full completes the payload of f and readies the workers for it. The caller holds mu.
-func (w *diskWriter) full(f *pendingFrame) *pendingFrame {
+// finishFrame completes the payload of f and readies the workers for it. The caller holds mu.
+func (w *diskWriter) finishFrame(f *pendingFrame) *pendingFrame {
 	f.plain = append(f.plain, f.seals...)
 	w.startJob()
 	return f
@@ -268,7 +268,7 @@ func (w *diskWriter) startJob() {
 func (w *diskWriter) work() {
 	var scratch []byte
 	for {
-		f, before, done := w.take()
+		f, before, done := w.nextJob()
 		if f == nil {
 			return
 		}
@@ -277,10 +277,10 @@ func (w *diskWriter) work() {
 	}
 }
 
-// take returns the next frame to store, nil if there is none. Frames are compressed side by side, and
-// appended in the order in which they come: a reader in that order reads sequentially. before is closed when
-// it is this one's turn, and the caller closes done after it.
-func (w *diskWriter) take() (f *pendingFrame, before <-chan struct{}, done chan struct{}) {
+// nextJob returns the next frame to store, or nil. Frames are compressed in parallel but appended in order,
+// so that reading objects in the order of writing is sequential. The frame may be appended once before is
+// closed; the caller then closes done.
+func (w *diskWriter) nextJob() (f *pendingFrame, before <-chan struct{}, done chan struct{}) {
 	w.taking.Lock()
 	defer w.taking.Unlock()
 	f = <-w.jobs
@@ -293,7 +293,7 @@ func (w *diskWriter) take() (f *pendingFrame, before <-chan struct{}, done chan 
 // failed.
 func (w *diskWriter) store(f *pendingFrame, scratch []byte, turn <-chan struct{}) []byte {
 	w.mu.Lock()
-	failed, hurried := w.failed != nil, w.hurries(f)
+	failed, fast := w.failed != nil, w.useFastCompression(f)
 	w.mu.Unlock()
 	if failed {
 		return scratch
@@ -301,7 +301,7 @@ func (w *diskWriter) store(f *pendingFrame, scratch []byte, turn <-chan struct{}
 	var err error
 	how, stored := f.codec, f.stored
 	if stored == nil {
-		if hurried {
+		if fast {
 			how, stored = w.d.codec.Quickly(f.plain, scratch)
 		} else {
 			how, stored, err = w.d.codec.Compress(f.plain, scratch)
@@ -375,7 +375,7 @@ func (w *diskWriter) Commit(ctx context.Context) error {
 	w.endMu.Lock()
 	defer w.endMu.Unlock()
 	w.mu.Lock()
-	err := w.usable()
+	err := w.checkUsable()
 	if err == nil {
 		err = w.unlink()
 	}

@@ -1,7 +1,5 @@
-// Package words writes numbers and names for people, wherever they read them: on a terminal, in a drawing, on
-// a page. Untrusted text comes out as a single harmless line.
-//
-// It knows no ledger, and leaves HTML escaping to the caller.
+// Package words formats numbers and names for display in terminals, diagrams and web pages. Untrusted text
+// becomes a single harmless line. HTML escaping is left to the caller.
 package words
 
 import (

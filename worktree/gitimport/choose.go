@@ -21,7 +21,7 @@ import (
 
 // dataFile is a file whose revisions are those of a table.
 type dataFile struct {
-	place    // in the newest commit
+	location // in the newest commit
 	table    string
 	key      []string
 	keyFound bool
@@ -30,15 +30,15 @@ type dataFile struct {
 	skipped  map[string]bool // the ids of those that were not
 }
 
-// wanted is a Request with paths as git has them.
-type wanted struct {
+// selection is a Request with paths as git has them.
+type selection struct {
 	files []string
 	keys  map[string][]string
 }
 
-// wantedBy reads the paths of a request from the folder that it names.
-func (s *source) wantedBy(req Request) wanted {
-	w := wanted{keys: map[string][]string{}}
+// resolveSelection resolves the paths of a request against the folder that it names.
+func (s *source) resolveSelection(req Request) selection {
+	w := selection{keys: map[string][]string{}}
 	for _, name := range req.Files {
 		if p := path.Join(s.prefix, filepath.ToSlash(name)); !slices.Contains(w.files, p) {
 			w.files = append(w.files, p)
@@ -50,13 +50,13 @@ func (s *source) wantedBy(req Request) wanted {
 	return w
 }
 
-// matters says whether a file can be a data file, or an earlier name of one.
-func (w wanted) matters(file string) bool {
+// isRelevant reports whether a file can be a data file, or an earlier name of one.
+func (w selection) isRelevant(file string) bool {
 	return formats.OfFile(file) != nil || strings.EqualFold(path.Ext(file), ".txt") || w.keys[file] != nil || slices.Contains(w.files, file)
 }
 
-// choose finds out which files become which tables, and notes their places in the newest commit.
-func (im *importer) choose(w wanted, commits []*commit, newest *commit) error {
+// choose decides which files become which tables, and records their locations in the newest commit.
+func (im *importer) choose(w selection, commits []*commit, newest *commit) error {
 	all, err := im.candidates(w, newest)
 	if err != nil {
 		return err
@@ -73,7 +73,7 @@ func (im *importer) choose(w wanted, commits []*commit, newest *commit) error {
 		}
 		switch err := im.findKey(f, last, len(w.files) > 0); {
 		case err == nil:
-			im.files, newest.files = append(im.files, f), append(newest.files, f.place)
+			im.files, newest.files = append(im.files, f), append(newest.files, f.location)
 		case errors.Is(err, ErrGit):
 			return err
 		case len(w.files) > 0 && (errors.Is(err, errLFS) || errors.Is(err, errLink) || errors.Is(err, errMissing)):
@@ -102,16 +102,16 @@ func (im *importer) choose(w wanted, commits []*commit, newest *commit) error {
 }
 
 // candidates returns the files that are asked for, or else those of the newest commit that look like tables.
-func (im *importer) candidates(w wanted, newest *commit) ([]*dataFile, error) {
+func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error) {
 	files, submodules, err := im.git.list(newest.id)
 	if err != nil {
 		return nil, err
 	}
 	var all []*dataFile
 	for _, name := range w.files {
-		f := &dataFile{place: place{path: name}, key: w.keys[name]}
-		if at := slices.IndexFunc(files, func(p place) bool { return p.path == name }); at >= 0 {
-			f.place = files[at]
+		f := &dataFile{location: location{path: name}, key: w.keys[name]}
+		if at := slices.IndexFunc(files, func(p location) bool { return p.path == name }); at >= 0 {
+			f.location = files[at]
 		}
 		all = append(all, f)
 	}
@@ -122,7 +122,7 @@ func (im *importer) candidates(w wanted, newest *commit) ([]*dataFile, error) {
 		switch {
 		case !strings.HasPrefix(p.path, im.git.prefix):
 		case isText(p.path) || w.keys[p.path] != nil:
-			all = append(all, &dataFile{place: p, key: w.keys[p.path]})
+			all = append(all, &dataFile{location: p, key: w.keys[p.path]})
 		case formats.OfFile(p.path) != nil:
 			im.leaveOut(p.path, "only CSV, TSV and JSON files are imported by default; naming it as a FILE takes it in")
 		}
@@ -186,7 +186,7 @@ func formatOf(name string) string {
 	return ""
 }
 
-// isText says whether a file is a text that may be a table, by its name.
+// isText reports whether a file is a text that may be a table, by its name.
 func isText(name string) bool {
 	return formats.IsSeparated(formatOf(name)) || formats.IsJSON(formatOf(name))
 }

@@ -46,7 +46,8 @@ func (s *source) content(b blob) ([]byte, error) {
 // lfsPointerBytes bounds the files that stand for one in Git LFS.
 const lfsPointerBytes = 1024
 
-// lfsHash says whether a file stands for one in Git LFS, and returns the SHA-256 that it states, unchecked.
+// lfsHash reports whether a file stands for one in Git LFS, and returns the SHA-256 that it states,
+// unchecked.
 func lfsHash(data []byte) (hash string, isPointer bool) {
 	if len(data) > lfsPointerBytes || !bytes.HasPrefix(data, []byte("version https://git-lfs.github.com/spec/")) {
 		return "", false

@@ -90,7 +90,7 @@ func (s *source) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-// misleads says whether a variable, NAME=VALUE, may change which repository git reads or what it prints.
+// misleads reports whether a variable, NAME=VALUE, may change which repository git reads or what it prints.
 // Hooks and aliases of git run with several such.
 func misleads(variable string) bool {
 	name, isOfGit := strings.CutPrefix(strings.ToUpper(variable), "GIT_")
@@ -118,11 +118,11 @@ func (s *source) object(name string) (id string, data []byte, err error) {
 		}
 	}
 	if _, err := fmt.Fprintln(s.ask, name); err != nil {
-		return "", nil, s.stopped(err)
+		return "", nil, s.exitError(err)
 	}
 	line, err := s.told.ReadString('\n')
 	if err != nil {
-		return "", nil, s.stopped(err)
+		return "", nil, s.exitError(err)
 	}
 	f := strings.Fields(line)
 	if len(f) != 3 {
@@ -134,7 +134,7 @@ func (s *source) object(name string) (id string, data []byte, err error) {
 	}
 	data = make([]byte, size+1) // with the line's end
 	if _, err := io.ReadFull(s.told, data); err != nil {
-		return "", nil, s.stopped(err)
+		return "", nil, s.exitError(err)
 	}
 	return f[0], data[:size], nil
 }
@@ -157,8 +157,8 @@ func (s *source) openObjects() error {
 	return nil
 }
 
-// stopped returns the error of a cat-file that has ended early, with what it has said.
-func (s *source) stopped(err error) error {
+// exitError returns the error of a cat-file that has ended early, with its output.
+func (s *source) exitError(err error) error {
 	s.closeObjects()
 	return fmt.Errorf("%w: git cat-file: %w: %s", ErrGit, err, causeIn(s.fault.String()))
 }

@@ -16,7 +16,7 @@ type commit struct {
 	author  string
 	date    time.Time
 	message string
-	files   []place // of each data file; commits in which none has changed share the slice
+	files   []location // of each data file; commits in which none has changed share the slice
 }
 
 // blob is a revision of a file. The zero blob stands for no file.
@@ -38,8 +38,8 @@ type step struct {
 // commitFields are the parts of a commit that rev-list prints behind its id, between zero bytes.
 const commitFields = "%x00%P%x00%an%x00%at%x00%B%x00"
 
-// commits returns all commits that pointers lead to, parents first.
-func (s *source) commits(pointers []pointer) ([]*commit, error) {
+// commits returns all commits that the refs lead to, parents first.
+func (s *source) commits(pointers []gitRef) ([]*commit, error) {
 	var tips bytes.Buffer
 	for _, p := range pointers {
 		fmt.Fprintln(&tips, p.commit)
@@ -125,7 +125,7 @@ func blobOf(mode, id string) blob {
 }
 
 // list returns the files of a commit in git's order, and the paths of its submodules.
-func (s *source) list(id string) (files []place, submodules []string, err error) {
+func (s *source) list(id string) (files []location, submodules []string, err error) {
 	out, err := s.run(nil, "ls-tree", "-r", "-z", "--full-tree", id)
 	if err != nil {
 		return nil, nil, err
@@ -137,14 +137,14 @@ func (s *source) list(id string) (files []place, submodules []string, err error)
 		case f[0] == modeSubmodule:
 			submodules = append(submodules, path)
 		default:
-			files = append(files, place{path, blobOf(f[0], f[2])})
+			files = append(files, location{path, blobOf(f[0], f[2])})
 		}
 	}
 	return files, submodules, nil
 }
 
-// similar returns the old path of each file that git takes for renamed in a step: half of it is the same.
-func (s *source) similar(st *step) (map[string]string, error) {
+// findSimilar returns the old path of each file that git takes for renamed in a step: half of it is the same.
+func (s *source) findSimilar(st *step) (map[string]string, error) {
 	out, err := s.run(nil, "diff-tree", "-r", "-z", "--name-status", "-M50%", "-l10000", "--diff-filter=R", st.from, st.to, "--")
 	if err != nil {
 		return nil, err

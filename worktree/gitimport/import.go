@@ -24,7 +24,7 @@ type importer struct {
 	ctx    context.Context
 	from   string // the git repository, as it was named
 	git    *source
-	door   repo.Door
+	api    repo.Door
 	files  []*dataFile
 	done   Done
 	lines  map[string]ref.Name    // branch that each commit becomes a part of
@@ -34,8 +34,8 @@ type importer struct {
 }
 
 // Import turns a git repository into the history of an empty ledger.
-func Import(ctx context.Context, door repo.Door, req Request) (*Done, error) {
-	st, err := door.Status(ctx)
+func Import(ctx context.Context, api repo.Door, req Request) (*Done, error) {
+	st, err := api.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -48,16 +48,16 @@ func Import(ctx context.Context, door repo.Door, req Request) (*Done, error) {
 	}
 	defer git.close()
 	im := &importer{
-		ctx: ctx, from: req.Folder, door: door, git: git,
+		ctx: ctx, from: req.Folder, api: api, git: git,
 		done:   Done{Skipped: []Skip{}, LeftOut: []LeftOut{}, Notes: []string{}, Shallow: git.shallow},
 		blocks: map[string]object.Hash{"": st.Head}, at: st.Branch, made: map[ref.Name]bool{st.Branch: true},
 	}
 
-	pointers, err := im.pointers(st.Branch)
+	pointers, err := im.listRefs(st.Branch)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", req.Folder, err)
 	}
-	commits, err := im.plan(git.wantedBy(req), pointers)
+	commits, err := im.plan(git.resolveSelection(req), pointers)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func Import(ctx context.Context, door repo.Door, req Request) (*Done, error) {
 		return nil, err
 	}
 	for i, c := range commits {
-		if err := im.take(c); err != nil {
+		if err := im.importCommit(c); err != nil {
 			return nil, fmt.Errorf("commit %.8s of git: %w", c.id, err)
 		}
 		if req.Progress != nil {
@@ -80,8 +80,8 @@ func Import(ctx context.Context, door repo.Door, req Request) (*Done, error) {
 	return &im.done, nil
 }
 
-// plan returns the commits, parents first, with the places of the data files. It writes nothing.
-func (im *importer) plan(w wanted, pointers []pointer) ([]*commit, error) {
+// plan returns the commits, parents first, with the locations of the data files. It writes nothing.
+func (im *importer) plan(w selection, pointers []gitRef) ([]*commit, error) {
 	commits, err := im.git.commits(pointers)
 	if err != nil {
 		return nil, err
@@ -90,13 +90,13 @@ func (im *importer) plan(w wanted, pointers []pointer) ([]*commit, error) {
 	if at < 0 {
 		return nil, fmt.Errorf("%w: rev-list leaves out commit %.8s", ErrGit, pointers[0].commit)
 	}
-	if err := im.git.compare(commits, w.matters); err != nil {
+	if err := im.git.compare(commits, w.isRelevant); err != nil {
 		return nil, err
 	}
 	if err := im.choose(w, commits, commits[at]); err != nil {
 		return nil, err
 	}
-	if err := im.git.follow(commits, commits[at]); err != nil {
+	if err := im.git.locateFiles(commits, commits[at]); err != nil {
 		return nil, err
 	}
 	if len(w.files) == 0 {
@@ -117,12 +117,12 @@ func (im *importer) begin(main ref.Name) error {
 		return err
 	}
 	delete(im.made, first)
-	_, err := im.door.DeleteBranch(im.ctx, first, true)
+	_, err := im.api.DeleteBranch(im.ctx, first, true)
 	return err
 }
 
-// take imports a commit's changes to data files as a merge, a batch, both or nothing.
-func (im *importer) take(c *commit) error {
+// importCommit imports a commit's changes to data files as a merge, a batch, both or nothing.
+func (im *importer) importCommit(c *commit) error {
 	head := im.blocks[c.steps[0].from]
 	var others []object.Hash
 	for _, st := range c.steps[1:] {
@@ -148,7 +148,7 @@ func (im *importer) take(c *commit) error {
 		return err
 	}
 	for _, b := range others {
-		done, err := im.door.Merge(im.ctx, repo.MergeRequest{Source: b.String(), Mode: object.ModeOurs, Message: limited(c.message)})
+		done, err := im.api.Merge(im.ctx, repo.MergeRequest{Source: b.String(), Mode: object.ModeOurs, Message: truncateMessage(c.message)})
 		if err != nil && !errors.Is(err, repo.ErrNothing) {
 			return err
 		}
@@ -167,7 +167,7 @@ func (im *importer) take(c *commit) error {
 	if !pending {
 		return nil
 	}
-	done, err := im.door.Commit(im.ctx, repo.CommitRequest{Message: limited(c.message), Author: authorOf(c.author), Date: c.date})
+	done, err := im.api.Commit(im.ctx, repo.CommitRequest{Message: truncateMessage(c.message), Author: authorOf(c.author), Date: c.date})
 	im.blocks[c.id] = done.Block
 	return err
 }
@@ -179,24 +179,24 @@ func (im *importer) checkout(name ref.Name, from object.Hash) error {
 			return nil
 		}
 		im.at = name
-		_, err := im.door.Checkout(im.ctx, name)
+		_, err := im.api.Checkout(im.ctx, name)
 		return err
 	}
 	im.made[name], im.at = true, name
-	_, err := im.door.CheckoutNew(im.ctx, name, from.String())
+	_, err := im.api.CheckoutNew(im.ctx, name, from.String())
 	return err
 }
 
-// update makes a table what its file is in a commit, and says whether anything is pending.
-func (im *importer) update(f *dataFile, at place, commit string) (pending bool, err error) {
+// update makes a table what its file is in a commit, and reports whether anything is pending.
+func (im *importer) update(f *dataFile, at location, commit string) (pending bool, err error) {
 	if !at.isThere() {
-		n, err := im.empty(f.table)
+		n, err := im.clearTable(f.table)
 		return n > 0, err
 	}
 	data, err := im.git.content(at.blob)
 	var done repo.Imported
 	if err == nil {
-		done, err = im.door.Import(im.ctx, bytes.NewReader(data), repo.ImportRequest{
+		done, err = im.api.Import(im.ctx, bytes.NewReader(data), repo.ImportRequest{
 			Table: f.table, Format: cmp.Or(formatOf(at.path), formatOf(f.path)), Key: f.key, AddColumns: true, DeleteMissing: true,
 		})
 	}
@@ -217,7 +217,7 @@ func (im *importer) update(f *dataFile, at place, commit string) (pending bool, 
 
 // dropColumns drops the columns of a table that its file no longer has.
 func (im *importer) dropColumns(name string, has []format.Column) (bool, error) {
-	schema, err := im.door.Schema(im.ctx, name, "")
+	schema, err := im.api.Schema(im.ctx, name, "")
 	if err != nil || schema == nil {
 		return false, err
 	}
@@ -230,14 +230,14 @@ func (im *importer) dropColumns(name string, has []format.Column) (bool, error) 
 	if len(gone) == 0 {
 		return false, nil
 	}
-	_, err = im.door.ChangeSchema(im.ctx, repo.SchemaChange{Table: name, Drop: gone})
+	_, err = im.api.ChangeSchema(im.ctx, repo.SchemaChange{Table: name, Drop: gone})
 	return err == nil, err
 }
 
-// empty deletes the rows of a table whose file is gone, and returns their number.
-func (im *importer) empty(name string) (int, error) {
+// clearTable deletes the rows of a table whose file is gone, and returns their number.
+func (im *importer) clearTable(name string) (int, error) {
 	var all [][]table.Spec
-	err := im.door.Rows(im.ctx, name, "", func(row repo.Row) error {
+	err := im.api.Rows(im.ctx, name, "", func(row repo.Row) error {
 		key, err := rowkey.Decode(bytes.Clone(row.Tuple))
 		all = append(all, []table.Spec{{Code: table.Del, Table: name, Key: key}})
 		return err
@@ -248,49 +248,49 @@ func (im *importer) empty(name string) (int, error) {
 	if err != nil || len(all) == 0 {
 		return 0, err
 	}
-	_, err = im.door.Apply(im.ctx, "import-git", all)
+	_, err = im.api.Apply(im.ctx, "import-git", all)
 	return len(all), err
 }
 
 // finish makes the branches and tags that are left, and removes those that only merges needed.
-func (im *importer) finish(pointers []pointer) error {
+func (im *importer) finish(pointers []gitRef) error {
 	for _, p := range pointers {
 		var err error
 		head := im.blocks[p.commit].String()
 		if p.tag {
 			im.done.Tags++
-			_, err = im.door.CreateTag(im.ctx, p.name, head, "")
+			_, err = im.api.CreateTag(im.ctx, p.name, head, "")
 		} else if im.done.Branches++; !im.made[p.name] {
-			_, err = im.door.CreateBranch(im.ctx, p.name, head)
+			_, err = im.api.CreateBranch(im.ctx, p.name, head)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
 		delete(im.made, p.name)
 	}
-	if _, err := im.door.Checkout(im.ctx, pointers[0].name); err != nil {
+	if _, err := im.api.Checkout(im.ctx, pointers[0].name); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(im.made)) {
-		if _, err := im.door.DeleteBranch(im.ctx, name, true); err != nil {
+		if _, err := im.api.DeleteBranch(im.ctx, name, true); err != nil {
 			return err
 		}
 	}
-	st, err := im.door.Status(im.ctx)
+	st, err := im.api.Status(im.ctx)
 	im.done.Branch, im.done.Blocks = string(st.Branch), st.Height
 	return err
 }
 
-// limited returns a message that a batch can have.
-func limited(message string) string {
+// truncateMessage shortens a message to the limit of a batch.
+func truncateMessage(message string) string {
 	if len(message) > object.MaxMessageBytes {
 		message = strings.ToValidUTF8(message[:object.MaxMessageBytes], "")
 	}
 	return strings.ToValidUTF8(message, "\uFFFD")
 }
 
-// authorMostBytes bounds the name of an author.
-const authorMostBytes = 100
+// maxAuthorBytes bounds the name of an author.
+const maxAuthorBytes = 100
 
 func authorOf(name string) string {
 	name = strings.TrimSpace(strings.Map(func(r rune) rune {
@@ -299,8 +299,8 @@ func authorOf(name string) string {
 		}
 		return r
 	}, strings.ToValidUTF8(name, "\uFFFD")))
-	if len(name) > authorMostBytes {
-		name = strings.ToValidUTF8(name[:authorMostBytes], "")
+	if len(name) > maxAuthorBytes {
+		name = strings.ToValidUTF8(name[:maxAuthorBytes], "")
 	}
 	return name
 }

@@ -26,7 +26,7 @@ type Request struct {
 	Progress func(done, total int)
 }
 
-// Done describes the result of an import.
+// Result describes the outcome of an import.
 type Done struct {
 	Commits  int       `json:"commits"` // of git
 	Blocks   uint64    `json:"blocks"`  // on the branch that is checked out
@@ -50,14 +50,14 @@ type Key struct {
 	Found   bool     `json:"key_found"` // nobody has stated it
 }
 
-// LeftOut is a file that did not become a table.
+// SkippedFile is a file that did not become a table.
 type LeftOut struct {
 	File     string `json:"file"`
 	Reason   string `json:"reason"`
 	NeedsKey bool   `json:"needs_key,omitempty"` // it can be read, and no column was found to be its key
 }
 
-// Renamed has the other paths of a file, by which its history was followed.
+// RenamedFile has the other paths of a file, by which its history was followed.
 type Renamed struct {
 	File string   `json:"file"`
 	Was  []string `json:"was"` // the oldest first

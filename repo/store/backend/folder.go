@@ -1,8 +1,6 @@
-// Package backend opens the folder of a repository, wherever its files are: on the disk, or in an object
-// store, in which case the folder holds its address and a cache.
-//
-// It decides by one file and makes no request: an object store is contacted when the first file is used. It
-// does not interpret the files.
+// Package backend opens the files of a repository, which are either on disk or in an object store. In the
+// second case the local folder holds only the store's address and a cache. Opening makes no request: the
+// object store is contacted when the first file is used.
 package backend
 
 import (
@@ -32,8 +30,8 @@ const (
 // StoreScheme begins the addresses of object stores.
 const StoreScheme = bucket.Scheme
 
-// Store parses the address of an object store as a user typed it. Server settings that it omits come from
-// where other programs look for them.
+// ParseAddress parses the address of an object store as a user typed it. Omitted server settings come from
+// the AWS environment variables and profile.
 func Store(typed string, getenv func(string) string) (bucket.Address, error) {
 	at, err := bucket.ParseAddress(typed)
 	if err != nil {
@@ -81,19 +79,19 @@ func UnsetStore(path string) error {
 	return errors.Join(os.Remove(filepath.Join(path, addressFile)), os.RemoveAll(filepath.Join(path, cacheFolder)))
 }
 
-// Rounds of a check: when somebody asks for it, and before a repository is made.
+// The number of rounds in a server check: on request, and before a repository is created.
 const (
 	ThoroughRounds = 25
 	quickRounds    = 2
 )
 
-// Try fails if a server does not keep its promises; see bucket.Check.
+// CheckServer fails if a server does not enforce conditional writes; see bucket.Check.
 func Try(ctx context.Context, at bucket.Address) error {
 	_, _, err := Check(ctx, at, quickRounds)
 	return err
 }
 
-// TryPlace is Try for a place in an object store.
+// CheckAddress is like CheckServer for a location in an object store.
 func TryPlace(ctx context.Context, place string) error {
 	at, err := bucket.ParseAddress(place)
 	if err != nil {
@@ -110,7 +108,7 @@ func Check(ctx context.Context, at bucket.Address, rounds int) (bucket.Checked, 
 	return done, client.Usage(), err
 }
 
-// In returns the folder at a place in an object store, with a cache on this machine.
+// OpenBucket returns the folder at a location in an object store, with a local cache.
 func In(at bucket.Address, cache string, detail func(line string)) *bucket.FS {
 	var mu sync.Mutex
 	var clients []*s3.Client
@@ -142,7 +140,7 @@ func In(at bucket.Address, cache string, detail func(line string)) *bucket.FS {
 	}})
 }
 
-// Extend adds a place in an object store to a repository that is kept in one, and returns all of its places.
+// Extend adds another location to a repository that is in an object store, and returns all its locations.
 func Extend(ctx context.Context, path string, to bucket.Address, detail func(line string)) ([]string, error) {
 	at, err := StoreOf(path)
 	if err != nil {
@@ -159,11 +157,11 @@ func Extend(ctx context.Context, path string, to bucket.Address, detail func(lin
 	return places, errors.Join(err, files.Close())
 }
 
-// IsStore says whether a place is in an object store, and not on this machine.
+// IsStore reports whether a location is in an object store rather than on this machine.
 func IsStore(place string) bool { return strings.HasPrefix(place, StoreScheme) }
 
-// Below returns the folder with a name at a place, which is an absolute path or in an object store. The
-// latter gets a cache below the folder caches; if that is empty, nothing is kept on this machine.
+// OpenBelow returns the named folder below a location, which is an absolute path or the address of an object
+// store. An object store is cached below caches, or not at all if that is empty.
 func Below(place, name, caches string) (billy.Filesystem, error) {
 	if !IsStore(place) {
 		return durable.Disk(filepath.Join(place, name)), nil
@@ -179,7 +177,7 @@ func Below(place, name, caches string) (billy.Filesystem, error) {
 	return In(at, caches, nil), nil
 }
 
-// CacheIn returns the cache of a place in an object store, below a folder that holds several caches.
+// CachePath returns the folder below caches that holds the cache of a location in an object store.
 func CacheIn(folder string, at bucket.Address) string {
 	return filepath.Join(folder, object.Sum([]byte(at.String())).String()[:16])
 }

@@ -12,10 +12,10 @@ import (
 // Scheme begins the addresses of object stores.
 const Scheme = "s3://"
 
-// ErrAddress says that an address does not name a place in an object store.
+// ErrAddress is wrapped when an address does not name a location in an object store.
 var ErrAddress = problem.New("bucket.address", "not the address of an object store")
 
-// Address is a place in an object store, written as s3://BUCKET/PATH?endpoint=URL&region=REGION.
+// Address is a location in an object store, written as s3://BUCKET/PATH?endpoint=URL&region=REGION.
 type Address struct {
 	Bucket   string
 	Path     string // without a slash at its ends

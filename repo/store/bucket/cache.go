@@ -47,12 +47,12 @@ func (c *cache) load(name string) []byte {
 	}
 	if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > touchAge {
 		now := time.Now()
-		_ = os.Chtimes(path, now, now) // for makeRoom
+		_ = os.Chtimes(path, now, now) // for evict
 	}
 	return data[:len(data)-4]
 }
 
-// has says whether a block is on the disk.
+// has reports whether a block is on the disk.
 func (c *cache) has(name string) bool {
 	if c.folder == "" {
 		return false
@@ -87,7 +87,7 @@ func (c *cache) save(name string, data []byte) {
 	}
 	c.mu.Unlock()
 	if full {
-		c.makeRoom()
+		c.evict()
 	}
 }
 
@@ -132,8 +132,8 @@ func (c *cache) retain(objects map[string]bool) {
 	}
 }
 
-// makeRoom removes the blocks that were not used for the longest time, until a tenth of the limit is free.
-func (c *cache) makeRoom() {
+// evict removes the least recently used blocks until a tenth of the limit is free.
+func (c *cache) evict() {
 	entries, err := os.ReadDir(c.folder)
 	if err != nil {
 		return

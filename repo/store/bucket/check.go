@@ -13,23 +13,22 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrPromise says that a server does not keep the conditions of writes.
+// ErrUnreliable is wrapped when a server does not enforce the conditions of writes.
 var ErrPromise = problem.New("bucket.promise", "the object store does not keep its promise of conditional writes")
 
 // checkWriters is how many write at the same time in a check.
 const checkWriters = 8
 
-// Checked is what a check has done.
+// CheckResult counts the work of Check.
 type Checked struct {
 	Writers int // at the same time
 	Rounds  int // in which one of them could win
 	Added   int // how often they have added to one number together
 }
 
-// Check tries whether a server honours the conditions of writes, on which everything else relies. It uses an
-// object of its own, and removes it. In each round many writers replace the same version, and only one may
-// win; then they increment one number together. The error wraps ErrPromise if two have won, or an increment
-// is lost.
+// Check tests whether a server enforces conditional writes, on which the package relies. In each round many
+// writers replace the same version of a scratch object, and only one may win; then they increment a number
+// concurrently. The error wraps ErrUnreliable if two writers win or an increment is lost.
 func Check(ctx context.Context, objects Objects, rounds int) (out Checked, err error) {
 	name := "check-" + randomName()
 	tag, err := objects.Create(ctx, name, numbered(0, "first"))
@@ -40,7 +39,7 @@ func Check(ctx context.Context, objects Objects, rounds int) (out Checked, err e
 		_ = objects.Delete(context.WithoutCancel(ctx), name) // without the right to delete, one small object stays
 	}()
 	if _, err := objects.Create(ctx, name, numbered(0, "second")); !errors.Is(err, ErrRaced) {
-		return out, broken(err, "an object that was to be created only if it is absent was written over")
+		return out, conditionError(err, "an object that was to be created only if it is absent was written over")
 	}
 	out.Writers = checkWriters
 	for out.Rounds < rounds {
@@ -53,9 +52,9 @@ func Check(ctx context.Context, objects Objects, rounds int) (out Checked, err e
 	return out, err
 }
 
-// broken returns ErrPromise for a write that should have failed by its condition, or what it has failed with
-// instead.
-func broken(err error, what string) error {
+// conditionError returns ErrUnreliable for a write that succeeded against its condition, or else the write's
+// unexpected error.
+func conditionError(err error, what string) error {
 	if err != nil {
 		return err
 	}
@@ -92,7 +91,7 @@ func race(ctx context.Context, objects Objects, name, tag string) (string, error
 	if won.Load() > 1 {
 		return "", fmt.Errorf("%w: %d of %d writers have replaced the same version", ErrPromise, won.Load(), checkWriters)
 	}
-	data, now, err := loadFitting(ctx, objects, name)
+	data, now, err := loadConsistent(ctx, objects, name)
 	if err == nil && !bytes.Contains(data, []byte(round)) {
 		err = fmt.Errorf("%w: what was written is not read afterwards", ErrPromise)
 	}
@@ -100,16 +99,17 @@ func race(ctx context.Context, objects Objects, name, tag string) (string, error
 		return "", err
 	}
 	if _, err := objects.Replace(ctx, name, tag, numbered(0, "late")); !errors.Is(err, ErrRaced) {
-		return "", broken(err, "a version was replaced that was gone already")
+		return "", conditionError(err, "a version was replaced that was gone already")
 	}
 	return now, nil
 }
 
-// loadFitting reads an object until its tag fits it. Tags that are no MD5 sums fit after two equal answers.
-func loadFitting(ctx context.Context, objects Objects, name string) (data []byte, tag string, err error) {
-	for range readings {
+// loadConsistent reads an object until its tag fits it. Tags that are no MD5 sums fit after two equal
+// answers.
+func loadConsistent(ctx context.Context, objects Objects, name string) (data []byte, tag string, err error) {
+	for range maxRootReads {
 		before, beforeTag := data, tag
-		if data, tag, err = objects.Load(ctx, name, ""); err != nil || fits(tag, data) || tag == beforeTag && bytes.Equal(data, before) {
+		if data, tag, err = objects.Load(ctx, name, ""); err != nil || tagMatches(tag, data) || tag == beforeTag && bytes.Equal(data, before) {
 			return data, tag, err
 		}
 	}
@@ -118,7 +118,7 @@ func loadFitting(ctx context.Context, objects Objects, name string) (data []byte
 
 // count makes each writer increment one number so many times, and returns the sum.
 func count(ctx context.Context, objects Objects, name string, times int) (int, error) {
-	_, tag, err := loadFitting(ctx, objects, name)
+	_, tag, err := loadConsistent(ctx, objects, name)
 	if err == nil {
 		_, err = objects.Replace(ctx, name, tag, numbered(0, "count"))
 	}
@@ -127,7 +127,7 @@ func count(ctx context.Context, objects Objects, name string, times int) (int, e
 	}
 	err = each(func(writer int) error {
 		for added := 0; added < times; {
-			data, tag, err := loadFitting(ctx, objects, name)
+			data, tag, err := loadConsistent(ctx, objects, name)
 			if err != nil {
 				return err
 			}
@@ -147,7 +147,7 @@ func count(ctx context.Context, objects Objects, name string, times int) (int, e
 	if err != nil {
 		return 0, err
 	}
-	data, _, err := loadFitting(ctx, objects, name)
+	data, _, err := loadConsistent(ctx, objects, name)
 	if err != nil {
 		return 0, err
 	}

@@ -1,61 +1,57 @@
-// Package bucket keeps the folder of a repository in an object store, as a go-billy filesystem on which
-// several changes happen as one.
+// Package bucket stores the folder of a repository in an object store, as a go-billy filesystem on which
+// several changes can be published atomically.
 //
-// An object store can put, get and delete whole objects. It appends to none, renames none, and syncs no
-// folder. What it offers since 2024 is a condition: to create an object only if there is none, and to replace
-// one only if it is still what the writer has seen. One small object is enough for all else.
+// An object store can put, get and delete whole objects, but cannot append, rename or sync. It does offer
+// conditional writes: create an object only if it is absent, or replace it only if it is unchanged. The
+// package builds everything on conditional writes of one small object.
 //
-// # The objects
+// # Objects
 //
-//	root          what the folder holds now; the only object that is ever replaced
-//	parts/HASH    bytes of files, named by their SHA-256, written once and never changed
-//	unnamed       the parts that the last Sweep has found in nobody's use
+//	root          the current content of the folder; the only object that is ever replaced
+//	parts/HASH    file data, named by its SHA-256 and immutable
+//	unnamed       the parts that the last Sweep found unreferenced
 //
-// The root (root.go) lists the files. Each is a run of parts, and behind them a tail that lies in the root
-// itself. So a small change, such as the commit of a row, which appends to a pack, a pool and the operation
-// log, is one request that replaces the root. When the tails of all files grow beyond some 48 KB they move
-// into one new part. Small parts at the end of a file are joined meanwhile, so that a file that has grown by
-// a million appends has a few dozen parts. When the root names many files, it moves its list into a part as
-// well (the table), and begins a new one.
+// The root (root.go) lists the files. Each file is a sequence of parts, followed by a tail that is stored in
+// the root itself. So a small change, such as a commit that appends to a pack, a pool and the operation log,
+// is a single request. When all tails together exceed about 48 KB they move into one new part. Small parts at
+// the end of a file are joined at the same time, so a file built by a million appends has a few dozen parts.
+// When the root lists many files, it moves the list into a part too, called the table.
 //
-// # Several places
+// # Several locations
 //
-// A folder may lie in several places, in one store or more (stores.go). The root stays in the first, since
-// one object has to decide, and names the others, which have parts alone. Each part says in which place it
-// is. In the others, the root says where the first is.
+// A folder may span several locations, in one or more stores (stores.go). The root stays in the first,
+// because a single object must decide each commit. The other locations hold only parts, and a root that
+// redirects to the first. Each part records its location.
 //
-// # A change
+// # Commits
 //
-// What is written stays in this process until it is published: the parts are put first, and then the root is
-// replaced under the condition that nobody else has replaced it. That request is the commit. Before it nobody
-// sees anything, and a writer that dies leaves parts that nothing names. After it all of the change is there.
-// So no order of writes has to be kept, and nothing is ever rolled back on the store.
+// Writes stay in this process until they are published: the parts are uploaded, and then the root is replaced
+// on the condition that it is unchanged. That request is the commit. Before it, readers see nothing, and a
+// writer that dies leaves only unreferenced parts. After it, they see the whole change. So writes need no
+// ordering and no rollback.
 //
-// A file or folder that is synced publishes everything, as on a disk. Within Whole nothing is published
-// before its end.
+// Syncing a file or folder publishes all writes. Inside Folder.Whole, nothing is published until the end.
 //
-// Every root has a number that grows, so that no two are the same: tags of objects are mostly hashes of their
-// content, and one that comes back would hide what happened between. It also names the newest changes. A
-// writer that gets no answer, or whose request was repeated on the way, finds out by reading the root whether
-// its change is there.
+// Every root has an increasing number. Entity tags are usually content hashes, so without it a root could
+// repeat and hide the changes in between. The root also lists the ids of the latest changes, so that a writer
+// whose request timed out or was retried can find out whether it committed.
 //
 // # Writers
 //
-// A writer that loses the race for the root reads the new one, and puts its change on top if it touches other
-// files. Writers of the same files would have to start over, which an import that reads a stream cannot do,
-// and a long one would starve. So a lock lies in the root, too (lock.go). Its holder renews it now and then.
-// A writer that sees it unchanged for a while, by its own clock, takes it over. The lock is for patience, not
-// for safety: a holder that sleeps and comes back finds at its commit that it has lost the lock, and changes
-// nothing.
+// A writer that loses the race for the root reads the new one, and reapplies its change if that touches other
+// files. Writers of the same files would have to start over, which a streaming import cannot do, and long
+// writers would starve. So the root also holds a lease (lock.go), which its holder renews periodically. A
+// writer that sees the lease unchanged for long enough, by its own clock, takes it over. Safety does not
+// depend on the lease: a holder that was suspended finds at its commit that it has lost the lease, and
+// changes nothing.
 //
 // # Reading
 //
-// A process reads the root when it begins, which is a short answer if nothing has changed, and parts in
-// blocks through a cache on the local disk (cache.go) whose size is bounded. A sequential reader gets more at
-// a time, and the next requests are under way before it needs their answers (reader.go). New parts are put
-// while the next ones are being written (upload.go). Both use their memory again (run.go): a process that
-// touches new memory for each part spends more time on that than on the transfer.
+// A process reads the root at its start, which is cheap if it is unchanged, and reads parts in blocks through
+// a bounded cache on the local disk (cache.go). Sequential reads use larger requests and read ahead
+// (reader.go). Parts are uploaded while the next ones are written (upload.go). Both directions recycle their
+// buffers, because faulting in fresh memory for each part takes longer than the transfer.
 //
-// The package relies on the conditions, so Check tries a server with many writers before anything is trusted
-// to it. It refuses to work without them. It knows no symbolic links, and keeps no times and no permissions.
+// [Check] tests a server's conditional writes before any data is trusted to it. The filesystem has no
+// symbolic links, times or permissions.
 package bucket

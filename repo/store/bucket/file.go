@@ -11,12 +11,12 @@ import (
 
 // handle is an open file. Like one of the operating system it follows the file, not its name.
 type handle struct {
-	folder  *Folder
-	name    string
-	node    *inode
-	writes  bool
-	appends bool
-	passing bool // see Passing
+	folder    *Folder
+	name      string
+	node      *inode
+	writes    bool
+	appends   bool
+	streaming bool // see Passing
 
 	mu     sync.Mutex // guards what follows, and is taken before the folder's
 	at     int64
@@ -32,9 +32,9 @@ func (h *handle) content() *file {
 	return h.node.now
 }
 
-// readAt fills b from an offset, as far as the file goes. passing says that hardly anybody reads a long file
-// again soon.
-func (f *file) readAt(ctx context.Context, r *reader, b []byte, offset int64, passing bool) (int, error) {
+// readAt fills b from an offset, as far as the file goes. If streaming is set, the data is unlikely to be
+// read again soon.
+func (f *file) readAt(ctx context.Context, r *reader, b []byte, offset int64, streaming bool) (int, error) {
 	n := 0
 	for i, p := range f.Parts {
 		if n == len(b) {
@@ -45,7 +45,7 @@ func (f *file) readAt(ctx context.Context, r *reader, b []byte, offset int64, pa
 			continue
 		}
 		piece := b[n:min(int64(len(b)), int64(n)+p.Bytes-offset)]
-		if err := r.readAt(ctx, p, piece, offset, passing, f.Parts[i+1:]...); err != nil {
+		if err := r.readAt(ctx, p, piece, offset, streaming, f.Parts[i+1:]...); err != nil {
 			return n, err
 		}
 		n, offset = n+len(piece), 0
@@ -59,7 +59,7 @@ func (f *file) readAt(ctx context.Context, r *reader, b []byte, offset int64, pa
 // ReadAt implements billy.File.
 func (h *handle) ReadAt(b []byte, offset int64) (int, error) {
 	if offset < 0 {
-		return 0, failed("read", h.name, errors.New("negative offset"))
+		return 0, pathError("read", h.name, errors.New("negative offset"))
 	}
 	n, err := h.fill(b, offset)
 	if errors.Is(err, ErrAbsent) {
@@ -69,7 +69,7 @@ func (h *handle) ReadAt(b []byte, offset int64) (int, error) {
 		}
 	}
 	if err != nil {
-		return n, failed("read", h.name, err)
+		return n, pathError("read", h.name, err)
 	}
 	if n < len(b) {
 		return n, io.EOF
@@ -83,7 +83,7 @@ func (h *handle) fill(b []byte, offset int64) (n int, err error) {
 	for err == nil && n < len(b) {
 		f.mu.Lock()
 		now, at := h.node.now, offset+int64(n)
-		sealed := now.sealed()
+		sealed := now.sealedBytes()
 		if at >= sealed {
 			n += copy(b[n:], now.Tail[min(at-sealed, int64(len(now.Tail))):])
 			f.mu.Unlock()
@@ -91,7 +91,7 @@ func (h *handle) fill(b []byte, offset int64) (n int, err error) {
 		}
 		f.mu.Unlock()
 		var got int
-		got, err = (&file{Parts: now.Parts}).readAt(f.ctx, f.reader, b[n:min(int64(len(b)), int64(n)+sealed-at)], at, h.passing)
+		got, err = (&file{Parts: now.Parts}).readAt(f.ctx, f.reader, b[n:min(int64(len(b)), int64(n)+sealed-at)], at, h.streaming)
 		n += got
 	}
 	return n, err
@@ -102,7 +102,7 @@ func (h *handle) Read(b []byte) (int, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.closed {
-		return 0, failed("read", h.name, fs.ErrClosed)
+		return 0, pathError("read", h.name, fs.ErrClosed)
 	}
 	if len(b) == 0 {
 		return 0, nil
@@ -131,7 +131,7 @@ func (h *handle) Write(b []byte) (int, error) {
 	next, err := now.write(f.ctx, f.reader, b, h.at)
 	if err == nil {
 		h.node.now = next
-		f.touched(h.node)
+		f.markWritten(h.node)
 		h.at += int64(len(b))
 	}
 	f.mu.Unlock()
@@ -139,7 +139,7 @@ func (h *handle) Write(b []byte) (int, error) {
 		err = f.sealLarge(f.ctx, h.node, partMaxBytes)
 	}
 	if err != nil {
-		return 0, failed("write", h.name, err)
+		return 0, pathError("write", h.name, err)
 	}
 	return len(b), nil
 }
@@ -147,43 +147,43 @@ func (h *handle) Write(b []byte) (int, error) {
 func (h *handle) mayWrite() error {
 	switch {
 	case h.closed:
-		return failed("write", h.name, fs.ErrClosed)
+		return pathError("write", h.name, fs.ErrClosed)
 	case !h.writes:
-		return failed("write", h.name, fs.ErrPermission)
+		return pathError("write", h.name, fs.ErrPermission)
 	}
 	return nil
 }
 
-// touched notes that a file was written to. The caller holds mu.
-func (f *Folder) touched(n *inode) {
+// markWritten records that a file was written to. The caller holds mu.
+func (f *Folder) markWritten(n *inode) {
 	if n.path != "" {
-		f.soil(n.path)
+		f.markDirty(n.path)
 	}
 }
 
-// appended returns the file with bytes behind its tail. A long tail lies in the memory of a part.
-func (f *file) appended(b []byte, s *sender) *file {
-	next := &file{ID: f.ID, Rev: f.Rev, Parts: f.Parts, room: f.room}
-	if n := saltBytes + len(f.Tail) + len(b); n > partMaxBytes/16 && (f.room == nil || n > cap(f.room)) {
-		next.room = append(s.newRoom(n), f.Tail...)
+// withAppended returns the file with bytes behind its tail. A long tail lies in the memory of a part.
+func (f *file) withAppended(b []byte, s *uploader) *file {
+	next := &file{ID: f.ID, Rev: f.Rev, Parts: f.Parts, buf: f.buf}
+	if n := saltBytes + len(f.Tail) + len(b); n > partMaxBytes/16 && (f.buf == nil || n > cap(f.buf)) {
+		next.buf = append(s.newBuffer(n), f.Tail...)
 	}
-	if next.room == nil {
+	if next.buf == nil {
 		next.Tail = append(f.Tail, b...) // nobody else appends to the newest content, and older ones end before
 		return next
 	}
-	next.room = append(next.room, b...)
-	next.Tail = next.room[saltBytes:]
+	next.buf = append(next.buf, b...)
+	next.Tail = next.buf[saltBytes:]
 	return next
 }
 
 // write returns the content after a write at an offset. What lies in parts behind the offset moves to the
 // tail.
 func (f *file) write(ctx context.Context, r *reader, b []byte, offset int64) (*file, error) {
-	sealed, size := f.sealed(), f.size()
+	sealed, size := f.sealedBytes(), f.size()
 	next := &file{ID: f.ID, Rev: f.Rev, Parts: f.Parts}
 	switch {
 	case offset == size:
-		return f.appended(b, r.sender), nil
+		return f.withAppended(b, r.sender), nil
 	case offset > size:
 		next.Tail = append(slices.Clone(f.Tail), make([]byte, offset-size)...)
 		next.Tail = append(next.Tail, b...)
@@ -213,11 +213,11 @@ func (h *handle) Truncate(size int64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := h.node.now
-	sealed, before := now.sealed(), now.size()
+	sealed, before := now.sealedBytes(), now.size()
 	next := &file{ID: now.ID, Rev: now.Rev}
 	switch {
 	case size < 0:
-		return failed("truncate", h.name, errors.New("negative size"))
+		return pathError("truncate", h.name, errors.New("negative size"))
 	case size == before:
 		return nil
 	case size > before:
@@ -228,7 +228,7 @@ func (h *handle) Truncate(size int64) error {
 		next.Parts, next.Tail = now.Parts, slices.Clone(now.Tail[:size-sealed])
 	}
 	h.node.now = next
-	f.touched(h.node)
+	f.markWritten(h.node)
 	return nil
 }
 
@@ -243,7 +243,7 @@ func (h *handle) Seek(offset int64, whence int) (int64, error) {
 		offset += h.content().size()
 	}
 	if offset < 0 {
-		return 0, failed("seek", h.name, errors.New("negative offset"))
+		return 0, pathError("seek", h.name, errors.New("negative offset"))
 	}
 	h.at = offset
 	return offset, nil
@@ -252,7 +252,7 @@ func (h *handle) Seek(offset int64, whence int) (int64, error) {
 // Sync publishes what was written, here and to other files.
 func (h *handle) Sync() error {
 	if err := h.folder.sync(h.node); err != nil {
-		return failed("sync", h.name, err)
+		return pathError("sync", h.name, err)
 	}
 	return nil
 }
@@ -262,7 +262,7 @@ func (h *handle) Close() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.closed {
-		return failed("close", h.name, fs.ErrClosed)
+		return pathError("close", h.name, fs.ErrClosed)
 	}
 	h.closed = true
 	return nil

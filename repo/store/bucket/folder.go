@@ -39,8 +39,8 @@ type Options struct {
 	Patience time.Duration
 	// Closed is called when the folder is closed; it may be nil.
 	Closed func()
-	// Place is the address of the folder, and Open opens other ones at which parts of it lie. Without them it
-	// has one place.
+	// Place is the address of the folder, and Open opens the other locations that hold its parts. Without
+	// them the folder has a single location.
 	Place string
 	Open  func(place string) (Objects, error)
 }
@@ -53,22 +53,22 @@ type Folder struct {
 	ctx    context.Context // billy has none in its methods
 	stores *stores
 	opts   Options
-	sender *sender
+	sender *uploader
 	reader *reader
 
 	// publishing is held while the root is read or written. It is taken before mu.
 	publishing sync.Mutex
 
-	mu      sync.Mutex
-	view    *view // nil until the root has been read
-	checked time.Time
-	files   map[string]*inode          // by path
-	folders map[string]map[string]bool // names in each, by path; "" is the top
-	dirty   map[string]*file           // paths that were written to here, and what the view had there before; nil for nothing
-	whole   int                        // calls of Whole that have not returned
-	apart   string                     // see Apart; with a slash at its end
-	passing string                     // see Passing
-	held    map[string]*held           // locks of this process, by name
+	mu        sync.Mutex
+	view      *view // nil until the root has been read
+	checked   time.Time
+	files     map[string]*inode          // by path
+	folders   map[string]map[string]bool // names in each, by path; "" is the top
+	dirty     map[string]*file           // paths that were written to here, and what the view had there before; nil for nothing
+	whole     int                        // calls of Whole that have not returned
+	apart     string                     // see Apart; with a slash at its end
+	streaming string                     // see Passing
+	held      map[string]*lease          // locks of this process, by name
 
 	apartLock string
 }
@@ -96,19 +96,20 @@ func (v *view) file(path string) *file {
 	return v.table[path]
 }
 
-// same says whether a file has not been changed between two views.
-func same(a, b *file) bool {
+// isSameFile reports whether a file has not been changed between two views.
+func isSameFile(a, b *file) bool {
 	return a == b || a != nil && b != nil && a.ID == b.ID && a.Rev == b.Rev
 }
 
-// soil notes that a path is written to. The caller holds mu.
-func (f *Folder) soil(path string) {
+// markDirty records that a path has unpublished writes. The caller holds mu.
+func (f *Folder) markDirty(path string) {
 	if _, dirty := f.dirty[path]; !dirty {
 		f.dirty[path] = f.view.file(path)
 	}
 }
 
-// New returns the folder in a place of an object store. It reads nothing yet. ctx ends what its files do.
+// New returns the folder at a location in an object store, without reading anything. All operations on its
+// files use ctx.
 func New(ctx context.Context, objects Objects, opts Options) *FS {
 	opts.CacheBytes = cmp.Or(opts.CacheBytes, 1<<30)
 	opts.Patience = cmp.Or(opts.Patience, 20*time.Second)
@@ -116,10 +117,10 @@ func New(ctx context.Context, objects Objects, opts Options) *FS {
 	if opts.Cache != "" {
 		blocks = filepath.Join(opts.Cache, "parts")
 	}
-	from, sender := &stores{open: opts.Open, home: opts.Place, root: objects, opened: map[string]Objects{}}, newSender()
+	from, sender := &stores{open: opts.Open, home: opts.Place, root: objects, opened: map[string]Objects{}}, newUploader()
 	return &FS{Folder: &Folder{
 		ctx: ctx, stores: from, opts: opts, sender: sender, reader: newReader(from, sender, &cache{folder: blocks, limit: opts.CacheBytes}),
-		files: map[string]*inode{}, folders: map[string]map[string]bool{"": {}}, dirty: map[string]*file{}, held: map[string]*held{},
+		files: map[string]*inode{}, folders: map[string]map[string]bool{"": {}}, dirty: map[string]*file{}, held: map[string]*lease{},
 	}}
 }
 
@@ -146,8 +147,8 @@ func (f *Folder) Apart(path, lock string) {
 func (f *Folder) Passing(path string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if path = "/" + clean(path); f.passing != path { // as with Apart
-		f.passing = path
+	if path = "/" + clean(path); f.streaming != path { // as with Apart
+		f.streaming = path
 	}
 }
 
@@ -155,13 +156,13 @@ func (f *Folder) Passing(path string) {
 // large from the start.
 func (f *Folder) ReadOn() { f.reader.readOn() }
 
-// passes says whether a file is below the path of Passing. The caller holds mu.
-func (f *Folder) passes(path string) bool {
-	return f.passing != "" && strings.HasPrefix("/"+path, f.passing)
+// isStreaming reports whether a file is below the path given to Passing. The caller holds mu.
+func (f *Folder) isStreaming(path string) bool {
+	return f.streaming != "" && strings.HasPrefix("/"+path, f.streaming)
 }
 
-// ready reads the root if it has not been read, or not for a while.
-func (f *Folder) ready() error {
+// ensureFresh reads the root if it has not been read recently.
+func (f *Folder) ensureFresh() error {
 	f.mu.Lock()
 	first := f.view == nil
 	due := first || f.whole == 0 && len(f.held) == 0 && time.Since(f.checked) > freshness
@@ -174,7 +175,7 @@ func (f *Folder) ready() error {
 	}
 	if f.publishing.TryLock() {
 		defer f.publishing.Unlock()
-		_ = f.look(f.ctx) // a reader goes on with what it has
+		_ = f.refreshLocked(f.ctx) // a reader goes on with what it has
 	}
 	return nil
 }
@@ -183,14 +184,14 @@ func (f *Folder) ready() error {
 func (f *Folder) Refresh(ctx context.Context) error {
 	f.publishing.Lock()
 	defer f.publishing.Unlock()
-	return f.look(ctx)
+	return f.refreshLocked(ctx)
 }
 
-// look is Refresh for a caller who holds publishing.
-func (f *Folder) look(ctx context.Context) error {
-	known := f.seen()
+// refreshLocked is like Refresh for a caller that holds publishing.
+func (f *Folder) refreshLocked(ctx context.Context) error {
+	known := f.currentView()
 	if known == nil {
-		known = f.remembered(ctx)
+		known = f.cachedRoot(ctx)
 	}
 	tag := ""
 	if known != nil {
@@ -203,38 +204,38 @@ func (f *Folder) look(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return f.take(next)
+	return f.setView(next)
 }
 
-func (f *Folder) seen() *view {
+func (f *Folder) currentView() *view {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.view
 }
 
-// readings is how often the root is read again because its tag does not fit.
-const readings = 20
+// maxRootReads is how often the root is read again because its tag does not fit.
+const maxRootReads = 20
 
 // load reads the root, unless it has the given tag. Without a root the view is empty.
 func (f *Folder) load(ctx context.Context, tag string) (*view, error) {
-	out, err := f.loadHere(ctx, tag)
+	out, err := f.loadHome(ctx, tag)
 	if err != nil || out.root.Home == "" {
 		return out, err
 	}
 	home := out.root.Home
-	if err := f.stores.goHome(home); err != nil {
+	if err := f.stores.followRedirect(home); err != nil {
 		return nil, err
 	}
-	if out, err = f.loadHere(ctx, tag); err == nil && (out.root.Home != "" || out.tag == "") {
+	if out, err = f.loadHome(ctx, tag); err == nil && (out.root.Home != "" || out.tag == "") {
 		err = fmt.Errorf("%s: %w: it leads to %s, where there is none", rootName, ErrDamaged, home)
 	}
 	return out, err
 }
 
-// loadHere is load for the place that is known to have the root.
-func (f *Folder) loadHere(ctx context.Context, tag string) (*view, error) {
+// loadHome is like load for the location that is known to hold the root.
+func (f *Folder) loadHome(ctx context.Context, tag string) (*view, error) {
 	before, beforeTag := "", ""
-	for range readings {
+	for range maxRootReads {
 		data, now, err := f.stores.withRoot().Load(ctx, rootName, tag)
 		if errors.Is(err, ErrAbsent) {
 			return &view{root: &root{}}, nil
@@ -244,7 +245,7 @@ func (f *Folder) loadHere(ctx context.Context, tag string) (*view, error) {
 		}
 		// A server that reads while another request writes may send the tag of one version with the bytes of
 		// another. Some tags look like MD5 sums and are none: those stay the same.
-		if !fits(now, data) && (now != beforeTag || string(data) != before) {
+		if !tagMatches(now, data) && (now != beforeTag || string(data) != before) {
 			before, beforeTag, tag = string(data), now, ""
 			continue
 		}
@@ -253,8 +254,8 @@ func (f *Folder) loadHere(ctx context.Context, tag string) (*view, error) {
 	return nil, fmt.Errorf("%s: %w: its tag never matches its content", rootName, ErrDamaged)
 }
 
-// fits says whether a tag may belong to an object.
-func fits(tag string, data []byte) bool {
+// tagMatches reports whether a tag may belong to an object.
+func tagMatches(tag string, data []byte) bool {
 	sum, err := hex.DecodeString(tag)
 	if err != nil || len(sum) != md5.Size {
 		return true // it is no MD5 sum
@@ -268,12 +269,12 @@ func (f *Folder) decode(ctx context.Context, data []byte, tag string) (*view, er
 	if err != nil {
 		return nil, err
 	}
-	f.stores.know(r)
+	f.stores.learnLocations(r)
 	out := &view{root: r, packed: data, tag: tag}
 	if r.Table == nil {
 		return out, nil
 	}
-	if v := f.seen(); v != nil && v.root.Table != nil && *v.root.Table == *r.Table {
+	if v := f.currentView(); v != nil && v.root.Table != nil && *v.root.Table == *r.Table {
 		out.table = v.table
 		return out, nil
 	}
@@ -290,8 +291,8 @@ func (f *Folder) decode(ctx context.Context, data []byte, tag string) (*view, er
 	return out, checkFiles(partsPrefix+r.Table.Object, out.table, len(r.Stores))
 }
 
-// take makes readers see another view. Unpublished local writes stay.
-func (f *Folder) take(next *view) error {
+// setView makes readers see another view. Unpublished local writes stay.
+func (f *Folder) setView(next *view) error {
 	f.mu.Lock()
 	old := f.view
 	if old != nil && next.root.Number < old.root.Number {
@@ -303,17 +304,17 @@ func (f *Folder) take(next *view) error {
 		old = &view{root: &root{}}
 	}
 	if old != next {
-		f.follow(old, next)
+		f.applyView(old, next)
 	}
 	f.mu.Unlock()
 	if old.tag != next.tag {
-		f.rememberRoot(next)
+		f.cacheRoot(next)
 	}
 	return nil
 }
 
-// follow changes the files that differ between two views. The caller holds mu.
-func (f *Folder) follow(old, next *view) {
+// applyView updates the files that differ between two views. The caller holds mu.
+func (f *Folder) applyView(old, next *view) {
 	sources := []map[string]*file{old.root.Files, next.root.Files}
 	if (old.root.Table == nil) != (next.root.Table == nil) || old.root.Table != nil && *old.root.Table != *next.root.Table {
 		sources = append(sources, old.table, next.table)
@@ -342,8 +343,8 @@ func (f *Folder) set(path string, now *file) {
 	}
 }
 
-// remembered returns the root that the last process with this cache has seen, nil if there is none.
-func (f *Folder) remembered(ctx context.Context) *view {
+// cachedRoot returns the root that the last process with this cache saw, or nil.
+func (f *Folder) cachedRoot(ctx context.Context) *view {
 	if f.opts.Cache == "" {
 		return nil
 	}
@@ -362,7 +363,7 @@ func (f *Folder) remembered(ctx context.Context) *view {
 	return v
 }
 
-func (f *Folder) rememberRoot(v *view) {
+func (f *Folder) cacheRoot(v *view) {
 	if f.opts.Cache == "" || v.tag == "" {
 		return
 	}

@@ -32,7 +32,7 @@ func split(name string) (folder, last string) {
 	return strings.TrimSuffix(folder, "/"), last
 }
 
-func failed(op, name string, err error) error { return &fs.PathError{Op: op, Path: name, Err: err} }
+func pathError(op, name string, err error) error { return &fs.PathError{Op: op, Path: name, Err: err} }
 
 // link gives a file a path, in the place of what is there, and makes the folders on the way. The caller holds
 // mu.
@@ -81,8 +81,8 @@ func (s *FS) Open(name string) (billy.File, error) { return s.OpenFile(name, os.
 
 // OpenFile implements billy.Filesystem. A folder can be opened, to be synced.
 func (s *FS) OpenFile(name string, flag int, _ os.FileMode) (billy.File, error) {
-	if err := s.ready(); err != nil {
-		return nil, failed("open", name, err)
+	if err := s.ensureFresh(); err != nil {
+		return nil, pathError("open", name, err)
 	}
 	at := s.at(name)
 	writes := flag&(os.O_WRONLY|os.O_RDWR) != 0
@@ -91,22 +91,22 @@ func (s *FS) OpenFile(name string, flag int, _ os.FileMode) (billy.File, error) 
 	n := s.files[at]
 	switch {
 	case s.folders[at] != nil && (writes || flag&os.O_CREATE != 0):
-		return nil, failed("open", name, errIsFolder)
+		return nil, pathError("open", name, errIsFolder)
 	case s.folders[at] != nil:
 		return &handle{folder: s.Folder, name: name, node: &inode{path: at, now: &file{}}}, nil
 	case n != nil && flag&(os.O_CREATE|os.O_EXCL) == os.O_CREATE|os.O_EXCL:
-		return nil, failed("open", name, fs.ErrExist)
+		return nil, pathError("open", name, fs.ErrExist)
 	case n == nil && flag&os.O_CREATE == 0:
-		return nil, failed("open", name, fs.ErrNotExist)
+		return nil, pathError("open", name, fs.ErrNotExist)
 	case n == nil:
 		n = &inode{now: &file{ID: newID()}}
 		s.link(at, n)
-		s.soil(at)
+		s.markDirty(at)
 	case flag&os.O_TRUNC != 0 && n.now.size() > 0:
 		n.now = &file{ID: n.now.ID, Rev: n.now.Rev}
-		s.soil(at)
+		s.markDirty(at)
 	}
-	return &handle{folder: s.Folder, name: name, node: n, writes: writes, appends: flag&os.O_APPEND != 0, passing: s.passes(at)}, nil
+	return &handle{folder: s.Folder, name: name, node: n, writes: writes, appends: flag&os.O_APPEND != 0, streaming: s.isStreaming(at)}, nil
 }
 
 var errIsFolder = errors.New("is a folder")
@@ -120,8 +120,8 @@ func newID() uint64 {
 
 // Stat implements billy.Filesystem.
 func (s *FS) Stat(name string) (os.FileInfo, error) {
-	if err := s.ready(); err != nil {
-		return nil, failed("stat", name, err)
+	if err := s.ensureFresh(); err != nil {
+		return nil, pathError("stat", name, err)
 	}
 	at := s.at(name)
 	s.mu.Lock()
@@ -129,7 +129,7 @@ func (s *FS) Stat(name string) (os.FileInfo, error) {
 	if i := s.info(at); i != nil {
 		return i, nil
 	}
-	return nil, failed("stat", name, fs.ErrNotExist)
+	return nil, pathError("stat", name, fs.ErrNotExist)
 }
 
 // info describes a file or a folder, nil if there is none. The caller holds mu.
@@ -148,15 +148,15 @@ func (s *FS) Lstat(name string) (os.FileInfo, error) { return s.Stat(name) }
 
 // ReadDir implements billy.Filesystem.
 func (s *FS) ReadDir(name string) ([]os.FileInfo, error) {
-	if err := s.ready(); err != nil {
-		return nil, failed("open", name, err)
+	if err := s.ensureFresh(); err != nil {
+		return nil, pathError("open", name, err)
 	}
 	at := s.at(name)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	names, ok := s.folders[at]
 	if !ok {
-		return nil, failed("open", name, fs.ErrNotExist)
+		return nil, pathError("open", name, fs.ErrNotExist)
 	}
 	infos := make([]os.FileInfo, 0, len(names))
 	for n := range names {
@@ -168,15 +168,15 @@ func (s *FS) ReadDir(name string) ([]os.FileInfo, error) {
 
 // MkdirAll implements billy.Filesystem. Others see a folder when there is a file in it.
 func (s *FS) MkdirAll(name string, _ os.FileMode) error {
-	if err := s.ready(); err != nil {
-		return failed("mkdir", name, err)
+	if err := s.ensureFresh(); err != nil {
+		return pathError("mkdir", name, err)
 	}
 	at := s.at(name)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for above := at; above != ""; above, _ = split(above) {
 		if s.files[above] != nil {
-			return failed("mkdir", name, fs.ErrExist)
+			return pathError("mkdir", name, fs.ErrExist)
 		}
 	}
 	s.makeFolder(at)
@@ -185,21 +185,21 @@ func (s *FS) MkdirAll(name string, _ os.FileMode) error {
 
 // Rename implements billy.Filesystem.
 func (s *FS) Rename(from, to string) error {
-	if err := s.ready(); err != nil {
-		return failed("rename", from, err)
+	if err := s.ensureFresh(); err != nil {
+		return pathError("rename", from, err)
 	}
 	a, b := s.at(from), s.at(to)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
 	case s.folders[b] != nil:
-		return failed("rename", to, errIsFolder)
+		return pathError("rename", to, errIsFolder)
 	case s.files[a] != nil:
 		s.move(a, b)
 	case s.folders[a] != nil:
 		s.moveFolder(a, b)
 	default:
-		return failed("rename", from, fs.ErrNotExist)
+		return pathError("rename", from, fs.ErrNotExist)
 	}
 	return nil
 }
@@ -211,8 +211,8 @@ func (f *Folder) move(from, to string) {
 	n := f.files[from]
 	f.unlink(from)
 	f.link(to, n)
-	f.soil(from)
-	f.soil(to)
+	f.markDirty(from)
+	f.markDirty(to)
 }
 
 func (f *Folder) moveFolder(from, to string) {
@@ -235,8 +235,8 @@ func (f *Folder) removeFolder(at string) {
 
 // Remove implements billy.Filesystem.
 func (s *FS) Remove(name string) error {
-	if err := s.ready(); err != nil {
-		return failed("remove", name, err)
+	if err := s.ensureFresh(); err != nil {
+		return pathError("remove", name, err)
 	}
 	at := s.at(name)
 	s.mu.Lock()
@@ -244,11 +244,11 @@ func (s *FS) Remove(name string) error {
 	switch {
 	case s.files[at] != nil:
 		s.unlink(at)
-		s.soil(at)
+		s.markDirty(at)
 	case s.folders[at] == nil:
-		return failed("remove", name, fs.ErrNotExist)
+		return pathError("remove", name, fs.ErrNotExist)
 	case at == "" || len(s.folders[at]) > 0:
-		return failed("remove", name, errors.New("folder is not empty"))
+		return pathError("remove", name, errors.New("folder is not empty"))
 	default:
 		s.removeFolder(at)
 	}
@@ -264,11 +264,11 @@ func (s *FS) TempFile(dir, prefix string) (billy.File, error) {
 }
 
 // Symlink implements billy.Filesystem: there are none.
-func (s *FS) Symlink(_, link string) error { return failed("symlink", link, errors.ErrUnsupported) }
+func (s *FS) Symlink(_, link string) error { return pathError("symlink", link, errors.ErrUnsupported) }
 
 // Readlink implements billy.Filesystem: there are none.
 func (s *FS) Readlink(link string) (string, error) {
-	return "", failed("readlink", link, errors.ErrUnsupported)
+	return "", pathError("readlink", link, errors.ErrUnsupported)
 }
 
 // Chroot implements billy.Filesystem.

@@ -32,16 +32,16 @@ type storeLock struct {
 	local  lock.Lock
 }
 
-// held is a lock that this process has.
-type held struct {
+// lease is a lock that this process holds.
+type lease struct {
 	id   string
 	stop context.CancelFunc
 }
 
-// errHeld says who has a lock.
-type errHeld struct{ by holder }
+// lockedError names the holder of a lock.
+type lockedError struct{ by holder }
 
-func (e *errHeld) Error() string { return "locked by " + e.by.Who }
+func (e *lockedError) Error() string { return "locked by " + e.by.Who }
 
 // errNoEdit is the answer of an edit for which nothing need be published.
 var errNoEdit = errors.New("nothing to change")
@@ -77,7 +77,7 @@ func (l *storeLock) Acquire(ctx context.Context, wait func(holder string)) (func
 		return nil, err
 	}
 	return sync.OnceFunc(func() {
-		l.giveBack(id)
+		l.release(id)
 		release()
 	}), nil
 }
@@ -85,7 +85,7 @@ func (l *storeLock) Acquire(ctx context.Context, wait func(holder string)) (func
 // reserve waits until the lock is free, or its holder shows no sign of life, and takes it.
 func (l *storeLock) reserve(ctx context.Context, tell func(string)) (string, error) {
 	f := l.folder
-	mine := holder{ID: randomName(), Who: f.who(), Place: f.place()}
+	mine := holder{ID: randomName(), Who: f.describeProcess(), Place: f.cacheID()}
 	var seen holder // and how it was for how long
 	var since time.Time
 	for retries := 0; ; retries++ {
@@ -93,12 +93,12 @@ func (l *storeLock) reserve(ctx context.Context, tell func(string)) (string, err
 			now, taken := next.Locks[l.name]
 			dead := now.Place == mine.Place || now == seen && time.Since(since) > f.opts.Patience
 			if taken && now.ID != mine.ID && !dead {
-				return &errHeld{now}
+				return &lockedError{now}
 			}
 			next.Locks[l.name] = mine
 			return nil
 		})
-		busy := &errHeld{}
+		busy := &lockedError{}
 		if err == nil {
 			f.keepAlive(l.name, mine.ID)
 			return mine.ID, nil
@@ -123,7 +123,7 @@ func (l *storeLock) reserve(ctx context.Context, tell func(string)) (string, err
 func (f *Folder) keepAlive(name, id string) {
 	ctx, stop := context.WithCancel(f.ctx)
 	f.mu.Lock()
-	f.held[name] = &held{id, stop}
+	f.held[name] = &lease{id, stop}
 	f.mu.Unlock()
 	go func() {
 		beat := time.NewTicker(f.opts.Patience / 4)
@@ -148,8 +148,8 @@ func (f *Folder) keepAlive(name, id string) {
 	}()
 }
 
-// releasing returns an edit of the root that gives a lock back which this process has; nil if there is none.
-func (f *Folder) releasing(name string) func(*root) error {
+// releaseEdit returns an edit of the root that releases a lock of this process, or nil if it holds none.
+func (f *Folder) releaseEdit(name string) func(*root) error {
 	f.mu.Lock()
 	h := f.held[name]
 	f.mu.Unlock()
@@ -165,9 +165,9 @@ func (f *Folder) releasing(name string) func(*root) error {
 	}
 }
 
-// giveBack gives a lock back, and publishes what was written under it without a sync. If that fails others
-// have to be patient.
-func (l *storeLock) giveBack(id string) {
+// release releases a lock, and publishes the unsynced writes made under it. If that fails, other writers must
+// wait for the lease to expire.
+func (l *storeLock) release(id string) {
 	f := l.folder
 	f.mu.Lock()
 	h := f.held[l.name]
@@ -178,16 +178,16 @@ func (l *storeLock) giveBack(id string) {
 	h.stop()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(f.ctx), f.opts.Patience/4)
 	defer cancel()
-	scope := f.together
+	scope := f.isShared
 	if l.name == f.apartLock {
-		scope = f.alone
+		scope = f.isSeparate
 	}
-	_ = f.publish(ctx, scope, f.releasing(l.name))
-	f.released(l.name)
+	_ = f.publish(ctx, scope, f.releaseEdit(l.name))
+	f.forgetLease(l.name)
 }
 
-// released forgets a lock that this process has given back.
-func (f *Folder) released(name string) {
+// forgetLease forgets a lock that this process has released.
+func (f *Folder) forgetLease(name string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if h := f.held[name]; h != nil {
@@ -196,8 +196,8 @@ func (f *Folder) released(name string) {
 	}
 }
 
-// who describes this process to people who wait for it.
-func (f *Folder) who() string {
+// describeProcess describes this process to users who wait for its lock.
+func (f *Folder) describeProcess() string {
 	host, err := os.Hostname()
 	if err != nil {
 		host = "another machine"
@@ -205,8 +205,8 @@ func (f *Folder) who() string {
 	return fmt.Sprintf("process %d on %s", os.Getpid(), host)
 }
 
-// place returns the name of the cache, which is random and stays.
-func (f *Folder) place() string {
+// cacheID returns the random, persistent name of the local cache.
+func (f *Folder) cacheID() string {
 	if f.opts.Cache == "" {
 		return randomName()
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 var (
-	// ErrAbsent says that an object does not exist.
+	// ErrNotExist says that an object does not exist.
 	ErrAbsent = problem.New("bucket.absent", "no such object")
 	// ErrRaced says that the condition of a write did not hold: somebody else was faster.
 	ErrRaced = errors.New("the object has changed")
@@ -21,7 +21,7 @@ var (
 	ErrRefused = problem.New("bucket.refused", "refused by the object store")
 )
 
-// ErrSilent says that a server has not answered.
+// ErrNoResponse says that a server has not answered.
 var ErrSilent = problem.New("bucket.silent", "the object store does not answer")
 
 // Usage is what the requests to an object store have cost until now, those included that were repeated.
@@ -31,9 +31,9 @@ type Usage struct {
 	Received int64 `json:"received"` // bytes
 }
 
-// Objects is a place in an object store. Its methods may be called from several goroutines. They return an
-// error that wraps one of this package's where the server has said what is the matter. After any other error
-// a write may have happened, or may happen yet.
+// Objects is a location in an object store. It is safe for concurrent use. If the server gives a definite
+// answer, errors wrap one of this package's errors. After any other error a write may have happened, or may
+// still happen.
 type Objects interface {
 	// Load returns an object whole, with the tag of its present version. If that is the given one, the error
 	// wraps ErrUnchanged.

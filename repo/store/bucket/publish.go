@@ -42,7 +42,7 @@ func randomName() string {
 // Whole runs fn so that what it changes is published at its end as one change, or not at all if it fails. If
 // a lock is named, it is given back with the same request.
 func (f *Folder) Whole(ctx context.Context, releases string, fn func() error) error {
-	if err := f.ready(); err != nil {
+	if err := f.ensureFresh(); err != nil {
 		return err
 	}
 	f.mu.Lock()
@@ -52,10 +52,10 @@ func (f *Folder) Whole(ctx context.Context, releases string, fn func() error) er
 	err := fn()
 	if outermost {
 		if err == nil {
-			err = f.publish(ctx, f.together, f.releasing(releases))
+			err = f.publish(ctx, f.isShared, f.releaseEdit(releases))
 		}
 		if err == nil {
-			f.released(releases)
+			f.forgetLease(releases)
 		} else {
 			f.revert()
 		}
@@ -66,20 +66,20 @@ func (f *Folder) Whole(ctx context.Context, releases string, fn func() error) er
 	return err
 }
 
-// together says whether a file changes with others.
-func (f *Folder) together(path string) bool {
+// isShared reports whether a file is published together with the others.
+func (f *Folder) isShared(path string) bool {
 	return f.apart == "" || !strings.HasPrefix(path, f.apart)
 }
 
-// alone says whether a file changes by itself; see Apart.
-func (f *Folder) alone(path string) bool { return !f.together(path) }
+// isSeparate reports whether a file is published by itself; see Apart.
+func (f *Folder) isSeparate(path string) bool { return !f.isShared(path) }
 
 // revert forgets what was written and not published, but for files that are apart.
 func (f *Folder) revert() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for path := range f.dirty {
-		if f.together(path) {
+		if f.isShared(path) {
 			delete(f.dirty, path)
 			f.set(path, f.view.file(path))
 		}
@@ -93,10 +93,10 @@ func (f *Folder) sync(n *inode) error {
 	f.mu.Unlock()
 	scope := func(string) bool { return true }
 	if within {
-		if f.together(path) {
+		if f.isShared(path) {
 			return nil // nobody sees it before the end of Whole, which waits for all of it
 		}
-		scope = f.alone
+		scope = f.isSeparate
 	}
 	err := f.publish(f.ctx, scope, nil)
 	if errors.Is(err, ErrConflict) || errors.Is(err, ErrLost) {
@@ -127,8 +127,8 @@ func (f *Folder) abandon(scope func(path string) bool) {
 func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit func(*root) error) error {
 	f.publishing.Lock()
 	defer f.publishing.Unlock()
-	if f.seen() == nil {
-		if err := f.look(ctx); err != nil {
+	if f.currentView() == nil {
+		if err := f.refreshLocked(ctx); err != nil {
 			return err
 		}
 	}
@@ -150,14 +150,14 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 				return ignore(err, errNoEdit)
 			}
 		}
-		if err := f.slim(ctx, next); err != nil {
+		if err := f.shrinkRoot(ctx, next); err != nil {
 			return err
 		}
 		for _, now := range took {
 			if now == nil {
 				continue
 			}
-			if err := f.sender.arrived(ctx, now.Parts...); err != nil {
+			if err := f.sender.await(ctx, now.Parts...); err != nil {
 				return err
 			}
 		}
@@ -182,10 +182,10 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 		case slices.Contains(now.root.Changes, change):
 			return f.adopt(now, took) // the answer was lost, or the request came twice
 		}
-		if len(took) > 0 && !f.standing(now) {
+		if len(took) > 0 && !f.checkLeases(now) {
 			return ErrLost
 		}
-		if err := f.take(now); err != nil {
+		if err := f.setView(now); err != nil {
 			return err
 		}
 	}
@@ -202,7 +202,7 @@ func (f *Folder) prepare(change string, scope func(string) bool) (*view, map[str
 		if !scope(path) {
 			continue
 		}
-		if !same(before, f.view.file(path)) {
+		if !isSameFile(before, f.view.file(path)) {
 			return nil, nil, fmt.Errorf("%s: %w", path, ErrConflict)
 		}
 		var now *file
@@ -216,7 +216,7 @@ func (f *Folder) prepare(change string, scope func(string) bool) (*view, map[str
 		took[path] = now
 		switch {
 		case now != nil:
-			stored := now.steady()
+			stored := now.snapshot()
 			stored.Rev = next.root.Number
 			next.root.Files[path] = stored
 		case next.table[path] != nil:
@@ -257,11 +257,11 @@ func (f *Folder) adopt(next *view, took map[string]*file) error {
 		}
 	}
 	f.mu.Unlock()
-	return f.take(next)
+	return f.setView(next)
 }
 
-// standing says whether this process still has the locks that it has taken.
-func (f *Folder) standing(now *view) bool {
+// checkLeases checks that this process still holds the locks that it has taken.
+func (f *Folder) checkLeases(now *view) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for name, h := range f.held {
@@ -297,7 +297,7 @@ func (f *Folder) sealLarge(ctx context.Context, n *inode, limitBytes int) error 
 	defer n.sealing.Unlock()
 	for {
 		f.mu.Lock()
-		before, passing := n.now, f.passes(n.path)
+		before, streaming := n.now, f.isStreaming(n.path)
 		f.mu.Unlock()
 		if len(before.Tail) <= limitBytes {
 			return nil
@@ -306,13 +306,13 @@ func (f *Folder) sealLarge(ctx context.Context, n *inode, limitBytes int) error 
 		if err != nil {
 			return err
 		}
-		whole, first, isLarge := before.room, len(parts), len(rest) > joinMaxBytes
+		whole, first, isLarge := before.buf, len(parts), len(rest) > joinMaxBytes
 		for len(rest) >= f.sender.partBytes() || limitBytes < partMaxBytes && len(rest) > 0 {
 			piece := rest[:min(len(rest), f.sender.partBytes())]
 			if whole == nil || len(parts) < len(before.Parts) {
-				whole = salted(piece)
+				whole = withSalt(piece)
 			}
-			p, err := f.send(ctx, whole[:saltBytes+len(piece)], passing && isLarge)
+			p, err := f.send(ctx, whole[:saltBytes+len(piece)], streaming && isLarge)
 			if err != nil {
 				return err
 			}
@@ -320,13 +320,13 @@ func (f *Folder) sealLarge(ctx context.Context, n *inode, limitBytes int) error 
 		}
 		f.mu.Lock()
 		if n.now == before {
-			n.now = (&file{ID: before.ID, Rev: before.Rev, Parts: parts}).appended(rest, f.sender)
-			if passing && before.room != nil && first == len(before.Parts) && parts[first].Bytes == partMaxBytes {
-				f.sender.reuse(parts[first].Object, before.room)
+			n.now = (&file{ID: before.ID, Rev: before.Rev, Parts: parts}).withAppended(rest, f.sender)
+			if streaming && before.buf != nil && first == len(before.Parts) && parts[first].Bytes == partMaxBytes {
+				f.sender.reuse(parts[first].Object, before.buf)
 			}
 		}
 		f.mu.Unlock()
-		f.sender.awaitRoom(ctx)
+		f.sender.awaitBuffer(ctx)
 	}
 }
 
@@ -348,9 +348,9 @@ func (f *Folder) join(ctx context.Context, now *file) ([]part, []byte, error) {
 	return parts, rest, nil
 }
 
-// slim keeps a root small: it moves the tails of its files into one part, and the files into a table, when
+// shrinkRoot keeps a root small: it moves the tails of its files into one part, and the files into a table if
 // there are many.
-func (f *Folder) slim(ctx context.Context, next *view) error {
+func (f *Folder) shrinkRoot(ctx context.Context, next *view) error {
 	tails := 0
 	for _, now := range next.root.Files {
 		if now != nil {

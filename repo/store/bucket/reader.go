@@ -14,12 +14,11 @@ const (
 	// such requests are under way before it needs their answers.
 	aheadBlocks = partMaxBytes/blockBytes + 1
 	aheadRuns   = 2
-	// nearRuns is aheadRuns for a file that is passing: memory that a process has never touched is slow. If
-	// somebody has to wait for longer than nearTime, the store is far away, and there are as many as for
-	// others.
+	// nearRuns replaces aheadRuns for a streaming file, to avoid faulting in fresh memory. If a read waits
+	// longer than nearTime, the store is far away, and aheadRuns applies again.
 	nearRuns = 1
-	// slowBlocks is how many blocks a request has at most of somebody who may not read on. Those of a file
-	// that is passing are kept on the disk.
+	// slowBlocks is the maximum number of blocks in a request for a reader that may not continue. For a
+	// streaming file, only such blocks are cached on disk.
 	slowBlocks = 4
 	// memoryBlocks is how many blocks stay in memory.
 	memoryBlocks = (aheadRuns + 2) * aheadBlocks
@@ -28,39 +27,39 @@ const (
 // reader reads parts, in blocks through the memory and a cache.
 type reader struct {
 	stores *stores
-	sender *sender
+	sender *uploader
 	cache  *cache
 
 	mu      sync.Mutex
-	memory  map[string]*run // by the name of each block
-	order   []*run          // oldest first
-	held    int64           // blocks in memory
-	paces   map[string]pace // by object
-	through int             // more than 0 for a while after somebody has read on to the end of an object
-	runs    int             // between nearRuns and aheadRuns
-	free    [][]byte        // memory of runs that nobody needs any more
+	memory  map[string]*blockRun     // by the name of each block
+	order   []*blockRun              // oldest first
+	held    int64                    // blocks in memory
+	paces   map[string]accessPattern // by object
+	through int                      // more than 0 for a while after somebody has read on to the end of an object
+	runs    int                      // between nearRuns and aheadRuns
+	free    [][]byte                 // memory of runs that nobody needs any more
 }
 
 // throughRequests is how many requests for single blocks may come between two objects that somebody reads one
 // after the other.
 const throughRequests = 8
 
-// pace says how somebody reads an object: the block behind the last request, and how many blocks that one
-// had.
-type pace struct{ next, blocks int64 }
+// accessPattern describes how an object is being read: the block after the last request, and the number of
+// blocks in that request.
+type accessPattern struct{ next, blocks int64 }
 
-func newReader(from *stores, s *sender, c *cache) *reader {
-	return &reader{stores: from, sender: s, cache: c, memory: map[string]*run{}, paces: map[string]pace{}, runs: nearRuns}
+func newReader(from *stores, s *uploader, c *cache) *reader {
+	return &reader{stores: from, sender: s, cache: c, memory: map[string]*blockRun{}, paces: map[string]accessPattern{}, runs: nearRuns}
 }
 
 // readAt fills b with bytes of a part. following are the parts that a reader who reads on comes to then.
-func (r *reader) readAt(ctx context.Context, p part, b []byte, offset int64, passing bool, following ...part) error {
+func (r *reader) readAt(ctx context.Context, p part, b []byte, offset int64, streaming bool, following ...part) error {
 	if r.sender.read(p.Object, b, p.At+offset) {
 		return nil
 	}
 	for len(b) > 0 {
 		at := p.At + offset
-		got, err := r.get(ctx, p, at/blockBytes, passing, following)
+		got, err := r.get(ctx, p, at/blockBytes, streaming, following)
 		if err != nil {
 			return err
 		}
@@ -76,9 +75,9 @@ func (r *reader) readAt(ctx context.Context, p part, b []byte, offset int64, pas
 }
 
 // get returns a run with a block of an object, from memory, the disk or the store. The caller releases it.
-func (r *reader) get(ctx context.Context, p part, n int64, passing bool, following []part) (*run, error) {
+func (r *reader) get(ctx context.Context, p part, n int64, streaming bool, following []part) (*blockRun, error) {
 	for {
-		got, mine := r.find(p, n, passing)
+		got, mine := r.find(p, n, streaming)
 		r.readAhead(ctx, p, got, following)
 		if mine {
 			r.fetch(ctx, p, got)
@@ -98,7 +97,7 @@ func (r *reader) get(ctx context.Context, p part, n int64, passing bool, followi
 }
 
 // await waits for the data of a run.
-func (r *reader) await(ctx context.Context, got *run) error {
+func (r *reader) await(ctx context.Context, got *blockRun) error {
 	late := time.NewTimer(nearTime)
 	defer late.Stop()
 	for {
@@ -116,7 +115,7 @@ func (r *reader) await(ctx context.Context, got *run) error {
 }
 
 // find returns a run with a block of an object, and whether it is the caller's to fetch.
-func (r *reader) find(p part, n int64, passing bool) (got *run, mine bool) {
+func (r *reader) find(p part, n int64, streaming bool) (got *blockRun, mine bool) {
 	name := blockName(p.Object, n)
 	r.mu.Lock()
 	got = r.hold(name)
@@ -131,11 +130,11 @@ func (r *reader) find(p part, n int64, passing bool) (got *run, mine bool) {
 		return got, false
 	}
 	if data != nil {
-		r.paces[p.Object] = pace{n + 1, r.paceAt(p.Object, n)}
-		r.remember(p.Object, n, data)
+		r.paces[p.Object] = accessPattern{n + 1, r.paceAt(p.Object, n)}
+		r.addBlock(p.Object, n, data)
 		return r.hold(name), false
 	}
-	got = r.begin(p, n, r.paceAt(p.Object, n), passing)
+	got = r.begin(p, n, r.paceAt(p.Object, n), streaming)
 	got.users++
 	return got, true
 }
@@ -153,13 +152,13 @@ func (r *reader) paceAt(object string, n int64) int64 {
 }
 
 // begin notes that some blocks are asked for. The caller holds mu, and calls fetch.
-func (r *reader) begin(p part, n, blocks int64, passing bool) *run {
+func (r *reader) begin(p part, n, blocks int64, streaming bool) *blockRun {
 	end := (p.ObjectBytes + blockBytes - 1) / blockBytes
 	if n == 1 && blocks == aheadBlocks {
 		n = 0 // servers have less work with all of an object than with all but its beginning
 	}
-	got := &run{object: p.Object, first: n, blocks: max(1, min(blocks, end-n)), pace: blocks, passing: passing, done: make(chan struct{}), users: 1}
-	r.paces[p.Object] = pace{n + got.blocks, blocks}
+	got := &blockRun{object: p.Object, first: n, blocks: max(1, min(blocks, end-n)), pace: blocks, streaming: streaming, done: make(chan struct{}), users: 1}
+	r.paces[p.Object] = accessPattern{n + got.blocks, blocks}
 	r.through--
 	if blocks == aheadBlocks && n+got.blocks == end {
 		r.through = throughRequests
@@ -168,26 +167,26 @@ func (r *reader) begin(p part, n, blocks int64, passing bool) *run {
 	return got
 }
 
-// filler is a place in an object store that reads into memory of the caller.
+// filler is an object store that can read into the caller's buffer.
 type filler interface {
 	// Fill is Range with memory for the answer.
 	Fill(ctx context.Context, name string, at int64, to []byte) error
 }
 
 // fetch gets what was asked for.
-func (r *reader) fetch(ctx context.Context, p part, got *run) {
+func (r *reader) fetch(ctx context.Context, p part, got *blockRun) {
 	defer r.release(got, false)
 	size := min(got.blocks*blockBytes, p.ObjectBytes-got.first*blockBytes)
 	var from Objects
 	if from, got.err = r.stores.at(p.In); got.err == nil {
-		if to, ok := from.(filler); ok && got.passing && got.pace == aheadBlocks {
-			got.data, got.reusable = r.room(size), true
+		if to, ok := from.(filler); ok && got.streaming && got.pace == aheadBlocks {
+			got.data, got.reusable = r.buffer(size), true
 			got.err = to.Fill(ctx, partsPrefix+got.object, got.first*blockBytes, got.data)
 		} else {
 			got.data, got.err = from.Range(ctx, partsPrefix+got.object, got.first*blockBytes, size)
 		}
 	}
-	if got.err == nil && (int64(len(got.data)) != size || size == p.ObjectBytes && !got.passing && object.Sum(got.data).String() != got.object) {
+	if got.err == nil && (int64(len(got.data)) != size || size == p.ObjectBytes && !got.streaming && object.Sum(got.data).String() != got.object) {
 		got.err = fmt.Errorf("%s%s: %w: its bytes do not match its name", partsPrefix, got.object, ErrDamaged)
 	}
 	if got.err != nil {
@@ -196,13 +195,13 @@ func (r *reader) fetch(ctx context.Context, p part, got *run) {
 		r.mu.Unlock()
 	}
 	close(got.done)
-	if got.err == nil && !(got.passing && got.pace > slowBlocks) {
+	if got.err == nil && !(got.streaming && got.pace > slowBlocks) {
 		r.cache.saveAll(got.object, got.first, got.data)
 	}
 }
 
 // readAhead prefetches what follows a run for a sequential reader.
-func (r *reader) readAhead(ctx context.Context, p part, got *run, following []part) {
+func (r *reader) readAhead(ctx context.Context, p part, got *blockRun, following []part) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if got.followed || got.pace < aheadBlocks {
@@ -211,7 +210,7 @@ func (r *reader) readAhead(ctx context.Context, p part, got *run, following []pa
 	got.followed = true
 	next := got.first + got.blocks
 	runs := aheadRuns
-	if got.passing {
+	if got.streaming {
 		runs = r.runs
 	}
 	for range runs {
@@ -227,26 +226,26 @@ func (r *reader) readAhead(ctx context.Context, p part, got *run, following []pa
 			if r.cache.has(blockName(p.Object, next)) || r.sender.read(p.Object, nil, 0) {
 				return
 			}
-			later = r.begin(p, next, aheadBlocks, got.passing)
+			later = r.begin(p, next, aheadBlocks, got.streaming)
 			go r.fetch(context.WithoutCancel(ctx), p, later)
 		}
 		next = later.first + later.blocks
 	}
 }
 
-// remember takes a block into memory. The caller holds mu.
-func (r *reader) remember(object string, n int64, data []byte) {
+// addBlock takes a block into memory. The caller holds mu.
+func (r *reader) addBlock(object string, n int64, data []byte) {
 	if r.memory[blockName(object, n)] == nil {
-		got := &run{object: object, first: n, blocks: max(1, int64(len(data)+blockBytes-1)/blockBytes), data: data, done: make(chan struct{})}
+		got := &blockRun{object: object, first: n, blocks: max(1, int64(len(data)+blockBytes-1)/blockBytes), data: data, done: make(chan struct{})}
 		close(got.done)
 		r.add(got)
 	}
 }
 
-// keep takes the beginning of an object that was written here.
-func (r *reader) keep(object string, data []byte) {
+// cacheWritten caches the beginning of an object that this process wrote.
+func (r *reader) cacheWritten(object string, data []byte) {
 	r.mu.Lock()
-	r.remember(object, 0, data)
+	r.addBlock(object, 0, data)
 	r.mu.Unlock()
 	r.cache.saveAll(object, 0, data)
 }
@@ -261,7 +260,7 @@ func (r *reader) readOn() {
 // retain forgets the blocks of all other objects, which may hold what was erased.
 func (r *reader) retain(objects map[string]bool) {
 	r.mu.Lock()
-	r.memory, r.order, r.held = map[string]*run{}, nil, 0
+	r.memory, r.order, r.held = map[string]*blockRun{}, nil, 0
 	r.mu.Unlock()
 	r.cache.retain(objects)
 }

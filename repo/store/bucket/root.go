@@ -63,16 +63,16 @@ type file struct {
 	Parts []part `json:"parts,omitempty"`
 	Tail  []byte `json:"tail,omitempty"`
 
-	// room is the memory of a long tail, which lies in it where the bytes of a part do; else nil. It is used
-	// again: a reader of such a tail holds the folder's mu.
-	room []byte
+	// buf is the recycled buffer that holds a long tail at the offset of a part's data, or nil. A reader of
+	// such a tail must hold the folder's mu.
+	buf []byte
 }
 
-// steady returns a copy whose tail stays as it is.
-func (f *file) steady() *file {
+// snapshot returns a copy whose tail does not point into a recycled buffer.
+func (f *file) snapshot() *file {
 	out := *f
-	if out.room != nil {
-		out.Tail, out.room = slices.Clone(out.Tail), nil
+	if out.buf != nil {
+		out.Tail, out.buf = slices.Clone(out.Tail), nil
 	}
 	return &out
 }
@@ -86,8 +86,8 @@ type part struct {
 	In          int    `json:"in,omitempty"` // number of its place among root.Stores, from 1; 0 for the one with the root
 }
 
-// sealed returns how many bytes of the file lie in parts.
-func (f *file) sealed() int64 {
+// sealedBytes returns how many bytes of the file are in parts.
+func (f *file) sealedBytes() int64 {
 	n := int64(0)
 	for i := range f.Parts {
 		n += f.Parts[i].Bytes
@@ -95,7 +95,7 @@ func (f *file) sealed() int64 {
 	return n
 }
 
-func (f *file) size() int64 { return f.sealed() + int64(len(f.Tail)) }
+func (f *file) size() int64 { return f.sealedBytes() + int64(len(f.Tail)) }
 
 // cut returns the parts of the first n bytes, which lie in parts.
 func (f *file) cut(n int64) []part {

@@ -52,7 +52,7 @@ func FuzzRoot(f *testing.F) {
 			if content == nil {
 				continue
 			}
-			sealed := content.sealed()
+			sealed := content.sealedBytes()
 			if sealed < 0 || content.size() < sealed {
 				t.Fatalf("%s has %d bytes, %d of them in parts", name, content.size(), sealed)
 			}

@@ -1,11 +1,11 @@
 package bucket
 
-// run is some blocks of an object that come with one request.
-type run struct {
+// blockRun is a run of an object's blocks that one request fetches.
+type blockRun struct {
 	object        string
 	first, blocks int64
 	pace          int64         // how many there would be in a longer object
-	passing       bool          // hardly anybody reads it again soon
+	streaming     bool          // hardly anybody reads it again soon
 	followed      bool          // what is behind it has been asked for
 	done          chan struct{} // closed when there are data, or an error
 	data          []byte
@@ -18,7 +18,7 @@ type run struct {
 }
 
 // add puts a run into memory, in the place of the oldest. The caller holds mu.
-func (r *reader) add(got *run) {
+func (r *reader) add(got *blockRun) {
 	for n := got.first; n < got.first+got.blocks; n++ {
 		r.memory[blockName(got.object, n)] = got
 	}
@@ -32,7 +32,7 @@ func (r *reader) add(got *run) {
 }
 
 // drop takes a run from memory. The caller holds mu.
-func (r *reader) drop(old *run) {
+func (r *reader) drop(old *blockRun) {
 	for n := old.first; n < old.first+old.blocks; n++ {
 		if name := blockName(old.object, n); r.memory[name] == old {
 			delete(r.memory, name)
@@ -43,7 +43,7 @@ func (r *reader) drop(old *run) {
 }
 
 // hold returns the run that has a block, nil if there is none. The caller holds mu, and releases it.
-func (r *reader) hold(name string) *run {
+func (r *reader) hold(name string) *blockRun {
 	got := r.memory[name]
 	if got != nil {
 		got.users++
@@ -52,7 +52,7 @@ func (r *reader) hold(name string) *run {
 }
 
 // release says that the caller needs the data of a run no more, and whether it has read them to their end.
-func (r *reader) release(got *run, read bool) {
+func (r *reader) release(got *blockRun, read bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	got.users--
@@ -65,7 +65,7 @@ func (r *reader) release(got *run, read bool) {
 
 // reuse keeps the memory of a run that nobody needs any more for others: memory that a process has never
 // touched costs as much time as a transfer. The caller holds mu.
-func (r *reader) reuse(old *run) {
+func (r *reader) reuse(old *blockRun) {
 	if !old.gone || old.users > 0 || !old.reusable {
 		return
 	}
@@ -75,14 +75,14 @@ func (r *reader) reuse(old *run) {
 	old.data, old.reusable = nil, false
 }
 
-// room returns memory for a run.
-func (r *reader) room(sizeBytes int64) []byte {
+// buffer returns a buffer for a run.
+func (r *reader) buffer(sizeBytes int64) []byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if n := len(r.free); n > 0 {
-		room := r.free[n-1]
+		buf := r.free[n-1]
 		r.free = r.free[:n-1]
-		return room[:sizeBytes]
+		return buf[:sizeBytes]
 	}
 	return make([]byte, sizeBytes, aheadBlocks*blockBytes)
 }

@@ -10,11 +10,10 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrOccupied says that a place in an object store cannot hold parts of this folder.
+// ErrOccupied is wrapped when a location in an object store cannot hold parts of this folder.
 var ErrOccupied = problem.New("bucket.occupied", "the place is taken")
 
-// stores are the places where the objects of a folder lie. One has the root, and parts; the root names the
-// others, which have parts alone.
+// stores holds the locations of a folder's objects. One has the root, which lists the others.
 type stores struct {
 	open func(place string) (Objects, error) // nil if there can be no others
 
@@ -25,14 +24,14 @@ type stores struct {
 	opened map[string]Objects
 }
 
-// withRoot returns the place that has the root.
+// withRoot returns the location that has the root.
 func (s *stores) withRoot() Objects {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.root
 }
 
-// at returns a place by its number in parts.
+// at returns a location by the number that parts record.
 func (s *stores) at(n int) (Objects, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -42,11 +41,11 @@ func (s *stores) at(n int) (Objects, error) {
 	case n > len(s.others):
 		return nil, fmt.Errorf("%w: a part lies in place %d of %d", ErrDamaged, n, len(s.others))
 	}
-	return s.reach(s.others[n-1])
+	return s.connect(s.others[n-1])
 }
 
-// reach returns a place by its address. The caller holds mu.
-func (s *stores) reach(place string) (Objects, error) {
+// connect returns a location by its address. The caller holds mu.
+func (s *stores) connect(place string) (Objects, error) {
 	if objects := s.opened[place]; objects != nil {
 		return objects, nil
 	}
@@ -60,8 +59,8 @@ func (s *stores) reach(place string) (Objects, error) {
 	return objects, err
 }
 
-// know takes over what a root says about other places.
-func (s *stores) know(r *root) {
+// learnLocations adopts the list of other locations from a root.
+func (s *stores) learnLocations(r *root) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(r.Stores) > len(s.others) {
@@ -69,18 +68,18 @@ func (s *stores) know(r *root) {
 	}
 }
 
-// goHome goes on in the place with the root, which another one leads to.
-func (s *stores) goHome(place string) error {
+// followRedirect switches to the location of the real root, to which another location has pointed.
+func (s *stores) followRedirect(place string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	objects, err := s.reach(place)
+	objects, err := s.connect(place)
 	if err == nil {
 		s.home, s.root = place, objects
 	}
 	return err
 }
 
-// newest returns the place where new parts go, and its number.
+// newest returns the location for new parts, and its number.
 func (s *stores) newest() (int, Objects, error) {
 	s.mu.Lock()
 	n := len(s.others)
@@ -89,9 +88,9 @@ func (s *stores) newest() (int, Objects, error) {
 	return n, objects, err
 }
 
-// Extend stores new parts in another place from now on, and returns all places. Existing parts stay where
-// they are. The new place points to the root, so that the folder can be opened at any of them. An earlier
-// version of this program refuses the folder from then on.
+// Extend stores new parts in another location from now on, and returns all locations. Existing parts stay
+// where they are. The new location points to the root, so the folder can be opened at any of them. Versions
+// of aergo that know only one location reject the folder afterwards.
 func (f *Folder) Extend(ctx context.Context, place string) ([]string, error) {
 	if err := f.Refresh(ctx); err != nil {
 		return nil, err
@@ -99,17 +98,17 @@ func (f *Folder) Extend(ctx context.Context, place string) ([]string, error) {
 	s := f.stores
 	s.mu.Lock()
 	home, taken := s.home, place == s.home || slices.Contains(s.others, place)
-	objects, err := s.reach(place)
+	objects, err := s.connect(place)
 	s.mu.Unlock()
 	switch {
 	case err != nil:
 		return nil, err
-	case home == "" || f.seen().tag == "":
+	case home == "" || f.currentView().tag == "":
 		return nil, fmt.Errorf("%w: there is no folder yet", ErrAddress)
 	case taken:
 		return nil, fmt.Errorf("%s: %w: it is one of the places of this folder", place, ErrOccupied)
 	}
-	if err := lead(ctx, objects, home); err != nil {
+	if err := writeRedirect(ctx, objects, home); err != nil {
 		return nil, fmt.Errorf("%s: %w", place, err)
 	}
 	err = f.publish(ctx, func(string) bool { return false }, func(next *root) error {
@@ -119,11 +118,11 @@ func (f *Folder) Extend(ctx context.Context, place string) ([]string, error) {
 		next.Stores = append(slices.Clone(next.Stores), place)
 		return nil
 	})
-	return append([]string{home}, f.seen().root.Stores...), err
+	return append([]string{home}, f.currentView().root.Stores...), err
 }
 
-// lead writes a root that leads to another place, unless it is there.
-func lead(ctx context.Context, objects Objects, home string) error {
+// writeRedirect writes a root that points to another location, unless it exists.
+func writeRedirect(ctx context.Context, objects Objects, home string) error {
 	r := &root{Number: 1, Home: home}
 	packed, err := r.pack()
 	if err != nil {

@@ -19,7 +19,7 @@ func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 	if err := f.Refresh(ctx); err != nil {
 		return 0, err
 	}
-	named := f.named()
+	named := f.referencedObjects()
 	f.reader.retain(named)
 	found := map[string]int64{} // parts that nobody names, and since when that is known, in seconds since 1970
 	home := f.stores.withRoot()
@@ -31,7 +31,7 @@ func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 		return 0, err
 	}
 	left, deleted := map[string]int64{}, 0
-	for n := range 1 + len(f.seen().root.Stores) {
+	for n := range 1 + len(f.currentView().root.Stores) {
 		objects, err := f.stores.at(n)
 		if err != nil {
 			return deleted, err
@@ -52,11 +52,11 @@ func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 			return nil
 		})
 		if err != nil {
-			return deleted, permission(err)
+			return deleted, asPermissionError(err)
 		}
 		for _, name := range old {
 			if err := objects.Delete(ctx, partsPrefix+name); err != nil {
-				return deleted, permission(err)
+				return deleted, asPermissionError(err)
 			}
 			deleted++
 		}
@@ -75,16 +75,16 @@ func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 	return deleted, err
 }
 
-// permission adds fs.ErrPermission to a refusal, for callers that know nothing of object stores.
-func permission(err error) error {
+// asPermissionError adds fs.ErrPermission to ErrRefused, for callers that know nothing of object stores.
+func asPermissionError(err error) error {
 	if errors.Is(err, ErrRefused) {
 		return errors.Join(fs.ErrPermission, err)
 	}
 	return err
 }
 
-// named returns the objects that the root leads to.
-func (f *Folder) named() map[string]bool {
+// referencedObjects returns the objects that the root refers to.
+func (f *Folder) referencedObjects() map[string]bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	out := map[string]bool{}

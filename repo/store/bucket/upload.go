@@ -22,21 +22,22 @@ const (
 	partMinBytes   = 512 << 10
 )
 
-// sender puts new parts while their files are still being written to. Publishing a file waits for its parts.
-type sender struct {
+// uploader uploads new parts while their files are still being written. Publishing a file waits for its
+// parts.
+type uploader struct {
 	free chan struct{} // holds one for each part on its way
 
-	mu    sync.Mutex
-	size  int                // of the next parts, in bytes
-	parts map[string]*upload // by name, until they have arrived
-	rooms [][]byte           // memory of parts that have arrived
-	made  int                // rooms until now
-	freed chan struct{}      // gets one when there is a room again
+	mu     sync.Mutex
+	size   int                // of the next parts, in bytes
+	parts  map[string]*upload // by name, until they have arrived
+	spares [][]byte           // memory of parts that have arrived
+	made   int                // rooms until now
+	freed  chan struct{}      // gets one when there is a room again
 }
 
 const (
-	// nearRooms is how many parts are in memory if the store is near.
-	nearRooms = 3
+	// nearBuffers is the number of parts in memory if the store is near.
+	nearBuffers = 3
 	// nearTime is how long a part takes at most if the store is near.
 	nearTime = 100 * time.Millisecond
 )
@@ -47,26 +48,26 @@ type upload struct {
 	data []byte
 	done chan struct{} // closed when the store has answered, or does not
 	lost bool          // it has not arrived; set before done is closed
-	room []byte        // to be used again when it has arrived; nil if somebody else may need it
+	buf  []byte        // to be used again when it has arrived; nil if somebody else may need it
 }
 
-// roomBytes is the memory of a part that is being written to.
-const roomBytes = saltBytes + partMaxBytes + 2<<20
+// bufferBytes is the size of the buffer of a part that is being written.
+const bufferBytes = saltBytes + partMaxBytes + 2<<20
 
-func newSender() *sender {
-	return &sender{free: make(chan struct{}, uploadsMax), size: firstPartBytes, parts: map[string]*upload{}, freed: make(chan struct{}, 1)}
+func newUploader() *uploader {
+	return &uploader{free: make(chan struct{}, uploadsMax), size: firstPartBytes, parts: map[string]*upload{}, freed: make(chan struct{}, 1)}
 }
 
 // partBytes returns how large the next part is to be.
-func (s *sender) partBytes() int {
+func (s *uploader) partBytes() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.size
 }
 
-// timed notes how long a part has taken to arrive. Of a small one that says more about the distance than
-// about the line.
-func (s *sender) timed(sizeBytes int, took time.Duration) {
+// recordDuration adapts the size of parts to the time that one took. Small parts measure latency rather than
+// bandwidth.
+func (s *uploader) recordDuration(sizeBytes int, took time.Duration) {
 	if sizeBytes < partMinBytes {
 		return
 	}
@@ -77,8 +78,8 @@ func (s *sender) timed(sizeBytes int, took time.Duration) {
 	s.size = int(max(partMinBytes, min(carried, partMaxBytes)))
 }
 
-// read fills b with bytes of a part that has not arrived, and says whether it is such a one.
-func (s *sender) read(name string, b []byte, at int64) bool {
+// read fills b with bytes of a part that has not arrived, and reports whether it is such a one.
+func (s *uploader) read(name string, b []byte, at int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	u := s.parts[name]
@@ -88,28 +89,28 @@ func (s *sender) read(name string, b []byte, at int64) bool {
 	return u != nil
 }
 
-// newRoom returns memory for the object of a part that is being written to. It has the random bytes already.
-func (s *sender) newRoom(sizeBytes int) []byte {
+// newBuffer returns a buffer for a new part, starting with its random salt.
+func (s *uploader) newBuffer(sizeBytes int) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if n := len(s.rooms); n > 0 && sizeBytes <= roomBytes {
-		room := s.rooms[n-1][:saltBytes]
-		s.rooms = s.rooms[:n-1]
-		_, _ = rand.Read(room) // which does not fail
-		return room
+	if n := len(s.spares); n > 0 && sizeBytes <= bufferBytes {
+		buf := s.spares[n-1][:saltBytes]
+		s.spares = s.spares[:n-1]
+		_, _ = rand.Read(buf) // which does not fail
+		return buf
 	}
 	s.made++
-	return newRoom(max(sizeBytes, roomBytes))
+	return newBuffer(max(sizeBytes, bufferBytes))
 }
 
-// awaitRoom waits a moment for memory for the next part. What a process has never touched takes as long as a
-// part to a store nearby.
-func (s *sender) awaitRoom(ctx context.Context) {
+// awaitBuffer waits briefly for a recycled buffer. Faulting in a fresh one takes as long as uploading a part
+// to a nearby store.
+func (s *uploader) awaitBuffer(ctx context.Context) {
 	end := time.NewTimer(nearTime)
 	defer end.Stop()
 	for {
 		s.mu.Lock()
-		wait := len(s.rooms) == 0 && s.made >= nearRooms && s.made <= uploadsMax
+		wait := len(s.spares) == 0 && s.made >= nearBuffers && s.made <= uploadsMax
 		s.mu.Unlock()
 		if !wait {
 			return
@@ -125,20 +126,20 @@ func (s *sender) awaitRoom(ctx context.Context) {
 }
 
 // reuse gives back the memory of a part, of which nobody needs more than the sender.
-func (s *sender) reuse(name string, room []byte) {
+func (s *uploader) reuse(name string, buf []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if u := s.parts[name]; u != nil {
-		u.room = room
+		u.buf = buf
 	} else {
-		s.keep(room)
+		s.addSpare(buf)
 	}
 }
 
-// keep keeps memory to be used again. The caller holds mu.
-func (s *sender) keep(room []byte) {
-	if cap(room) >= roomBytes && len(s.rooms) <= uploadsMax {
-		s.rooms = append(s.rooms, room)
+// addSpare stores a buffer for reuse. The caller holds mu.
+func (s *uploader) addSpare(buf []byte) {
+	if cap(buf) >= bufferBytes && len(s.spares) <= uploadsMax {
+		s.spares = append(s.spares, buf)
 		select {
 		case s.freed <- struct{}{}:
 		default:
@@ -147,13 +148,13 @@ func (s *sender) keep(room []byte) {
 }
 
 // send begins to put a part. It fails if an earlier one does not arrive.
-func (s *sender) send(ctx context.Context, to Objects, name string, data []byte) error {
+func (s *uploader) send(ctx context.Context, to Objects, name string, data []byte) error {
 	select {
 	case s.free <- struct{}{}:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if err := s.again(ctx); err != nil {
+	if err := s.retryFailed(ctx); err != nil {
 		<-s.free
 		return err
 	}
@@ -163,7 +164,7 @@ func (s *sender) send(ctx context.Context, to Objects, name string, data []byte)
 	s.mu.Unlock()
 	go func() {
 		if began := time.Now(); u.create(ctx, name) == nil {
-			s.timed(len(data), time.Since(began))
+			s.recordDuration(len(data), time.Since(began))
 			s.forget(name)
 		} else {
 			u.lost = true
@@ -174,11 +175,11 @@ func (s *sender) send(ctx context.Context, to Objects, name string, data []byte)
 	return nil
 }
 
-func (s *sender) forget(name string) {
+func (s *uploader) forget(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if u := s.parts[name]; u != nil {
-		s.keep(u.room)
+		s.addSpare(u.buf)
 		delete(s.parts, name)
 	}
 }
@@ -198,8 +199,8 @@ func (u *upload) create(ctx context.Context, name string) error {
 	return err
 }
 
-// again puts the parts again that have not arrived.
-func (s *sender) again(ctx context.Context) error {
+// retryFailed uploads again the parts that have not arrived.
+func (s *uploader) retryFailed(ctx context.Context) error {
 	lost := map[string]*upload{}
 	s.mu.Lock()
 	for name, u := range s.parts {
@@ -221,8 +222,8 @@ func (s *sender) again(ctx context.Context) error {
 	return nil
 }
 
-// arrived returns when some parts are in the store.
-func (s *sender) arrived(ctx context.Context, parts ...part) error {
+// await returns when the given parts are in the store.
+func (s *uploader) await(ctx context.Context, parts ...part) error {
 	for i := range parts {
 		s.mu.Lock()
 		u := s.parts[parts[i].Object]
@@ -231,33 +232,33 @@ func (s *sender) arrived(ctx context.Context, parts ...part) error {
 			<-u.done
 		}
 	}
-	return s.again(ctx)
+	return s.retryFailed(ctx)
 }
 
 // put writes a new part, and returns where the bytes are in it.
 func (f *Folder) put(ctx context.Context, data []byte) (part, error) {
-	p, err := f.send(ctx, salted(data), false)
+	p, err := f.send(ctx, withSalt(data), false)
 	if err == nil {
-		err = f.sender.arrived(ctx, p)
+		err = f.sender.await(ctx, p)
 	}
 	return p, err
 }
 
-// salted returns the object that is a new part with some bytes.
-func salted(data []byte) []byte {
-	return append(newRoom(saltBytes+len(data)), data...)
+// withSalt returns the object that is a new part with some bytes.
+func withSalt(data []byte) []byte {
+	return append(newBuffer(saltBytes+len(data)), data...)
 }
 
-// newRoom returns memory for the object of a new part. It has the random bytes already.
-func newRoom(sizeBytes int) []byte {
-	room := make([]byte, saltBytes, sizeBytes)
-	_, _ = rand.Read(room) // which does not fail
-	return room
+// newBuffer returns a buffer for a new part, starting with its random salt.
+func newBuffer(sizeBytes int) []byte {
+	buf := make([]byte, saltBytes, sizeBytes)
+	_, _ = rand.Read(buf) // which does not fail
+	return buf
 }
 
-// send begins to put the object of a new part, and returns where the bytes are in it. Of one that is passing
-// little is kept on this machine.
-func (f *Folder) send(ctx context.Context, whole []byte, passing bool) (part, error) {
+// send starts the upload of a new part, and returns the position of the bytes in it. Little of a streaming
+// part is cached locally.
+func (f *Folder) send(ctx context.Context, whole []byte, streaming bool) (part, error) {
 	name := object.Sum(whole).String()
 	in, to, err := f.stores.newest()
 	if err == nil {
@@ -267,9 +268,9 @@ func (f *Folder) send(ctx context.Context, whole []byte, passing bool) (part, er
 		return part{}, err
 	}
 	kept := whole
-	if passing && len(whole) > blockBytes {
+	if streaming && len(whole) > blockBytes {
 		kept = bytes.Clone(whole[:min(len(whole), blockBytes)]) // where a pack says which one it is
 	}
-	f.reader.keep(name, kept)
+	f.reader.cacheWritten(name, kept)
 	return part{Object: name, ObjectBytes: int64(len(whole)), At: saltBytes, Bytes: int64(len(whole) - saltBytes), In: in}, nil
 }

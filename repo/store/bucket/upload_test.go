@@ -16,8 +16,8 @@ func TestPartsSuitTheLine(t *testing.T) {
 		{firstPartBytes, partTime / 2, 2 * firstPartBytes},
 		{partMaxBytes, time.Hour, partMinBytes},
 	} {
-		s := newSender()
-		if s.timed(c.sent, c.took); s.partBytes() != c.want {
+		s := newUploader()
+		if s.recordDuration(c.sent, c.took); s.partBytes() != c.want {
 			t.Errorf("after %d bytes in %s a part has %d", c.sent, c.took, s.partBytes())
 		}
 	}

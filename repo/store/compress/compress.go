@@ -1,5 +1,5 @@
-// Package compress makes payloads smaller and gives them back. It does not know where they are stored, or
-// what is in them.
+// Package compress compresses and decompresses the payloads of pack frames, with zstd, with S2, or column by
+// column.
 package compress
 
 import (
@@ -47,12 +47,12 @@ type Codec struct {
 	dense    *atomic.Bool // whether the last payload that S2 was given did not become smaller
 }
 
-// thoroughBytes is the plain size from which a frame is compressed with more care. Such a
-// frame is a large object by itself, as the chunks of an import are: it is written once,
-// read seldom, and its size is half of what an import takes.
+// thoroughBytes is the plain size from which a frame is compressed at a higher level. Such a frame is a
+// single large object, like the chunks of an import: it is written once, seldom read, and half of an import's
+// size.
 const thoroughBytes = 64 << 10
 
-// AtOnce is how many payloads are compressed at the same time.
+// Concurrency is the number of payloads that can be compressed at the same time.
 const AtOnce = 2
 
 // New returns a codec for payloads of so many plain bytes at most. A quick one compresses at a gigabyte a
@@ -72,7 +72,7 @@ func New(quick, columns bool, maxBytes uint64) Codec {
 	}
 }
 
-// encoders are AtOnce encoders, of which most processes need one: they compress a frame or two, and each
+// encoders are Concurrency encoders, of which most processes need one: they compress a frame or two, and each
 // takes a quarter of a megabyte.
 type encoders [AtOnce]struct {
 	busy atomic.Bool
@@ -119,7 +119,7 @@ func (c Codec) Compress(plain, scratch []byte) (byte, []byte, error) {
 	if len(plain) >= thoroughBytes {
 		with = c.thorough
 		if c.columns {
-			if stored, err := c.inColumns(plain, scratch[:0]); stored != nil || err != nil {
+			if stored, err := c.compressColumns(plain, scratch[:0]); stored != nil || err != nil {
 				return Columns, stored, err
 			}
 		}
@@ -134,9 +134,9 @@ func (c Codec) Compress(plain, scratch []byte) (byte, []byte, error) {
 	return Raw, plain, nil
 }
 
-// inColumns appends the payload to out, compressed column by column. It returns nil if it has none, or does
-// not become smaller.
-func (c Codec) inColumns(plain, out []byte) ([]byte, error) {
+// compressColumns appends the payload to out, compressed column by column. It returns nil if it has none, or
+// does not become smaller.
+func (c Codec) compressColumns(plain, out []byte) ([]byte, error) {
 	memory := splits.Get().(*[]byte)
 	defer splits.Put(memory)
 	split, cuts := columns.Split((*memory)[:0], plain)
@@ -165,7 +165,7 @@ func (c Codec) inColumns(plain, out []byte) ([]byte, error) {
 // splits has memory for payloads in columns.
 var splits = sync.Pool{New: func() any { return new([]byte) }}
 
-// Quickly is Compress at a gigabyte a second, and half as well.
+// CompressFast is like Compress, but runs at a gigabyte a second and compresses half as well.
 func (c Codec) Quickly(plain, scratch []byte) (byte, []byte) {
 	// What does not compress comes many times in a row, as the pieces of a film do. An estimate copies
 	// nothing.
@@ -194,7 +194,7 @@ func (c Codec) Decompress(memory []byte, how byte, plainBytes int, stored []byte
 	case S2:
 		plain, err = decompressS2(plain, stored)
 	case Columns:
-		plain, err = c.joined(plain, stored)
+		plain, err = c.joinColumns(plain, stored)
 	default:
 		plain, err = c.decompressZstd(plain, stored)
 	}
@@ -207,8 +207,8 @@ func (c Codec) Decompress(memory []byte, how byte, plainBytes int, stored []byte
 	return plain, nil
 }
 
-// joined fills the capacity of plain with a payload that is stored in columns.
-func (c Codec) joined(plain, stored []byte) ([]byte, error) {
+// joinColumns fills the capacity of plain with a payload that is stored in columns.
+func (c Codec) joinColumns(plain, stored []byte) ([]byte, error) {
 	memory := splits.Get().(*[]byte)
 	defer splits.Put(memory)
 	*memory = slices.Grow((*memory)[:0], columns.MaxBytes(cap(plain)))

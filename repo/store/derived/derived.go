@@ -1,12 +1,10 @@
-// Package derived keeps data that can be worked out again: indexes over the objects of a
-// repository, such as which block a transaction went to. It is a sorted map from keys to
-// values in a goleveldb database, with a watermark that says up to where it is built.
+// Package derived stores indexes that can be rebuilt from a repository's objects, such as the block of each
+// transaction. An index is a sorted map in a goleveldb database, with a watermark that says how far it is
+// built.
 //
-// Nothing here is the truth, so nothing here is worth an error to a user: a database that
-// is lost or damaged is wiped, its watermark is gone with it, and the owner builds it
-// anew. The package syncs nothing: after a crash the index may lack its latest batches, but
-// never a batch before the watermark. It refuses to share: one process at a time opens an
-// index, and others get ErrInUse and do without.
+// An index is only a cache, so damage never reaches the user: a damaged database is wiped with its watermark,
+// and its owner rebuilds it. Nothing is synced. After a crash an index may lack its latest batches, but never
+// a batch before the watermark. Only one process at a time can open an index; others get ErrInUse.
 package derived
 
 import (
@@ -89,7 +87,7 @@ func remake(path string) (*leveldb.DB, error) {
 	return openDB(path)
 }
 
-// isDamage says whether err means that the files are not what they should be. Files that
+// isDamage reports whether err means that the files are not what they should be. Files that
 // a damaged database lacks or cuts short show as errors of reading.
 func isDamage(err error) bool {
 	var corrupted *ldberrors.ErrCorrupted

@@ -34,24 +34,24 @@ func (f *filter) excludes(t *Table, h object.Hash) bool {
 		f.once.Do(func() { f.words.Store(t.filterWords()) })
 		words = f.words.Load()
 	}
-	word, mask := filterPlace(h[:], len(*words))
+	word, mask := filterBits(h[:], len(*words))
 	return (*words)[word]&mask != mask
 }
 
-// missed counts a search that found nothing.
-func (f *filter) missed() { f.misses.Add(1) }
+// recordMiss counts a search that found nothing.
+func (f *filter) recordMiss() { f.misses.Add(1) }
 
 func (t *Table) filterWords() *[]uint64 {
 	words := make([]uint64, t.N/4+1)
 	for i := range t.N {
-		word, mask := filterPlace(t.hashBytes(i), len(words))
+		word, mask := filterBits(t.hashBytes(i), len(words))
 		words[word] |= mask
 	}
 	return &words
 }
 
-// filterPlace returns the word of a hash and its bits there.
-func filterPlace(h []byte, words int) (word int, mask uint64) {
+// filterBits returns the word of a hash in the filter, and its bits there.
+func filterBits(h []byte, words int) (word int, mask uint64) {
 	bits := binary.LittleEndian.Uint64(h[16:])
 	word = int(binary.LittleEndian.Uint32(h[24:]) % uint32(words))
 	return word, 1<<(bits&63) | 1<<(bits>>6&63) | 1<<(bits>>12&63)

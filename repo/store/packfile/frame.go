@@ -1,5 +1,5 @@
-// Package packfile encodes packs and their indexes: frames, commit records and index files, as FORMAT.md of
-// package store specifies them. It reads and writes no files, and refuses what the format does not allow.
+// Package packfile encodes and strictly decodes the parts of packs and their indexes: frames, commit records
+// and index files. FORMAT.md of package store specifies them. The package does no I/O.
 package packfile
 
 import (

@@ -35,7 +35,7 @@ type Index interface {
 	Count() int
 }
 
-// Growing is the index of a pack that is still appended to.
+// MapIndex is the index of a pack that is still being appended to.
 type Growing map[object.Hash]Entry
 
 func (g Growing) Find(h object.Hash) (Entry, bool) { e, ok := g[h]; return e, ok }
@@ -73,7 +73,7 @@ type Table struct {
 	filter   filter
 }
 
-// Indexed is an object of a pack with its entry.
+// IndexedObject is an object of a pack with its entry.
 type Indexed struct {
 	Hash  object.Hash
 	Entry Entry
@@ -295,7 +295,7 @@ func (t *Table) Find(h object.Hash) (Entry, bool) {
 	}
 	i := t.lowerBound(h)
 	if i >= t.N || !bytes.Equal(t.hashBytes(i), h[:]) {
-		t.filter.missed()
+		t.filter.recordMiss()
 		return Entry{}, false
 	}
 	return t.Entry(i), true

@@ -9,9 +9,9 @@ import (
 	"aergo/repo/object"
 )
 
-// Scanned finds the objects of a pack that is still appended to. The first few lookups go through the
-// directories of the frames, so that a command costs little; after those a map is built. The zero value is
-// that of a pack without frames.
+// LazyIndex finds the objects of a pack that is still being appended to. The first few lookups search the
+// frames' directories, so that a short command costs little; after those it builds a map. The zero value is
+// empty.
 type Scanned struct {
 	frames []Directory // of frames, until there is a map
 	finds  atomic.Int32

@@ -1,10 +1,9 @@
-// Package s3 reaches a place in an object store over the protocol of Amazon S3, which most object stores
-// speak. It has the four requests that package bucket needs. A library for all of the protocol would cost
-// every command 5 ms of its start.
+// Package s3 implements bucket.Objects over the Amazon S3 protocol, which most object stores support. It has
+// only the requests that package bucket needs; a full SDK would add 5 ms to the start of every command.
 //
-// Keys come from where the tools of Amazon look for them (profile.go). The package writes them nowhere, and
-// repeats of a server's answer its code and message alone. It asks no service of a cloud for keys, and
-// follows no redirection.
+// Credentials come from the AWS environment variables and profile (profile.go). The package never stores
+// them, and its errors quote only the code and message of a server's response. It does not query cloud
+// metadata services or follow redirects.
 package s3
 
 import (
@@ -27,10 +26,10 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-// Client is a place in an object store. It is safe for concurrent use.
+// Client is a location in an object store. It is safe for concurrent use.
 type Client struct {
 	at        bucket.Address
-	keys      keyring
+	keys      credentialSource
 	transport *http.Transport
 
 	pause    time.Duration // before a request is first repeated
@@ -44,9 +43,9 @@ type Client struct {
 
 var _ bucket.Objects = (*Client)(nil)
 
-// Open returns a place in an object store. It asks the server nothing.
+// Open returns the client for a location in an object store. It makes no request.
 func Open(at bucket.Address) *Client {
-	return &Client{at: at, keys: keyring{getenv: os.Getenv}, transport: newTransport(), pause: firstPause, patience: patience}
+	return &Client{at: at, keys: credentialSource{getenv: os.Getenv}, transport: newTransport(), pause: firstPause, patience: patience}
 }
 
 // Close ends the connections. Nothing may be under way.
@@ -141,7 +140,7 @@ func (c *Client) put(ctx context.Context, name string, data []byte, condition ht
 		}
 		return nil
 	})
-	if no := new(refusal); crc != "" && errors.As(err, &no) && no.isNotUnderstood() {
+	if no := new(statusError); crc != "" && errors.As(err, &no) && no.isNotUnderstood() {
 		c.refusesCRC.Store(true)
 		return c.put(ctx, name, data, condition)
 	}

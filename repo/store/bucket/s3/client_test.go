@@ -112,7 +112,7 @@ func answering(t *testing.T, answer http.HandlerFunc) *Client {
 	server := httptest.NewServer(answer)
 	t.Cleanup(server.Close)
 	c := Open(bucket.Address{Bucket: "b", Path: "p", Endpoint: server.URL})
-	c.keys.found, c.pause = keys{ID: "id"}, 0
+	c.keys.found, c.pause = accessKeys{ID: "id"}, 0
 	return c
 }
 
@@ -148,7 +148,7 @@ func TestASlowLineIsNoSilentOne(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			here, there := net.Pipe()
 			c := Open(bucket.Address{Bucket: "b", Path: "p", Endpoint: "http://store.invalid"})
-			c.keys.found = keys{ID: "id"}
+			c.keys.found = accessKeys{ID: "id"}
 			c.transport = &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return here, nil }}
 
 			var server sync.WaitGroup

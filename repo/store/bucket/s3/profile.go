@@ -75,23 +75,23 @@ func sectionOf(text, section string) map[string]string {
 	return settings
 }
 
-// keys are what requests are signed with. The tags are those of what a credential_process prints.
-type keys struct {
+// accessKeys are what requests are signed with. The tags are those of what a credential_process prints.
+type accessKeys struct {
 	ID     string    `json:"AccessKeyId"` // empty for no keys
 	Secret string    `json:"SecretAccessKey"`
 	Token  string    `json:"SessionToken"`
 	Until  time.Time `json:"Expiration"` // zero if they do not expire
 }
 
-// keyring finds keys when they are first needed, and again when they are about to expire.
-type keyring struct {
+// credentialSource finds keys when they are first needed, and again when they are about to expire.
+type credentialSource struct {
 	getenv func(string) string
 
 	mu    sync.Mutex
-	found keys
+	found accessKeys
 }
 
-func (r *keyring) get(ctx context.Context) (_ keys, err error) {
+func (r *credentialSource) get(ctx context.Context) (_ accessKeys, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -102,8 +102,8 @@ func (r *keyring) get(ctx context.Context) (_ keys, err error) {
 }
 
 // find returns the keys of the environment, else of the profile.
-func (r *keyring) find(ctx context.Context) (keys, error) {
-	k := keys{
+func (r *credentialSource) find(ctx context.Context) (accessKeys, error) {
+	k := accessKeys{
 		ID:     cmp.Or(r.getenv("AWS_ACCESS_KEY_ID"), r.getenv("AWS_ACCESS_KEY")),
 		Secret: cmp.Or(r.getenv("AWS_SECRET_ACCESS_KEY"), r.getenv("AWS_SECRET_KEY")),
 		Token:  r.getenv("AWS_SESSION_TOKEN"),
@@ -115,15 +115,15 @@ func (r *keyring) find(ctx context.Context) (keys, error) {
 	p := profileOf(r.getenv)
 	command := strings.Fields(p["credential_process"])
 	if len(command) == 0 {
-		return keys{ID: p["aws_access_key_id"], Secret: p["aws_secret_access_key"], Token: p["aws_session_token"]}, nil
+		return accessKeys{ID: p["aws_access_key_id"], Secret: p["aws_secret_access_key"], Token: p["aws_session_token"]}, nil
 	}
 
 	printed, err := exec.CommandContext(ctx, command[0], command[1:]...).Output()
 	if err != nil {
-		return keys{}, fmt.Errorf("the credential_process of the profile fails: %w", err)
+		return accessKeys{}, fmt.Errorf("the credential_process of the profile fails: %w", err)
 	}
-	if k = (keys{}); json.Unmarshal(printed, &k) != nil || k.ID == "" { // the error might quote a secret
-		return keys{}, errors.New("the credential_process of the profile prints no keys")
+	if k = (accessKeys{}); json.Unmarshal(printed, &k) != nil || k.ID == "" { // the error might quote a secret
+		return accessKeys{}, errors.New("the credential_process of the profile prints no keys")
 	}
 	return k, nil
 }

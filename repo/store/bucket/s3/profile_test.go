@@ -64,13 +64,13 @@ func TestKeys(t *testing.T) {
 		"made s":        {"AWS_PROFILE", "tool"},
 		" ":             {"AWS_PROFILE", "nobody"},
 	} {
-		ring := keyring{getenv: at(t, config, credentials, variables...)}
+		ring := credentialSource{getenv: at(t, config, credentials, variables...)}
 		if k, err := ring.get(t.Context()); err != nil || k.ID+" "+k.Secret != want {
 			t.Errorf("with %q: %+v, %v", variables, k, err)
 		}
 	}
 
-	ring := keyring{getenv: at(t, config, "", "AWS_PROFILE", "broken"), found: keys{ID: "expired", Until: time.Now()}}
+	ring := credentialSource{getenv: at(t, config, "", "AWS_PROFILE", "broken"), found: accessKeys{ID: "expired", Until: time.Now()}}
 	if _, err := ring.get(t.Context()); err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("a process that prints no keys: %v", err)
 	}
@@ -82,7 +82,7 @@ func TestSignature(t *testing.T) {
 	must.Do(t, err)
 	r.Header.Set("Range", "bytes=0-9")
 
-	k := keys{ID: "example", Secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"}
+	k := accessKeys{ID: "example", Secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"}
 	k.sign(r, hashOf(nil), "us-east-1", time.Date(2013, 5, 24, 0, 0, 0, 0, time.UTC))
 	if got := r.Header.Get("Authorization"); !strings.HasSuffix(got, "=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41") {
 		t.Errorf("the header is %s", got)

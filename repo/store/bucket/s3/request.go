@@ -72,7 +72,7 @@ func (c *Client) do(ctx context.Context, r request, read func(*http.Response) er
 			return nil
 		}
 		if try >= triesAfter(err) || ctx.Err() != nil {
-			return cmp.Or(ctx.Err(), c.explain(r, keys, err))
+			return cmp.Or(ctx.Err(), c.translateError(r, keys, err))
 		}
 
 		if err := backoff.Sleep(ctx, backoff.Jitter(pause)); err != nil {
@@ -83,7 +83,7 @@ func (c *Client) do(ctx context.Context, r request, read func(*http.Response) er
 
 // triesAfter returns how often a request is sent in all that fails in some way.
 func triesAfter(err error) int {
-	no := new(refusal)
+	no := new(statusError)
 	switch {
 	case errors.Is(err, errStalled):
 		return 1
@@ -98,7 +98,7 @@ func triesAfter(err error) int {
 }
 
 // send sends a request once. The error is a *refusal if the server has answered with one.
-func (c *Client) send(ctx context.Context, r request, keys keys, read func(*http.Response) error) (err error) {
+func (c *Client) send(ctx context.Context, r request, keys accessKeys, read func(*http.Response) error) (err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	wait := c.patience + time.Duration(min(len(r.body), bufferedBytes))*byteTime
@@ -113,7 +113,7 @@ func (c *Client) send(ctx context.Context, r request, keys keys, read func(*http
 	out := (&http.Request{Method: r.method, URL: c.urlOf(r), Header: http.Header{}, ContentLength: int64(len(r.body))}).WithContext(ctx)
 	maps.Copy(out.Header, r.headers)
 	if len(r.body) > 0 {
-		out.Body = &moving{io.NopCloser(bytes.NewReader(r.body)), &c.sent, stall, wait}
+		out.Body = &progressReader{io.NopCloser(bytes.NewReader(r.body)), &c.sent, stall, wait}
 	}
 	keys.sign(out, r.payloadHash(), c.region(), time.Now())
 
@@ -123,15 +123,16 @@ func (c *Client) send(ctx context.Context, r request, keys keys, read func(*http
 		return err
 	}
 	defer answer.Body.Close()
-	answer.Body = &moving{answer.Body, &c.received, stall, c.patience}
+	answer.Body = &progressReader{answer.Body, &c.received, stall, c.patience}
 	if answer.StatusCode >= http.StatusMultipleChoices {
-		return refusalOf(answer)
+		return newStatusError(answer)
 	}
 	return read(answer)
 }
 
-// moving is a body that counts its bytes, and puts off the end of its request while they move.
-type moving struct {
+// progressReader is a request or response body that counts its bytes, and extends the request's deadline
+// while they flow.
+type progressReader struct {
 	io.ReadCloser
 	count *atomic.Int64
 	stall *time.Timer
@@ -139,7 +140,7 @@ type moving struct {
 }
 
 // Read implements io.Reader.
-func (m *moving) Read(p []byte) (int, error) {
+func (m *progressReader) Read(p []byte) (int, error) {
 	n, err := m.ReadCloser.Read(p)
 	m.count.Add(int64(n))
 	m.stall.Reset(m.wait)
@@ -167,7 +168,7 @@ func (c *Client) urlOf(r request) *url.URL {
 	return u
 }
 
-// wantsBucketInHost says whether a server is one of the clouds that give each bucket a name of its own.
+// wantsBucketInHost reports whether a server is one of the clouds that give each bucket a name of its own.
 func wantsBucketInHost(host string) bool {
 	host = strings.TrimSuffix(host, ".cn")
 	return strings.HasSuffix(host, ".amazonaws.com") || strings.HasSuffix(host, ".aliyuncs.com") || host == "storage.googleapis.com"
@@ -176,37 +177,37 @@ func wantsBucketInHost(host string) bool {
 // escape leaves the characters that RFC 3986 calls unreserved, as signatures want it.
 func escape(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 
-// refusal is a server's answer that does not say yes.
-type refusal struct {
+// statusError is an unsuccessful response of a server.
+type statusError struct {
 	Code, Message string
 
 	status int
 	region string // of the bucket, if the server says it
 }
 
-func refusalOf(answer *http.Response) *refusal {
-	no := &refusal{status: answer.StatusCode, region: answer.Header.Get("X-Amz-Bucket-Region")}
+func newStatusError(answer *http.Response) *statusError {
+	no := &statusError{status: answer.StatusCode, region: answer.Header.Get("X-Amz-Bucket-Region")}
 	if xml.NewDecoder(io.LimitReader(answer.Body, 64<<10)).Decode(no) != nil {
 		no.Code, no.Message = http.StatusText(no.status), "" // as a proxy answers
 	}
 	return no
 }
 
-func (no *refusal) Error() string {
+func (no *statusError) Error() string {
 	line, _, _ := strings.Cut(strings.TrimSuffix(no.Code+": "+strings.TrimSpace(no.Message), ": "), "\n")
 	return line
 }
 
-// isNotUnderstood says whether the server objects to the form of the request.
-func (no *refusal) isNotUnderstood() bool {
+// isNotUnderstood reports whether the server objects to the form of the request.
+func (no *statusError) isNotUnderstood() bool {
 	return no.status == http.StatusBadRequest || no.status == http.StatusNotImplemented || no.status == http.StatusMethodNotAllowed
 }
 
 func (c *Client) addressOf(key string) string { return bucket.Scheme + c.at.Bucket + "/" + key }
 
-// explain makes one of package bucket's errors of what a request has failed with.
-func (c *Client) explain(r request, keys keys, err error) error {
-	at, no := c.addressOf(cmp.Or(r.key, r.query.Get("prefix"))), new(refusal)
+// translateError makes one of package bucket's errors of what a request has failed with.
+func (c *Client) translateError(r request, keys accessKeys, err error) error {
+	at, no := c.addressOf(cmp.Or(r.key, r.query.Get("prefix"))), new(statusError)
 	isDenied := errors.As(err, &no) && (no.status == http.StatusUnauthorized || no.status == http.StatusForbidden)
 
 	switch {

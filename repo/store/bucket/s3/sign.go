@@ -15,7 +15,7 @@ import (
 // sign signs a request with all its headers, by version 4 of Amazon's scheme ("Authenticating Requests: Using
 // the Authorization Header"). Its path and query have to be written as that wants them. Without keys it signs
 // nothing.
-func (k keys) sign(r *http.Request, payloadHash, region string, now time.Time) {
+func (k accessKeys) sign(r *http.Request, payloadHash, region string, now time.Time) {
 	if k.ID == "" {
 		return
 	}

@@ -19,10 +19,10 @@ const (
 	byteValues = 256
 )
 
-// differences replaces numbers by how much they are more than those before, where that is little for most:
-// keys follow each other. It says whether it has.
-func differences(values []byte) bool {
-	if !follow(values) {
+// deltaEncode replaces numbers by their differences if most of those are small, as with consecutive keys. It
+// reports whether it did.
+func deltaEncode(values []byte) bool {
+	if !isNearlySequential(values) {
 		return false
 	}
 	first, last := byte(0), uint64(0)
@@ -39,8 +39,8 @@ func differences(values []byte) bool {
 	return true
 }
 
-// sums takes differences back.
-func sums(values []byte) {
+// deltaDecode is the inverse of deltaEncode.
+func deltaDecode(values []byte) {
 	first, last := byte(0), uint64(0)
 	for i := 0; i < len(values); {
 		n, ok := digits(values[i])
@@ -56,8 +56,8 @@ func sums(values []byte) {
 	}
 }
 
-// follow says whether all values are numbers, and most of them close behind the one before.
-func follow(values []byte) bool {
+// isNearlySequential reports whether all values are numbers, and most are slightly above their predecessors.
+func isNearlySequential(values []byte) bool {
 	near, count := 0, 0
 	first, last := byte(0), uint64(0)
 	for i := 0; i < len(values); {
@@ -108,7 +108,7 @@ func setNumber(b []byte, v uint64) {
 }
 
 // dictionary sets coded to each value once, followed by which of them comes where, if there are few and that
-// is shorter. It says whether it has.
+// is shorter. It reports whether it has.
 func (s *splitter) dictionary(values []byte) bool {
 	if len(values) < fewValues {
 		return false
@@ -153,9 +153,9 @@ func (s *splitter) enter(values []byte) bool {
 	return true
 }
 
-// expand replaces the values of which dictionary has made h by themselves, at most room bytes, which lie
-// behind out. It says false if there is none, or anything else does not fit.
-func (h *held) expand(out []byte, room int) ([]byte, bool) {
+// expand decodes a dictionary-encoded column into at most maxBytes, which it appends to out. It returns false
+// if the column is malformed or too large.
+func (h *columnReader) expand(out []byte, maxBytes int) ([]byte, bool) {
 	b := h.values
 	count, k := binary.Uvarint(b)
 	if k <= 0 || count == 0 || count > maxEntries {
@@ -172,7 +172,7 @@ func (h *held) expand(out []byte, room int) ([]byte, bool) {
 	}
 	if count == 1 {
 		times, k := binary.Uvarint(b)
-		if k <= 0 || k != len(b) || times > uint64(room/len(entries[0])) {
+		if k <= 0 || k != len(b) || times > uint64(maxBytes/len(entries[0])) {
 			return out, false
 		}
 		h.values, h.same, h.left = nil, entries[0], int(times)
@@ -185,7 +185,7 @@ func (h *held) expand(out []byte, room int) ([]byte, bool) {
 		}
 		low, high = b[:len(b)/2], b[len(b)/2:]
 	}
-	from, end := len(out), len(out)+room
+	from, end := len(out), len(out)+maxBytes
 	for i, x := range low {
 		entry := int(x)
 		if high != nil {

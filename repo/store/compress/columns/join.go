@@ -12,14 +12,14 @@ var errDamaged = errors.New("columns do not fit together")
 // joiner puts the items of a payload back in their order.
 type joiner struct {
 	tree
-	columns  [maxColumns]held
+	columns  [maxColumns]columnReader
 	out      []byte
 	end      int // of what out may become
 	expanded []byte
 }
 
-// held is what is left of a column.
-type held struct {
+// columnReader holds the unread values of a column.
+type columnReader struct {
 	values []byte
 	same   []byte // the value, if all are alike; then left says how many
 	left   int
@@ -57,8 +57,8 @@ func Join(out, b []byte, maxBytes int) ([]byte, error) {
 	return append(out, rest...), nil
 }
 
-// read finds the columns, n of them, and what has none. What they hold has at most room bytes.
-func (j *joiner) read(b []byte, room int) (n int, rest []byte, err error) {
+// read parses the n columns and the data outside them. Their values may total at most remaining bytes.
+func (j *joiner) read(b []byte, remaining int) (n int, rest []byte, err error) {
 	if len(b) == 0 || b[0] == 0 || b[0] > maxColumns {
 		return 0, nil, errDamaged
 	}
@@ -81,14 +81,14 @@ func (j *joiner) read(b []byte, room int) (n int, rest []byte, err error) {
 		h.values, b = b[:size], b[size:]
 		switch how {
 		case asDifferences:
-			sums(h.values)
+			deltaDecode(h.values)
 		case asDictionary:
 			from := len(j.expanded)
 			var ok bool
-			if j.expanded, ok = h.expand(j.expanded, room); !ok {
+			if j.expanded, ok = h.expand(j.expanded, remaining); !ok {
 				return 0, nil, errDamaged
 			}
-			room -= len(j.expanded) - from + h.left*len(h.same)
+			remaining -= len(j.expanded) - from + h.left*len(h.same)
 		}
 	}
 	return n, b, nil

@@ -10,8 +10,7 @@ import (
 // for it.
 func MaxBytes(payloadBytes int) int { return payloadBytes + payloadBytes/2 + 1 + 4*maxColumns }
 
-// Apart is the size from which a column is worth being compressed by itself: what it holds is unlike its
-// neighbours.
+// MinSeparateBytes is the size from which a column is worth compressing separately from its neighbours.
 const Apart = 2 << 10
 
 // usualBytes is how large items are at most, on the average, where columns gain anything: a file has a few
@@ -55,7 +54,7 @@ func Split(out, payload []byte) (split []byte, cuts []int) {
 	return s.write(out, rest)
 }
 
-// isArray says whether b begins with an array that has elements.
+// isArray reports whether b begins with an array that has elements.
 func isArray(b []byte) bool { return len(b) > 1 && b[0]>>5 == kindArray && b[0]&31 > 0 }
 
 // array moves an array to column c, and to columns below what is in it. It returns its size. The array is
@@ -135,7 +134,7 @@ func (s *splitter) write(out, rest []byte) (split []byte, cuts []int) {
 	var hows [maxColumns]byte
 	for i, v := range s.values[:s.count] {
 		switch {
-		case differences(v):
+		case deltaEncode(v):
 			hows[i] = asDifferences
 		case s.dictionary(v):
 			hows[i] = asDictionary

@@ -71,7 +71,7 @@ func (t *tree) below(c column, i, n int, row bool, mark byte) column {
 	return b
 }
 
-// isByte says whether an item that begins so is of one byte: a small integer, or something empty.
+// isByte reports whether an item that begins so is of one byte: a small integer, or something empty.
 func isByte(first byte) bool {
 	return first&31 < 24 && first>>5 <= kindNegative || first&31 == 0 && first>>5 <= kindArray
 }

@@ -10,8 +10,8 @@ import (
 	"aergo/repo/object"
 )
 
-// handed returns the ledger that a proof of aergo prove shows, which has no Remote.
-func handed(p *lightclient.Proof) (s *Ledger, err error) {
+// ledgerFromProof returns the ledger that a proof of aergo prove shows. It has no Remote.
+func ledgerFromProof(p *lightclient.Proof) (s *Ledger, err error) {
 	s = &Ledger{done: func() error { return nil }}
 	s.proof = link.Proof{Finality: p.Finality, Place: p.Place, Headers: p.Headers, Contents: link.Contents{Told: p.Told}}
 	if p.Owner != nil {
@@ -33,16 +33,16 @@ func headerOf(raw []byte) (h header, err error) {
 	return h, err
 }
 
-// MeetProof is Meet for a ledger that cannot be asked, and has handed over a proof.
+// DiscoverFromProof is like Client.Discover for a ledger that is unreachable, but has supplied a proof.
 func MeetProof(l *link.Link, wanted link.Trust, p *lightclient.Proof) error {
-	s, err := handed(p)
+	s, err := ledgerFromProof(p)
 	if err != nil {
 		return err
 	}
 	if l.Branch = string(p.Name); l.Branch == "" {
 		return fmt.Errorf("%s: %w: the proof is of a block that was made on no branch of its ledger", l.Name, ErrUntrusted)
 	}
-	return s.meet(l, wanted)
+	return s.discover(l, wanted)
 }
 
 // QuoteProof quotes the row or the call of a proof that the other ledger has handed over. It contacts that
@@ -53,7 +53,7 @@ func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Pro
 	if err != nil {
 		return Quoted{}, err
 	}
-	s, err := handed(p)
+	s, err := ledgerFromProof(p)
 	if err != nil {
 		return Quoted{}, err
 	}
@@ -67,7 +67,7 @@ func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Pro
 		out.Keys = append(out.Keys, row.Key)
 	}
 
-	proof, err := c.vouched(ctx, l, s)
+	proof, err := c.linkProof(ctx, l, s)
 	if err != nil {
 		return Quoted{}, c.Convict(ctx, err)
 	}
@@ -77,15 +77,15 @@ func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Pro
 	return out, c.Submit(ctx, fmt.Sprintf("Quote %s at height %d", name, out.Height), CallOf("quote", name, proof))
 }
 
-// vouched returns the proof of a ledger that was handed over, as a link takes it.
-func (c *Client) vouched(ctx context.Context, l *link.Link, s *Ledger) (_ []byte, err error) {
+// linkProof converts the proof that a ledger has supplied to the form that a link accepts.
+func (c *Client) linkProof(ctx context.Context, l *link.Link, s *Ledger) (_ []byte, err error) {
 	t, foreign := link.ParseTrust(l.Trust)
 	isRecent := s.head.TimeMillis >= t.SinceMillis || s.head.id == t.Start
 	if c.Address(l) == "" || foreign == nil && isRecent && uint64(len(s.proof.Headers)) > l.Depth && s.check(l, t) == nil {
 		if f := s.proof.Finality; f != nil {
 			s.proof.Finality = f.Since(t.Changed)
 		}
-		return s.proof.Encode(), s.against(l)
+		return s.proof.Encode(), s.checkContradiction(l)
 	}
 
 	source, err := c.Open(ctx, l)

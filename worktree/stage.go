@@ -15,9 +15,9 @@ import (
 	"aergo/table"
 )
 
-// Request says how a file is taken in.
+// Request says how to stage a file.
 type Request struct {
-	Table string   // for a file that is not tied yet; empty for one of the file's name
+	Table string   // for a file that is not tracked yet; empty for one of the file's name
 	Key   []string // columns of the key of a table that is not there yet; none to find it
 	// Reading overrides how the file is read; nil keeps the last settings.
 	Reading *Reading
@@ -47,8 +47,8 @@ func (req *Request) readingOf(name string) (r Reading) {
 	return r
 }
 
-// keepBelow turns a reading's LastRow into Below, which stays right when rows come and go.
-func keepBelow(r *Reading, data []byte) error {
+// anchorLastRow turns a reading's LastRow into Below, which stays right when rows come and go.
+func anchorLastRow(r *Reading, data []byte) error {
 	if r.LastRow == 0 {
 		return nil
 	}
@@ -57,7 +57,7 @@ func keepBelow(r *Reading, data []byte) error {
 	return err
 }
 
-// Taken says what became of a file's edits.
+// StageResult describes the outcome of staging a file.
 type Taken struct {
 	Path         string             `json:"file"`
 	Table        string             `json:"table"`
@@ -79,7 +79,7 @@ type Taken struct {
 	Dropped      int                `json:"-"`              // edits in dispute that the file loses
 }
 
-// Grown is a column whose type was widened to fit a value of the file.
+// WidenedColumn is a column whose type was widened to fit a value of the file.
 type Grown struct {
 	Table  string `json:"table"`
 	Column string `json:"column"`
@@ -98,29 +98,29 @@ func (e *ReadError) Error() string { return e.Path + ": " + e.Err.Error() }
 // Unwrap returns what is wrong.
 func (e *ReadError) Unwrap() error { return e.Err }
 
-// plan is what taking a file in will do.
+// plan describes how a file will be staged.
 type plan struct {
 	Taken
-	written      *written // nil for a file that is not tied yet
-	edits        *edits   // nil if there is nothing to remember
-	then         written  // what is to be remembered
-	after        uint64   // the last operation that the edits were merged with
-	isBehind     bool     // the table is to have more than the file
-	formSide     Side     // whose form the file has from now on; empty if nothing happens to it
+	written      *fileState // nil for a file that is not tracked yet
+	edits        *edits     // nil if there is nothing to remember
+	then         fileState  // what is to be remembered
+	after        uint64     // the last operation that the edits were merged with
+	isBehind     bool       // the table is to have more than the file
+	formSide     Side       // whose form the file has from now on; empty if nothing happens to it
 	transactions [][]table.Spec
 }
 
-// Take turns the edits in files into pending transactions: for all files, or for none if one is refused. A
-// file that is not tied to a table becomes a working file, and its table is created if necessary.
+// Stage turns the edits in files into pending transactions: for all files, or for none if any is rejected. An
+// untracked file becomes a working file, and its table is created if necessary.
 func (t *Tree) Take(ctx context.Context, names []string, req Request) (out []Taken, err error) {
 	names = withoutRepeats(names)
 	for _, name := range names {
-		if err := t.mayTie(name); err != nil {
+		if err := t.checkTrackable(name); err != nil {
 			return nil, err
 		}
 	}
 	err = t.update(ctx, func() error {
-		plans, err := t.plans(ctx, names, req)
+		plans, err := t.planAll(ctx, names, req)
 		if err == nil {
 			err = t.apply(ctx, plans)
 		}
@@ -144,22 +144,22 @@ func withoutRepeats(names []string) []string {
 	})
 }
 
-// plans finds what is to be taken in of each file. It changes no table.
-func (t *Tree) plans(ctx context.Context, names []string, req Request) ([]plan, error) {
-	ties, err := t.ties(ctx)
+// planAll computes the plan of each file. It changes no table.
+func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan, error) {
+	tracked, err := t.trackedFiles(ctx)
 	plans := make([]plan, len(names))
 	for i := 0; err == nil && i < len(names); i++ {
 		p := &plans[i]
-		p.Path, p.Table = names[i], ties[names[i]]
+		p.Path, p.Table = names[i], tracked[names[i]]
 		if err := t.admit(ctx, p, req, names[:i]); err != nil {
 			return nil, fmt.Errorf("%s: %w", p.Path, err)
 		}
 		if p.Tied = p.Table == ""; !p.Tied {
 			p.Tied, err = t.isDropped(ctx, p.Table) // then its file makes it anew
 		}
-		if err == nil && !p.Tied && isElsewhere(p.Path) && !req.Unasked && !req.Drops {
+		if err == nil && !p.Tied && isExternal(p.Path) && !req.Unasked && !req.Drops {
 			// An undo of the first add removes the table, but not the record of a file elsewhere.
-			schema, missing := t.door.Schema(ctx, p.Table, "")
+			schema, missing := t.api.Schema(ctx, p.Table, "")
 			p.Tied = schema == nil && missing == nil || errors.Is(missing, repo.ErrNoTable)
 		}
 		switch {
@@ -173,26 +173,26 @@ func (t *Tree) plans(ctx context.Context, names []string, req Request) ([]plan, 
 	return plans, err
 }
 
-// finish follows apply. It remembers what has been taken in of a working file, or makes one of another file.
+// finish runs after apply. It records the staged edits of a working file, or starts tracking a new file.
 func (t *Tree) finish(ctx context.Context, p *plan, req Request) (err error) {
 	switch {
 	case p.Tied:
 		p.Taken = Taken{Path: p.Path, Tied: true}
-		err = t.tie(ctx, p, req)
+		err = t.trackNew(ctx, p, req)
 	case p.edits != nil:
-		err = t.tookEdits(ctx, p)
+		err = t.recordStagedEdits(ctx, p)
 	}
 	if err == nil {
-		err = t.tookForm(ctx, p)
+		err = t.recordStagedForm(ctx, p)
 	}
 	if err == nil && !p.Made && req.Reading != nil && req.Reading.Order != "" {
-		err = errors.Join(t.tookDates(ctx, p, req.Reading.Order), t.save())
+		err = errors.Join(t.recordStagedDates(ctx, p, req.Reading.Order), t.save())
 	}
 	return err
 }
 
-// addVerb is what the operation log calls the taking in of edits.
-const addVerb = "add"
+// addOperation is the name of staging in the operation log.
+const addOperation = "add"
 
 // apply makes the transactions of all plans pending.
 func (t *Tree) apply(ctx context.Context, plans []plan) error {
@@ -205,16 +205,16 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 	}
 	for i := range plans {
 		if p := &plans[i]; p.edits != nil {
-			err := t.remember(&p.then, p.edits.File)
+			err := t.storeRowKeys(&p.then, p.edits.File)
 			if err == nil {
-				err = t.intend(p.written, p.edits, p.then, p.edits.File.Data, intent{After: p.after})
+				err = t.logIntent(p.written, p.edits, p.then, p.edits.File.Data, intent{After: p.after})
 			}
 			if err != nil {
 				return err
 			}
 		}
 	}
-	done, err := t.door.Apply(ctx, addVerb, transactions)
+	done, err := t.api.Apply(ctx, addOperation, transactions)
 	for i := range plans {
 		plans[i].note(done)
 	}
@@ -231,13 +231,13 @@ func (out *Taken) note(done repo.Prepared) {
 	}
 }
 
-// plan finds what is to be taken in of a working file. It changes no file that is there.
+// plan computes the plan of a working file. It changes no existing file.
 func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 	if req.Table != "" && req.Table != p.Table {
 		return fmt.Errorf("%s: %w: it shows table %s", p.Path, ErrPath, p.Table)
 	}
 	if len(req.Key) > 0 {
-		schema, err := t.door.Schema(ctx, p.Table, "")
+		schema, err := t.api.Schema(ctx, p.Table, "")
 		if err := cmp.Or(err, importer.CheckKey(p.Table, schema, req.Key)); err != nil {
 			return fmt.Errorf("%s: %w", p.Path, err)
 		}
@@ -254,7 +254,7 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 		delete(t.found, p.Path)
 		data, err := t.read(p.Path)
 		if err == nil {
-			err = keepBelow(&w.Reading, data)
+			err = anchorLastRow(&w.Reading, data)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", p.Path, err)
@@ -266,15 +266,16 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 		}
 	}
 	p.written = t.record.Files[p.Path]
-	err := t.find(ctx, p, req)
+	err := t.planTransactions(ctx, p, req)
 	if saved := t.save(); saved != nil { // which remembers what was asked, too
 		return saved
 	}
 	return err
 }
 
-// find makes transactions of a working file's edits, unless there is something to ask first.
-func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
+// planTransactions turns a working file's edits into transactions, unless the user must decide something
+// first.
+func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error {
 	w := p.written
 	e, err := t.edits(ctx, p.Path)
 	if req.AsIs && err == nil {
@@ -304,11 +305,11 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 		return err
 	}
 	// Naming a file decides disputes in its favour, once the user has been shown the table's values.
-	untold := !w.Disputed.Tell(m.Disputed)
+	unreported := !w.Disputed.Tell(m.Disputed)
 	w.Disputed = w.Disputed.With(m.Disputed)
 	if req.Drops {
 		p.Dropped, m.ForTable = len(w.Disputed), m.ForTable.Without(w.Disputed)
-	} else if untold || req.Unasked && len(w.Disputed) > 0 {
+	} else if unreported || req.Unasked && len(w.Disputed) > 0 {
 		return w.Disputed.Refusal(p.Path)
 	}
 
@@ -333,8 +334,8 @@ func (t *Tree) find(ctx context.Context, p *plan, req Request) error {
 }
 
 // merge merges the edits of a file with what its table has changed since the copy.
-func (t *Tree) merge(ctx context.Context, w *written, e *edits) (m change.Merged, at place, err error) {
-	if at, err = t.place(ctx); err != nil {
+func (t *Tree) merge(ctx context.Context, w *fileState, e *edits) (m change.Merged, at position, err error) {
+	if at, err = t.position(ctx); err != nil {
 		return m, at, err
 	}
 	since := importer.Since{}
@@ -342,18 +343,18 @@ func (t *Tree) merge(ctx context.Context, w *written, e *edits) (m change.Merged
 		return m, at, err
 	}
 	if !since.IsAll {
-		since, _ = importer.ChangedSince(ctx, t.door, w.Table, w.Shows.Block) // else all rows tell
+		since, _ = importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block) // without it, all rows are compared
 	}
 	m, err = e.Merge(ctx, since, change.CountersOf(e.Table.Schema))
 	m.Disputed = e.disputed.With(m.Disputed)
 	return m, at, err
 }
 
-// tookEdits remembers that a table has the edits of its file.
-func (t *Tree) tookEdits(ctx context.Context, p *plan) error {
+// recordStagedEdits records that a table has the edits of its file.
+func (t *Tree) recordStagedEdits(ctx context.Context, p *plan) error {
 	w, e := p.written, p.edits
 	*w = p.then
-	schema, err := t.door.Schema(ctx, p.Table, "")
+	schema, err := t.api.Schema(ctx, p.Table, "")
 	if err != nil {
 		return err
 	}
@@ -370,32 +371,32 @@ func (t *Tree) tookEdits(ctx context.Context, p *plan) error {
 		}
 		w.Columns[column.Field()] = name
 	}
-	if err := t.remember(w, e.File); err != nil {
+	if err := t.storeRowKeys(w, e.File); err != nil {
 		return err
 	}
-	return t.took(ctx, p.Path, w, e.File.Data, !p.isBehind && maps.Equal(w.Columns, change.NamesIn(schema)))
+	return t.recordStaged(ctx, p.Path, w, e.File.Data, !p.isBehind && maps.Equal(w.Columns, change.NamesIn(schema)))
 }
 
-// took makes what a file holds its copy. isAll says that the table has nothing else.
-func (t *Tree) took(ctx context.Context, name string, w *written, data []byte, isAll bool) (err error) {
-	w.leave()
-	if w.Shows = (place{}); isAll {
-		if w.Shows, err = t.place(ctx); err != nil {
+// recordStaged makes the content of a file its copy. isAll says that the table has nothing else.
+func (t *Tree) recordStaged(ctx context.Context, name string, w *fileState, data []byte, isAll bool) (err error) {
+	w.recordPast()
+	if w.Shows = (position{}); isAll {
+		if w.Shows, err = t.position(ctx); err != nil {
 			return err
 		}
 	}
-	return t.holds(name, w, data)
+	return t.recordCopy(name, w, data)
 }
 
-// tookDates is importer.SettleDates for a working file whose edits have been taken in.
-func (t *Tree) tookDates(ctx context.Context, p *plan, order string) error {
+// recordStagedDates fixes the date formats of a working file whose edits have been staged.
+func (t *Tree) recordStagedDates(ctx context.Context, p *plan, order string) error {
 	w, e := p.written, &edits{}
 	if err := t.readCopy(ctx, w, e); err != nil {
 		return err
 	}
 	done := repo.Imported{Columns: e.Copy.Rows.Columns()}
 	done.Unchanged = uint64(e.Copy.Rows.Len())
-	if err := importer.SettleDates(ctx, t.door, repo.ImportRequest{Table: p.Table, Dates: order}, &done); err != nil || done.Transactions == 0 {
+	if err := importer.SettleDates(ctx, t.api, repo.ImportRequest{Table: p.Table, Dates: order}, &done); err != nil || done.Transactions == 0 {
 		return err
 	}
 	done.Counters = p.Counters
@@ -408,5 +409,5 @@ func (t *Tree) tookDates(ctx context.Context, p *plan, order string) error {
 	}
 	delete(t.found, p.Path)
 	w.Reading.Order = order
-	return t.identify(ctx, w, shown, e.Copy.Data)
+	return t.storeTableKeys(ctx, w, shown, e.Copy.Data)
 }

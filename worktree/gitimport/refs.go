@@ -9,21 +9,21 @@ import (
 	"aergo/repo/ref"
 )
 
-// pointer is a branch or a tag of git.
-type pointer struct {
+// gitRef is a branch or a tag of git.
+type gitRef struct {
 	name   ref.Name // that it has here
 	tag    bool
 	commit string
 }
 
-// pointers returns the branches and tags, the branch that is to be checked out first. Where git has commits
+// listRefs returns the branches and tags, the branch that is to be checked out first. Where git has commits
 // and no branch, that one has the name given.
-func (im *importer) pointers(fallback ref.Name) ([]pointer, error) {
+func (im *importer) listRefs(fallback ref.Name) ([]gitRef, error) {
 	out, err := im.git.run(nil, "for-each-ref", "--format=%(objectname) %(refname) %(HEAD) %(symref)", "refs/heads", "refs/remotes", "refs/tags")
 	if err != nil {
 		return nil, err
 	}
-	var all []pointer
+	var all []gitRef
 	var remote []string
 	var checkedOut ref.Name
 	taken, local := map[ref.Name]bool{}, map[string]bool{}
@@ -37,7 +37,7 @@ func (im *importer) pointers(fallback ref.Name) ([]pointer, error) {
 			}
 			continue
 		}
-		p := pointer{tag: kind == "tags"}
+		p := gitRef{tag: kind == "tags"}
 		if p.commit, _, err = im.git.object(id + "^{commit}"); err != nil {
 			return nil, err
 		}
@@ -60,16 +60,16 @@ func (im *importer) pointers(fallback ref.Name) ([]pointer, error) {
 	switch hasBranch := len(all) > 0 && !all[0].tag; {
 	case hasBranch:
 	case head != "":
-		all = slices.Insert(all, 0, pointer{name: nameOf(string(fallback), false, taken), commit: head})
+		all = slices.Insert(all, 0, gitRef{name: nameOf(string(fallback), false, taken), commit: head})
 	case len(remote) > 0:
 		return nil, fmt.Errorf("%w: it has only remote branches; git checkout %s makes a local one", ErrNoData, remote[0])
 	case len(all) > 0:
-		all = slices.Insert(all, 0, pointer{name: nameOf(string(fallback), false, taken), commit: all[len(all)-1].commit})
+		all = slices.Insert(all, 0, gitRef{name: nameOf(string(fallback), false, taken), commit: all[len(all)-1].commit})
 	default:
 		return nil, fmt.Errorf("%w: it has no commits", ErrNoData)
 	}
 	if len(remote) > 0 {
-		im.note("branches that only a remote has are left out: %s; git checkout %s makes a local one", some(remote), remote[0])
+		im.note("branches that only a remote has are left out: %s; git checkout %s makes a local one", listFirst(remote), remote[0])
 	}
 	if all = mainFirst(all, checkedOut, head); head != "" && head != all[0].commit {
 		im.note("HEAD is on no branch: the files are those of %s; git switch -c NAME makes a branch of HEAD", all[0].name)
@@ -79,21 +79,21 @@ func (im *importer) pointers(fallback ref.Name) ([]pointer, error) {
 
 // mainFirst moves the branch that is checked out to the front; without one, a branch at HEAD or of a usual
 // name.
-func mainFirst(all []pointer, checkedOut ref.Name, head string) []pointer {
-	for _, is := range []func(p pointer) bool{
-		func(p pointer) bool { return p.name == checkedOut },
-		func(p pointer) bool { return p.commit == head },
-		func(p pointer) bool { return p.name == "main" || p.name == "master" },
+func mainFirst(all []gitRef, checkedOut ref.Name, head string) []gitRef {
+	for _, is := range []func(p gitRef) bool{
+		func(p gitRef) bool { return p.name == checkedOut },
+		func(p gitRef) bool { return p.commit == head },
+		func(p gitRef) bool { return p.name == "main" || p.name == "master" },
 	} {
-		if at := slices.IndexFunc(all, func(p pointer) bool { return !p.tag && is(p) }); at >= 0 {
+		if at := slices.IndexFunc(all, func(p gitRef) bool { return !p.tag && is(p) }); at >= 0 {
 			return slices.Concat(all[at:at+1], all[:at], all[at+1:])
 		}
 	}
 	return all
 }
 
-// some lists the first few names.
-func some(names []string) string {
+// listFirst lists the first few names.
+func listFirst(names []string) string {
 	const most = 5
 	if len(names) > most {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
@@ -124,7 +124,7 @@ func nameOf(name string, tag bool, taken map[ref.Name]bool) ref.Name {
 
 // linesOf gives each commit the branch whose first parents it is among; a commit is on one branch only. Those
 // that no branch of git leads to by first parents get branches of their own.
-func linesOf(commits []*commit, pointers []pointer) map[string]ref.Name {
+func linesOf(commits []*commit, pointers []gitRef) map[string]ref.Name {
 	parent := map[string]string{}
 	for _, c := range commits {
 		parent[c.id] = c.steps[0].from

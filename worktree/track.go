@@ -22,9 +22,9 @@ import (
 	"aergo/table/value"
 )
 
-// adopt takes a file that is there already for a working file, as if its table had been written into it now.
+// adopt makes an existing file a working file, as if its table had just been written into it.
 func (t *Tree) adopt(ctx context.Context, name, tableName string) error {
-	shown, w, err := t.begun(ctx, name, tableName)
+	shown, w, err := t.newFileState(ctx, name, tableName)
 	if err != nil {
 		return err
 	}
@@ -32,14 +32,14 @@ func (t *Tree) adopt(ctx context.Context, name, tableName string) error {
 	if err != nil {
 		return err
 	}
-	if w.Copy, err = t.keep(data); err == nil {
+	if w.Copy, err = t.storeContent(data); err == nil {
 		t.record.Files[name] = w
 	}
 	return err
 }
 
-// tie makes a working file of one that no table knows. It has no copy yet, so it is imported without a base.
-func (t *Tree) tie(ctx context.Context, p *plan, req Request) error {
+// trackNew makes a working file of an untracked file. It has no copy yet, so it is imported without a base.
+func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	file, err := t.importFile(ctx, &p.Taken, req, false)
 	if err != nil {
 		return err
@@ -47,24 +47,24 @@ func (t *Tree) tie(ctx context.Context, p *plan, req Request) error {
 	p.noteSheets(file, req.readingOf(p.Path).Sheet)
 	p.formSide = Mine // which the import has stored
 
-	shown, w, err := t.begun(ctx, p.Path, p.Table)
+	shown, w, err := t.newFileState(ctx, p.Path, p.Table)
 	if err != nil {
 		return err
 	}
-	w.Reading, w.Shows = file.reading, place{}
-	if err := keepBelow(&w.Reading, file.data); err != nil {
+	w.Reading, w.Shows = file.reading, position{}
+	if err := anchorLastRow(&w.Reading, file.data); err != nil {
 		return err
 	}
-	if err := t.identify(ctx, w, shown, file.data); err != nil {
+	if err := t.storeTableKeys(ctx, w, shown, file.data); err != nil {
 		return err
 	}
 	if t.record.Files[p.Path], p.written = w, w; p.Made {
 		p.MayCount = mayCount(shown)
 	}
-	if err := t.took(ctx, p.Path, w, file.data, p.Made); err != nil {
+	if err := t.recordStaged(ctx, p.Path, w, file.data, p.Made); err != nil {
 		return err
 	}
-	if err := t.untieMoved(ctx, p); err != nil {
+	if err := t.untrackMoved(ctx, p); err != nil {
 		return err
 	}
 
@@ -72,21 +72,21 @@ func (t *Tree) tie(ctx context.Context, p *plan, req Request) error {
 	return err
 }
 
-// imported is a file as an import has read it.
-type imported struct {
+// importedFile is a file as an import has read it.
+type importedFile struct {
 	data    []byte
 	reading Reading
 }
 
-// importFile imports a file into its table and ties the two, or only looks whether it can.
-func (t *Tree) importFile(ctx context.Context, out *Taken, req Request, look bool) (file imported, err error) {
+// importFile imports a file into its table and tracks it, or only checks that it could.
+func (t *Tree) importFile(ctx context.Context, out *Taken, req Request, look bool) (file importedFile, err error) {
 	out.Table, file.reading = cmp.Or(req.Table, tableNameOf(out.Path)), req.readingOf(out.Path)
 	if file.data, err = t.read(out.Path); errors.Is(err, fs.ErrNotExist) {
 		return file, fmt.Errorf("%s: %w", out.Path, fs.ErrNotExist)
 	} else if err != nil {
 		return file, err
 	}
-	schema, err := t.door.Schema(ctx, out.Table, "")
+	schema, err := t.api.Schema(ctx, out.Table, "")
 	if err != nil && !errors.Is(err, repo.ErrNoTable) {
 		return file, err
 	}
@@ -100,7 +100,7 @@ func (t *Tree) importFile(ctx context.Context, out *Taken, req Request, look boo
 	once := file.reading.Request()
 	once.Table, once.Key, once.Types = out.Table, req.Key, map[string]value.Type{}
 	once.AddColumns, once.DeleteMissing, once.DryRun = true, req.AsIs, look
-	if !isElsewhere(out.Path) {
+	if !isExternal(out.Path) {
 		once.File = out.Path
 	}
 	for _, c := range schema.Copy().Columns {
@@ -108,7 +108,7 @@ func (t *Tree) importFile(ctx context.Context, out *Taken, req Request, look boo
 			once.Types[c.Name] = c.Type
 		}
 	}
-	done, err := t.door.Import(ctx, bytes.NewReader(file.data), once)
+	done, err := t.api.Import(ctx, bytes.NewReader(file.data), once)
 	if errors.Is(err, repo.ErrColumns) && out.Made && len(req.Key) == 0 { // rows that were put there have keys already
 		return file, fmt.Errorf("%s: %w", out.Path, ErrKey)
 	} else if err != nil {
@@ -124,7 +124,7 @@ func (t *Tree) importFile(ctx context.Context, out *Taken, req Request, look boo
 }
 
 // findSheet selects the workbook's sheet that has the key's columns, if exactly one has them.
-func (f *imported) findSheet(key []string) error {
+func (f *importedFile) findSheet(key []string) error {
 	headings, err := formats.Headings(f.reading.Format, f.data)
 	headings = slices.DeleteFunc(headings, func(h formats.Heading) bool {
 		return slices.ContainsFunc(key, func(name string) bool { return !slices.Contains(h.Texts, name) })
@@ -150,30 +150,30 @@ func mayCount(t *importer.Table) (names []string) {
 }
 
 // noteSheets says what becomes of the sheets of a workbook that has several. asked is the one that was named.
-func (out *Taken) noteSheets(file imported, asked string) {
+func (out *Taken) noteSheets(file importedFile, asked string) {
 	if sheets, err := formats.Headings(file.reading.Format, file.data); err != nil || len(sheets) < 2 {
 		return
 	}
 	if asked == "" && file.reading.Sheet != "" {
 		out.Notes = append(out.Notes, fmt.Sprintf("the table is on sheet %q; for another one: aergo undo, then aergo add FILE --sheet NAME", file.reading.Sheet))
 	}
-	if !isElsewhere(out.Path) {
+	if !isExternal(out.Path) {
 		out.Notes = append(out.Notes, "clones get the workbook with all its sheets; aergo import takes the table alone")
 	}
 }
 
-// untieMoved unties a missing file whose table another file shows now: the file was moved.
-func (t *Tree) untieMoved(ctx context.Context, out *plan) error {
-	ties, err := t.ties(ctx)
+// untrackMoved untracks a missing file whose table another file shows now: the file was moved.
+func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
+	tracked, err := t.trackedFiles(ctx)
 	if err != nil {
 		return err
 	}
-	for _, name := range paths(ties) {
-		if _, err := t.stat(name); name == out.Path || ties[name] != out.Table || !errors.Is(err, fs.ErrNotExist) || t.record.Files[name] == nil {
+	for _, name := range sortedPaths(tracked) {
+		if _, err := t.stat(name); name == out.Path || tracked[name] != out.Table || !errors.Is(err, fs.ErrNotExist) || t.record.Files[name] == nil {
 			continue
 		}
-		if del := (table.Spec{Code: table.Del, Table: repo.TiesTable, Key: []key.Component{key.Text(name)}}); !isElsewhere(name) {
-			if _, err := t.door.Apply(ctx, addVerb, [][]table.Spec{{del}}); err != nil {
+		if del := (table.Spec{Code: table.Del, Table: repo.TiesTable, Key: []key.Component{key.Text(name)}}); !isExternal(name) {
+			if _, err := t.api.Apply(ctx, addOperation, [][]table.Spec{{del}}); err != nil {
 				return err
 			}
 		}

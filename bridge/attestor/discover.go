@@ -16,7 +16,7 @@ import (
 // SQLite is the prefix of the path in the address of such a database.
 const SQLite = "sqlite:"
 
-// IsDatabase says whether an address is that of a database: sqlite:PATH, or postgres://USER@HOST/DATABASE.
+// IsDatabase reports whether an address is that of a database: sqlite:PATH, or postgres://USER@HOST/DATABASE.
 func IsDatabase(address string) bool {
 	return strings.HasPrefix(address, SQLite) || strings.HasPrefix(address, "postgres://") || strings.HasPrefix(address, "postgresql://")
 }
@@ -32,13 +32,13 @@ func open(address string) (*sqlsource.Database, error) {
 	return db, nil
 }
 
-// IsAddress says whether an address is that of a database or of a node of Bitcoin.
+// IsAddress reports whether an address is that of a database or of a node of Bitcoin.
 func IsAddress(address string) bool {
 	return IsDatabase(address) || strings.HasPrefix(address, bitcoinnode.Prefix)
 }
 
-// Meet fills in the kind, the lineage and the trust of a link to the database or the node of Bitcoin at an
-// address. It asks the node where its chain stands; a database need not be in reach.
+// Discover fills in the kind, the lineage and the trust of a link to the database or the Bitcoin node at an
+// address. It asks a node for the tip of its chain; a database need not be reachable.
 func Meet(ctx context.Context, address string, l *link.Link, t *witness.Trust) error {
 	if !IsDatabase(address) {
 		node, err := bitcoinnode.At(address)
@@ -58,7 +58,7 @@ func Meet(ctx context.Context, address string, l *link.Link, t *witness.Trust) e
 	return db.Close()
 }
 
-// HasPassword says whether an address is that of a server, and has a password.
+// HasPassword reports whether an address is that of a server, and has a password.
 func HasPassword(address string) bool {
 	u, err := url.Parse(strings.TrimPrefix(address, bitcoinnode.Prefix))
 	if err != nil || !IsAddress(address) {

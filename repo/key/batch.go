@@ -9,16 +9,16 @@ import (
 	"github.com/oasisprotocol/curve25519-voi/curve/scalar"
 )
 
-// together checks many signatures by one equation. Signature i is (R, s), by key A, and k is the hash of R, A
-// and the message. With random factors z of 128 bits, if
+// batchVerifier checks many signatures with one equation. Signature i is (R, s) under key A, and k is the
+// hash of R, A and the message. With random 128-bit factors z, if
 //
 //	[-sum(z * s)]B + sum([z]R) + sum([z * k]A)
 //
-// is of small order, so is [-s]B + R + [k]A of each signature, which is what Verify asks; else chance has
-// failed once in 2^128. The terms of one key are one: most of what there is to check was signed by a few.
+// has small order, then so has [-s]B + R + [k]A for each signature, except with probability 2^-128. That is
+// the condition of Verify. Terms with the same key are combined, since most signatures come from a few keys.
 //
-// Its memory is used again from group to group. It is not safe for concurrent use.
-type together struct {
+// It reuses its memory between groups, and is not safe for concurrent use.
+type batchVerifier struct {
 	random  []byte
 	own     []curve.EdwardsPoint // the R
 	factors []scalar.Scalar
@@ -29,8 +29,8 @@ type together struct {
 
 const factorBytes = 16
 
-// good says whether the items at all those places are good. If not, it does not tell which.
-func (t *together) good(c *Cache, items []signed, places []int32) bool {
+// verify reports whether all the items at the given indices are valid.
+func (t *batchVerifier) verify(c *Cache, items []signedMessage, places []int32) bool {
 	n := len(places)
 	t.random = slices.Grow(t.random[:0], n*factorBytes)[:n*factorBytes]
 	_, _ = rand.Read(t.random) // which never fails
@@ -51,7 +51,7 @@ func (t *together) good(c *Cache, items []signed, places []int32) bool {
 }
 
 // add adds the terms of signature i. It returns false if that can be none.
-func (t *together) add(c *Cache, i int, it *signed) bool {
+func (t *batchVerifier) add(c *Cache, i int, it *signedMessage) bool {
 	var z, s, k scalar.Scalar
 	if !scalar.ScMinimalVartime(it.sig[32:]) { // else there were two signatures in one
 		return false

@@ -11,16 +11,15 @@ import (
 	"aergo/repo/object"
 )
 
-// Meet asks the repository at a link's address who vouches for it, and fills in kind, lineage, branch and
-// trust. What the link and wanted say about these must match, or the error wraps ErrUntrusted: wanted may
-// have the key of the owner, or the founding delegates. What they do not say is taken on the repository's
-// word.
+// Discover asks the repository at a link's address who vouches for it, and fills in kind, lineage, branch and
+// trust. Any of these that the link or wanted already states must match, or the error wraps ErrUntrusted;
+// wanted may have the key of the owner, or the founding delegates. The rest is trusted on first use.
 func (c *Client) Meet(ctx context.Context, l *link.Link, wanted link.Trust) error {
 	s, err := dialLedger(ctx, c, l, link.Trust{})
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.meet(l, wanted), s.Close())
+	return errors.Join(s.discover(l, wanted), s.Close())
 }
 
 // Founders returns the hash of the founding delegates that the repository at a link's address names, zero if
@@ -36,7 +35,7 @@ func (c *Client) Founders(ctx context.Context, l *link.Link) (founders object.Ha
 	return founders, s.Close()
 }
 
-func (s *Ledger) meet(l *link.Link, wanted link.Trust) error {
+func (s *Ledger) discover(l *link.Link, wanted link.Trust) error {
 	t, f := wanted, s.proof.Finality
 	switch {
 	case !t.Key.IsZero() || !t.Delegates.IsZero():
@@ -71,8 +70,8 @@ func ApplyCall(index string, l *link.Link) Call {
 	return Call{Contract: index, Function: "apply", Args: AddCall(l).Args[:6]}
 }
 
-// Add adds a link, and follows it at once if there is a block to follow. One without a kind is met first, on
-// the word of the repository at its address. It returns the link as it is stored.
+// Add adds a link, and follows it at once if there is a block to follow. For a link without a kind it calls
+// Discover first. It returns the link as it is stored.
 func (c *Client) Add(ctx context.Context, l *link.Link) (*link.Link, error) {
 	if l.Kind == "" {
 		if err := c.Meet(ctx, l, link.Trust{}); err != nil {

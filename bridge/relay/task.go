@@ -11,9 +11,9 @@ import (
 	"aergo/contract/link/message"
 )
 
-// Chore returns what relays for a link in a links.Loop. tell is called, never concurrently, for each message
-// that is carried and each report that is new.
-func Chore(tell func(Report)) links.Chore {
+// Task returns the task that relays for a link in a links.Loop. emit is called, never concurrently, for each
+// message that is carried and each report that is new.
+func Chore(emit func(Report)) links.Chore {
 	var mu sync.Mutex
 	before := map[string]map[string]bool{} // what stands for the reports of the last round, by link
 
@@ -29,7 +29,7 @@ func Chore(tell func(Report)) links.Chore {
 			}
 			said := fmt.Sprint(r.Message.Text("id"), r.IsCarried, r.Waits, r.Repeats, r.Trouble)
 			if now[said] = true; !before[l.Name][said] {
-				tell(r)
+				emit(r)
 			}
 		}
 		before[l.Name] = now
@@ -37,18 +37,18 @@ func Chore(tell func(Report)) links.Chore {
 	}
 }
 
-// IfAlways returns a chore that does another one for the links which say that daemons relay for them.
-func IfAlways(chore links.Chore) links.Chore {
+// IfAlways wraps a task so that it runs only for the links that daemons are to relay for.
+func IfAlways(task links.Chore) links.Chore {
 	return func(ctx context.Context, c *links.Client, l *link.Link) error {
 		channel, err := c.Record(ctx, message.Channels, lang.OfText(l.Name))
 		if err != nil || !channel["relayed"].IsTrue() {
 			return err
 		}
-		return chore(ctx, c, l)
+		return task(ctx, c, l)
 	}
 }
 
-// SetAlways says whether daemons relay for a link.
+// SetAlways sets whether daemons relay for a link.
 func SetAlways(ctx context.Context, c *links.Client, name string, always bool) error {
 	call := links.Call{Function: message.Relay, Args: []lang.Value{lang.OfText(name), lang.OfBool(always)}}
 	return c.Submit(ctx, "Say who relays for "+name, call)

@@ -15,9 +15,9 @@ import (
 	"aergo/ops/importer/change"
 )
 
-// begun returns a file's table, and a new record without a copy for the table's present state.
-func (t *Tree) begun(ctx context.Context, name, tableName string) (*importer.Table, *written, error) {
-	at, err := t.place(ctx)
+// newFileState returns a file's table, and a new record, without a copy, for the table's present state.
+func (t *Tree) newFileState(ctx context.Context, name, tableName string) (*importer.Table, *fileState, error) {
+	at, err := t.position(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -26,13 +26,13 @@ func (t *Tree) begun(ctx context.Context, name, tableName string) (*importer.Tab
 		return nil, nil, err
 	}
 	view := importer.View{Columns: change.NamesIn(shown.Schema), Reading: Reading{Format: formatOf(name)}}
-	return shown, &written{Table: tableName, Shows: at, View: view}, nil
+	return shown, &fileState{Table: tableName, Shows: at, View: view}, nil
 }
 
 // create writes a working file for the first time. An existing file is adopted if it matches the table, and
 // is otherwise left alone.
 func (t *Tree) create(ctx context.Context, out Written) (Written, error) {
-	shown, w, err := t.begun(ctx, out.Path, out.Table)
+	shown, w, err := t.newFileState(ctx, out.Path, out.Table)
 	if err != nil {
 		return out, err
 	}
@@ -53,15 +53,15 @@ func (t *Tree) create(ctx context.Context, out Written) (Written, error) {
 		}
 	}
 
-	if err = t.holds(out.Path, w, data); err == nil {
+	if err = t.recordCopy(out.Path, w, data); err == nil {
 		t.record.Files[out.Path] = w
 	}
 	return out, err
 }
 
-// isTable says whether a file has the columns and rows of a table, and no others.
-func (t *Tree) isTable(ctx context.Context, w *written, shown *importer.Table, data []byte) bool {
-	if t.identify(ctx, w, shown, data) != nil {
+// isTable reports whether a file has the columns and rows of a table, and no others.
+func (t *Tree) isTable(ctx context.Context, w *fileState, shown *importer.Table, data []byte) bool {
+	if t.storeTableKeys(ctx, w, shown, data) != nil {
 		return false
 	}
 	file, err := w.Read(shown, w.Reading, data)
@@ -74,12 +74,12 @@ func (t *Tree) isTable(ctx context.Context, w *written, shown *importer.Table, d
 
 // formOf returns a file's shared form.
 func (t *Tree) formOf(ctx context.Context, name string) (form.Form, error) {
-	return form.In(t.tieRows[name], func(enc []byte) ([]byte, error) { return t.door.ReadValue(ctx, enc) })
+	return form.In(t.trackingRows[name], func(enc []byte) ([]byte, error) { return t.api.ReadValue(ctx, enc) })
 }
 
 // firstFile returns the table's file for a new clone, and records in w how to read it. If the table does not
 // fit the shared form, the file is a plain one and out gets a note.
-func (t *Tree) firstFile(ctx context.Context, out *Written, w *written, shown *importer.Table) (data []byte, err error) {
+func (t *Tree) firstFile(ctx context.Context, out *Written, w *fileState, shown *importer.Table) (data []byte, err error) {
 	w.Form.Shared = t.sharedForm(out.Path)
 	if w.Form.Shared != t.sharedForm("") && form.Has(w.Reading.Format) {
 		f, err := t.formOf(ctx, out.Path)
@@ -99,17 +99,17 @@ func (t *Tree) firstFile(ctx context.Context, out *Written, w *written, shown *i
 }
 
 // plainFile returns a table as a file without a form, and records the keys of its rows in w.
-func (t *Tree) plainFile(ctx context.Context, w *written, shown *importer.Table) (data []byte, rows uint64, err error) {
+func (t *Tree) plainFile(ctx context.Context, w *fileState, shown *importer.Table) (data []byte, rows uint64, err error) {
 	if data, rows, err = shown.Show(ctx, w.Reading.Format, form.Form{}); err != nil {
 		return nil, 0, err
 	}
-	return data, rows, t.identify(ctx, w, shown, data)
+	return data, rows, t.storeTableKeys(ctx, w, shown, data)
 }
 
 // fill writes a table in a form, records in w how to read it, and checks that it reads back as the table. The
 // rows come from the file from, in its order, or from the table if that is nil. It falls back to UTF-8 if the
 // encoding lacks a character.
-func (t *Tree) fill(ctx context.Context, w *written, shown *importer.Table, f form.Form, from *importer.File) (c importer.File, err error) {
+func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f form.Form, from *importer.File) (c importer.File, err error) {
 	var data []byte
 	for range 2 {
 		if from != nil {
@@ -134,7 +134,7 @@ func (t *Tree) fill(ctx context.Context, w *written, shown *importer.Table, f fo
 		}
 	}
 	w.Columns = change.NamesIn(shown.Schema)
-	if err := t.identify(ctx, w, shown, data); err != nil {
+	if err := t.storeTableKeys(ctx, w, shown, data); err != nil {
 		return c, err
 	}
 	if c, err = w.ReadOwn(shown, data); err != nil {
@@ -148,7 +148,7 @@ func (t *Tree) fill(ctx context.Context, w *written, shown *importer.Table, f fo
 	return c, err
 }
 
-// isUsual says whether a separator is found without being stated.
+// isUsual reports whether a separator is found without being stated.
 func isUsual(delimiter string) bool {
 	return slices.Contains([]string{"", ",", ";", "\t", "|"}, delimiter)
 }
@@ -170,9 +170,9 @@ func rewrite(shown *importer.Table, f form.Form, c importer.File) ([]byte, error
 	return out.Bytes(), err
 }
 
-// reform gives a file that has its table's rows the form that others have given it. It waits for edits to be
-// taken in, and for a decision where the file has a form of its own.
-func (t *Tree) reform(ctx context.Context, out *Written) error {
+// applySharedForm gives a file that has its table's rows the form that other clones have given it. It does
+// nothing while the file has unstaged edits, or a conflicting form of its own.
+func (t *Tree) applySharedForm(ctx context.Context, out *Written) error {
 	w := t.record.Files[out.Path]
 	if w == nil || !t.hasNewerForm(out.Path, w) {
 		return nil
@@ -218,7 +218,7 @@ func (t *Tree) reform(ctx context.Context, out *Written) error {
 }
 
 // inNewForm returns a file's copy in the shared form, and records in w how to read it.
-func (t *Tree) inNewForm(ctx context.Context, name string, w *written, e *edits) (importer.File, error) {
+func (t *Tree) inNewForm(ctx context.Context, name string, w *fileState, e *edits) (importer.File, error) {
 	f, err := t.formOf(ctx, name)
 	if err != nil {
 		return importer.File{}, err

@@ -15,8 +15,8 @@ import (
 	"aergo/table/value"
 )
 
-// findCompany finds the rules and contracts that come along with the rows, and notes why others do not.
-func (s *source) findCompany(ctx context.Context) error {
+// findDependents finds the rules and contracts that move with the rows, and notes why others do not.
+func (s *source) findDependents(ctx context.Context) error {
 	for _, f := range s.schema.Rules {
 		r, err := rule.Parse(f)
 		switch {
@@ -32,7 +32,7 @@ func (s *source) findCompany(ctx context.Context) error {
 	}
 
 	var names []string
-	err := s.door.Contracts(ctx, s.at, func(c repo.Contract) error {
+	err := s.api.Contracts(ctx, s.at, func(c repo.Contract) error {
 		if c.IsProgram() {
 			names = append(names, c.Name)
 		}
@@ -49,7 +49,7 @@ func (s *source) findCompany(ctx context.Context) error {
 // findContract takes a contract along if it needs the table and nothing else. It refuses if a contract that
 // has closed the table has to stay: in another ledger its rows would be anybody's, or nobody's.
 func (s *source) findContract(ctx context.Context, name string) error {
-	c, err := s.door.Contract(ctx, name, s.at)
+	c, err := s.api.Contract(ctx, name, s.at)
 	if err != nil {
 		return err
 	}
@@ -146,12 +146,12 @@ func (s *source) schemaOf(p *Part, all []*Part) ([]value.Field, error) {
 	return schema.Fields(), nil
 }
 
-// named returns the rows that those of other tables refer to, by their encoded keys, each with such a table.
-// The block would refuse to hand them over, but only when the new ledgers are made.
-func (s *source) named(ctx context.Context) (map[string]string, error) {
+// referencedRows returns the rows that other tables refer to, by encoded key, each with one such table. The
+// block would reject their handover too, but only after the new ledgers were made.
+func (s *source) referencedRows(ctx context.Context) (map[string]string, error) {
 	named, ours := map[string]string{}, relation.Of(s.table, s.schema)
 	for _, other := range s.tables {
-		schema, err := s.door.Schema(ctx, other.Name, s.at)
+		schema, err := s.api.Schema(ctx, other.Name, s.at)
 		if err != nil {
 			return nil, err
 		}
@@ -160,12 +160,12 @@ func (s *source) named(ctx context.Context) (map[string]string, error) {
 			continue
 		}
 
-		shown := asShown(other.Name, schema)
+		shown := withColumnNames(other.Name, schema)
 		for _, r := range set.Rules {
 			if r.Table != s.table {
 				continue
 			}
-			err := s.door.Rows(ctx, other.Name, s.at, func(row repo.Row) error {
+			err := s.api.Rows(ctx, other.Name, s.at, func(row repo.Row) error {
 				key := make([]lang.Value, len(r.Columns))
 				for i, id := range r.Columns {
 					key[i], _ = (&relation.Row{Table: shown, Tuple: row.Tuple, Data: row.Data}).Value(set.Place(id)) // as the rule has

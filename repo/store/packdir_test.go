@@ -1,4 +1,4 @@
-package store_test
+package store
 
 import (
 	"errors"
@@ -8,8 +8,6 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/memfs"
-
-	"aergo/repo/store"
 )
 
 // exhausted is the disk of a process that can open no more files.
@@ -21,10 +19,10 @@ func (exhausted) Open(name string) (billy.File, error) {
 
 // A commit must not be acknowledged while the name of its pack may still be lost.
 func TestAFolderThatCannotBeOpenedIsNotSynced(t *testing.T) {
-	if err := (&store.Folder{FS: exhausted{memfs.New()}}).SyncNames(); !errors.Is(err, syscall.EMFILE) {
+	if err := (&packDir{FS: exhausted{memfs.New()}}).SyncNames(); !errors.Is(err, syscall.EMFILE) {
 		t.Errorf("on a disk: %v", err)
 	}
-	if err := (&store.Folder{FS: memfs.New()}).SyncNames(); err != nil {
+	if err := (&packDir{FS: memfs.New()}).SyncNames(); err != nil {
 		t.Errorf("in memory, where there is nothing to sync: %v", err)
 	}
 }

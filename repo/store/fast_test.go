@@ -42,7 +42,7 @@ func TestHurryIsMadeUpForByCompaction(t *testing.T) {
 	d := mustOpen(t, faultfs.New(), o)
 	w := begin(t, d)
 	Hurry(w)
-	all := many(3*patientFrames, o)
+	all := many(3*fastAfterFrames, o)
 	for _, object := range all {
 		put(t, w, object)
 	}
@@ -53,7 +53,7 @@ func TestHurryIsMadeUpForByCompaction(t *testing.T) {
 	}
 	must.Do(t, w.Commit(t.Context()))
 	all.check(t, d)
-	if got := codecs(t, d); got[packfile.CodecZstd] < patientFrames+5 || got[packfile.CodecS2] < patientFrames {
+	if got := codecs(t, d); got[packfile.CodecZstd] < fastAfterFrames+5 || got[packfile.CodecS2] < fastAfterFrames {
 		t.Errorf("frames by codec: %v", got)
 	}
 	must.Do(t, d.Compact(t.Context(), func(object.Hash) bool { return true }))

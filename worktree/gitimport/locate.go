@@ -6,32 +6,32 @@ import (
 	"strings"
 )
 
-// place is where a data file is in a commit. Without a blob the file is not there, and the path is where it
-// is expected; without a path it is expected nowhere.
-type place struct {
+// location is the path and blob of a data file in a commit. Without a blob the file is absent, and the path
+// is where it is expected, if anywhere.
+type location struct {
 	path string
 	blob blob
 }
 
-func (p place) isThere() bool { return p.blob.id != "" }
+func (p location) isThere() bool { return p.blob.id != "" }
 
-// follow finds the places of the data files in all commits, from those in the newest one. It goes back
-// through that commit's ancestors, and then forward into the branches that leave them. No two data files are
-// ever at one place.
-func (s *source) follow(commits []*commit, newest *commit) error {
+// locateFiles finds the locations of the data files in all commits, starting from the newest. It goes back
+// through that commit's ancestors, and then forward into the branches that leave them. No two data files ever
+// share a location.
+func (s *source) locateFiles(commits []*commit, newest *commit) error {
 	for _, c := range slices.Backward(commits) {
 		if c.files == nil {
 			continue
 		}
 		for i, parent := range c.parents {
-			before, err := s.cross(c.files, c.steps[i], true)
+			before, err := s.crossStep(c.files, c.steps[i], true)
 			if err != nil {
 				return err
 			}
-			parent.files = joined(parent.files, before)
+			parent.files = mergeLocations(parent.files, before)
 		}
 	}
-	expected := make([]place, len(newest.files))
+	expected := make([]location, len(newest.files))
 	for i, p := range newest.files {
 		expected[i].path = p.path
 	}
@@ -43,19 +43,19 @@ func (s *source) follow(commits []*commit, newest *commit) error {
 			} else if c.files != nil {
 				break
 			}
-			after, err := s.cross(before, st, false)
+			after, err := s.crossStep(before, st, false)
 			if err != nil {
 				return err
 			}
-			c.files = joined(c.files, after)
+			c.files = mergeLocations(c.files, after)
 		}
 	}
 	return nil
 }
 
-// cross returns the places of files at the other end of a step: in the parent if back is set, else in the
-// child.
-func (s *source) cross(files []place, st *step, back bool) ([]place, error) {
+// crossStep returns the locations of files at the other end of a step: in the parent if back is set, else in
+// the child.
+func (s *source) crossStep(files []location, st *step, back bool) ([]location, error) {
 	if len(st.changes) == 0 {
 		return files, nil
 	}
@@ -74,12 +74,12 @@ func (s *source) cross(files []place, st *step, back bool) ([]place, error) {
 			return nil, err
 		}
 		if other := st.otherName(p.path, back); far(other).id != "" {
-			out[i], moved[other] = place{other, far(other)}, true
+			out[i], moved[other] = location{other, far(other)}, true
 		}
 	}
 	for i, p := range files {
 		if moved[p.path] { // another file had this name, or gets it
-			out[i] = place{}
+			out[i] = location{}
 		}
 	}
 	if slices.Equal(out, files) {
@@ -95,8 +95,8 @@ func (c change) side(before bool) blob {
 	return c.after
 }
 
-// joined returns the places that are known of a commit, with those of more for files that were not found yet.
-func joined(known, more []place) []place {
+// mergeLocations returns the known locations of a commit, completed from more for the files not found yet.
+func mergeLocations(known, more []location) []location {
 	if known == nil {
 		return more
 	}
@@ -142,7 +142,7 @@ func (s *source) findRenames(st *step) (err error) {
 	if len(gone) == 0 || len(added) == 0 {
 		return nil
 	}
-	if st.renamed, err = s.similar(st); err != nil {
+	if st.renamed, err = s.findSimilar(st); err != nil {
 		return err
 	}
 	for name, now := range added {

@@ -12,18 +12,17 @@ import (
 	"aergo/repo/durable"
 )
 
-// This file does the file operations of a store of packs: it reads parts of files, syncs them and the
-// folder itself, and replaces files atomically. It does not interpret them.
-
-// Folder is the folder of packs. It has a lock, as not every billy filesystem can be used from
-// several goroutines. Reads share the lock; what changes names or lengths excludes them.
-type Folder struct {
+// packDir is the folder that holds a store's packs. It provides ranged reads, syncs and atomic replacement.
+//
+// It has a lock because not every billy filesystem is safe for concurrent use. Reads share the lock, while
+// changes of names or lengths take it exclusively.
+type packDir struct {
 	FS billy.Filesystem
 	mu sync.RWMutex
 }
 
 // List returns names and sizes; a folder that does not exist is empty.
-func (d *Folder) List() (map[string]int64, error) {
+func (d *packDir) List() (map[string]int64, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	infos, err := durable.List(d.FS, ".")
@@ -42,8 +41,8 @@ func (d *Folder) List() (map[string]int64, error) {
 	return sizes, nil
 }
 
-// Exists says whether there is a file of this name.
-func (d *Folder) Exists(name string) bool {
+// Exists reports whether there is a file of this name.
+func (d *packDir) Exists(name string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	_, err := d.FS.Stat(name)
@@ -51,14 +50,14 @@ func (d *Folder) Exists(name string) bool {
 }
 
 // Open opens a file for reading.
-func (d *Folder) Open(name string) (billy.File, error) {
+func (d *packDir) Open(name string) (billy.File, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.FS.Open(name)
 }
 
 // OpenWrite opens a file for appending at offset; at offset 0 it makes the file, or empties it.
-func (d *Folder) OpenWrite(name string, offset int64) (billy.File, error) {
+func (d *packDir) OpenWrite(name string, offset int64) (billy.File, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	flag := os.O_RDWR
@@ -76,14 +75,14 @@ func (d *Folder) OpenWrite(name string, offset int64) (billy.File, error) {
 }
 
 // Size returns the length of an open file.
-func (d *Folder) Size(f billy.File) (int64, error) {
+func (d *packDir) Size(f billy.File) (int64, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return f.Seek(0, io.SeekEnd)
 }
 
 // ReadAt fills b; a file that ends before is io.ErrUnexpectedEOF.
-func (d *Folder) ReadAt(f billy.File, b []byte, offset int64) error {
+func (d *packDir) ReadAt(f billy.File, b []byte, offset int64) error {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	n, err := f.ReadAt(b, offset)
@@ -97,7 +96,7 @@ func (d *Folder) ReadAt(f billy.File, b []byte, offset int64) error {
 }
 
 // ReadSome is ReadAt that reads less where the file ends before.
-func (d *Folder) ReadSome(f billy.File, b []byte, offset int64) (int, error) {
+func (d *packDir) ReadSome(f billy.File, b []byte, offset int64) (int, error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	n, err := f.ReadAt(b, offset)
@@ -108,7 +107,7 @@ func (d *Folder) ReadSome(f billy.File, b []byte, offset int64) (int, error) {
 }
 
 // Write appends all of b to a file from OpenWrite.
-func (d *Folder) Write(f billy.File, b []byte) error {
+func (d *packDir) Write(f billy.File, b []byte) error {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	n, err := f.Write(b)
@@ -119,7 +118,7 @@ func (d *Folder) Write(f billy.File, b []byte) error {
 }
 
 // Truncate cuts the named file and makes that durable.
-func (d *Folder) Truncate(name string, size int64) error {
+func (d *packDir) Truncate(name string, size int64) error {
 	f, err := d.OpenWrite(name, size)
 	if err != nil {
 		return err
@@ -131,18 +130,18 @@ func (d *Folder) Truncate(name string, size int64) error {
 }
 
 // SyncNames makes the names in the folder durable. Readers do not wait for the disk meanwhile.
-func (d *Folder) SyncNames() error { return durable.Folder(locking{d.FS, d}, ".") }
+func (d *packDir) SyncNames() error { return durable.Folder(lockedFS{d.FS, d}, ".") }
 
-// locking is the filesystem of a Folder, which takes the lock to open a file.
-type locking struct {
+// lockedFS is the filesystem of a packDir. It takes the lock to open a file.
+type lockedFS struct {
 	billy.Filesystem
-	of *Folder
+	of *packDir
 }
 
-func (l locking) Open(name string) (billy.File, error) { return l.of.Open(name) }
+func (l lockedFS) Open(name string) (billy.File, error) { return l.of.Open(name) }
 
 // Remove removes a file, if there is one. That is durable after SyncNames.
-func (d *Folder) Remove(name string) error {
+func (d *packDir) Remove(name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err := d.FS.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -152,21 +151,21 @@ func (d *Folder) Remove(name string) error {
 }
 
 // Rename renames a file. That is durable after SyncNames.
-func (d *Folder) Rename(from, to string) error {
+func (d *packDir) Rename(from, to string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.FS.Rename(from, to)
 }
 
 // Link gives a file of another folder the same name here, without copying it. See durable.Link.
-func (d *Folder) Link(from *Folder, name string) error {
+func (d *packDir) Link(from *packDir, name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return durable.Link(from.FS, d.FS, name)
 }
 
 // Replace writes a whole file under a temporary name, syncs it, and renames it.
-func (d *Folder) Replace(name string, data []byte) error {
+func (d *packDir) Replace(name string, data []byte) error {
 	tmp := name + ".tmp"
 	f, err := d.OpenWrite(tmp, 0)
 	if err != nil {
@@ -182,7 +181,7 @@ func (d *Folder) Replace(name string, data []byte) error {
 }
 
 // ReadAll reads a file of at most maxBytes whole.
-func (d *Folder) ReadAll(name string, maxBytes int64) ([]byte, error) {
+func (d *packDir) ReadAll(name string, maxBytes int64) ([]byte, error) {
 	f, err := d.Open(name)
 	if err != nil {
 		return nil, err

@@ -12,20 +12,20 @@ import (
 	"aergo/table/normalize"
 )
 
-// LeaveOut calls drop, which discards the pending changes of one row. Changes that came from a file stay in
-// it, as edits that are not taken in yet. No file is written.
+// Unstage calls drop, which discards the pending changes of one row. Changes that came from a file stay in
+// it, as unstaged edits. No file is written.
 func (t *Tree) LeaveOut(ctx context.Context, tableName string, row []key.Component, drop func() error) error {
 	return t.update(ctx, func() error {
-		since, _ := importer.ChangedSince(ctx, t.door, tableName, "HEAD") // else drop fails
+		since, _ := importer.ChangedSince(ctx, t.api, tableName, "HEAD") // else drop fails
 		tuple := key.Append(nil, row...)
 		pending := slices.DeleteFunc(since.Changes, func(c format.Change) bool { return !bytes.Equal(c.Tuple, tuple) })
 		if err := drop(); err != nil || len(pending) == 0 {
 			return err
 		}
 
-		for _, name := range paths(t.record.Files) {
+		for _, name := range sortedPaths(t.record.Files) {
 			if w := t.record.Files[name]; w.Table == tableName {
-				if err := t.untake(ctx, w, pending); err != nil {
+				if err := t.unstageRow(ctx, w, pending); err != nil {
 					return err
 				}
 			}
@@ -34,8 +34,8 @@ func (t *Tree) LeaveOut(ctx context.Context, tableName string, row []key.Compone
 	})
 }
 
-// untake takes the change of one row out of a file's copy, as far as it has come from the file.
-func (t *Tree) untake(ctx context.Context, w *written, dropped change.List) error {
+// unstageRow removes the change of one row from a file's copy, as far as it came from the file.
+func (t *Tree) unstageRow(ctx context.Context, w *fileState, dropped change.List) error {
 	e := &edits{}
 	if err := t.readCopy(ctx, w, e); err != nil {
 		return err
@@ -46,7 +46,7 @@ func (t *Tree) untake(ctx context.Context, w *written, dropped change.List) erro
 	}
 	var wrote change.List
 	for _, name := range w.Since {
-		step, err := t.list(name, e)
+		step, err := t.loadChanges(name, e)
 		if err != nil {
 			return err
 		}
@@ -67,14 +67,14 @@ func (t *Tree) untake(ctx context.Context, w *written, dropped change.List) erro
 	if err != nil {
 		return err
 	}
-	ahead, err := t.list(w.Ahead, e)
+	ahead, err := t.loadChanges(w.Ahead, e)
 	if err != nil {
 		return err
 	}
-	if w.Ahead, err = t.keepList(back.Inverse().Then(ahead), e.Table.Schema); err != nil {
+	if w.Ahead, err = t.storeChanges(back.Inverse().Then(ahead), e.Table.Schema); err != nil {
 		return err
 	}
 	w.Bytes, w.Time = 0, 0
-	w.Copy, err = t.keep(data)
+	w.Copy, err = t.storeContent(data)
 	return err
 }

@@ -14,7 +14,7 @@ import (
 	"aergo/repo/durable"
 )
 
-// Mended says what Mend has done.
+// Mended describes the repairs that Mend has made.
 type Mended struct {
 	Lines int    // in which one bit was corrected
 	Lost  int    // lines that could not be read
@@ -78,11 +78,11 @@ func (l *Log) Mend(ctx context.Context) (*Mended, error) {
 	return &out, nil
 }
 
-// isTorn says whether the last line was interrupted before it was acknowledged.
+// isTorn reports whether the last line was interrupted before it was acknowledged.
 func isTorn(data []byte) bool {
 	last := data[bytes.LastIndexByte(bytes.TrimSuffix(data, []byte("\n")), '\n')+1:]
 	_, err := decode(last)
-	return len(last) > 0 && err != nil && wholeBytes(last) == 0 && mendLine(last) == nil
+	return len(last) > 0 && err != nil && wholeBytes(last) == 0 && repairLine(last) == nil
 }
 
 // read returns the entries of a damaged log that can be read.
@@ -99,7 +99,7 @@ func (m *Mended) read(data []byte) (entries []Entry) {
 		data = data[end:]
 		e, err := decode(line)
 		if err != nil {
-			if line = mendLine(line); line == nil {
+			if line = repairLine(line); line == nil {
 				m.Lost++
 				continue
 			}
@@ -111,9 +111,9 @@ func (m *Mended) read(data []byte) (entries []Entry) {
 	return entries
 }
 
-// mendLine returns a line with one bit changed so that it is sound, nil if there is no such bit. No write
-// that was interrupted leaves such a line.
-func mendLine(line []byte) []byte {
+// repairLine returns the line with the one bit flipped that makes it valid, or nil. An interrupted write
+// never leaves such a line.
+func repairLine(line []byte) []byte {
 	if len(line) < crcDigits+2 {
 		return nil
 	}

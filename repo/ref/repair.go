@@ -11,7 +11,7 @@ import (
 
 // Mend corrects refs in which one bit has changed, and returns their files. It removes those with other
 // damage, and returns them separately. The caller holds the repository's lock.
-func (s *Store) Mend(ctx context.Context) (mended, removed []string, err error) {
+func (s *Store) Mend(ctx context.Context) (repaired, removed []string, err error) {
 	s.change.Lock()
 	defer s.change.Unlock()
 	files, err := s.allFiles(ctx)
@@ -25,23 +25,23 @@ func (s *Store) Mend(ctx context.Context) (mended, removed []string, err error) 
 			continue
 		}
 		if err != nil {
-			return mended, removed, err
+			return repaired, removed, err
 		}
 		switch fault := check(file, text); {
 		case fault == nil:
 			continue
 		case errors.Is(fault, object.ErrLater):
-			return mended, removed, fmt.Errorf("ref file %s: %w", file, fault)
-		case mend(file, text):
-			mended, err = append(mended, file), s.replace(file, text)
+			return repaired, removed, fmt.Errorf("ref file %s: %w", file, fault)
+		case repairBit(file, text):
+			repaired, err = append(repaired, file), s.replace(file, text)
 		default:
 			removed, err = append(removed, file), s.unlink(file)
 		}
 		if err != nil {
-			return mended, removed, err
+			return repaired, removed, err
 		}
 	}
-	return mended, removed, nil
+	return repaired, removed, nil
 }
 
 // allFiles returns the files of HEAD and of all refs.
@@ -58,8 +58,8 @@ func (s *Store) allFiles(ctx context.Context) ([]string, error) {
 	return files, err
 }
 
-// mend flips the one bit that makes a file sound, and says whether there is such a bit.
-func mend(file string, text []byte) bool {
+// repairBit flips the one bit that makes a file valid, and reports whether there is such a bit.
+func repairBit(file string, text []byte) bool {
 	for bit := range len(text) * 8 {
 		text[bit/8] ^= 1 << (bit % 8)
 		if check(file, text) == nil {
