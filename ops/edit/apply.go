@@ -77,7 +77,10 @@ func (e *ApplyError) Unwrap() error { return e.Err }
 // UpdatePending calls fn with a copy of the checked-out branch's pending transactions, and adds the extended
 // pool to c. It fills in the counts of out. A large pool is executed and its state stored, so that later
 // commands need not execute it again.
-func Prepare(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *Prepared, fn func(*branch.Ledger, *branch.Pending, branch.Block) error) error {
+func Prepare(
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *Prepared,
+	fn func(*branch.Ledger, *branch.Pending, branch.Block) error,
+) error {
 	if err := r.MayExecute(); err != nil {
 		return err
 	}
@@ -97,15 +100,19 @@ func Prepare(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, ou
 	if err != nil {
 		return err
 	}
+
 	p := plumbing.ClonePending(plumbing.PendingOrNew(contents, head))
 	before := p.Count()
 	if err := fn(l, p, head); err != nil {
 		return err
 	}
-	out.Branch, out.Transactions, out.Pending = b.Name, p.Count()-before, p.Count()
+	out.Branch = b.Name
+	out.Transactions = p.Count() - before
+	out.Pending = p.Count()
 	if p.Count() == before {
 		return nil
 	}
+
 	if err := checkMixedRules(ctx, l, p, head); err != nil {
 		return err
 	}
@@ -145,7 +152,10 @@ func checkMixedRules(ctx context.Context, l *branch.Ledger, p *branch.Pending, h
 // AddTransactions adds transactions to on.Pending, which must not be nil. It skips transactions that change
 // nothing, and counts them in out.
 func Author(ctx context.Context, c *plumbing.Change, on Base, transactions [][]table.Spec, out *Prepared) error {
-	r, l, p, head := c.Repo, on.Ledger, on.Pending, on.Head
+	r := c.Repo
+	l := on.Ledger
+	p := on.Pending
+	head := on.Head
 	if slices.ContainsFunc(transactions, isCall) {
 		l.SetTime(p, r.Now())
 	}
@@ -243,7 +253,8 @@ func (a *specAuthor) add(i int, specs []table.Spec) error {
 func (a *specAuthor) finish() {
 	a.out.Counters.Join(a.counter.Take())
 	a.out.Grown = append(a.out.Grown, a.normalizer.grown...)
-	a.normalizer.grown, a.out.Exceptions = nil, a.normalizer.exceptions
+	a.normalizer.grown = nil
+	a.out.Exceptions = a.normalizer.exceptions
 }
 
 // specWriter encodes transactions, runs each on an overlay that holds the effects of the earlier ones, and
@@ -268,7 +279,15 @@ type specWriter struct {
 func newSpecWriter(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, overlay *branch.Overlay) (*specWriter, error) {
 	l := on.Ledger
 	open, err := loadOpenConflicts(ctx, l, tree)
-	return &specWriter{ctx: ctx, change: c, ledger: l, pending: on.Pending, overlay: overlay, conflicts: open, largeValues: NewShortener(ctx, c, l.Edition)}, err
+	return &specWriter{
+		ctx:         ctx,
+		change:      c,
+		ledger:      l,
+		pending:     on.Pending,
+		overlay:     overlay,
+		conflicts:   open,
+		largeValues: NewShortener(ctx, c, l.Edition),
+	}, err
 }
 
 // write adds one transaction, unless it would change nothing. i is its index in the request, for errors.
@@ -280,6 +299,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 		}
 		return true, nil
 	}
+
 	before, specs := w.conflicts.restoreHiddenRows(specs)
 	for _, spec := range before {
 		if _, err := w.write(i, []table.Spec{spec}); err != nil {
@@ -299,23 +319,29 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 			return false, err
 		}
 	}
-	if specs, err = w.largeValues.shortenAll(w.overlay, specs); err != nil {
+	specs, err = w.largeValues.shortenAll(w.overlay, specs)
+	if err != nil {
 		return false, &ApplyError{Index: i, Err: err}
 	}
+
 	if w.author == nil {
-		w.author, w.dict = table.NewAuthor(p.Open).Follow(l.Edition), nil
+		w.author = table.NewAuthor(p.Open).Follow(l.Edition)
+		w.dict = nil
 	}
-	if w.payload, err = w.author.AppendUntried(w.payload[:0], w.overlay, specs); err != nil {
+	w.payload, err = w.author.AppendUntried(w.payload[:0], w.overlay, specs)
+	if err != nil {
 		return false, &ApplyError{Index: i, Err: RefusalOf(NameRow(specs, err))}
 	}
 	if n := len(p.Open.Names()); w.dict == nil || n != w.names {
-		w.dict, w.names = l.Runtime.Prepare(p.Open.Names()), n
+		w.dict = l.Runtime.Prepare(p.Open.Names())
+		w.names = n
 	}
 	if specs[0].Code == table.Define || specs[0].Table == vm.ContractTable { // these may require an administrator
 		if k, err := w.callWriter().caller(); err == nil {
 			w.overlay.By(k, l.Directory)
 		}
 	}
+
 	tx := object.Transaction{Payload: w.payload}
 	changed, excluded, err := w.overlay.Try(&tx, w.dict)
 	if err != nil || excluded != nil { // AppendPayload gives a better explanation
@@ -395,7 +421,8 @@ func rowKeys(transactions [][]table.Spec) [][]byte {
 				continue
 			}
 			if k, err := rowkey.Schema(specs[i].Table); err == nil {
-				keys, table = append(keys, k), specs[i].Table
+				keys = append(keys, k)
+				table = specs[i].Table
 			}
 		}
 	}

@@ -23,7 +23,8 @@ var (
 // Branches returns all branches sorted by name, and the name of the checked-out branch.
 func Branches(ctx context.Context, r *plumbing.Repository) (all []ref.Branch, current ref.Name, err error) {
 	err = r.Steady(ctx, func() error {
-		if all, err = r.Refs.Branches(ctx); err != nil {
+		all, err = r.Refs.Branches(ctx)
+		if err != nil {
 			return err
 		}
 		h, err := r.Refs.Head(ctx)
@@ -134,7 +135,8 @@ func DeleteBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, fo
 		if err := MayAct(ctx, r); err != nil {
 			return err
 		}
-		if b, err = r.Refs.Branch(ctx, name); err != nil {
+		b, err = r.Refs.Branch(ctx, name)
+		if err != nil {
 			return err
 		}
 		if h, err := r.Refs.Head(ctx); err == nil && h.Branch == name {
@@ -218,6 +220,7 @@ func CreateTag(ctx context.Context, r *plumbing.Repository, name ref.Name, at, m
 		if err != nil {
 			return err
 		}
+
 		l, w, err := c.Begin(ctx)
 		if err != nil {
 			return err
@@ -229,8 +232,14 @@ func CreateTag(ctx context.Context, r *plumbing.Repository, name ref.Name, at, m
 		if err != nil {
 			return err
 		}
+
 		record := object.Tag{
-			Lineage: l.Directory.Lineage, Name: string(name), Block: block.ID, Tagger: tagger.Identity, Message: message, TimeMillis: r.Now(),
+			Lineage:    l.Directory.Lineage,
+			Name:       string(name),
+			Block:      block.ID,
+			Tagger:     tagger.Identity,
+			Message:    message,
+			TimeMillis: r.Now(),
 		}
 		data := record.Encode()
 		id := object.Sum(data)
@@ -252,7 +261,8 @@ func DeleteTag(ctx context.Context, r *plumbing.Repository, name ref.Name) (ref.
 		if err := MayAct(ctx, r); err != nil {
 			return err
 		}
-		if t, err = r.Refs.Tag(ctx, name); err != nil {
+		t, err = r.Refs.Tag(ctx, name)
+		if err != nil {
 			return err
 		}
 		if h, err := r.Refs.Head(ctx); err == nil && h.Tag == name {
@@ -286,13 +296,16 @@ func CheckOut(ctx context.Context, r *plumbing.Repository, name ref.Name) (Check
 			return err
 		}
 		if name == Previous {
-			if name, err = r.PreviousHead(ctx); err != nil {
+			name, err = r.PreviousHead(ctx)
+			if err != nil {
 				return err
 			}
 		}
+
 		next := ref.Head{Branch: name}
 		b, err := r.Refs.Branch(ctx, name)
-		out.Branch, out.Block = name, b.Head
+		out.Branch = name
+		out.Block = b.Head
 		if errors.Is(err, ref.ErrNotFound) {
 			t, tagErr := r.Refs.Tag(ctx, name)
 			if tagErr != nil {
@@ -306,6 +319,7 @@ func CheckOut(ctx context.Context, r *plumbing.Repository, name ref.Name) (Check
 		} else if err != nil {
 			return err
 		}
+
 		if h == next {
 			return nil
 		}

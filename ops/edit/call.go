@@ -41,8 +41,16 @@ type Called struct {
 
 // TryCall runs a call on a snapshot from query.StateNow, and discards its effects. The error wraps ErrRefused
 // if the contract or a rule refuses the call.
-func TryCall(ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte) (Called, error) {
-	w := CallWriter{callerKey: caller, Ctx: ctx, Repo: r, Ledger: s.Ledger, Overlay: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next)}
+func TryCall(
+	ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte,
+) (Called, error) {
+	w := CallWriter{
+		callerKey: caller,
+		Ctx:       ctx,
+		Repo:      r,
+		Ledger:    s.Ledger,
+		Overlay:   branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next),
+	}
 	_, out, err := w.try(c, object.NewChunkBuilder())
 	return out, err
 }
@@ -51,9 +59,17 @@ func TryCall(ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *t
 const MaxTraced = 10_000
 
 // TraceCall is like TryCall, but also returns the steps of the call, even if it is refused.
-func TraceCall(ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte) (Called, error) {
+func TraceCall(
+	ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte,
+) (Called, error) {
 	var trace []vm.Step
-	w := CallWriter{callerKey: caller, Ctx: ctx, Repo: r, Ledger: s.Ledger, Overlay: branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next)}
+	w := CallWriter{
+		callerKey: caller,
+		Ctx:       ctx,
+		Repo:      r,
+		Ledger:    s.Ledger,
+		Overlay:   branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).In(s.Next),
+	}
 	w.trace = func(step vm.Step) {
 		if len(trace) < MaxTraced {
 			trace = append(trace, step)
@@ -62,7 +78,8 @@ func TraceCall(ctx context.Context, r *plumbing.Repository, s query.Snapshot, c 
 
 	_, out, err := w.try(c, object.NewChunkBuilder())
 	if refusal := new(refusedError); errors.As(err, refusal) {
-		out.Refusal, err = reasonOf(refusal.Exclusion), nil
+		out.Refusal = reasonOf(refusal.Exclusion)
+		err = nil
 	}
 	out.Trace = trace
 	return out, err
@@ -77,7 +94,8 @@ func (s *Script) Call(c *table.Call) (Called, error) {
 		return Called{}, err
 	}
 	t := s.top()
-	t.written, t.isCurrent = t.written+1, false
+	t.written++
+	t.isCurrent = false
 	return a.writer.addCall(c)
 }
 
@@ -155,12 +173,14 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	var out Called
 	runtime, ok := w.Ledger.Runtime.(*vm.Runtime)
 	if !ok {
-		return object.Transaction{}, out, fmt.Errorf("%w: a delegate of the network runs a version of aergo that does not know contracts", ErrRefused)
+		return object.Transaction{}, out, fmt.Errorf("%w: a delegate of the network runs a version of aergo that does not know contracts",
+			ErrRefused)
 	}
 	caller, err := w.caller()
 	if err != nil {
 		return object.Transaction{}, out, err
 	}
+
 	builder := object.NewChunkBuilder()
 	tx, err := runtime.Draft(w.Overlay, c, caller, w.signedAt(), builder)
 	if noFunction := new(lang.Refusal); errors.As(err, &noFunction) {
@@ -169,6 +189,7 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	if err != nil {
 		return tx, out, err
 	}
+
 	var outcome execution.Outcome
 	view := w.Overlay.By(caller, w.Ledger.Directory)
 	if err := runtime.Trace(&tx, runtime.Prepare(builder.Names()), view, &outcome, w.trace); err != nil {
@@ -180,7 +201,10 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	if outcome.Exclusion != nil {
 		return tx, out, refusedCallError(&outcome, c.Steps, view.CallSteps())
 	}
-	out.Result, out.Steps, out.Events = outcome.Result, outcome.CostUnits, outcome.Events
+
+	out.Result = outcome.Result
+	out.Steps = outcome.CostUnits
+	out.Events = outcome.Events
 	reach, err := runtime.Reach(view, &vm.Call{Contract: c.Contract, Function: c.Function})
 	if err != nil {
 		return tx, out, err
@@ -189,9 +213,11 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	if out.Result == nil {
 		out.Result = value.AppendNull(nil)
 	}
-	if out.Changes, err = w.changedRows(&outcome); err != nil {
+	out.Changes, err = w.changedRows(&outcome)
+	if err != nil {
 		return tx, out, err
 	}
+
 	if names == table.Namer(builder) {
 		return tx, out, nil
 	}

@@ -68,7 +68,8 @@ type Current struct {
 
 // ReadCurrent begins a change of the checked-out branch or its pool.
 func ReadCurrent(ctx context.Context, c *plumbing.Change) (on Current, err error) {
-	if on.Branch, on.Head, err = c.OnCurrentBranch(ctx); err != nil {
+	on.Branch, on.Head, err = c.OnCurrentBranch(ctx)
+	if err != nil {
 		return on, err
 	}
 	on.Pool, err = c.Repo.LoadPending(ctx, on.Branch)
@@ -109,7 +110,8 @@ func Seal(ctx context.Context, c *plumbing.Change, on Current, req CommitRequest
 	moved.Head = block.ID
 	c.SetBranch(on.Branch, moved)
 	if on.Pool.Pending != nil {
-		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: moved.Name, From: on.Pool, Sealed: &journal.Sealed{Batch: batch.ID, Block: block.ID}})
+		sealed := &journal.Sealed{Batch: batch.ID, Block: block.ID}
+		c.Pools = append(c.Pools, plumbing.PoolEdit{Branch: moved.Name, From: on.Pool, Sealed: sealed})
 	}
 	return CommittedAs(moved.Name, block, batch), nil
 }
@@ -134,12 +136,14 @@ func commit(ctx context.Context, c *plumbing.Change, on Current, req CommitReque
 // Signers returns the identity that seals blocks in this repository, and the identity that signs batches. The
 // latter is as, or the default identity if as is empty.
 func Signers(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, as string) (sealer, author branch.Signer, err error) {
-	if sealer, err = r.Sealer(ctx, l); err != nil {
+	sealer, err = r.Sealer(ctx, l)
+	if err != nil {
 		return
 	}
 
 	as = cmp.Or(as, r.Opts.Identity)
-	if author = sealer; as != sealer.Identity.Name {
+	author = sealer
+	if as != sealer.Identity.Name {
 		author, err = loadAuthor(ctx, r, l, as)
 	}
 	author.Identity.Name = plumbing.AuthorName(l.Directory, author.Identity)

@@ -35,7 +35,8 @@ type misfits struct {
 const maxNamedMisfits = 5
 
 func (m *misfits) add(tuple, enc []byte) {
-	if m.count++; m.count > maxNamedMisfits {
+	m.count++
+	if m.count > maxNamedMisfits {
 		return
 	}
 	comps, err := rowkey.Decode(tuple)
@@ -97,6 +98,7 @@ func (ch *schemaChanger) convertValues() ([][]table.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, name := range ch.retyped {
 		if m := bad[name]; m != nil {
 			c, _ := ch.next.Column(name)

@@ -22,7 +22,8 @@ func NewCounter(ctx context.Context, s *Speller, tree state.Tree) *Counter {
 	var openCells *conflicts.Book // loaded when the first counter is edited
 	isOpen := func(row []byte, field string) (is bool, err error) {
 		if openCells == nil {
-			if openCells, err = conflicts.Open(ctx, tree); err != nil {
+			openCells, err = conflicts.Open(ctx, tree)
+			if err != nil {
 				return false, err
 			}
 		}
@@ -39,7 +40,8 @@ func NewCounter(ctx context.Context, s *Speller, tree state.Tree) *Counter {
 // unless a rule needs both at once.
 func (c *Counter) Write(specs []table.Spec, write func([]table.Spec) (changed bool, err error)) (bool, error) {
 	counted, err := c.counting.Count(specs)
-	if c.last = nil; err != nil || len(counted) == 0 && len(specs) > 0 {
+	c.last = nil
+	if err != nil || len(counted) == 0 && len(specs) > 0 {
 		return false, err
 	}
 	if countAdditions(counted) > countAdditions(specs) {
@@ -47,7 +49,8 @@ func (c *Counter) Write(specs []table.Spec, write func([]table.Spec) (changed bo
 	}
 	if len(specs) == 1 && len(counted) == 2 {
 		if _, err := write(counted[:1]); err == nil {
-			c.last, counted = [][]table.Spec{counted[:1], counted[1:]}, counted[1:]
+			c.last = [][]table.Spec{counted[:1], counted[1:]}
+			counted = counted[1:]
 		} else if !errors.Is(err, ErrRefused) {
 			return false, err
 		}
@@ -95,6 +98,7 @@ func Literally(transactions [][]table.Spec) [][]table.Spec {
 
 // Take returns the tallies of counter edits since the last call, and resets them.
 func (c *Counter) Take() (done table.Tallies) {
-	done, c.counting.Tallies = c.counting.Tallies, nil
+	done = c.counting.Tallies
+	c.counting.Tallies = nil
 	return done
 }

@@ -65,7 +65,8 @@ func (ch *schemaChanger) chooseDateLayout(name string, order locale.Order) error
 	only := &d.seen.Only
 	if order == locale.NoOrder {
 		var agreed bool
-		if order, agreed = d.seen.Order(); !agreed {
+		order, agreed = d.seen.Order()
+		if !agreed {
 			why := fmt.Sprintf("%q may have either first", only[locale.NoOrder].First.Text)
 			if day, month := only[locale.DayFirst], only[locale.MonthFirst]; day.N > 0 {
 				why = fmt.Sprintf("%q has the day first, and %q the month", day.First.Text, month.First.Text)

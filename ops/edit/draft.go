@@ -81,7 +81,8 @@ func (d *Draft) Return(savepoint int) {
 func (d *Draft) Forget(savepoint int) {
 	for n := len(d.levels); n-1 > savepoint && len(d.top().schemas) == 0; n-- {
 		t, below := d.levels[n-1], d.levels[n-2]
-		t.schemas, t.rows = below.schemas, append(below.rows, t.rows...)
+		t.schemas = below.schemas
+		t.rows = append(below.rows, t.rows...)
 		t.rewrites = append(below.rewrites, t.rewrites...)
 		d.levels = append(d.levels[:n-2], t)
 	}
@@ -110,7 +111,8 @@ func (d *Draft) FindsSame(before, now query.Snapshot) (bool, error) {
 		}
 	}
 
-	keys, workers := rowKeys(d.writes()), d.repo.Workers.Workers()
+	keys := rowKeys(d.writes())
+	workers := d.repo.Workers.Workers()
 	was, err := before.Tree.GetAll(d.ctx, keys, workers)
 	if err != nil {
 		return false, err

@@ -126,7 +126,8 @@ func (s *duplicateSearch) add(k []byte) error {
 // flush looks up the queued keys. It returns errStop once enough rows are found.
 func (s *duplicateSearch) flush() error {
 	slices.SortFunc(s.others, func(a, b otherKey) int { return bytes.Compare(a.key, b.key) })
-	keys, keyIndex := make([][]byte, 0, len(s.others)), make([]int, len(s.others))
+	keys := make([][]byte, 0, len(s.others))
+	keyIndex := make([]int, len(s.others))
 	for i, o := range s.others {
 		if n := len(keys); n == 0 || !bytes.Equal(keys[n-1], o.key) { // two added rows may have a spelling in common
 			keys = append(keys, o.key)

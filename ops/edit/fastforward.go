@@ -33,7 +33,8 @@ func bypassesClosing(ctx context.Context, l *branch.Ledger, target, source branc
 		return false, err
 	}
 
-	found, view := false, branch.NewOverlay(ctx, runtime, l.State(target))
+	found := false
+	view := branch.NewOverlay(ctx, runtime, l.State(target))
 	for _, prefix := range [][]byte{{byte(rowkey.KindSchema)}, rowkey.TablePrefix(vm.ContractTable)} {
 		within := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
 		err := state.DiffWithin(ctx, before, l.State(target), within, func(k, _, _ []byte) error {

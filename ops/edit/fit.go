@@ -109,7 +109,8 @@ func parseAs(t value.Type, text, enc []byte) []byte {
 	way := locale.Words
 	switch {
 	case t.IsNumber():
-		t, way = value.TypeDecimal, locale.Point
+		t = value.TypeDecimal
+		way = locale.Point
 	case t != value.TypeBool:
 		return enc
 	}

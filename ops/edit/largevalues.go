@@ -53,14 +53,16 @@ func (s *Shortener) shortenAll(overlay *branch.Overlay, specs []table.Spec) ([]t
 			return nil, err
 		}
 		if !copied {
-			specs, copied = slices.Clone(specs), true
+			specs = slices.Clone(specs)
+			copied = true
 		}
 		k, err := rowkey.Row(specs[i].Table, specs[i].Key...)
 		if err != nil {
 			continue // encoding the operation reports it
 		}
 		row, _, err := overlay.Row(k)
-		if err == nil && editions.Of(s.edition).LongValues && specs[i].Table != vm.ContractTable { // execution needs a contract's source inline
+		// Execution needs a contract's source inline.
+		if err == nil && editions.Of(s.edition).LongValues && specs[i].Table != vm.ContractTable {
 			err = largevalue.ShortenSpec(&specs[i], row, s.put)
 		}
 		if err != nil {
@@ -90,7 +92,8 @@ func (s *Shortener) compactLists(overlay *branch.Overlay, spec *table.Spec) (*ta
 		if err != nil {
 			return nil, err
 		}
-		if fields[i].Enc, err = value.AppendAnew(s.ctx, nil, w, fields[i].Enc, s.put); err != nil {
+		fields[i].Enc, err = value.AppendAnew(s.ctx, nil, w, fields[i].Enc, s.put)
+		if err != nil {
 			return nil, fmt.Errorf("table %s: field %s: %w", spec.Table, fields[i].Name, err)
 		}
 	}
@@ -124,7 +127,8 @@ func (s *Shortener) checkRowSize(sizeBytes int) error {
 	if editions.Of(s.edition).LongValues || sizeBytes <= table.ShortRowBytes {
 		return nil
 	}
-	return fmt.Errorf("row of %d bytes: %w: at most %d, until all delegates know long values", sizeBytes, table.ErrRowTooLarge, table.ShortRowBytes)
+	return fmt.Errorf("row of %d bytes: %w: at most %d, until all delegates know long values",
+		sizeBytes, table.ErrRowTooLarge, table.ShortRowBytes)
 }
 
 // Shorten replaces the long values that spec sets with references. row is the current row, or nil.

@@ -115,7 +115,9 @@ func (m *mergeJob) choosesSide() bool {
 
 // MergeBlock merges source into target as part of c. A dry run only computes the report. sameBranch is set if
 // the source is the same branch in another repository, in which case the target adopts its open conflicts.
-func MergeBlock(ctx context.Context, c *plumbing.Change, target ref.Branch, source branch.Block, req MergeRequest, sameBranch bool) (exchange.Merged, error) {
+func MergeBlock(
+	ctx context.Context, c *plumbing.Change, target ref.Branch, source branch.Block, req MergeRequest, sameBranch bool,
+) (exchange.Merged, error) {
 	out := exchange.Merged{Target: target.Name, Source: source.ID, DryRun: req.DryRun, Block: target.Head}
 	if err := CheckMessage(req.Message); err != nil {
 		return out, err
@@ -130,10 +132,12 @@ func MergeBlock(ctx context.Context, c *plumbing.Change, target ref.Branch, sour
 	if err := m.makePlan(ctx, source); err != nil {
 		return out, err
 	}
-	if out.UpToDate = m.plan.UpToDate; out.UpToDate {
+	out.UpToDate = m.plan.UpToDate
+	if out.UpToDate {
 		err = m.finishReport(ctx)
 		return out, err
 	}
+
 	if err := m.run(ctx, sameBranch); err != nil {
 		return out, err
 	}
@@ -162,7 +166,8 @@ func (m *mergeJob) makePlan(ctx context.Context, source branch.Block) error {
 		return err
 	}
 
-	if m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, source); err != nil {
+	m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, source)
+	if err != nil {
 		return err
 	}
 	if m.plan.UpToDate && m.choosesSide() {
@@ -182,19 +187,23 @@ func (m *mergeJob) run(ctx context.Context, sameBranch bool) (err error) {
 		return err
 	}
 	if m.DryRun {
-		if m.writer, err = store.NewScratch(ctx, m.ledger.Objects); err != nil {
+		m.writer, err = store.NewScratch(ctx, m.ledger.Objects)
+		if err != nil {
 			return err
 		}
 	}
 
 	out, plan := m.out, m.plan
-	if out.FastForward, err = m.canFastForward(ctx, sameBranch); err != nil {
+	out.FastForward, err = m.canFastForward(ctx, sameBranch)
+	if err != nil {
 		return err
 	}
 	if !out.FastForward {
 		return m.makeBlocks(ctx)
 	}
-	out.Applied, out.Inherited, out.Dropped = plan.Replayed, plan.Inherited, plan.Dropped
+	out.Applied = plan.Replayed
+	out.Inherited = plan.Inherited
+	out.Dropped = plan.Dropped
 	out.Block, out.Height = plan.Source.ID, plan.Source.Height
 	return nil
 }
@@ -251,12 +260,14 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 
 	made := Through(l, m.writer)
 	if len(out.Overruled) > 0 { // the merge may have resolved some of them
-		if out.Overruled, err = explain.Overruled(ctx, made, res.Block, m.plan.Overruled); err != nil {
+		out.Overruled, err = explain.Overruled(ctx, made, res.Block, m.plan.Overruled)
+		if err != nil {
 			return err
 		}
 	}
 	AddResult(out, res)
-	if out.Doubled, err = findDuplicateKeys(ctx, l.Runtime, m.repo.Workers.Workers(), l.State(m.plan.Target), made.State(res.Block)); err != nil {
+	out.Doubled, err = findDuplicateKeys(ctx, l.Runtime, m.repo.Workers.Workers(), l.State(m.plan.Target), made.State(res.Block))
+	if err != nil {
 		return err
 	}
 	if m.choosesSide() {
@@ -268,7 +279,10 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 
 // canFastForward reports whether the merge can simply move the target to the source's head.
 func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, error) {
-	r, l, head, source := m.repo, m.ledger, m.plan.Target, m.plan.Source
+	r := m.repo
+	l := m.ledger
+	head := m.plan.Target
+	source := m.plan.Source
 
 	// Delegates make every block of their branches themselves, and approvals need a block to carry them.
 	if !m.plan.FastForward || m.Mode != object.ModeExclude || r.Config().Network || len(m.Approvals) > 0 {
@@ -331,7 +345,8 @@ func (m *mergeJob) replay(ctx context.Context) (*merge.Result, error) {
 	order.Extensions = approval.Extensions(m.Approvals)
 	order.Settled = m.resolvedFields
 	if order.Mode == object.ModeExclude {
-		if order.Logic, err = m.ledger.MergeLogic(ctx, m.plan.Target, m.target.ID); err != nil {
+		order.Logic, err = m.ledger.MergeLogic(ctx, m.plan.Target, m.target.ID)
+		if err != nil {
 			return nil, err
 		}
 		if order.Logic != nil {
@@ -350,11 +365,17 @@ func AddResult(m *exchange.Merged, res *merge.Result) {
 			return x.Transaction.Batch == s.Batch && x.Transaction.Index >= s.First && x.Transaction.Index < s.First+s.Count
 		})
 	}
-	m.Applied, m.Noop, m.Resolved = res.Applied, res.Noop, res.Resolved
-	m.Inherited, m.Dropped, m.Already, m.Forced = res.Inherited, res.Dropped, res.Already, res.Forced
+	m.Applied = res.Applied
+	m.Noop = res.Noop
+	m.Resolved = res.Resolved
+	m.Inherited = res.Inherited
+	m.Dropped = res.Dropped
+	m.Already = res.Already
+	m.Forced = res.Forced
 	for _, x := range res.Excluded {
 		e := exchange.ExclusionOf(x.Batch, x.Exclusion)
-		if e.Partial = x.Partial; e.Partial {
+		e.Partial = x.Partial
+		if e.Partial {
 			m.Applied++ // applied except for some cells
 		}
 		m.Excluded = append(m.Excluded, e)

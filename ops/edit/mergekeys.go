@@ -101,7 +101,8 @@ func findKeyChange(ctx context.Context, name string, base, ours, theirs state.Tr
 	case !oursRekeyed, theirsRekeyed && mode == object.ModeTheirs:
 		out.next = keys[2]
 	case theirsRekeyed && !slices.Equal(keys[1], keys[2]) && mode != object.ModeOurs:
-		return nil, fmt.Errorf("table %s: %w on both sides, to %s and to %s", name, ErrKeyChanged, strings.Join(keys[1], ", "), strings.Join(keys[2], ", "))
+		return nil, fmt.Errorf("table %s: %w on both sides, to %s and to %s",
+			name, ErrKeyChanged, strings.Join(keys[1], ", "), strings.Join(keys[2], ", "))
 	}
 	return out, nil
 }
@@ -145,7 +146,11 @@ func wasRekeyed(ctx context.Context, name string, before, now state.Tree, from, 
 		found := false
 		prefix := rowkey.TablePrefix(name)
 		err := side.tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(_, row []byte) error {
-			if found = slices.ContainsFunc(fields, func(f string) bool { _, has := table.Lookup(row, f); return has }); found {
+			found = slices.ContainsFunc(fields, func(f string) bool {
+				_, has := table.Lookup(row, f)
+				return has
+			})
+			if found {
 				return errStop
 			}
 			return nil
@@ -163,7 +168,8 @@ func wasRekeyed(ctx context.Context, name string, before, now state.Tree, from, 
 // rowsDiffer reports whether the rows of a table differ between two states.
 func rowsDiffer(ctx context.Context, name string, a, b state.Tree) (bool, error) {
 	prefix := rowkey.TablePrefix(name)
-	err := state.DiffWithin(ctx, a, b, state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}, func(_, _, _ []byte) error { return errStop })
+	rows := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
+	err := state.DiffWithin(ctx, a, b, rows, func(_, _, _ []byte) error { return errStop })
 	if errors.Is(err, errStop) {
 		return true, nil
 	}
@@ -189,17 +195,20 @@ func (m mergeJob) mergeByBaseKeys(ctx context.Context, tables []keyChange) error
 	}
 
 	m.ledger = l
-	if m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, source); err != nil {
+	m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, source)
+	if err != nil {
 		return err
 	}
 	if err := m.makeBlocks(ctx); err != nil || m.out.UpToDate {
 		return err
 	}
 
-	if head, err = l.Block(ctx, m.out.Block); err != nil {
+	head, err = l.Block(ctx, m.out.Block)
+	if err != nil {
 		return err
 	}
-	if head, err = k.setKeys(m.target.ID, head, true); err != nil {
+	head, err = k.setKeys(m.target.ID, head, true)
+	if err != nil {
 		return err
 	}
 	m.out.Block, m.out.Height = head.ID, head.Height
@@ -247,7 +256,8 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 			}
 		}
 		message = fmt.Sprintf("Table %s has the key %s", t.table, strings.Join(names, ", "))
-		if err := changeSchema(k.ctx, change, Base{Ledger: k.ledger, Head: head, Pending: p}, tree, SchemaChange{Table: t.table, Key: names}, new(SchemaChanged)); err != nil {
+		on := Base{Ledger: k.ledger, Head: head, Pending: p}
+		if err := changeSchema(k.ctx, change, on, tree, SchemaChange{Table: t.table, Key: names}, new(SchemaChanged)); err != nil {
 			return head, fmt.Errorf("table %s: %w on one side, and rows on both: %w", t.table, ErrKeyChanged, err)
 		}
 	}
@@ -279,7 +289,8 @@ func (k *keySetter) checkNoConflicts(head branch.Block, name string) error {
 	}
 	more := ""
 	if n := len(rows); n > maxNamedMisfits {
-		rows, more = rows[:maxNamedMisfits], fmt.Sprintf(" and %d more", n-maxNamedMisfits)
+		rows = rows[:maxNamedMisfits]
+		more = fmt.Sprintf(" and %d more", n-maxNamedMisfits)
 	}
 	return fmt.Errorf("table %s: %w on one side, and these rows differ on both: %s%s", name, ErrKeyChanged, strings.Join(rows, ", "), more)
 }

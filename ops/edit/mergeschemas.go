@@ -51,7 +51,8 @@ func (m mergeJob) mergeSchemaConflicts(ctx context.Context, refused *merge.Schem
 	}
 
 	m.ledger = l
-	if m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, m.plan.Source); err != nil {
+	m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, m.plan.Source)
+	if err != nil {
 		return err
 	}
 	if m.choosesSide() {
@@ -61,7 +62,8 @@ func (m mergeJob) mergeSchemaConflicts(ctx context.Context, refused *merge.Schem
 		return err
 	}
 
-	if commit.Head, err = l.Block(ctx, m.out.Block); err != nil {
+	commit.Head, err = l.Block(ctx, m.out.Block)
+	if err != nil {
 		return err
 	}
 	if err := m.checkSourceApplied(ctx, l.State(commit.Head), refused, after); err != nil {
@@ -69,7 +71,8 @@ func (m mergeJob) mergeSchemaConflicts(ctx context.Context, refused *merge.Schem
 	}
 	commit.Message = "Set the merged schemas"
 	commit.Now = m.repo.Now()
-	if head, err = commitSchemaEdits(ctx, l, m.writer, after, commit); err != nil {
+	head, err = commitSchemaEdits(ctx, l, m.writer, after, commit)
+	if err != nil {
 		return fmt.Errorf("%w: %w", refused, err)
 	}
 	m.out.Block, m.out.Height = head.ID, head.Height
@@ -217,7 +220,8 @@ func schemaEffect(ctx context.Context, tree state.Tree, name string, fields map[
 
 // readSchemaRow returns the state key of a table's schema and its row, which is nil if there is no schema.
 func readSchemaRow(ctx context.Context, tree state.Tree, name string) (k, row []byte, err error) {
-	if k, err = rowkey.Schema(name); err != nil {
+	k, err = rowkey.Schema(name)
+	if err != nil {
 		return nil, nil, err
 	}
 	row, _, err = tree.Get(ctx, k)

@@ -36,7 +36,9 @@ func MoveBranch(ctx context.Context, c *plumbing.Change, l *branch.Ledger, w sto
 
 // rebasePending returns the stored pool of b, and its transactions rebased onto block to, or nil if none are
 // pending. The error wraps branch.ErrStale if they no longer apply.
-func rebasePending(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, b ref.Branch, to object.Hash) (journal.Contents, *branch.Pending, error) {
+func rebasePending(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, b ref.Branch, to object.Hash,
+) (journal.Contents, *branch.Pending, error) {
 	contents, err := r.LoadPending(ctx, b)
 	p := plumbing.PendingIn(contents)
 	if err != nil || p == nil {
@@ -48,7 +50,8 @@ func rebasePending(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 		return contents, nil, err
 	}
 	// Executing the pending transactions again on the new head also checks that they still apply.
-	moved.Base, moved.Done = head.ID, branch.Done{}
+	moved.Base = head.ID
+	moved.Done = branch.Done{}
 	if err := l.Materialise(ctx, w, moved, head); err != nil {
 		return contents, nil, fmt.Errorf("branch %s: %w", b.Name, err)
 	}
@@ -68,6 +71,7 @@ func AllNative(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, so
 // WithWriter returns a copy of l that also reads the uncommitted objects of w.
 func Through(l *branch.Ledger, w store.Writer) *branch.Ledger {
 	with := *l
-	with.Chain, with.Nodes = branch.Chain{Objects: w}, nil
+	with.Chain = branch.Chain{Objects: w}
+	with.Nodes = nil
 	return &with
 }

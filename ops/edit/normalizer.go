@@ -111,7 +111,8 @@ func (s *Speller) normalizeOp(spec *table.Spec, touched map[string]touchedRow) e
 	if err == nil {
 		err = s.fitKey(spec, schema)
 	}
-	if s.firstRow = false; err == nil && spec.Code == table.Insert {
+	s.firstRow = false
+	if err == nil && spec.Code == table.Insert {
 		var texts, integers bool
 		texts, integers, err = s.keys.Kinds(spec.Table)
 		s.firstRow = !texts && !integers
@@ -131,7 +132,8 @@ func (s *Speller) normalizeOp(spec *table.Spec, touched map[string]touchedRow) e
 			row = spec.Table + "\x00" + string(rowkey.Append(nil, key...)) // two existing rows may be spellings of the same key
 		}
 		if before, ok := touched[row]; ok {
-			key, isNew = before.key, before.deleted
+			key = before.key
+			isNew = before.deleted
 		}
 		touched[row] = touchedRow{key: key, deleted: spec.Code == table.Del}
 	}
@@ -139,13 +141,15 @@ func (s *Speller) normalizeOp(spec *table.Spec, touched map[string]touchedRow) e
 	if schema == nil && !exists {
 		return nil
 	}
+
 	var current []byte
 	if exists && (spec.Code == table.Put || spec.Code == table.Replace) {
 		k, err := rowkey.Row(spec.Table, key...)
 		if err != nil {
 			return err
 		}
-		if current, _, err = s.view.Row(k); err != nil {
+		current, _, err = s.view.Row(k)
+		if err != nil {
 			return err
 		}
 	}
@@ -168,7 +172,8 @@ func (s *Speller) normalizeFields(spec *table.Spec, row []byte) error {
 		}
 		if stated {
 			f.Name = column.Field()
-			if f.Enc, err = s.fit(spec, column, f.Enc); err != nil {
+			f.Enc, err = s.fit(spec, column, f.Enc)
+			if err != nil {
 				return err
 			}
 		}
@@ -186,7 +191,8 @@ func (s *Speller) normalizeFields(spec *table.Spec, row []byte) error {
 			unset[i] = column.Field()
 		}
 	}
-	spec.Fields, spec.Unset = fields, unset
+	spec.Fields = fields
+	spec.Unset = unset
 	return nil
 }
 

@@ -61,7 +61,8 @@ func (u *openConflicts) restoreHiddenRows(specs []table.Spec) (before, ready []t
 			s.Flags = table.Force
 		case s.Code == table.Put:
 			isNamed := func(f value.Field) bool {
-				return slices.Contains(s.Unset, f.Name) || slices.ContainsFunc(s.Fields, func(g value.Field) bool { return g.Name == f.Name })
+				return slices.Contains(s.Unset, f.Name) ||
+					slices.ContainsFunc(s.Fields, func(g value.Field) bool { return g.Name == f.Name })
 			}
 			s.Fields = append(slices.DeleteFunc(hidden, isNamed), s.Fields...)
 		case s.Code.IsDelta():

@@ -25,10 +25,15 @@ func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 		ch.req.Key = ch.next.Key // same columns, but their dates are reformatted
 		return ch.moveRows(ch.next.Key)
 	}
-	old, rows, isField, others := ch.next.Key, 0, false, map[string]bool{}
+
+	old := ch.next.Key
+	rows := 0
+	isField := false
+	others := map[string]bool{}
 	components := 0
 	err := ch.eachRow(func(tuple, row []byte) error {
-		if rows++; rows == 1 {
+		rows++
+		if rows == 1 {
 			comps, err := rowkey.Decode(tuple)
 			components = len(comps)
 			if err != nil {
@@ -49,6 +54,7 @@ func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	ch.next = ch.next.Copy()
 	ch.next.Key = slices.Clone(ch.req.Key)
 	switch {
@@ -62,13 +68,19 @@ func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 			old = append(old, fmt.Sprintf("key%d", i+1))
 		}
 	}
+
 	if !ch.next.IsOpen() {
 		for _, name := range slices.Sorted(maps.Keys(others)) { // undeclared fields of old tables move with their rows
 			ch.next = ch.next.With(table.Column{Name: name, Position: ch.next.Next(), Found: editions.Of(ch.edition).ColumnMetadata})
 		}
 		for _, name := range old {
 			if _, stated := ch.next.Column(name); !stated && !slices.Contains(ch.req.Key, name) {
-				ch.next = ch.next.With(table.Column{Name: name, ID: ch.next.NewID(name), Position: ch.next.Next(), Found: editions.Of(ch.edition).ColumnMetadata})
+				ch.next = ch.next.With(table.Column{
+					Name:     name,
+					ID:       ch.next.NewID(name),
+					Position: ch.next.Next(),
+					Found:    editions.Of(ch.edition).ColumnMetadata,
+				})
 			}
 		}
 	}
@@ -88,7 +100,8 @@ func (ch *schemaChanger) fieldOf(name string) string {
 func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 	var dels, inserts []table.Spec
 	var bad misfits
-	taken, oldKeys := map[string][]rowkey.Component{}, map[string]bool{}
+	taken := map[string][]rowkey.Component{}
+	oldKeys := map[string]bool{}
 	err := ch.eachRow(func(tuple, row []byte) error {
 		comps, err := rowkey.Decode(tuple)
 		if err != nil {
@@ -101,9 +114,11 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 		}
 		canonical := normalize.Common(key)
 		if other, twice := taken[canonical]; twice {
-			return fmt.Errorf("table %s: %w: rows %s and %s would have the same key, %s", ch.req.Table, ErrColumns, format.FormatKey(other), format.FormatKey(comps), format.FormatKey(key))
+			return fmt.Errorf("table %s: %w: rows %s and %s would have the same key, %s",
+				ch.req.Table, ErrColumns, format.FormatKey(other), format.FormatKey(comps), format.FormatKey(key))
 		}
-		if taken[canonical] = comps; slices.Equal(old, ch.req.Key) && bytes.Equal(tuple, rowkey.Append(nil, key...)) {
+		taken[canonical] = comps
+		if slices.Equal(old, ch.req.Key) && bytes.Equal(tuple, rowkey.Append(nil, key...)) {
 			return nil
 		}
 		oldKeys[string(tuple)] = true
@@ -115,8 +130,10 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 		return nil, err
 	}
 	if bad.count > 0 {
-		return nil, fmt.Errorf("table %s: %w: rows without a value in %s, which cannot be the key: %s", ch.req.Table, ErrColumns, strings.Join(ch.req.Key, ", "), &bad)
+		return nil, fmt.Errorf("table %s: %w: rows without a value in %s, which cannot be the key: %s",
+			ch.req.Table, ErrColumns, strings.Join(ch.req.Key, ", "), &bad)
 	}
+
 	ch.moving = oldKeys
 	// Each row moves in one transaction. But if a new key is still another row's old key, all deletions must
 	// come before all insertions.
@@ -138,7 +155,9 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 }
 
 // rekeyRow returns the new key and fields of a row. ok is false if the row has no value for the new key.
-func (ch *schemaChanger) rekeyRow(old []string, comps []rowkey.Component, row []byte) (key []rowkey.Component, fields []value.Field, ok bool) {
+func (ch *schemaChanger) rekeyRow(
+	old []string, comps []rowkey.Component, row []byte,
+) (key []rowkey.Component, fields []value.Field, ok bool) {
 	fields = slices.DeleteFunc(table.FieldList(row), func(f value.Field) bool { c, _ := ch.next.For(f.Name); return c.Dropped })
 	for i, f := range fields {
 		if c, ok := ch.next.For(f.Name); ok && slices.Contains(ch.retyped, c.Name) {
@@ -197,12 +216,16 @@ func (ch *schemaChanger) mergeKeys() ([][]table.Spec, error) {
 			return err
 		}
 		canonical := normalize.Common(comps)
-		if one, twice := first[canonical]; !twice {
+		one, seen := first[canonical]
+		if !seen {
 			first[canonical] = slices.Clone(tuple)
-		} else if groups[canonical] = append(groups[canonical], slices.Clone(tuple)); len(groups[canonical]) == 1 {
-			groups[canonical] = [][]byte{one, groups[canonical][0]}
+			return nil
+		}
+		if groups[canonical] == nil {
+			groups[canonical] = [][]byte{one}
 			order = append(order, canonical)
 		}
+		groups[canonical] = append(groups[canonical], slices.Clone(tuple))
 		return nil
 	})
 	if err != nil {
@@ -235,7 +258,8 @@ func (ch *schemaChanger) mergeRows(tuples [][]byte) ([]table.Spec, error) {
 			return nil, err
 		}
 		if i == 0 {
-			put.Key, kept = comps, table.FieldList(row)
+			put.Key = comps
+			kept = table.FieldList(row)
 			continue
 		}
 		specs = append(specs, table.Spec{Code: table.Del, Table: ch.req.Table, Key: comps})

@@ -61,7 +61,8 @@ func RepairTables(ctx context.Context, c *plumbing.Change, name ref.Name) ([]Tab
 	for i := range defects {
 		d := &defects[i]
 		if d.Repaired == nil {
-			if d.Repaired, err = lastValidValue(ctx, l, head, d); err != nil {
+			d.Repaired, err = lastValidValue(ctx, l, head, d)
+			if err != nil {
 				return nil, fmt.Errorf("table %s: %w", d.Table, err)
 			}
 		}

@@ -68,10 +68,12 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 			message = "Revert " + name
 		}
 		if message == "" {
-			if message, err = revertMessage(ctx, l, items[0].Batch); err != nil {
+			message, err = revertMessage(ctx, l, items[0].Batch)
+			if err != nil {
 				return err
 			}
 		}
+
 		applied, err := traceItems(ctx, l, head, items)
 		if err != nil {
 			return err
@@ -111,7 +113,10 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 func newKept(t *branch.Traced, why error) Kept {
 	out := Kept{Transaction: exchange.TxID{Batch: t.Batch.ID, Index: t.Index}, Why: why.Error()}
 	if changed := new(ChangedError); errors.As(why, &changed) {
-		out.Why, out.Table, out.Key, out.Field = "changed since", changed.Table, changed.Key, changed.Field
+		out.Why = "changed since"
+		out.Table = changed.Table
+		out.Key = changed.Key
+		out.Field = changed.Field
 	}
 	return out
 }
@@ -124,7 +129,8 @@ func revertMessage(ctx context.Context, l *branch.Ledger, id object.Hash) (strin
 		return "", err
 	}
 	line, _, _ := strings.Cut(batch.Message, "\n")
-	if line = strings.TrimSpace(line); line == "" || len(line) > object.MaxMessageBytes/2 {
+	line = strings.TrimSpace(line)
+	if line == "" || len(line) > object.MaxMessageBytes/2 {
 		return "Revert batch " + id.Short(), nil
 	}
 	return fmt.Sprintf("Revert \"%s\"\n\nThis takes back batch %s.", line, id.Short()), nil
@@ -146,7 +152,8 @@ func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items 
 			for _, run := range e.Runs {
 				applied := runset.Intersect(open[e.Batch], run)
 				chosen[e.Batch] = append(chosen[e.Batch], applied...)
-				if open[e.Batch] = runset.Subtract(open[e.Batch], applied); len(open[e.Batch]) == 0 {
+				open[e.Batch] = runset.Subtract(open[e.Batch], applied)
+				if len(open[e.Batch]) == 0 {
 					delete(open, e.Batch)
 				}
 			}
@@ -167,7 +174,8 @@ func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items 
 		if b.Parent.IsZero() {
 			break
 		}
-		if b, err = l.Block(ctx, b.Parent); err != nil {
+		b, err = l.Block(ctx, b.Parent)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -294,14 +302,16 @@ func (u *reverter) invertFields(e *execution.Effect, put table.Op, current, befo
 			if err != nil {
 				return nil, err
 			}
-			delta.Code, delta.Fields[0].Value = table.Incr, negated
+			delta.Code = table.Incr
+			delta.Fields[0].Value = negated
 			ops = append(ops, delta)
 			continue
 		case execution.FieldAdd, execution.FieldRemove:
 			was, _ := table.Lookup(before, f.Name)
 			if value.IsLong(was) {
 				var err error
-				if was, err = value.Whole(u.ctx, u.ledger.Objects, was); err != nil {
+				was, err = value.Whole(u.ctx, u.ledger.Objects, was)
+				if err != nil {
 					return nil, fmt.Errorf("table %s: field %s: %w", name, f.Name, err)
 				}
 			}

@@ -79,7 +79,8 @@ func (ch *schemaChanger) addRule(want Rule) error {
 	d := lang.Rule{Kind: lang.RuleKind(want.Kind), Name: want.Name, Columns: want.Columns, Check: want.Check, Table: want.Table}
 	if want.Default != nil {
 		var err error
-		if d.Default, err = lang.Of(want.Default); err != nil {
+		d.Default, err = lang.Of(want.Default)
+		if err != nil {
 			return err
 		}
 	}
@@ -111,7 +112,8 @@ func (ch *schemaChanger) setRule(r *rule.Rule) {
 // checkReferencedKey refuses a reference to columns other than the key of the referenced table.
 func (ch *schemaChanger) checkReferencedKey(want Rule, key []string) error {
 	if len(want.Key) > 0 && !slices.EqualFunc(want.Key, key, strings.EqualFold) {
-		return fmt.Errorf("table %s: %w: rows of %s are referred to by their key, %s, and not by %s", ch.req.Table, ErrRule, want.Table, strings.Join(key, ", "), strings.Join(want.Key, ", "))
+		return fmt.Errorf("table %s: %w: rows of %s are referred to by their key, %s, and not by %s",
+			ch.req.Table, ErrRule, want.Table, strings.Join(key, ", "), strings.Join(want.Key, ", "))
 	}
 	return nil
 }

@@ -111,7 +111,16 @@ type schemaChanger struct {
 }
 
 func (ch *schemaChanger) run() error {
-	for _, step := range []func() error{ch.dropBrokenIndexes, ch.renameColumns, ch.dropColumns, ch.declareColumns, ch.setCounters, ch.reorder, ch.inferDateLayouts} {
+	columnSteps := []func() error{
+		ch.dropBrokenIndexes,
+		ch.renameColumns,
+		ch.dropColumns,
+		ch.declareColumns,
+		ch.setCounters,
+		ch.reorder,
+		ch.inferDateLayouts,
+	}
+	for _, step := range columnSteps {
 		if err := step(); err != nil {
 			return err
 		}
@@ -133,7 +142,8 @@ func (ch *schemaChanger) run() error {
 		}
 	}
 	if ch.req.MergeKeys {
-		if rows, err = ch.mergeKeys(); err != nil {
+		rows, err = ch.mergeKeys()
+		if err != nil {
 			return err
 		}
 	}
@@ -162,7 +172,8 @@ func (ch *schemaChanger) writeSchema() error {
 	}
 	for _, f := range had {
 		_, isRule := table.RuleID(f.Name)
-		if (isRule || table.IsIndexField(f.Name)) && !slices.ContainsFunc(ch.next.Fields(), func(n value.Field) bool { return n.Name == f.Name }) {
+		sameName := func(n value.Field) bool { return n.Name == f.Name }
+		if (isRule || table.IsIndexField(f.Name)) && !slices.ContainsFunc(ch.next.Fields(), sameName) {
 			spec.Unset = append(spec.Unset, f.Name)
 		}
 	}
@@ -195,7 +206,8 @@ func (ch *schemaChanger) findColumn(name string) (table.Column, error) {
 
 	found := false
 	err := ch.eachRow(func(_ []byte, row []byte) error {
-		if _, found = table.Lookup(row, name); found {
+		_, found = table.Lookup(row, name)
+		if found {
 			return errStop
 		}
 		return nil
@@ -212,7 +224,8 @@ func (ch *schemaChanger) requireEdition1(what string) error {
 	if editions.Of(ch.edition).ColumnMetadata {
 		return nil
 	}
-	return fmt.Errorf("table %s: %w: a delegate of the network runs a version of aergo that does not know how %s", ch.req.Table, ErrColumns, what)
+	return fmt.Errorf("table %s: %w: a delegate of the network runs a version of aergo that does not know how %s",
+		ch.req.Table, ErrColumns, what)
 }
 
 // requireTypes refuses dates and counters if the edition lacks them.
@@ -300,7 +313,8 @@ func (ch *schemaChanger) declareColumns() error {
 	for _, want := range ch.req.Columns {
 		found := want.Found && want.Type.IsDate()
 		if err := ch.requireTypes("dates"); err != nil && found {
-			want.Type, found = value.TypeText, false
+			want.Type = value.TypeText
+			found = false
 		} else if err != nil && want.Type.IsDate() {
 			return err
 		}
@@ -321,7 +335,10 @@ func (ch *schemaChanger) declareColumns() error {
 		if want.Digits > 0 {
 			c.Digits = want.Digits
 		}
-		c.Type, c.Found, c.Declared, c.Open = want.Type, found, found, false
+		c.Type = want.Type
+		c.Found = found
+		c.Declared = found
+		c.Open = false
 		c.Counter = c.Counter && c.CanCount()
 		ch.next = ch.next.With(c)
 	}

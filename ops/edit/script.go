@@ -90,7 +90,8 @@ func (s *Script) State() (query.Snapshot, error) {
 		if err != nil {
 			return query.Snapshot{}, err
 		}
-		t.tree, t.isCurrent = tree, true
+		t.tree = tree
+		t.isCurrent = true
 	}
 	return query.Snapshot{Ledger: s.ledger, Tree: t.tree, Next: t.pending.Next(s.head)}, nil
 }
@@ -130,8 +131,10 @@ func (s *Script) setTime() {
 
 	t := s.top()
 	before := t.pending.TimeMillis
-	if s.ledger.SetTime(t.pending, s.now); t.pending.TimeMillis != before {
-		t.author, t.isCurrent = nil, false
+	s.ledger.SetTime(t.pending, s.now)
+	if t.pending.TimeMillis != before {
+		t.author = nil
+		t.isCurrent = false
 	}
 }
 
@@ -242,7 +245,8 @@ func (s *Script) ChangeSchema(req SchemaChange) (lost []string, err error) {
 	}
 	var out SchemaChanged
 	err = changeSchema(s.ctx, s.change, s.Base(), now.Tree, req, &out)
-	t.author, t.isCurrent = nil, false
+	t.author = nil
+	t.isCurrent = false
 	t.schemas = append(t.schemas, req)
 	return out.Lost, err
 }

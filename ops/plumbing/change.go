@@ -116,7 +116,8 @@ func (c *Change) Begin(ctx context.Context) (*branch.Ledger, store.Writer, error
 	if c.Repo.Lacking() != nil {
 		w = partialWriter{w, partialReader{w, c.Repo}}
 	}
-	c.Ledger, c.Writer = l, w
+	c.Ledger = l
+	c.Writer = w
 	return l, w, nil
 }
 
@@ -211,6 +212,7 @@ func (c *Change) apply(ctx context.Context, op string) error {
 	if err != nil {
 		return err
 	}
+
 	if c.Writer != nil {
 		if err := c.Writer.Commit(ctx); err != nil {
 			return err
@@ -220,6 +222,7 @@ func (c *Change) apply(ctx context.Context, op string) error {
 	if c.isEmpty() {
 		return nil
 	}
+
 	if err := c.raiseVersion(ctx); err != nil {
 		return err
 	}
@@ -230,6 +233,7 @@ func (c *Change) apply(ctx context.Context, op string) error {
 	if err := r.writeIntent(entry); err != nil {
 		return err
 	}
+
 	if drops {
 		// A reader may have published the blocks since the first check. From now on readers wait.
 		_, err = c.checkPublished(ctx, op)
@@ -248,6 +252,7 @@ func (c *Change) apply(ctx context.Context, op string) error {
 		r.clearIntent()
 		return err
 	}
+
 	r.clearIntent()
 	if r.Opts.Command != "" {
 		r.firstOperation.CompareAndSwap(0, entry.N)
@@ -270,7 +275,9 @@ func (c *Change) checkDelegated() error {
 		return nil
 	}
 	accepted := func(e RefEdit[ref.RemoteBranch]) bool { return NetworkRemote == cmp.Or(e.Old.Remote, e.New.Remote) }
-	if len(c.Branches)+len(c.tags) > 0 || slices.ContainsFunc(c.remotes, accepted) || c.Config != nil && (!c.Config.Network || c.Config.DirectoryHead() != now.DirectoryHead()) {
+	movesRefs := len(c.Branches)+len(c.tags) > 0 || slices.ContainsFunc(c.remotes, accepted)
+	changesGovernance := c.Config != nil && (!c.Config.Network || c.Config.DirectoryHead() != now.DirectoryHead())
+	if movesRefs || changesGovernance {
 		return ErrDelegated
 	}
 	return nil
@@ -289,6 +296,7 @@ func (c *Change) newLogEntry(ctx context.Context, op string) (*oplog.Entry, erro
 		entry.First = first
 		entry.Command = r.Opts.Command
 	}
+
 	for _, e := range c.Branches {
 		appendChange(&entry.Refs, "branches/"+string(cmp.Or(e.Old.Name, e.New.Name)), e.Old, e.New)
 	}
@@ -391,7 +399,9 @@ func (c *Change) applyRefs(ctx context.Context) error {
 }
 
 // applyRefEdit sets a ref, or deletes it if the new record is zero.
-func applyRefEdit[T comparable](ctx context.Context, e RefEdit[T], set func(context.Context, T, T) error, remove func(context.Context, T) error) error {
+func applyRefEdit[T comparable](
+	ctx context.Context, e RefEdit[T], set func(context.Context, T, T) error, remove func(context.Context, T) error,
+) error {
 	var none T
 	if e.New == none {
 		return remove(ctx, e.Old)

@@ -173,10 +173,12 @@ func ReadConfig(fs billy.Filesystem) (Config, error) {
 		return Config{}, fmt.Errorf("%s: %w: %w", ConfigFile, ErrFormat, err)
 	}
 	if c.Version > FormatVersion {
-		return Config{}, fmt.Errorf("%s: %w: %w: version %d, this program reads up to version %d", ConfigFile, ErrFormat, object.ErrLater, c.Version, FormatVersion)
+		return Config{}, fmt.Errorf("%s: %w: %w: version %d, this program reads up to version %d",
+			ConfigFile, ErrFormat, object.ErrLater, c.Version, FormatVersion)
 	}
 	if c.Edition > branch.Edition {
-		return Config{}, fmt.Errorf("%s: %w: %w: edition %d, this program knows up to edition %d", ConfigFile, ErrFormat, object.ErrLater, c.Edition, branch.Edition)
+		return Config{}, fmt.Errorf("%s: %w: %w: edition %d, this program knows up to edition %d",
+			ConfigFile, ErrFormat, object.ErrLater, c.Edition, branch.Edition)
 	}
 	if c.Version < firstVersion || c.Directory.IsZero() {
 		return Config{}, fmt.Errorf("%s: %w: it has no version or no Directory", ConfigFile, ErrFormat)

@@ -152,7 +152,8 @@ func (r *Repository) recoverIfNeeded(ctx context.Context) error {
 	entry, intentErr := r.unfinishedOperation(ctx)
 	if intentErr == nil && entry != nil {
 		r.abandoned.Store(entry.N)
-		r.Opts.Note(fmt.Sprintf("aergo %s was stopped half way, and cannot be rolled back while nothing can be written here (%v): some of its changes may be visible", entry.Verb, err))
+		r.Opts.Note(fmt.Sprintf("aergo %s was stopped half way, and cannot be rolled back while nothing can be written here (%v): "+
+			"some of its changes may be visible", entry.Verb, err))
 	}
 	return intentErr
 }

@@ -76,6 +76,7 @@ func (r *Repository) create(ctx context.Context, initializer Creation) error {
 		return err
 	}
 	defer w.Rollback()
+
 	block, err := initializer.Genesis(ctx, r, w, owner)
 	if err != nil {
 		return err
@@ -83,6 +84,7 @@ func (r *Repository) create(ctx context.Context, initializer Creation) error {
 	c := r.Config()
 	c.Directory = block.ID
 	r.SetConfig(c)
+
 	dir, err := directory.Load(ctx, w, block.ID)
 	if err != nil {
 		return err
@@ -93,6 +95,7 @@ func (r *Repository) create(ctx context.Context, initializer Creation) error {
 		r.SetConfig(c)
 		store.InColumns(w)
 	}
+
 	if err := initializer.Fill(ctx, r, w, l, owner); err != nil {
 		return err
 	}

@@ -183,7 +183,8 @@ func newestEdition(ctx context.Context, from object.Getter, blocks []object.Hash
 // enforceEdition rejects a change that points a ref to a block of a later edition than the repository's. If
 // the delegates have agreed on the change, it raises the configured edition instead.
 func (c *Change) enforceEdition(ctx context.Context) error {
-	r, heads := c.Repo, c.newHeads()
+	r := c.Repo
+	heads := c.newHeads()
 	now, next := r.Config(), r.Config()
 	if c.Config != nil {
 		next = *c.Config
@@ -191,6 +192,7 @@ func (c *Change) enforceEdition(ctx context.Context) error {
 	if len(heads) == 0 || next.Edition == NewEdition && r.Lower == nil {
 		return nil
 	}
+
 	chain, err := r.Chain()
 	if err != nil {
 		return err
@@ -203,6 +205,7 @@ func (c *Change) enforceEdition(ctx context.Context) error {
 			return nil
 		}
 	}
+
 	d, err := r.Directories.At(ctx, chain.Objects, next.DirectoryHead())
 	switch {
 	case err != nil:
@@ -212,7 +215,8 @@ func (c *Change) enforceEdition(ctx context.Context) error {
 	case !c.Delegated || r.Lower != nil:
 		return checkEditions(ctx, chain.Objects, d, r.editionFor(d, nil), heads)
 	}
-	if next.raiseEdition(r.explicitEdition(d)); next.Edition != now.Edition {
+	next.raiseEdition(r.explicitEdition(d))
+	if next.Edition != now.Edition {
 		c.Config = &next
 	}
 	return nil

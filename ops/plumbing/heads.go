@@ -141,10 +141,12 @@ func (r *Repository) Present(ctx context.Context) (Present, error) {
 	var p Present
 	err := r.Steady(ctx, func() (err error) {
 		p = Present{}
-		if p.Head, err = r.Refs.Head(ctx); err != nil || p.Head.Tag != "" {
+		p.Head, err = r.Refs.Head(ctx)
+		if err != nil || p.Head.Tag != "" {
 			return err
 		}
-		if p.Branch, err = r.Refs.Branch(ctx, p.Head.Branch); err != nil {
+		p.Branch, err = r.Refs.Branch(ctx, p.Head.Branch)
+		if err != nil {
 			return err
 		}
 		c, err := r.LoadPending(ctx, p.Branch)

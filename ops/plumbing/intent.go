@@ -130,7 +130,9 @@ func (r *Repository) SetRecorded(ctx context.Context, ch oplog.Change) error {
 	refs := r.Refs
 	switch kind, _, _ := strings.Cut(ch.Name, "/"); kind {
 	case "branches":
-		return restore(ctx, ch, refs.SetBranch, refs.DeleteBranch, func(b ref.Branch) (ref.Branch, error) { return refs.Branch(ctx, b.Name) })
+		return restore(ctx, ch, refs.SetBranch, refs.DeleteBranch, func(b ref.Branch) (ref.Branch, error) {
+			return refs.Branch(ctx, b.Name)
+		})
 	case "tags":
 		return restore(ctx, ch, refs.SetTag, refs.DeleteTag, func(t ref.Tag) (ref.Tag, error) { return refs.Tag(ctx, t.Name) })
 	case "remotes":

@@ -116,8 +116,18 @@ func (r *Repository) NewLedger(disk store.Store, dir *directory.Directory) *bran
 
 func (r *Repository) newLedger(disk store.Store, dir *directory.Directory, edition uint64) *branch.Ledger {
 	l := &branch.Ledger{
-		Chain: branch.Chain{Objects: r.Reader(disk)}, Runtime: r.runtimeOf(edition), Runtimes: r.runtimeOf, Workers: r.Workers, Directory: dir, Directories: r.Directories,
-		Keys: r.keys, Mergers: merge.Mergers, Logics: compileLogic, Edition: edition, Executed: &r.executed, Erased: r.Erasures,
+		Chain:       branch.Chain{Objects: r.Reader(disk)},
+		Runtime:     r.runtimeOf(edition),
+		Runtimes:    r.runtimeOf,
+		Workers:     r.Workers,
+		Directory:   dir,
+		Directories: r.Directories,
+		Keys:        r.keys,
+		Mergers:     merge.Mergers,
+		Logics:      compileLogic,
+		Edition:     edition,
+		Executed:    &r.executed,
+		Erased:      r.Erasures,
 	}
 	if r.Config().Network {
 		r.nodeCache.CompareAndSwap(nil, state.NewCache(l.Objects, networkCacheBytes))

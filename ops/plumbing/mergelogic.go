@@ -24,7 +24,8 @@ func (c *Change) checkMergeLogic(ctx context.Context, op string) error {
 		}
 		l := *c.Ledger
 		if c.Writer != nil {
-			l.Chain, l.Nodes = branch.Chain{Objects: c.Repo.Reader(c.Writer)}, nil
+			l.Chain = branch.Chain{Objects: c.Repo.Reader(c.Writer)}
+			l.Nodes = nil
 		}
 		from, err := l.Block(ctx, e.Old.Head)
 		if err != nil {

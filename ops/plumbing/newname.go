@@ -32,11 +32,17 @@ func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
 		return err
 	}
 	if _, taken := r.Config().Remotes[ref.Name(first)]; taken || slices.Contains(remotes, ref.Name(first)) {
-		return &ref.NameError{Name: string(name), Rule: fmt.Sprintf("must not begin with %q: that prefix is for the branches of remote %s", first+"/", first)}
+		return &ref.NameError{
+			Name: string(name),
+			Rule: fmt.Sprintf("must not begin with %q: that prefix is for the branches of remote %s", first+"/", first),
+		}
 	}
 	l, err := r.Ledger(ctx)
 	if err == nil && !KnowsSlashes(l) {
-		err = &ref.NameError{Name: string(name), Rule: "must not contain '/': some delegates of this network run a version that does not know such names"}
+		err = &ref.NameError{
+			Name: string(name),
+			Rule: "must not contain '/': some delegates of this network run a version that does not know such names",
+		}
 	}
 	return err
 }

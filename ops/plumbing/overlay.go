@@ -30,7 +30,9 @@ type DatedBlock struct {
 //
 // fs must contain no branches. heads returns the heads of the overlay's branches. The overlay need not be
 // closed.
-func (r *Repository) Overlay(ctx context.Context, fs billy.Filesystem, heads func(context.Context, *branch.Ledger) ([]DatedBlock, error)) (*Repository, error) {
+func (r *Repository) Overlay(
+	ctx context.Context, fs billy.Filesystem, heads func(context.Context, *branch.Ledger) ([]DatedBlock, error),
+) (*Repository, error) {
 	if _, err := r.Ledger(ctx); err != nil { // opens the store, which the overlay shares
 		return nil, err
 	}

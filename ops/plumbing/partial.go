@@ -120,7 +120,8 @@ func (p *Partial) With(boundary map[object.Hash]bool) (*Partial, error) {
 		return nil, nil
 	}
 	if len(next.Boundary) > maxBoundary {
-		return nil, fmt.Errorf("boundary of %d blocks: %w: at most %d; fetch with a larger depth, or fetch all", len(next.Boundary), ErrTooLarge, maxBoundary)
+		return nil, fmt.Errorf("boundary of %d blocks: %w: at most %d; fetch with a larger depth, or fetch all",
+			len(next.Boundary), ErrTooLarge, maxBoundary)
 	}
 	return &next, nil
 }
@@ -253,7 +254,8 @@ func (c *Change) SetBoundary(boundary map[object.Hash]bool) error {
 	if err != nil {
 		return err
 	}
-	if next.Partial, err = next.Partial.With(boundary); err != nil {
+	next.Partial, err = next.Partial.With(boundary)
+	if err != nil {
 		return err
 	}
 	c.Config = &next

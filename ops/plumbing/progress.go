@@ -69,7 +69,8 @@ func (c *countingRuntime) Run(tx *object.Transaction, dict any, view execution.V
 func (c *progressCounter) emit(n uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if n = min(n, c.total); n > c.last {
+	n = min(n, c.total)
+	if n > c.last {
 		c.last = n
 		c.report(Progress{Phase: c.phase, Done: n, Total: c.total})
 	}

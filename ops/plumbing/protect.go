@@ -43,7 +43,8 @@ func proposalsBranchError() error {
 // checkProtections rejects a change after which a protected branch would no longer verify, regardless of the
 // command and of the signer. Changes that delegates have agreed on were already checked by them.
 func (c *Change) checkProtections(ctx context.Context, op string) error {
-	r, moves := c.Repo, false
+	r := c.Repo
+	moves := false
 	if c.Delegated || !editions.Of(r.Config().Edition).ProtectedBranches && !r.Config().Network {
 		return nil
 	}
@@ -71,6 +72,7 @@ func (c *Change) checkProtections(ctx context.Context, op string) error {
 			return err
 		}
 	}
+
 	if !changesDirectory {
 		return nil
 	}

@@ -93,7 +93,8 @@ func (r *Repository) Publish(ctx context.Context, read func() ([]ref.Branch, err
 func (r *Repository) BeginPush(ctx context.Context) (b ref.Branch, withdraw func(), err error) {
 	var added []publication
 	err = r.editPublications(ctx, func(known []publication) (edit publicationEdit, err error) {
-		if b, err = r.CurrentBranch(ctx); err != nil {
+		b, err = r.CurrentBranch(ctx)
+		if err != nil {
 			return edit, err
 		}
 		if !slices.ContainsFunc(known, func(p publication) bool { return p.branch == publicationKey(b) && p.head == b.Head }) {

@@ -61,7 +61,8 @@ func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, err
 	if err != nil {
 		return branch.Block{}, err
 	}
-	if b, err = l.Back(ctx, b, back); errors.Is(err, store.ErrNotFound) {
+	b, err = l.Back(ctx, b, back)
+	if errors.Is(err, store.ErrNotFound) {
 		return branch.Block{}, fmt.Errorf("%q: %w: the history does not go back that far", rev, ErrNoRevision)
 	}
 	return b, err
@@ -82,11 +83,13 @@ func SplitAncestor(rev string) (base string, back uint64, err error) {
 		}
 		n := uint64(1)
 		if number := rest[1:end]; number != "" {
-			if n, err = strconv.ParseUint(number, 10, 32); err != nil {
+			n, err = strconv.ParseUint(number, 10, 32)
+			if err != nil {
 				return "", 0, fmt.Errorf("%q: %w: ~ must be followed by a number, as in master~3", rev, ErrNoRevision)
 			}
 			if sign == '^' && n > 1 {
-				return "", 0, fmt.Errorf("%q: %w: aergo log --graph shows the blocks that a merge took in, by their hashes", rev, ErrNoRevision)
+				return "", 0, fmt.Errorf("%q: %w: aergo log --graph shows the blocks that a merge took in, by their hashes",
+					rev, ErrNoRevision)
 			}
 		}
 		back += n
@@ -106,6 +109,7 @@ func (r *Repository) resolveBase(ctx context.Context, l *branch.Ledger, base str
 	if name, height, found := strings.Cut(base, "@"); found {
 		return r.resolveHeight(ctx, l, name, height)
 	}
+
 	remote, name, slash := strings.Cut(base, "/")
 	if slash {
 		if rb, err := r.RemoteBranch(ctx, remote, name); err == nil {
@@ -124,11 +128,13 @@ func (r *Repository) resolveBase(ctx context.Context, l *branch.Ledger, base str
 			return object.Hash{}, err
 		}
 	}
+
 	if dates.IsCalendar(base) {
 		return r.resolveTime(ctx, l, base, "HEAD", base)
 	}
 	if name, _, found := strings.Cut(base, ":"); found {
-		return object.Hash{}, fmt.Errorf("%q: %w: it names a block, without a file: aergo export TABLE --at %s writes a table of it", base, ErrNoRevision, cmp.Or(name, "REV"))
+		return object.Hash{}, fmt.Errorf("%q: %w: it names a block, without a file: aergo export TABLE --at %s writes a table of it",
+			base, ErrNoRevision, cmp.Or(name, "REV"))
 	} else if strings.HasPrefix(base, ".") {
 		return object.Hash{}, fmt.Errorf("%q: %w: a range is written with two dots, as in master..side", base, ErrNoRevision)
 	}
@@ -181,7 +187,8 @@ func (r *Repository) resolveHeight(ctx context.Context, l *branch.Ledger, name, 
 func (r *Repository) resolveTime(ctx context.Context, l *branch.Ledger, asked, rev, text string) (object.Hash, error) {
 	at, ok := dates.Parse(text, r.Opts.Clock())
 	if !ok {
-		return object.Hash{}, fmt.Errorf("%q: %w: @ must be followed by a height or a time, as in master@12 or master@2026-01-31", asked, ErrNoRevision)
+		return object.Hash{}, fmt.Errorf("%q: %w: @ must be followed by a height or a time, as in master@12 or master@2026-01-31",
+			asked, ErrNoRevision)
 	}
 	id, err := r.resolveBase(ctx, l, rev)
 	if err != nil {
@@ -287,7 +294,8 @@ func (r *Repository) resolveOperation(ctx context.Context, l *branch.Ledger, nam
 	rev := name + "@{" + operation
 	operation, closed := strings.CutSuffix(operation, "}")
 	if !closed {
-		return object.Hash{}, fmt.Errorf("%q: %w: @{ must be followed by a number or a time, and then }, as in master@{1}", rev, ErrNoRevision)
+		return object.Hash{}, fmt.Errorf("%q: %w: @{ must be followed by a number or a time, and then }, as in master@{1}",
+			rev, ErrNoRevision)
 	}
 	n, err := strconv.ParseUint(operation, 10, 32)
 	if err != nil {
@@ -296,6 +304,7 @@ func (r *Repository) resolveOperation(ctx context.Context, l *branch.Ledger, nam
 	if n == 0 {
 		return r.resolveBase(ctx, l, name)
 	}
+
 	var b ref.Branch
 	if name == "" || name == "HEAD" {
 		b, err = r.CurrentBranch(ctx)
@@ -305,6 +314,7 @@ func (r *Repository) resolveOperation(ctx context.Context, l *branch.Ledger, nam
 	if err != nil {
 		return object.Hash{}, err
 	}
+
 	for entry, err := range r.Log.List(ctx) {
 		if err != nil {
 			return object.Hash{}, err
@@ -317,7 +327,8 @@ func (r *Repository) resolveOperation(ctx context.Context, l *branch.Ledger, nam
 			if err != nil {
 				return object.Hash{}, fmt.Errorf("operation %d: %w", entry.N, err)
 			}
-			if n--; n == 0 {
+			n--
+			if n == 0 {
 				return before.Head, nil
 			}
 		}

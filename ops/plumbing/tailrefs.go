@@ -141,7 +141,8 @@ func (r *Repository) findTailInLog(ctx context.Context, t *store.Tail) (string, 
 			return fmt.Sprintf("operation %d", entry.N), nil
 		}
 		holds = t.Holds
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			break
 		}
 	}

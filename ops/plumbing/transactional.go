@@ -33,7 +33,8 @@ func (o Options) withSharedLocks(fs billy.Filesystem) Options {
 	if t, ok := fs.(transactionalFS); ok {
 		t.Apart(InboxesFolder, submissionLock) // submissions must not wait for a block
 		t.Passing(ContentsFolder)
-		o.Lock, o.MempoolLock = t.Lock(changeLock, o.Lock), t.Lock(submissionLock, o.MempoolLock)
+		o.Lock = t.Lock(changeLock, o.Lock)
+		o.MempoolLock = t.Lock(submissionLock, o.MempoolLock)
 	}
 	return o
 }

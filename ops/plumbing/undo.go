@@ -53,12 +53,15 @@ func (r *Repository) CommandOperations(ctx context.Context) ([]oplog.Entry, erro
 func (r *Repository) Undo(ctx context.Context, req UndoRequest) ([]oplog.Entry, error) {
 	var undone []oplog.Entry
 	err := r.Update(ctx, undoOp, func(c *Change) (err error) {
-		if undone, err = r.selectUndone(ctx, req); err != nil {
+		undone, err = r.selectUndone(ctx, req)
+		if err != nil {
 			return err
 		}
-		if c.undone, err = undoneRewinds(undone); err != nil {
+		c.undone, err = undoneRewinds(undone)
+		if err != nil {
 			return err
 		}
+
 		sum := oplog.Combine(undone)
 		for _, ch := range sum.Refs {
 			if err := r.undoRef(c, ch, len(undone) == 1); err != nil {
@@ -134,7 +137,8 @@ func (r *Repository) undoConfig(c *Change, ch oplog.Change, alone bool) error {
 		return hint.With(fmt.Errorf("%w: long values of tables have been moved since", ErrCannotUndo),
 			"aergo undo 2 takes back what was done before, and leaves the values where they are; aergo store --help shows how to move them")
 	}
-	if before.Values = now.Values; now.Values == InVolumes {
+	before.Values = now.Values
+	if now.Values == InVolumes {
 		before.Volumes = now.Volumes
 	}
 	if before.Edition == after.Edition { // only the undo of an upgrade changes it

@@ -54,9 +54,12 @@ func (v *Vanishing) See(ctx context.Context, entry oplog.Entry) (gone []Vanished
 			_, err = v.repo.Refs.Tag(ctx, ref.Name(name))
 		}
 		if errors.Is(err, ref.ErrNotFound) {
-			gone = append(gone, Vanished{File: RefFile(c.Name), Err: fmt.Errorf("file %w: after operation %d, %s, it named block %s", ErrVanished, entry.N, entry.Verb, recordedBlock(c.After))})
+			missing := fmt.Errorf("file %w: after operation %d, %s, it named block %s",
+				ErrVanished, entry.N, entry.Verb, recordedBlock(c.After))
+			gone = append(gone, Vanished{File: RefFile(c.Name), Err: missing})
 		}
 	}
+
 	for _, c := range entry.Pools {
 		if v.seen["pool of "+c.Name] {
 			continue
@@ -72,7 +75,8 @@ func (v *Vanishing) See(ctx context.Context, entry oplog.Entry) (gone []Vanished
 			return gone, err
 		}
 		if len(files) == 0 || files[len(files)-1] < left.File {
-			gone = append(gone, Vanished{path.Join(PoolsFolder, name.File()), name, left.File, fmt.Errorf("file %08d %w, which operation %d, %s, has written", left.File, ErrVanished, entry.N, entry.Verb)})
+			missing := fmt.Errorf("file %08d %w, which operation %d, %s, has written", left.File, ErrVanished, entry.N, entry.Verb)
+			gone = append(gone, Vanished{File: path.Join(PoolsFolder, name.File()), Pool: name, Last: left.File, Err: missing})
 		}
 	}
 	return gone, nil
@@ -101,7 +105,8 @@ func (r *Repository) CheckVanished(ctx context.Context) error {
 
 // CheckVanishedLocked is like CheckVanished, but the caller holds the lock.
 func (r *Repository) VanishedLately(ctx context.Context) error {
-	gone, left := NewVanishing(r), recentOperations
+	gone := NewVanishing(r)
+	left := recentOperations
 	for entry, err := range r.Log.List(ctx) {
 		if err != nil {
 			return ctx.Err() // a damaged log is for fsck to report
@@ -113,7 +118,8 @@ func (r *Repository) VanishedLately(ctx context.Context) error {
 		if len(files) > 0 {
 			return fmt.Errorf("%s: %w", files[0].File, files[0].Err)
 		}
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			break
 		}
 	}

@@ -52,7 +52,8 @@ func (c *Change) raiseVersion(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if now.Version, err = versionFor(ctx, chain, heads); err != nil {
+		now.Version, err = versionFor(ctx, chain, heads)
+		if err != nil {
 			return err
 		}
 		if now.Version == editionVersion {
@@ -120,7 +121,8 @@ func (r *Repository) FitConfig(ctx context.Context, chain branch.Chain) error {
 // upstreamEdition returns the latest edition that d, its upstream Directories or their networks use.
 func upstreamEdition(d *directory.Directory) (edition uint64) {
 	for ; d != nil; d = d.Upstream {
-		if edition = max(edition, d.MadeBy); d.Network() != nil {
+		edition = max(edition, d.MadeBy)
+		if d.Network() != nil {
 			edition = max(edition, d.Edition())
 		}
 	}

@@ -35,7 +35,8 @@ func authorizePush(ctx context.Context, r *plumbing.Repository, req *exchange.Re
 		return nil, err
 	}
 
-	k, now := by.Identity.Key, r.Now()
+	k := by.Identity.Key
+	now := r.Now()
 	if err := admin.MayPush(ctx, r, k, string(req.Branch)); err != nil {
 		return nil, pushDeniedError(d, by.Identity.Name, k, err)
 	}

@@ -101,7 +101,9 @@ func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req 
 
 // create creates the repository in a prepared folder, and then fetches its file contents. initializer is cl
 // itself, or a type that embeds it.
-func (cl *cloneJob) create(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, initializer plumbing.Creation) (*plumbing.Repository, Cloned, error) {
+func (cl *cloneJob) create(
+	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, initializer plumbing.Creation,
+) (*plumbing.Repository, Cloned, error) {
 	r, err := plumbing.Create(ctx, fs, opts, initializer)
 	if err != nil {
 		return nil, Cloned{}, err
@@ -266,9 +268,11 @@ func (cl *cloneJob) Fill(ctx context.Context, r *plumbing.Repository, w store.Wr
 	if err != nil {
 		return err
 	}
+
 	var b ref.Branch
 	err = cl.withErasures(ctx, r, rc, func() (err error) {
-		if b, err = cl.startBranch(ctx, rc); err != nil {
+		b, err = cl.startBranch(ctx, rc)
+		if err != nil {
 			return err
 		}
 		return cl.admit(ctx, r, rc, b)
@@ -286,6 +290,7 @@ func (cl *cloneJob) Fill(ctx context.Context, r *plumbing.Repository, w store.Wr
 	if err := cl.checkTimes(ctx, r, rc.Ledger, b, tags); err != nil {
 		return err
 	}
+
 	if err := cl.commit(ctx, r, rc, b, tags); err != nil {
 		return err
 	}
@@ -300,7 +305,8 @@ func (cl *cloneJob) Fill(ctx context.Context, r *plumbing.Repository, w store.Wr
 	}
 	c := r.Config()
 	c.Remotes = map[ref.Name]string{cl.req.Remote: cl.address}
-	if c.Files = cl.req.Files; c.Files != plumbing.NoFiles && len(cl.files) > 0 {
+	c.Files = cl.req.Files
+	if c.Files != plumbing.NoFiles && len(cl.files) > 0 {
 		if err := blobstore.SetIncomplete(r, true); err != nil {
 			return err
 		}
@@ -324,7 +330,8 @@ func (cl *cloneJob) commit(ctx context.Context, r *plumbing.Repository, rc *Rece
 	if err != nil {
 		return err
 	}
-	cl.files, cl.out = rc.files, Cloned{
+	cl.files = rc.files
+	cl.out = Cloned{
 		Branch: start.Name, Head: head.ID, Height: head.Height, Branches: cl.refs.Branches, Lacking: r.Lacking(),
 		Tags: tags, Transfer: rc.Transfer, Unexecuted: cl.out.Unexecuted,
 	}
@@ -383,7 +390,8 @@ func (cl *cloneJob) admit(ctx context.Context, r *plumbing.Repository, rc *Recei
 			return err
 		}
 		next := r.Config()
-		if next.Partial, err = next.Partial.With(boundary); err != nil {
+		next.Partial, err = next.Partial.With(boundary)
+		if err != nil {
 			return err
 		}
 		r.SetConfig(next)
@@ -397,7 +405,12 @@ func (cl *cloneJob) admit(ctx context.Context, r *plumbing.Repository, rc *Recei
 	if cl.canCopyPacks() {
 		copied, unchecked, err := admitCopied(ctx, r, rc, cl.req.CopyFromBytes, cl.shared, heads)
 		if copied {
-			cl.out.Unexecuted = &plumbing.Unexecuted{Remote: cl.req.Remote, Heads: heads, Certified: cl.attestation.Finality != nil, Unchecked: unchecked}
+			cl.out.Unexecuted = &plumbing.Unexecuted{
+				Remote:    cl.req.Remote,
+				Heads:     heads,
+				Certified: cl.attestation.Finality != nil,
+				Unchecked: unchecked,
+			}
 		}
 		if copied || err != nil {
 			return err

@@ -36,6 +36,7 @@ func Complete(ctx context.Context, r *plumbing.Repository, remote string, roots 
 			return exchange.Transfer{}, err
 		}
 	}
+
 	w, err := r.Store.Begin(ctx)
 	if err != nil {
 		return exchange.Transfer{}, err
@@ -43,6 +44,7 @@ func Complete(ctx context.Context, r *plumbing.Repository, remote string, roots 
 	defer w.Rollback()
 	rc := NewReceiver(r, l, w, other.Objects())
 	rc.begin = func() error { return nil } // no incomingFile: each object is worth keeping even if the rest fails
+
 	seen := walk.HashSet{}
 	to := walk.Walker{From: localFirst{w, rc.From}, Known: seen.Has, Rows: r.Lacking().Rows(), Boundary: r.Boundary()}
 	to.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {

@@ -33,7 +33,9 @@ type packCopier struct {
 // admitCopied receives everything that is reachable from heads, and defers executing the blocks. shared, if
 // not nil, holds packs to hard-link; unchecked reports that they were used. If the source is smaller than
 // fromBytes or cannot send its packs, copied is false and nothing was received.
-func admitCopied(ctx context.Context, r *plumbing.Repository, rc *Receiver, fromBytes int64, shared *store.Shared, heads []object.Hash) (copied, unchecked bool, err error) {
+func admitCopied(
+	ctx context.Context, r *plumbing.Repository, rc *Receiver, fromBytes int64, shared *store.Shared, heads []object.Hash,
+) (copied, unchecked bool, err error) {
 	from, canSend := rc.From.From.(exchange.FrameSource)
 	to, canStore := rc.to.(store.FrameWriter)
 	if !canSend || !canStore {
@@ -49,7 +51,9 @@ func admitCopied(ctx context.Context, r *plumbing.Repository, rc *Receiver, from
 	if err != nil || c.objects.Load() == 0 {
 		return false, false, err
 	}
-	rc.Objects, rc.Bytes, rc.Blocks = rc.Objects+c.objects.Load(), rc.Bytes+c.bytes.Load(), rc.Blocks+c.checker.Blocks
+	rc.Objects += c.objects.Load()
+	rc.Bytes += c.bytes.Load()
+	rc.Blocks += c.checker.Blocks
 	rc.reportProgress()
 	return true, unchecked, c.checkAuthority(ctx, r, heads)
 }
@@ -90,13 +94,15 @@ func (c *packCopier) copyLocal(ctx context.Context, from localSource, fromBytes 
 	if packs == nil || err != nil {
 		return err
 	}
+
 	kinds := map[object.Hash]object.Kind{}
 	var sealed []object.Hash // in walk order; the other objects can be checked in any order
 	w := walk.Walker{
 		From: packs, File: c.rc.files.Add,
 		Known: func(_ context.Context, h object.Hash) (bool, error) { return kinds[h] != 0, nil },
 		Found: func(_ context.Context, kind object.Kind, h object.Hash) error {
-			if kinds[h] = kind; hasSeal(kind) {
+			kinds[h] = kind
+			if hasSeal(kind) {
 				sealed = append(sealed, h)
 			}
 			return nil
@@ -105,11 +111,13 @@ func (c *packCopier) copyLocal(ctx context.Context, from localSource, fromBytes 
 	if err := c.walk(ctx, w, heads); err != nil {
 		return err
 	}
+
 	if err := c.storeFrames(ctx, func(fn func([]byte) error) error {
 		return packs.Frames(ctx, func(h object.Hash) bool { return kinds[h] != 0 }, fn)
 	}); err != nil {
 		return err
 	}
+
 	for h, kind := range kinds {
 		if !hasSeal(kind) {
 			if err := c.accept(ctx, kind, h); err != nil {
@@ -147,6 +155,7 @@ func (c *packCopier) storeFrames(ctx context.Context, send func(fn func(frame []
 			return nil
 		})
 	}
+
 	count := uint64(0)
 	err := send(func(frame []byte) error {
 		select {
@@ -154,11 +163,13 @@ func (c *packCopier) storeFrames(ctx context.Context, send func(fn func(frame []
 		case <-workCtx.Done():
 			return context.Cause(workCtx)
 		}
-		if count++; count%progressEvery == 0 {
+		count++
+		if count%progressEvery == 0 {
 			c.rc.progress(plumbing.Progress{Phase: "fetching", Done: c.rc.Objects + c.objects.Load()})
 		}
 		return nil
 	})
+
 	close(queue)
 	err = cmp.Or(workers.Wait(), context.Cause(ctx), err)
 	if errors.Is(err, store.ErrRefused) {

@@ -33,7 +33,8 @@ type Directory struct {
 // Directory does not descend from the one that the delegates have certified.
 func OpenDirectory(ctx context.Context, scratch billy.Filesystem, opts plumbing.Options, address string) (_ *Directory, err error) {
 	d := &Directory{}
-	if d.scratch, err = plumbing.OpenConfigured(scratch, opts, plumbing.Config{Version: plumbing.FormatVersion}); err != nil {
+	d.scratch, err = plumbing.OpenConfigured(scratch, opts, plumbing.Config{Version: plumbing.FormatVersion})
+	if err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -41,7 +42,8 @@ func OpenDirectory(ctx context.Context, scratch billy.Filesystem, opts plumbing.
 			err = errors.Join(err, d.Close())
 		}
 	}()
-	if d.peer, err = connect(ctx, opts, address); err != nil {
+	d.peer, err = connect(ctx, opts, address)
+	if err != nil {
 		return nil, err
 	}
 	return d, d.fetch(ctx)
@@ -59,19 +61,27 @@ func (d *Directory) fetch(ctx context.Context) error {
 	}
 	defer w.Rollback()
 	var rc *Receiver
-	if d.Newest, rc, err = receiveDirectory(ctx, d.scratch, w, d.peer); err != nil {
+	d.Newest, rc, err = receiveDirectory(ctx, d.scratch, w, d.peer)
+	if err != nil {
 		return err
 	}
 	if d.Newest.Network() != nil {
-		if d.Certified, err = d.peer.certifiedDirectory(ctx, rc.Ledger, d.Newest); err != nil {
+		d.Certified, err = d.peer.certifiedDirectory(ctx, rc.Ledger, d.Newest)
+		if err != nil {
 			return err
 		}
 	}
 	if err := w.Commit(ctx); err != nil {
 		return err
 	}
-	c := plumbing.Config{Version: plumbing.FormatVersion, Directory: d.Newest.Genesis, Head: d.Newest.ID, Network: d.Newest.Network() != nil}
-	if c.Edition = d.scratch.Config().Edition; editions.Of(d.Newest.MadeBy).NeedsUpgrade {
+	c := plumbing.Config{
+		Version:   plumbing.FormatVersion,
+		Directory: d.Newest.Genesis,
+		Head:      d.Newest.ID,
+		Network:   d.Newest.Network() != nil,
+	}
+	c.Edition = d.scratch.Config().Edition
+	if editions.Of(d.Newest.MadeBy).NeedsUpgrade {
 		c.Edition = d.Newest.MadeBy
 	}
 	return d.configure(c)
@@ -103,7 +113,8 @@ func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChan
 		return admin.DirectoryChanged{}, fmt.Errorf("%q: %w", d.peer.address, mempool.ErrNotSubmittable)
 	}
 	if req.Owner != "" {
-		return admin.DirectoryChanged{}, fmt.Errorf("directory: %w: the owner's key can only be changed in the repository's own folder", plumbing.ErrNotPermitted)
+		return admin.DirectoryChanged{}, fmt.Errorf("directory: %w: the owner's key can only be changed in the repository's own folder",
+			plumbing.ErrNotPermitted)
 	}
 	for {
 		s, err := admin.SignDirectory(ctx, d.scratch, req)

@@ -11,7 +11,9 @@ import (
 // Duplicate copies a single-owner repository to an empty folder, as a shared repository. Unlike a clone it
 // has the same Directory, branches, tags and file contents. Every block is executed again. Pending
 // transactions, stashes, remotes and the operation log are not copied. A failure leaves the folder empty.
-func Duplicate(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, of *plumbing.Repository) (*plumbing.Repository, Cloned, error) {
+func Duplicate(
+	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, of *plumbing.Repository,
+) (*plumbing.Repository, Cloned, error) {
 	from := localRemote{of}
 	refs, err := from.Refs(ctx)
 	if err != nil {

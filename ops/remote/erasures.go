@@ -36,7 +36,9 @@ func isErasure(t ref.Tag) bool { return strings.HasPrefix(string(t.Name), erasur
 
 // readIncomingErasures reads the new erasures among another repository's tags, and checks their signatures.
 // The caller must call finish when the exchange ends.
-func readIncomingErasures(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from exchange.Source, tags []ref.Tag) (*incomingErasures, error) {
+func readIncomingErasures(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from exchange.Source, tags []ref.Tag,
+) (*incomingErasures, error) {
 	e := &incomingErasures{repo: r}
 	rc := Receiver{Ledger: l, From: CheckedSource{From: from}}
 	for _, t := range tags {
@@ -58,18 +60,24 @@ func readIncomingErasures(ctx context.Context, r *plumbing.Repository, l *branch
 	if len(e.fresh) == 0 {
 		return e, nil
 	}
+
 	erasure.Sort(e.fresh)
 	var err error
-	if e.final, err = erase.Together(ctx, r, e.fresh); err != nil {
+	e.final, err = erase.Together(ctx, r, e.fresh)
+	if err != nil {
 		return nil, err
 	}
+
 	var absent []erasure.Signed
 	for _, signed := range e.fresh {
-		here, rest := erasure.Record{}, erasure.Record{Blocks: signed.Record.Blocks}
-		if here.States, rest.States, err = partitionStored(ctx, l.Objects, signed.Record.States); err != nil {
+		here := erasure.Record{}
+		rest := erasure.Record{Blocks: signed.Record.Blocks}
+		here.States, rest.States, err = partitionStored(ctx, l.Objects, signed.Record.States)
+		if err != nil {
 			return nil, err
 		}
-		if here.Chunks, rest.Chunks, err = partitionStored(ctx, l.Objects, signed.Record.Chunks); err != nil {
+		here.Chunks, rest.Chunks, err = partitionStored(ctx, l.Objects, signed.Record.Chunks)
+		if err != nil {
 			return nil, err
 		}
 		e.stored = append(e.stored, here)
@@ -149,7 +157,8 @@ func (rc *Receiver) executionView(r *plumbing.Repository) (*branch.Ledger, store
 	}
 	w := erasedWriter{rc.to, rc.erasures}
 	l := withObjects(rc.Ledger, r.Reader(w))
-	l.Nodes, l.Erased = nil, func() *erasure.Set { return w.erased }
+	l.Nodes = nil
+	l.Erased = func() *erasure.Set { return w.erased }
 	return l, w
 }
 
@@ -218,6 +227,7 @@ func FollowErasures(ctx context.Context, r *plumbing.Repository, other exchange.
 	tags := slices.DeleteFunc(refs.Tags, func(t ref.Tag) bool {
 		return !slices.ContainsFunc(left, func(c exchange.TagConflict) bool { return c.Name == t.Name })
 	})
+
 	erased, err := readIncomingErasures(ctx, r, l, other.Objects(), tags)
 	if err != nil || len(erased.fresh) == 0 {
 		return false, err
@@ -232,7 +242,8 @@ func FollowErasures(ctx context.Context, r *plumbing.Repository, other exchange.
 			return err
 		}
 		newest := *rc.Ledger // the signer may have become an administrator in a Directory block that is new here
-		if newest.Directory, err = rc.Ledger.DirectoryAt(ctx, erased.fresh[len(erased.fresh)-1].Block); err != nil {
+		newest.Directory, err = rc.Ledger.DirectoryAt(ctx, erased.fresh[len(erased.fresh)-1].Block)
+		if err != nil {
 			return err
 		}
 		if err := erased.admit(ctx, c, &newest, rc.blocks); err != nil {

@@ -89,19 +89,23 @@ func (f *fetchJob) run(ctx context.Context, remote string) (Fetched, error) {
 
 // listRefs gets the remote's Finality and refs, and selects the heads to fetch.
 func (f *fetchJob) listRefs(ctx context.Context, other exchange.Remote) (err error) {
-	if f.finality, err = fetchFinality(ctx, f.repo, other, f.out.Remote); err != nil {
+	f.finality, err = fetchFinality(ctx, f.repo, other, f.out.Remote)
+	if err != nil {
 		return err
 	}
-	if f.refs, err = remoteRefs(ctx, f.repo, other); err != nil {
+	f.refs, err = remoteRefs(ctx, f.repo, other)
+	if err != nil {
 		return err
 	}
 
 	if f.only == "" {
-		f.branches, f.heads = f.refs.Branches, append(headsOf(f.refs.Branches), blocksOf(f.refs.Tags)...)
+		f.branches = f.refs.Branches
+		f.heads = append(headsOf(f.refs.Branches), blocksOf(f.refs.Tags)...)
 		return nil
 	}
 	b, err := branchNamed(f.refs, f.only)
-	f.branches, f.heads = []ref.Branch{b}, []object.Hash{b.Head}
+	f.branches = []ref.Branch{b}
+	f.heads = []object.Hash{b.Head}
 	return err
 }
 
@@ -112,10 +116,12 @@ func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err erro
 	if err != nil {
 		return err
 	}
-	if f.followsDirectory = admin.MayFollow(l, f.refs.Directory); f.followsDirectory {
+	f.followsDirectory = admin.MayFollow(l, f.refs.Directory)
+	if f.followsDirectory {
 		f.heads = append(f.heads, f.refs.Directory)
 	}
-	if f.erased, err = readIncomingErasures(ctx, r, l, from, f.refs.Tags); err != nil {
+	f.erased, err = readIncomingErasures(ctx, r, l, from, f.refs.Tags)
+	if err != nil {
 		return err
 	}
 	defer func() { err = f.erased.finish(ctx, err, f.heads...) }()
@@ -161,7 +167,8 @@ func (f *fetchJob) record(ctx context.Context, c *plumbing.Change, rc *Receiver)
 	for _, b := range f.branches {
 		fetched := FetchedBranch{Name: b.Name, Head: b.Head}
 		if f.out.Remote != "" {
-			if fetched.Before, err = track(ctx, c, f.out.Remote, b); err != nil {
+			fetched.Before, err = track(ctx, c, f.out.Remote, b)
+			if err != nil {
 				return err
 			}
 		}
@@ -173,7 +180,8 @@ func (f *fetchJob) record(ctx context.Context, c *plumbing.Change, rc *Receiver)
 			return err
 		}
 	}
-	if f.out.Tags, f.out.Conflicts, err = rc.setTags(ctx, c, f.refs.Tags); err != nil {
+	f.out.Tags, f.out.Conflicts, err = rc.setTags(ctx, c, f.refs.Tags)
+	if err != nil {
 		return err
 	}
 	f.out.Transfer = rc.Transfer
@@ -262,7 +270,8 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (Pulled,
 		return out, err
 	}
 	req.Branch = cmp.Or(req.Branch, target.Name)
-	if out.Fetched, err = Fetch(ctx, r, req.Remote, req.Branch); err != nil {
+	out.Fetched, err = Fetch(ctx, r, req.Remote, req.Branch)
+	if err != nil {
 		return out, err
 	}
 
@@ -279,10 +288,12 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (Pulled,
 		if err != nil {
 			return err
 		}
-		if target, err = r.CurrentBranch(ctx); err != nil {
+		target, err = r.CurrentBranch(ctx)
+		if err != nil {
 			return err
 		}
-		out.Merged, err = edit.MergeBlock(ctx, c, target, source, edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message}, true)
+		mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message}
+		out.Merged, err = edit.MergeBlock(ctx, c, target, source, mergeReq, true)
 		return err
 	})
 	explain.CountOpen(ctx, r, &out.Merged, err)

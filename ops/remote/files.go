@@ -61,7 +61,8 @@ func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetch
 	wanted := blobstore.SetOf(req.Files...)
 	if len(req.Files) == 0 {
 		var err error
-		if wanted, err = wantedFiles(ctx, v.repo); err != nil {
+		wanted, err = wantedFiles(ctx, v.repo)
+		if err != nil {
 			return out, err
 		}
 	}
@@ -71,6 +72,7 @@ func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetch
 	}
 	left := blobstore.SetOf(slices.Collect(maps.Keys(lacking))...)
 	out.Files = uint64(len(left))
+
 	remotes := []string{req.Remote}
 	if req.Remote == "" {
 		remotes = nil
@@ -79,6 +81,7 @@ func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetch
 		}
 		slices.Sort(remotes)
 	}
+
 	var failed error
 	for _, name := range remotes {
 		if len(left) == 0 {
@@ -94,6 +97,7 @@ func (v FileVerbs) FetchFiles(ctx context.Context, req FilesRequest) (FilesFetch
 		}
 		left = blobstore.SetOf(missing...)
 	}
+
 	out.Missing = uint64(len(left))
 	if len(left) > 0 && failed != nil {
 		return out, failed

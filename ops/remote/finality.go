@@ -57,7 +57,8 @@ func fetchFinality(ctx context.Context, r *plumbing.Repository, other exchange.R
 	var saved *lightclient.Finality
 	var err error
 	if remote != "" {
-		if saved, err = finality.Read(r.FS, AttestedFile(remote)); err != nil {
+		saved, err = finality.Read(r.FS, AttestedFile(remote))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -88,14 +89,18 @@ func fetchFinality(ctx context.Context, r *plumbing.Repository, other exchange.R
 }
 
 // updateFinality implements fetchFinality for a remote whose earlier Finality is saved.
-func updateFinality(ctx context.Context, r *plumbing.Repository, other exchange.Remote, remote ref.Name, saved *lightclient.Finality) (*verifiedFinality, error) {
-	trust, was := saved.Follow(), saved.Log()
+func updateFinality(
+	ctx context.Context, r *plumbing.Repository, other exchange.Remote, remote ref.Name, saved *lightclient.Finality,
+) (*verifiedFinality, error) {
+	trust := saved.Follow()
+	was := saved.Log()
 	got, err := requestAttestation(ctx, other, finality.AttestRequest{Changes: trust.Height, Size: was.Size})
 	if err != nil {
 		return nil, err
 	}
 	if got.Finality == nil {
-		return nil, fmt.Errorf("remote %s: %w: %s was final, and the remote now shows nothing final", remote, lightclient.ErrRolledBack, was)
+		return nil, fmt.Errorf("remote %s: %w: %s was final, and the remote now shows nothing final",
+			remote, lightclient.ErrRolledBack, was)
 	}
 	now := got.Finality.Log()
 	if now.Size < was.Size { // a shorter log is a rollback, whatever it contains
@@ -108,7 +113,8 @@ func updateFinality(ctx context.Context, r *plumbing.Repository, other exchange.
 	out.finality = got.Finality.After(saved)
 	err = lightclient.Compare(was, now, got.Then)
 	if errors.Is(err, lightclient.ErrSplit) {
-		err = errors.Join(err, saveEvidence(r, remote, &lightclient.Evidence{Old: saved.WithoutTree(), New: out.finality.WithoutTree(), Then: got.Then}))
+		evidence := &lightclient.Evidence{Old: saved.WithoutTree(), New: out.finality.WithoutTree(), Then: got.Then}
+		err = errors.Join(err, saveEvidence(r, remote, evidence))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("remote %s: %w", remote, err)
@@ -163,12 +169,14 @@ func (a *verifiedFinality) checkBranch(ctx context.Context, chain branch.Chain, 
 	}
 	isAfter := false
 	if final, err := chain.Block(ctx, agreed.Head); err == nil {
-		if isAfter, err = descends(ctx, chain, offered, final); err != nil {
+		isAfter, err = descends(ctx, chain, offered, final)
+		if err != nil {
 			return err
 		}
 	}
 	if !isAfter {
-		return fmt.Errorf("remote: branch %s: %w: the delegates have agreed on block %s, and the remote shows block %s, which does not descend from it",
+		return fmt.Errorf(
+			"remote: branch %s: %w: the delegates have agreed on block %s, and the remote shows block %s, which does not descend from it",
 			b.Name, lightclient.ErrSplit, agreed.Head.Short(), b.Head.Short())
 	}
 	return nil

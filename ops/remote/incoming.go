@@ -55,7 +55,9 @@ func UpdateReceived(ctx context.Context, r *plumbing.Repository, op string, fn f
 }
 
 // receiveFrom calls UpdateReceived, and passes fn a Receiver for the objects of from.
-func receiveFrom(ctx context.Context, r *plumbing.Repository, from exchange.Source, op string, fn func(*plumbing.Change, *Receiver) error) error {
+func receiveFrom(
+	ctx context.Context, r *plumbing.Repository, from exchange.Source, op string, fn func(*plumbing.Change, *Receiver) error,
+) error {
 	return UpdateReceived(ctx, r, op, func(c *plumbing.Change) error {
 		l, w, err := c.Begin(ctx)
 		if err != nil {

@@ -106,10 +106,12 @@ func connect(ctx context.Context, opts plumbing.Options, address string) (*peer,
 
 // refresh gets the remote's current Finality and refs.
 func (p *peer) refresh(ctx context.Context) (err error) {
-	if p.attestation, err = requestAttestation(ctx, p.remote, finality.AttestRequest{}); err != nil { // before the refs; see fetchFinality
+	p.attestation, err = requestAttestation(ctx, p.remote, finality.AttestRequest{})
+	if err != nil { // before the refs; see fetchFinality
 		return err
 	}
-	if p.refs, err = p.remote.Refs(ctx); err != nil {
+	p.refs, err = p.remote.Refs(ctx)
+	if err != nil {
 		return fmt.Errorf("remote: %w", err)
 	}
 	return nil
@@ -129,7 +131,8 @@ func (p *peer) certifiedDirectory(ctx context.Context, l *branch.Ledger, newest 
 	if err != nil {
 		return nil, err
 	}
-	split := fmt.Errorf("remote: %w: the delegates have certified block %s of the Directory, and the remote shows block %s, which does not descend from it",
+	split := fmt.Errorf(
+		"remote: %w: the delegates have certified block %s of the Directory, and the remote shows block %s, which does not descend from it",
 		lightclient.ErrSplit, verified.final.Tree.Service.Short(), newest.ID.Short())
 	final, err := l.Block(ctx, verified.final.Tree.Service)
 	if errors.Is(err, store.ErrNotFound) {
@@ -159,7 +162,8 @@ func connectNamed(ctx context.Context, opts plumbing.Options, n *directory.Name)
 			return p, nil
 		case err == nil:
 			_ = p.remote.Close()
-			other = joinErrors(other, fmt.Errorf("%q: %w: its lineage is %s, not %s", address, ErrOtherLineage, p.refs.Lineage.Short(), n.Lineage.Short()))
+			other = joinErrors(other, fmt.Errorf("%q: %w: its lineage is %s, not %s",
+				address, ErrOtherLineage, p.refs.Lineage.Short(), n.Lineage.Short()))
 		case ctx.Err() != nil:
 			return nil, err
 		default:
@@ -205,7 +209,8 @@ func LineageAt(ctx context.Context, opts plumbing.Options, addresses ...string) 
 		}
 		_ = p.remote.Close()
 		if !lineage.IsZero() && lineage != p.refs.Lineage {
-			return object.Hash{}, fmt.Errorf("%q: %w: its lineage is %s, that of the others %s", address, ErrOtherLineage, p.refs.Lineage.Short(), lineage.Short())
+			return object.Hash{}, fmt.Errorf("%q: %w: its lineage is %s, that of the others %s",
+				address, ErrOtherLineage, p.refs.Lineage.Short(), lineage.Short())
 		}
 		lineage = p.refs.Lineage
 	}

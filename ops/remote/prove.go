@@ -50,15 +50,18 @@ func (v Proofs) Prove(ctx context.Context, rev, tableName, key string) ([]byte, 
 	if err != nil {
 		return nil, err
 	}
+
 	p := &lightclient.Proof{Table: tableName}
-	if p.Key, err = rowkey.Encode(comps...); err != nil {
+	p.Key, err = rowkey.Encode(comps...)
+	if err != nil {
 		return nil, err
 	}
 	schema, err := rowkey.Schema(tableName)
 	if err != nil {
 		return nil, err
 	}
-	if p.State, err = s.Tree.Prove(ctx, k, schema); err != nil {
+	p.State, err = s.Tree.Prove(ctx, k, schema)
+	if err != nil {
 		return nil, err
 	}
 	return finishProof(ctx, r, l, b, p)
@@ -83,6 +86,7 @@ func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p := &lightclient.Proof{}
 	if !at.IsZero() {
 		b, err := l.Block(ctx, at)
@@ -99,16 +103,19 @@ func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
 			return nil, err
 		}
 		if p.Told != nil {
-			if p.Told.Receipts, err = object.Join(ctx, l.Objects, b.Receipts, object.MaxLargeBytes); err != nil {
+			p.Told.Receipts, err = object.Join(ctx, l.Objects, b.Receipts, object.MaxLargeBytes)
+			if err != nil {
 				return nil, err
 			}
-			if p.Told.Body, err = object.Join(ctx, l.Objects, b.Entries, object.MaxLargeBytes); err != nil {
+			p.Told.Body, err = object.Join(ctx, l.Objects, b.Entries, object.MaxLargeBytes)
+			if err != nil {
 				return nil, err
 			}
 			return finishProof(ctx, r, l, b, p)
 		}
 	}
-	return nil, fmt.Errorf("transaction %s: %w: no call that has answered or emitted anything up to block %s", id, plumbing.ErrNothing, head.ID.Short())
+	return nil, fmt.Errorf("transaction %s: %w: no call that has answered or emitted anything up to block %s",
+		id, plumbing.ErrNothing, head.ID.Short())
 }
 
 // finishProof adds the evidence that b is authentic to p, and encodes p.
@@ -160,7 +167,9 @@ func knownFinalities(ctx context.Context, r *plumbing.Repository) (all []*lightc
 }
 
 // vouchDelegates adds to p a chain of headers that leads from a certified branch or tag to the block.
-func vouchDelegates(ctx context.Context, chain branch.Chain, finalities []*lightclient.Finality, to branch.Block, p *lightclient.Proof) error {
+func vouchDelegates(
+	ctx context.Context, chain branch.Chain, finalities []*lightclient.Finality, to branch.Block, p *lightclient.Proof,
+) error {
 	for _, f := range finalities {
 		heads := map[ref.Name]object.Hash{}
 		for t := range f.Tree.Tags() {
@@ -176,7 +185,9 @@ func vouchDelegates(ctx context.Context, chain branch.Chain, finalities []*light
 				return err
 			}
 			if headers != nil {
-				p.Finality, p.Name, p.Headers = f.WithoutTree(), name, headers
+				p.Finality = f.WithoutTree()
+				p.Name = name
+				p.Headers = headers
 				p.Place, _ = f.Tree.Place(name)
 				return nil
 			}
@@ -214,22 +225,28 @@ func headersBetween(ctx context.Context, chain branch.Chain, head object.Hash, t
 }
 
 // vouchOwner adds to p the signature of the owner of the repository in which b was made.
-func vouchOwner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, d *directory.Directory, b branch.Block, p *lightclient.Proof) (err error) {
+func vouchOwner(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, d *directory.Directory, b branch.Block, p *lightclient.Proof,
+) (err error) {
 	o := &lightclient.Ownership{}
-	if o.Genesis, err = l.Objects.Get(ctx, d.Genesis); err != nil {
+	o.Genesis, err = l.Objects.Get(ctx, d.Genesis)
+	if err != nil {
 		return err
 	}
-	if o.GenesisSeal, err = l.Chain.Seal(ctx, d.Genesis); err != nil {
+	o.GenesisSeal, err = l.Chain.Seal(ctx, d.Genesis)
+	if err != nil {
 		return err
 	}
-	if o.Seal, err = l.Chain.Seal(ctx, b.ID); err != nil {
+	o.Seal, err = l.Chain.Seal(ctx, b.ID)
+	if err != nil {
 		return err
 	}
 	raw, err := l.Objects.Get(ctx, b.ID)
 	if err != nil {
 		return err
 	}
-	p.Owner, p.Headers = o, [][]byte{raw}
+	p.Owner = o
+	p.Headers = [][]byte{raw}
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {
 		return err
@@ -237,7 +254,9 @@ func vouchOwner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, d
 	for _, at := range branches {
 		for _, root := range [...]object.Hash{at.Root, {}} { // the zero root is for a branch that began with its own root block
 			if at.ID == b.Branch && at.ID == object.BranchID(d.Genesis, root, string(at.Name), at.Nonce) {
-				p.Name, o.Root, o.Nonce = at.Name, root, at.Nonce
+				p.Name = at.Name
+				o.Root = root
+				o.Nonce = at.Nonce
 			}
 		}
 	}
@@ -264,7 +283,8 @@ func (v Proofs) Checkpoint(ctx context.Context, since uint64) ([]byte, error) {
 	}
 	f := finalities[0]
 	q := &lightclient.Request{Size: since}
-	if q.Checkpoint, err = lightclient.SignCheckpoint(f, s.Private); err != nil || since == 0 {
+	q.Checkpoint, err = lightclient.SignCheckpoint(f, s.Private)
+	if err != nil || since == 0 {
 		return q.Encode(), err
 	}
 	if since > f.Height() {

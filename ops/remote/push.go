@@ -92,6 +92,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	if err := walk.EnsureExecuted(ctx, r); err != nil {
 		return out, err
 	}
+
 	other, name, err := dial(ctx, r, req.Remote)
 	if err != nil {
 		return out, err
@@ -108,6 +109,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	if err != nil {
 		return out, err
 	}
+
 	b, withdraw, err := r.BeginPush(ctx)
 	if err != nil {
 		return out, err
@@ -125,6 +127,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 		Merged: answer.Merged, Remote: name, Branch: req.Branch, Created: answer.Created,
 		Tags: answer.Tags, Conflicts: answer.Refused, Transfer: answer.Transfer, Left: answer.Left,
 	}
+
 	if plumbing.IsLacking(err) {
 		return out, lackingPushError(r, err)
 	}
@@ -143,6 +146,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pushed,
 	if err != nil {
 		return out, fmt.Errorf("remote: %w", err)
 	}
+
 	if out.Left != "" {
 		return out, nil
 	}
@@ -168,7 +172,9 @@ func isRefusal(err error) bool {
 
 // describeRefusal adds the conflicting cells to the report of a refused strict push. The protocol does not
 // carry them, so it repeats the remote's merge locally as a dry run. If that fails, the report is unchanged.
-func describeRefusal(ctx context.Context, r *plumbing.Repository, from exchange.Source, pushed object.Hash, theirs ref.Branch, m *exchange.Merged) {
+func describeRefusal(
+	ctx context.Context, r *plumbing.Repository, from exchange.Source, pushed object.Hash, theirs ref.Branch, m *exchange.Merged,
+) {
 	if theirs.Head.IsZero() || GatherOfEdition(ctx, r, from, theirs.Head) != nil {
 		return
 	}
@@ -182,13 +188,16 @@ func describeRefusal(ctx context.Context, r *plumbing.Repository, from exchange.
 			return err
 		}
 		tried, _ := edit.MergeBlock(ctx, c, theirs, source, edit.MergeRequest{Strict: true, DryRun: true}, true)
-		m.Cells, m.CellCount = tried.Cells, tried.CellCount
+		m.Cells = tried.Cells
+		m.CellCount = tried.CellCount
 		return edit.ErrConflict
 	})
 }
 
 // fetchPushResult receives the remote's new head after a push. It reports whether the local branch moved.
-func fetchPushResult(ctx context.Context, r *plumbing.Repository, other exchange.Remote, name ref.Name, pushed ref.Branch, answer exchange.RemoteMerged) (moved bool, err error) {
+func fetchPushResult(
+	ctx context.Context, r *plumbing.Repository, other exchange.Remote, name ref.Name, pushed ref.Branch, answer exchange.RemoteMerged,
+) (moved bool, err error) {
 	theirs := answer.Branch
 	if name == "" && pushed.Name != theirs.Name {
 		return false, nil
@@ -230,7 +239,9 @@ func fetchPushResult(ctx context.Context, r *plumbing.Repository, other exchange
 //   - b's pending transactions would no longer apply; or
 //   - the new head overturns one of b's verdicts. Before edition 2, that is accepted if the remote made the
 //     merge for this push, and no earlier decision there overruled it.
-func followRemote(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, b ref.Branch, answer exchange.RemoteMerged) (bool, error) {
+func followRemote(
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, b ref.Branch, answer exchange.RemoteMerged,
+) (bool, error) {
 	now, err := r.Refs.Branch(ctx, b.Name)
 	if err != nil || now != b {
 		return false, plumbing.Ignore(err, ref.ErrNotFound)

@@ -20,7 +20,9 @@ import (
 // Receive is the remote's side of Push. It receives and validates the history of req.Head as Fetch does, and
 // merges it into req.Branch, which it creates if needed. The merge block is sealed by the repository's owner
 // or by the caller; see plumbing.Repository.Sealer.
-func Receive(ctx context.Context, r *plumbing.Repository, from exchange.Source, req exchange.RemoteMerge) (out exchange.RemoteMerged, err error) {
+func Receive(
+	ctx context.Context, r *plumbing.Repository, from exchange.Source, req exchange.RemoteMerge,
+) (out exchange.RemoteMerged, err error) {
 	if r.Config().Network && r.Lower == nil {
 		return out, fmt.Errorf("%w: push to a daemon's address, not to its folder", plumbing.ErrDelegated)
 	}
@@ -31,6 +33,7 @@ func Receive(ctx context.Context, r *plumbing.Repository, from exchange.Source, 
 	if err != nil {
 		return out, err
 	}
+
 	var left []exchange.TagConflict
 	if r.Lower != nil { // a network erases only by agreement, on a delegate's proposal
 		req.Tags, left = withoutErasures(r, req.Tags)
@@ -40,6 +43,7 @@ func Receive(ctx context.Context, r *plumbing.Repository, from exchange.Source, 
 		return out, err
 	}
 	defer func() { err = erased.finish(ctx, err) }()
+
 	if err := GatherOfEdition(ctx, r, from, req.Head); err != nil {
 		return out, err
 	}
@@ -48,6 +52,7 @@ func Receive(ctx context.Context, r *plumbing.Repository, from exchange.Source, 
 			return out, err
 		}
 	}
+
 	err = receiveFrom(ctx, r, from, "push", func(c *plumbing.Change, rc *Receiver) error {
 		if err := admitPushed(ctx, c, rc, req, erased); err != nil {
 			return err
@@ -96,7 +101,8 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 	if err != nil {
 		return err
 	}
-	if out.Branch, out.Created, err = pushTarget(ctx, r, rc.Ledger, req.Branch, head); err != nil {
+	out.Branch, out.Created, err = pushTarget(ctx, r, rc.Ledger, req.Branch, head)
+	if err != nil {
 		return err
 	}
 	if err := mergeReceived(ctx, r, c, out, head, req); err != nil {
@@ -105,7 +111,8 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 	if !plumbing.KnowsSlashes(rc.Ledger) { // a later push brings these tags
 		req.Tags = slices.DeleteFunc(slices.Clone(req.Tags), func(t ref.Tag) bool { return strings.Contains(string(t.Name), "/") })
 	}
-	if out.Tags, out.Refused, err = rc.setTags(ctx, c, req.Tags); err != nil {
+	out.Tags, out.Refused, err = rc.setTags(ctx, c, req.Tags)
+	if err != nil {
 		return err
 	}
 	out.Transfer = rc.Transfer
@@ -113,13 +120,17 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 }
 
 // mergeReceived merges the received head into the push's target branch.
-func mergeReceived(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMerged, head branch.Block, req exchange.RemoteMerge) error {
+func mergeReceived(
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMerged,
+	head branch.Block, req exchange.RemoteMerge,
+) error {
 	if req.Message == "" {
 		req.Message = fmt.Sprintf("Merge %s into %s", head.ID.Short(), req.Branch)
 	}
 	target := out.Branch
 	var err error
-	out.Merged, err = edit.MergeBlock(ctx, c, target, head, edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsPushed: true}, true)
+	mergeReq := edit.MergeRequest{Mode: req.Mode, Strict: req.Strict, Message: req.Message, IsPushed: true}
+	out.Merged, err = edit.MergeBlock(ctx, c, target, head, mergeReq, true)
 	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
 		return parkPush(ctx, r, c, out, head, err)
 	}
@@ -135,13 +146,16 @@ func mergeReceived(ctx context.Context, r *plumbing.Repository, c *plumbing.Chan
 
 // parkPush records a push as a remote-tracking branch for the owner to merge. It handles a pusher who may
 // push to the branch but cannot seal a merge: a user who pushes to a folder has only their own key.
-func parkPush(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMerged, head branch.Block, cause error) error {
+func parkPush(
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMerged, head branch.Block, cause error,
+) error {
 	refused := fmt.Errorf("%w: only the owner of the repository may merge there: %w", plumbing.ErrNotPermitted, cause)
 	by, err := r.Signer(ctx, r.Opts.Identity)
 	if err != nil {
 		return refused
 	}
-	name, now := out.Branch.Name, r.Now()
+	name := out.Branch.Name
+	now := r.Now()
 	who := c.Ledger.Directory.Holder(by.Identity.Key, now)
 	if who == nil || !c.Ledger.Directory.MayPush(by.Identity.Key, string(name), now) {
 		return refused
@@ -156,14 +170,17 @@ func parkPush(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, o
 	out.Left = string(from + "/" + name)
 	out.Merged = exchange.Merged{Target: name, Source: head.ID}
 	if out.Created {
-		out.Branch, out.Created = ref.Branch{}, false
+		out.Branch = ref.Branch{}
+		out.Created = false
 	}
 	return nil
 }
 
 // pushTarget returns the branch that a push goes to. A new branch starts at the newest block of the pushed
 // chain that this repository may adopt, which is head itself if the repository's owner made it.
-func pushTarget(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name, head branch.Block) (b ref.Branch, created bool, err error) {
+func pushTarget(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name, head branch.Block,
+) (b ref.Branch, created bool, err error) {
 	b, err = r.Refs.Branch(ctx, name)
 	if !errors.Is(err, ref.ErrNotFound) {
 		return b, false, err
@@ -174,6 +191,7 @@ func pushTarget(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, n
 	if err := r.CheckNewName(ctx, name); err != nil {
 		return b, false, err
 	}
+
 	validator, err := walk.NewValidator(ctx, r, l)
 	if err != nil {
 		return b, false, err
@@ -190,7 +208,8 @@ func pushTarget(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, n
 		if start.Parent.IsZero() {
 			return b, false, fmt.Errorf("branch %s: %w: it shares no block with this repository", name, branch.ErrForeign)
 		}
-		if start, err = l.Block(ctx, start.Parent); err != nil {
+		start, err = l.Block(ctx, start.Parent)
+		if err != nil {
 			return b, false, err
 		}
 	}
@@ -202,6 +221,7 @@ func pushTarget(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, n
 			return b, false, err
 		}
 	}
+
 	nonce := r.Now()
 	return ref.Branch{
 		Name: name, ID: object.BranchID(l.Directory.Genesis, start.ID, string(name), nonce), Root: start.ID, Head: start.ID, Nonce: nonce,

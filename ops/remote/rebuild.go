@@ -68,7 +68,14 @@ func rebuildAll(ctx context.Context, r *plumbing.Repository, rc *Receiver) error
 	if err != nil {
 		return err
 	}
-	b := &rebuilder{validator: validator, rc: rc, to: to, erased: cmp.Or(rc.erasures, r.Erasures()), remaining: rc.blocks, done: r.Counting("verifying", len(rc.blocks))}
+	b := &rebuilder{
+		validator: validator,
+		rc:        rc,
+		to:        to,
+		erased:    cmp.Or(rc.erasures, r.Erasures()),
+		remaining: rc.blocks,
+		done:      r.Counting("verifying", len(rc.blocks)),
+	}
 	return b.run(ctx)
 }
 
@@ -131,7 +138,8 @@ func (b *rebuilder) checkForeign(ctx context.Context, other walk.Classified) err
 		foreign.Executed.Add(other.ID)
 		return b.fetchReplacement(ctx, other.Block)
 	}
-	if err := b.explain(ctx, other.Block, err); errors.Is(err, erase.ErrErased) && !b.validator.Ledger.Erased.Vouches(b.validator.Ledger.Directory, other.ID) {
+	err = b.explain(ctx, other.Block, err)
+	if errors.Is(err, erase.ErrErased) && !b.validator.Ledger.Erased.Vouches(b.validator.Ledger.Directory, other.ID) {
 		return err
 	}
 	if err := b.fetchTrees(ctx, other.Block); err != nil {

@@ -42,8 +42,13 @@ type Receiver struct {
 // NewReceiver returns a Receiver that copies from a source to w.
 func NewReceiver(r *plumbing.Repository, l *branch.Ledger, w store.Writer, from exchange.Source) *Receiver {
 	return &Receiver{
-		Ledger: withObjects(l, r.Reader(w)), From: CheckedSource{from, new(atomic.Bool), r.Erasures().InPlaceOf}, to: w, progress: r.Opts.Progress,
-		begin: func() error { return durable.Touch(r.FS, incomingFile) }, rows: r.Lacking().Rows(), files: blobstore.Set{},
+		Ledger:   withObjects(l, r.Reader(w)),
+		From:     CheckedSource{from, new(atomic.Bool), r.Erasures().InPlaceOf},
+		to:       w,
+		progress: r.Opts.Progress,
+		begin:    func() error { return durable.Touch(r.FS, incomingFile) },
+		rows:     r.Lacking().Rows(),
+		files:    blobstore.Set{},
 	}
 }
 
@@ -68,7 +73,14 @@ func (rc *Receiver) receiveAll(ctx context.Context, heads ...object.Hash) error 
 
 // walker returns a Walker that receives each missing object that it visits.
 func (rc *Receiver) walker() *walk.Walker {
-	return &walk.Walker{From: localFirst{rc.to, rc.From}, Known: rc.to.Has, Found: rc.receive, File: rc.files.Add, Rows: rc.rows, Rebuilt: rc.rebuild}
+	return &walk.Walker{
+		From:    localFirst{rc.to, rc.From},
+		Known:   rc.to.Has,
+		Found:   rc.receive,
+		File:    rc.files.Add,
+		Rows:    rc.rows,
+		Rebuilt: rc.rebuild,
+	}
 }
 
 // localFirst is a Source that reads an object locally if it is stored, and from the remote otherwise.
@@ -94,7 +106,10 @@ func (n localFirst) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 
 // prefetch asks the source to download the objects of a walk in bulk.
 func (rc *Receiver) prefetch(ctx context.Context, w exchange.Walk) error {
-	w.Known, w.InPlaceOf, w.Rows, w.Rebuilt = rc.to.Has, rc.From.InPlaceOf, rc.rows, rc.rebuild
+	w.Known = rc.to.Has
+	w.InPlaceOf = rc.From.InPlaceOf
+	w.Rows = rc.rows
+	w.Rebuilt = rc.rebuild
 	return rc.From.blame(exchange.Gather(ctx, rc.From.From, w))
 }
 
@@ -106,7 +121,14 @@ func GatherAhead(ctx context.Context, r *plumbing.Repository, from exchange.Sour
 		return err
 	}
 	p := r.Lacking()
-	return exchange.Gather(ctx, from, exchange.Walk{Heads: heads, Known: l.Objects.Has, InPlaceOf: r.Erasures().InPlaceOf, Rows: p.Rows(), Headers: len(p.BoundarySet()) > 0, Rebuilt: p == nil})
+	return exchange.Gather(ctx, from, exchange.Walk{
+		Heads:     heads,
+		Known:     l.Objects.Has,
+		InPlaceOf: r.Erasures().InPlaceOf,
+		Rows:      p.Rows(),
+		Headers:   len(p.BoundarySet()) > 0,
+		Rebuilt:   p == nil,
+	})
 }
 
 // PrefetchChecked is like Prefetch, but then fails with branch.ErrUpgrade if a head has a later edition than
@@ -140,7 +162,8 @@ func (rc *Receiver) receive(ctx context.Context, kind object.Kind, h object.Hash
 		return err
 	}
 	rc.Bytes += uint64(sizeBytes)
-	if rc.Objects++; rc.Objects%progressEvery == 0 {
+	rc.Objects++
+	if rc.Objects%progressEvery == 0 {
 		rc.reportProgress()
 	}
 	return nil
@@ -202,7 +225,8 @@ func (rc *Receiver) fetchSeal(ctx context.Context, kind object.Kind, h object.Ha
 		return nil, err
 	}
 	if ours := rc.Ledger.Directory.Lineage; lineage != ours {
-		return nil, fmt.Errorf("%w: %w: lineage %s, this repository is of %s", lineageFault(kind), branch.ErrForeign, lineage.Short(), ours.Short())
+		return nil, fmt.Errorf("%w: %w: lineage %s, this repository is of %s",
+			lineageFault(kind), branch.ErrForeign, lineage.Short(), ours.Short())
 	}
 	seal, err := rc.From.Seal(ctx, h)
 	if err != nil {
@@ -241,7 +265,9 @@ func lineageFault(kind object.Kind) branch.Fault {
 
 // expectedSigner decodes who must have signed an object, and for which lineage and domain. As a side effect,
 // it records each block header in rc.blocks and rc.Blocks.
-func (rc *Receiver) expectedSigner(kind object.Kind, h object.Hash, data []byte) (lineage object.Hash, who object.Identity, domain key.Domain, sealed bool, err error) {
+func (rc *Receiver) expectedSigner(
+	kind object.Kind, h object.Hash, data []byte,
+) (lineage object.Hash, who object.Identity, domain key.Domain, sealed bool, err error) {
 	switch kind {
 	case object.KindHeader:
 		b, err := object.DecodeHeader(data)
@@ -249,7 +275,8 @@ func (rc *Receiver) expectedSigner(kind object.Kind, h object.Hash, data []byte)
 			return lineage, who, domain, false, branch.FaultHeader.Of(err)
 		}
 		rc.Blocks++
-		if lineage = b.Lineage; lineage.IsZero() {
+		lineage = b.Lineage
+		if lineage.IsZero() {
 			lineage = h
 		}
 		if !b.Branch.IsZero() || !b.Parent.IsZero() {
@@ -280,7 +307,9 @@ func (rc *Receiver) expectedSigner(kind object.Kind, h object.Hash, data []byte)
 
 // Tags receives tag objects, and returns the tags that can be set locally because their block is stored and
 // their name is free. held looks up the block of a local name.
-func (rc *Receiver) Tags(ctx context.Context, tags []ref.Tag, held func(ref.Name) (object.Hash, bool, error)) (set []ref.Tag, conflicts []exchange.TagConflict, err error) {
+func (rc *Receiver) Tags(
+	ctx context.Context, tags []ref.Tag, held func(ref.Name) (object.Hash, bool, error),
+) (set []ref.Tag, conflicts []exchange.TagConflict, err error) {
 	var records []object.Hash
 	for _, t := range tags {
 		has, err := rc.to.Has(ctx, t.Block)
@@ -301,7 +330,8 @@ func (rc *Receiver) Tags(ctx context.Context, tags []ref.Tag, held func(ref.Name
 			conflicts = append(conflicts, exchange.TagConflict{Name: t.Name, Ours: ours, Theirs: t.Block})
 			continue
 		}
-		set, records = append(set, t), append(records, t.Object)
+		set = append(set, t)
+		records = append(records, t.Object)
 	}
 	if err := rc.prefetch(ctx, exchange.Walk{Heads: records}); err != nil {
 		return nil, nil, err
@@ -386,7 +416,8 @@ func (c CheckedSource) get(ctx context.Context, h object.Hash) ([]byte, error) {
 		return nil, err
 	}
 	if actual := object.Sum(data); actual != h {
-		return nil, fmt.Errorf("object %s: %w: the bytes received have the hash %s", h.Short(), branch.FaultHash.Of(store.ErrCorrupt), actual.Short())
+		return nil, fmt.Errorf("object %s: %w: the bytes received have the hash %s",
+			h.Short(), branch.FaultHash.Of(store.ErrCorrupt), actual.Short())
 	}
 	return data, nil
 }

@@ -117,7 +117,8 @@ func Remove(ctx context.Context, r *plumbing.Repository, name ref.Name) (Info, e
 			return fmt.Errorf("remote %q: %w", name, ErrNoRemote)
 		}
 		out = Info{Name: name, URL: url}
-		if out.Branches, err = r.Refs.RemoteBranches(ctx, name); err != nil {
+		out.Branches, err = r.Refs.RemoteBranches(ctx, name)
+		if err != nil {
 			return err
 		}
 		for _, b := range out.Branches {
@@ -197,14 +198,17 @@ func Offer(ctx context.Context, r *plumbing.Repository) (out exchange.RemoteRefs
 	if err := walk.EnsureExecuted(ctx, r); err != nil {
 		return exchange.RemoteRefs{}, err
 	}
-	if out.Home, err = Home(ctx, r); err != nil {
+	out.Home, err = Home(ctx, r)
+	if err != nil {
 		return exchange.RemoteRefs{}, err
 	}
 	err = r.Publish(ctx, func() (_ []ref.Branch, err error) {
-		if out.Head, err = r.Refs.Head(ctx); err != nil {
+		out.Head, err = r.Refs.Head(ctx)
+		if err != nil {
 			return nil, err
 		}
-		if out.Branches, err = r.Refs.Branches(ctx); err != nil {
+		out.Branches, err = r.Refs.Branches(ctx)
+		if err != nil {
 			return nil, err
 		}
 		out.Tags, err = r.Refs.Tags(ctx)

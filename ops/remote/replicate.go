@@ -19,7 +19,9 @@ import (
 //
 // All blocks are executed again or, if depth is not 0, only the last depth blocks of each branch. A failure
 // leaves the folder empty. The error wraps directory.ErrNoNetwork if no network runs the repository.
-func Replicate(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, from string, depth uint64) (*plumbing.Repository, Cloned, error) {
+func Replicate(
+	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, from string, depth uint64,
+) (*plumbing.Repository, Cloned, error) {
 	other, err := openRemote(ctx, opts, from)
 	if err != nil {
 		return nil, Cloned{}, err
@@ -70,6 +72,7 @@ func (rp *replicaJob) Fill(ctx context.Context, r *plumbing.Repository, w store.
 	at.Directory = service
 	rc := NewReceiver(r, &at, w, rp.remote.Objects())
 	rc.Transfer = rp.out.Transfer
+
 	start, err := rp.chooseBranch()
 	if err != nil {
 		return err
@@ -90,12 +93,16 @@ func (rp *replicaJob) Fill(ctx context.Context, r *plumbing.Repository, w store.
 			return err
 		}
 	}
+
 	c := r.Config()
-	c.Head, c.Network, c.Shared = service.ID, !rp.isShared, rp.isShared
+	c.Head = service.ID
+	c.Network = !rp.isShared
+	c.Shared = rp.isShared
 	if c.Network {
 		c.Remotes = map[ref.Name]string{DefaultName: rp.address} // the source of the history before a snapshot
 	}
 	r.SetConfig(c)
+
 	for _, b := range rp.refs.Branches {
 		if err := r.Refs.SetBranch(ctx, ref.Branch{}, b); err != nil {
 			return err

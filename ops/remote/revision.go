@@ -27,7 +27,8 @@ func (cl *cloneJob) resolveAt(ctx context.Context, rc *Receiver) (ref.Branch, er
 	if err != nil {
 		return ref.Branch{}, err
 	}
-	if start, err = rc.chain().Back(ctx, start, back); errors.Is(err, store.ErrNotFound) {
+	start, err = rc.chain().Back(ctx, start, back)
+	if errors.Is(err, store.ErrNotFound) {
 		err = fmt.Errorf("%q: %w: the history does not go back that far", cl.req.At, plumbing.ErrNoRevision)
 	}
 	if err != nil {
@@ -46,7 +47,8 @@ func (cl *cloneJob) resolveBase(ctx context.Context, rc *Receiver, base string) 
 	name, height, counted := strings.Cut(base, "@")
 	b, head, err := cl.findByName(name)
 	if err != nil && !counted && plumbing.IsHashPrefix(base) {
-		if head, err = cl.findByPrefix(ctx, rc, base); err == nil {
+		head, err = cl.findByPrefix(ctx, rc, base)
+		if err == nil {
 			b, err = cl.chooseBranch()
 		}
 	}
@@ -98,7 +100,8 @@ func (cl *cloneJob) findByPrefix(ctx context.Context, rc *Receiver, prefix strin
 	seen := map[object.Hash]bool{{}: true}
 	for len(open) > 0 {
 		id := open[len(open)-1]
-		if open = open[:len(open)-1]; seen[id] {
+		open = open[:len(open)-1]
+		if seen[id] {
 			continue
 		}
 		seen[id] = true

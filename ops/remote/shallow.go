@@ -36,7 +36,9 @@ func Deepen(ctx context.Context, r *plumbing.Repository, req DeepenRequest) (Fet
 // receiveWithin receives in full the blocks within depth of a head, and all blocks that are new since the
 // last fetch. Their incomplete parents become the boundary. It returns the received range and the new
 // boundary.
-func (rc *Receiver) receiveWithin(ctx context.Context, before *walk.History, depth uint64, heads []object.Hash) (*walk.Range, map[object.Hash]bool, error) {
+func (rc *Receiver) receiveWithin(
+	ctx context.Context, before *walk.History, depth uint64, heads []object.Hash,
+) (*walk.Range, map[object.Hash]bool, error) {
 	if err := rc.prefetch(ctx, exchange.Walk{Heads: heads, Headers: true}); err != nil {
 		return nil, nil, err
 	}
@@ -44,6 +46,7 @@ func (rc *Receiver) receiveWithin(ctx context.Context, before *walk.History, dep
 	if err := c.Headers(ctx, heads...); err != nil {
 		return nil, nil, fmt.Errorf("fetch: %w", err)
 	}
+
 	fresh := map[object.Hash]bool{}
 	if len(before.Whole) > 0 { // in a new clone every block is new, and only the depth counts
 		for _, id := range rc.blocks {
@@ -64,6 +67,7 @@ func (rc *Receiver) receiveWithin(ctx context.Context, before *walk.History, dep
 	if err != nil {
 		return nil, nil, fmt.Errorf("fetch: %w", err)
 	}
+
 	w, err := s.AsWalk(ctx, rc.chain(), rc.rows != nil)
 	if err == nil {
 		err = rc.prefetch(ctx, w)
@@ -75,6 +79,7 @@ func (rc *Receiver) receiveWithin(ctx context.Context, before *walk.History, dep
 		return nil, nil, fmt.Errorf("fetch: %w", err)
 	}
 	rc.reportProgress()
+
 	boundary := map[object.Hash]bool{}
 	maps.Copy(boundary, before.Boundary)
 	for _, b := range s.Boundary {
@@ -87,7 +92,9 @@ func (rc *Receiver) receiveWithin(ctx context.Context, before *walk.History, dep
 }
 
 // admitWithin implements Admit for a clone that is or becomes shallow. It returns the new boundary.
-func admitWithin(ctx context.Context, r *plumbing.Repository, rc *Receiver, before *walk.History, depth uint64, heads []object.Hash) (map[object.Hash]bool, error) {
+func admitWithin(
+	ctx context.Context, r *plumbing.Repository, rc *Receiver, before *walk.History, depth uint64, heads []object.Hash,
+) (map[object.Hash]bool, error) {
 	s, boundary, err := rc.receiveWithin(ctx, before, depth, heads)
 	if err != nil {
 		return nil, err
@@ -113,6 +120,7 @@ func validateAll(ctx context.Context, r *plumbing.Repository, rc *Receiver, ids 
 	if err != nil {
 		return err
 	}
-	validator.HeadersOnly, validator.ByProof = headersOnly, rc.rows != nil
+	validator.HeadersOnly = headersOnly
+	validator.ByProof = rc.rows != nil
 	return validator.CheckAll(ctx, ids, walk.Reporting(r, len(ids)))
 }

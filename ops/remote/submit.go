@@ -36,6 +36,7 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 		}
 		req.Branch = b.Name
 	}
+
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return out, err
@@ -45,6 +46,7 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 		return out, err
 	}
 	defer done()
+
 	s, out, err := mempool.SignLines(ctx, r, l, on, in, req)
 	if req.Each && errors.Is(err, plumbing.ErrNothing) {
 		return out, nil
@@ -56,6 +58,7 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 		out.Signed = &s
 		return out, nil
 	}
+
 	if err := sendFiles(ctx, r, to, s); err != nil {
 		return out, err
 	}
@@ -70,6 +73,7 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 	if err != nil {
 		return out, err
 	}
+
 	if err := mempool.CheckReceipt(l, s, out.Submitted); err != nil {
 		return out, err
 	}
@@ -100,7 +104,9 @@ func sendFiles(ctx context.Context, r *plumbing.Repository, to mempool.Submitter
 
 // Submission returns the status of a batch that was submitted to a branch of a remote, or of r if remote is
 // empty. It waits until the batch has reached the stage until.
-func Submission(ctx context.Context, r *plumbing.Repository, remote string, name ref.Name, batch object.Hash, until mempool.Until) (mempool.Submitted, error) {
+func Submission(
+	ctx context.Context, r *plumbing.Repository, remote string, name ref.Name, batch object.Hash, until mempool.Until,
+) (mempool.Submitted, error) {
 	if name == "" {
 		b, err := r.CurrentBranch(ctx)
 		if err != nil {
@@ -118,7 +124,9 @@ func Submission(ctx context.Context, r *plumbing.Repository, remote string, name
 
 // openSubmitTarget returns the destination of a batch, the state to base it on, and a function that closes
 // the destination.
-func openSubmitTarget(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, remote string, name ref.Name) (to mempool.Submitter, on mempool.Ground, done func(), err error) {
+func openSubmitTarget(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, remote string, name ref.Name,
+) (to mempool.Submitter, on mempool.Ground, done func(), err error) {
 	if remote == "" {
 		on, err = mempool.GroundOf(ctx, r, name)
 		return localRemote{r}, on, func() {}, err
@@ -134,7 +142,8 @@ func openSubmitTarget(ctx context.Context, r *plumbing.Repository, l *branch.Led
 	if err != nil {
 		return nil, on, nil, fmt.Errorf("%w: fetch the branch first", err)
 	}
-	if on.Head, err = l.Block(ctx, seen.Head); err != nil {
+	on.Head, err = l.Block(ctx, seen.Head)
+	if err != nil {
 		return nil, on, nil, err
 	}
 	on.Mark = on.Head
