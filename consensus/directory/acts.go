@@ -41,13 +41,13 @@ func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
 	switch {
 	case at < i.Since:
 		return fmt.Errorf("%s: %w: it is valid from %s", name, ErrMayNotAct, time.UnixMilli(int64(i.Since)).UTC().Format(time.DateTime))
-	case !i.valid(at):
+	case !i.isValidAt(at):
 		return fmt.Errorf("%s: %w: it was valid until %s", name, ErrMayNotAct, time.UnixMilli(int64(i.Until)).UTC().Format(time.DateTime))
 	}
 	return nil
 }
 
-// anyoneWrites says whether there are branches on which anyone may write.
+// anyoneWrites reports whether there are branches on which anyone may write.
 func (v *View) anyoneWrites() bool {
 	return slices.ContainsFunc(v.grants, func(g Grant) bool { return g.Subject == Anyone && g.May >= Write })
 }
@@ -69,8 +69,8 @@ func (v *View) SharedAddress() (address string, names [2]string, shared bool) {
 	return "", names, false
 }
 
-// freeAddresses fails if another server has one of the addresses of a server.
-func (a *author) freeAddresses(i Identity) error {
+// checkAddressesFree fails if another server has one of the addresses of a server.
+func (a *specBuilder) checkAddressesFree(i Identity) error {
 	for _, other := range a.Identities() {
 		if other.Name == i.Name || other.Kind != Server || other.Key == (Key{}) || i.Kind != Server {
 			continue

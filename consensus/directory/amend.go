@@ -20,8 +20,8 @@ type Ballot struct {
 const listAmendments = "aergo network changes lists them"
 
 // propose makes an amendment of By, Settings, At and Until. A delegate who proposes votes for it.
-func (a *author) propose(p Amendment) ([]table.Spec, error) {
-	if err := a.member(p.By); err != nil {
+func (a *specBuilder) propose(p Amendment) ([]table.Spec, error) {
+	if err := a.checkMember(p.By); err != nil {
 		return nil, err
 	}
 	p.Number, p.Voters = uint64(len(a.amendments))+1, a.Voters()
@@ -41,7 +41,7 @@ func (a *author) propose(p Amendment) ([]table.Spec, error) {
 	}
 
 	specs := []table.Spec{numberedSpec(TableAmendments, p.By, p.Number,
-		value.Field{Name: fieldSettings, Enc: texts(settings)}, value.Field{Name: fieldVoters, Enc: texts(p.Voters)},
+		value.Field{Name: fieldSettings, Enc: encodeTexts(settings)}, value.Field{Name: fieldVoters, Enc: encodeTexts(p.Voters)},
 		value.Field{Name: fieldAt, Enc: value.AppendUint(nil, p.At)}, value.Field{Name: fieldUntil, Enc: value.AppendUint(nil, p.Until)},
 	)}
 	if slices.Contains(p.Voters, p.By) {
@@ -55,8 +55,8 @@ func (d *Directory) mayPropose(name string) bool {
 	return k != Key{} && d.Administers(k) || slices.Contains(d.Voters(), name)
 }
 
-func (a *author) ballot(b Ballot) ([]table.Spec, error) {
-	m, err := a.amendment(b.Number)
+func (a *specBuilder) castBallot(b Ballot) ([]table.Spec, error) {
+	m, err := a.findAmendment(b.Number)
 	if err != nil {
 		return nil, err
 	}
@@ -65,16 +65,16 @@ func (a *author) ballot(b Ballot) ([]table.Spec, error) {
 	case !slices.Contains(m.Voters, b.Name):
 		return nil, fmt.Errorf("change %d: %w: %s was no delegate when it was proposed", b.Number, ErrBadChange, b.Name)
 	case m.Enacted != 0:
-		return nil, hinted{fmt.Errorf("change %d: %w: it is in force already", b.Number, ErrBadChange), listAmendments}
+		return nil, hintedError{fmt.Errorf("change %d: %w: it is in force already", b.Number, ErrBadChange), listAmendments}
 	case b.Yes && m.ballotOf(b.Name) == "no":
-		return nil, hinted{fmt.Errorf("change %d: %w: %s has voted against it", b.Number, ErrBadChange, b.Name), "propose it again: aergo network change"}
+		return nil, hintedError{fmt.Errorf("change %d: %w: %s has voted against it", b.Number, ErrBadChange, b.Name), "propose it again: aergo network change"}
 	}
 	return []table.Spec{ballotSpec(b)}, nil
 }
 
 // enact puts an amendment in force.
-func (a *author) enact(number uint64) ([]table.Spec, error) {
-	m, err := a.amendment(number)
+func (a *specBuilder) enact(number uint64) ([]table.Spec, error) {
+	m, err := a.findAmendment(number)
 	if err != nil {
 		return nil, err
 	}
@@ -87,9 +87,9 @@ func (a *author) enact(number uint64) ([]table.Spec, error) {
 	return append(next.specsFrom(a.network), enacted), nil
 }
 
-func (a *author) amendment(number uint64) (*Amendment, error) {
+func (a *specBuilder) findAmendment(number uint64) (*Amendment, error) {
 	if number == 0 || number > uint64(len(a.amendments)) {
-		return nil, hinted{fmt.Errorf("%w: nobody has proposed a change %d", ErrBadChange, number), listAmendments}
+		return nil, hintedError{fmt.Errorf("%w: nobody has proposed a change %d", ErrBadChange, number), listAmendments}
 	}
 	return &a.amendments[number-1], nil
 }
@@ -108,8 +108,8 @@ func numberedSpec(tableName, name string, number uint64, fields ...value.Field) 
 	return table.Spec{Code: table.Replace, Table: tableName, Key: key, Fields: fields}
 }
 
-// MayEnact says whether a batch with the names of tables and fields in the dictionary of a chunk may enact an
-// amendment.
+// MayEnact reports whether a batch with the names of tables and fields in the dictionary of a chunk may enact
+// an amendment.
 func MayEnact(names []string) bool { return slices.Contains(names, tableEnactments) }
 
 // WritesOwn returns the test for the rows that the holder of a key may write at a time without being an
@@ -125,17 +125,17 @@ func (d *Directory) WritesOwn(k Key, atMillis uint64) func(stateKey []byte) bool
 	if !reads && !enacts {
 		return nil
 	}
-	return func(stateKey []byte) bool { return reads && who.OwnRow(stateKey) || enacts && isOfEnactment(stateKey) }
+	return func(stateKey []byte) bool { return reads && who.OwnRow(stateKey) || enacts && isEnactmentRow(stateKey) }
 }
 
-func isOfEnactment(stateKey []byte) bool {
-	table, first := rowOf(stateKey)
+func isEnactmentRow(stateKey []byte) bool {
+	table, first := parseRowKey(stateKey)
 	return table == tableEnactments || table == tableSettings && isAmendable(first)
 }
 
-// rowOf returns the table of a row, and the first part of its key if that is a text. Both are empty for what
-// is no row.
-func rowOf(stateKey []byte) (table, first string) {
+// parseRowKey returns the table of a row, and the first part of its key if that is a text. Both are empty for
+// what is no row.
+func parseRowKey(stateKey []byte) (table, first string) {
 	kind, name, tuple, err := rowkey.Split(stateKey)
 	if err != nil || kind != rowkey.KindRow {
 		return "", ""

@@ -51,12 +51,12 @@ type Change struct {
 	Replace *Identity  `json:",omitempty"` // new key and addresses of a server; its old key stops counting at once
 }
 
-// NeedsNetwork says whether the change is only possible in a network.
+// NeedsNetwork reports whether the change is only possible in a network.
 func (c *Change) NeedsNetwork() bool {
-	return c.Allot != nil || c.Candidate != nil || c.Vote != nil || c.Name != nil || c.amends()
+	return c.Allot != nil || c.Candidate != nil || c.Vote != nil || c.Name != nil || c.isAmendment()
 }
 
-func (c *Change) amends() bool { return c.Propose != nil || c.Ballot != nil || c.Enact != 0 }
+func (c *Change) isAmendment() bool { return c.Propose != nil || c.Ballot != nil || c.Enact != 0 }
 
 // Rotation replaces the key of an identity. From edition KeepsNames on that may be a revoked one.
 type Rotation struct {
@@ -71,7 +71,7 @@ type Rotation struct {
 // transaction for each change. The errors wrap ErrUnknown, ErrKeyTaken, ErrBadChange or
 // key.ErrBadName.
 func (d *Directory) Specs(changes ...Change) ([][]table.Spec, error) {
-	a := author{Directory: d, height: d.Height + 1, added: map[string]bool{}, allotted: map[string]uint64{}, standing: map[string]bool{}}
+	a := specBuilder{Directory: d, height: d.Height + 1, added: map[string]bool{}, allotted: map[string]uint64{}, standing: map[string]bool{}}
 	var out [][]table.Spec
 	for _, c := range changes {
 		specs, err := a.specs(c)
@@ -85,8 +85,8 @@ func (d *Directory) Specs(changes ...Change) ([][]table.Spec, error) {
 	return out, nil
 }
 
-// author translates changes for the block at a height into table operations.
-type author struct {
+// specBuilder translates Changes into the table operations of the block at a given height.
+type specBuilder struct {
 	*Directory
 	height uint64
 	// Results of earlier changes in the same list.
@@ -98,7 +98,7 @@ type author struct {
 	kept bool // of the change at hand
 }
 
-func (a *author) specs(c Change) ([]table.Spec, error) {
+func (a *specBuilder) specs(c Change) ([]table.Spec, error) {
 	a.kept = c.Kept
 
 	switch {
@@ -115,21 +115,21 @@ func (a *author) specs(c Change) ([]table.Spec, error) {
 	case c.Protect != nil:
 		return a.protect(*c.Protect)
 	case c.Limit != nil:
-		return a.limit(*c.Limit)
+		return a.setLimit(*c.Limit)
 	case c.Found != nil:
-		return a.found(*c.Found)
+		return a.foundNetwork(*c.Found)
 	case c.Allot != nil:
 		return a.allot(*c.Allot)
 	case c.Candidate != nil:
-		return a.candidate(*c.Candidate)
+		return a.setCandidate(*c.Candidate)
 	case c.Vote != nil:
 		return a.vote(*c.Vote)
 	case c.Name != nil:
-		return a.name(*c.Name)
+		return a.setName(*c.Name)
 	case c.Propose != nil:
 		return a.propose(*c.Propose)
 	case c.Ballot != nil:
-		return a.ballot(*c.Ballot)
+		return a.castBallot(*c.Ballot)
 	case c.Enact != 0:
 		return a.enact(c.Enact)
 	case c.Replace != nil:
@@ -138,7 +138,7 @@ func (a *author) specs(c Change) ([]table.Spec, error) {
 	return a.revoke(c.Revoke)
 }
 
-func (a *author) add(i Identity) ([]table.Spec, error) {
+func (a *specBuilder) add(i Identity) ([]table.Spec, error) {
 	if err := CheckIdentity(i.Name); err != nil {
 		return nil, err
 	}
@@ -149,7 +149,7 @@ func (a *author) add(i Identity) ([]table.Spec, error) {
 	if i.Key == (Key{}) {
 		return nil, fmt.Errorf("identity %s: %w: it needs a key", i.Name, ErrBadChange)
 	}
-	if err := a.freeAddresses(i); err != nil {
+	if err := a.checkAddressesFree(i); err != nil {
 		return nil, err
 	}
 	a.added[i.Name] = true
@@ -163,19 +163,19 @@ func (a *author) add(i Identity) ([]table.Spec, error) {
 	if known != nil && known.Key != (Key{}) {
 		return nil, fmt.Errorf("identity %s: %w: it has another key, which can be rotated", i.Name, ErrBadChange)
 	}
-	if err := a.free(i.Key, i.Name); err != nil {
+	if err := a.checkKeyFree(i.Key, i.Name); err != nil {
 		return nil, err
 	}
 	return append(specs, a.keySpec(i.Key, i.Name, Current, 0)), nil
 }
 
-// free returns an error if a key belongs to another identity. The founder's key belongs to the
+// checkKeyFree returns an error if a key belongs to another identity. The founder's key belongs to the
 // founder even if no row says so yet.
-func (a *author) free(k Key, name string) error {
+func (a *specBuilder) checkKeyFree(k Key, name string) error {
 	if r := a.keys[k]; r != nil {
 		err := fmt.Errorf("key %x: %w: it is %s, of %s", k[:4], ErrKeyTaken, r.State, r.Identity)
 		if r.Identity == name {
-			return hinted{err, "a key never counts again once it is revoked or replaced: aergo directory key NEWNAME makes another one"}
+			return hintedError{err, "a key never counts again once it is revoked or replaced: aergo directory key NEWNAME makes another one"}
 		}
 		return err
 	}
@@ -185,7 +185,7 @@ func (a *author) free(k Key, name string) error {
 	return nil
 }
 
-func (a *author) grant(g Grant) ([]table.Spec, error) {
+func (a *specBuilder) grant(g Grant) ([]table.Spec, error) {
 	row := table.Spec{Table: tableGrants, Key: []rowkey.Component{rowkey.Text(g.Subject), rowkey.Text(g.Pattern)}}
 	if g.May == None {
 		if !slices.ContainsFunc(a.grants, func(h Grant) bool { return h.Subject == g.Subject && h.Pattern == g.Pattern }) {
@@ -200,11 +200,11 @@ func (a *author) grant(g Grant) ([]table.Spec, error) {
 	if !isGroup(g.Subject) && a.identities[g.Subject] == nil && !a.added[g.Subject] {
 		return nil, fmt.Errorf("%q: %w", g.Subject, ErrUnknown)
 	}
-	row.Code, row.Fields = table.Put, []value.Field{text(fieldMay, g.May.String())}
+	row.Code, row.Fields = table.Put, []value.Field{textValue(fieldMay, g.May.String())}
 	return []table.Spec{row}, nil
 }
 
-func (a *author) rotate(r Rotation) ([]table.Spec, error) {
+func (a *specBuilder) rotate(r Rotation) ([]table.Spec, error) {
 	known := a.identities[r.Name]
 	if known == nil && r.Name == a.Founder.Name {
 		known = &Identity{Name: r.Name, Kind: Client, Key: a.Founder.Key}
@@ -217,7 +217,7 @@ func (a *author) rotate(r Rotation) ([]table.Spec, error) {
 	case known.Key == r.Key:
 		return nil, fmt.Errorf("key %x: %w: it is the key that %s has", r.Key[:4], ErrKeyTaken, r.Name)
 	}
-	if err := a.free(r.Key, r.Name); err != nil {
+	if err := a.checkKeyFree(r.Key, r.Name); err != nil {
 		return nil, err
 	}
 
@@ -236,7 +236,7 @@ func (a *author) rotate(r Rotation) ([]table.Spec, error) {
 }
 
 // replace is a rotation without a time of grace that also moves the server.
-func (a *author) replace(by Identity) ([]table.Spec, error) {
+func (a *specBuilder) replace(by Identity) ([]table.Spec, error) {
 	specs, err := a.rotate(Rotation{Name: by.Name, Key: by.Key})
 	if err != nil {
 		return nil, err
@@ -249,10 +249,10 @@ func (a *author) replace(by Identity) ([]table.Spec, error) {
 	next := *known
 	next.Key, next.Addresses = by.Key, by.Addresses
 	specs[0] = identitySpec(next)
-	return specs, a.freeAddresses(next)
+	return specs, a.checkAddressesFree(next)
 }
 
-func (a *author) revoke(name string) ([]table.Spec, error) {
+func (a *specBuilder) revoke(name string) ([]table.Spec, error) {
 	known := a.identities[name]
 	switch {
 	case known == nil && name == a.Founder.Name, known != nil && known.Key == a.Owner.Key:
@@ -279,10 +279,10 @@ func isGroup(subject string) bool {
 }
 
 func identitySpec(i Identity) table.Spec {
-	fields := []value.Field{text(fieldKind, string(i.Kind)), {Name: fieldKey, Enc: value.AppendBytes(nil, i.Key[:])}}
+	fields := []value.Field{textValue(fieldKind, string(i.Kind)), {Name: fieldKey, Enc: value.AppendBytes(nil, i.Key[:])}}
 	for name, list := range map[string][]string{fieldRoles: i.Roles, fieldAddresses: i.Addresses} {
 		if len(list) > 0 {
-			fields = append(fields, value.Field{Name: name, Enc: texts(list)})
+			fields = append(fields, value.Field{Name: name, Enc: encodeTexts(list)})
 		}
 	}
 	for name, at := range map[string]uint64{fieldSince: i.Since, fieldUntil: i.Until} {
@@ -293,9 +293,9 @@ func identitySpec(i Identity) table.Spec {
 	return table.Spec{Code: table.Replace, Table: tableIdentities, Key: []rowkey.Component{rowkey.Text(i.Name)}, Fields: fields}
 }
 
-func (a *author) keySpec(k Key, name string, state KeyState, until uint64) table.Spec {
+func (a *specBuilder) keySpec(k Key, name string, state KeyState, until uint64) table.Spec {
 	fields := []value.Field{
-		text(fieldIdentity, name), text(fieldState, string(state)), {Name: fieldChanged, Enc: value.AppendUint(nil, a.height)},
+		textValue(fieldIdentity, name), textValue(fieldState, string(state)), {Name: fieldChanged, Enc: value.AppendUint(nil, a.height)},
 	}
 	if old := a.keys[k]; old != nil && old.Kept || old == nil && a.kept && state == Current {
 		fields = append(fields, value.Field{Name: fieldKept, Enc: value.AppendBool(nil, true)})
@@ -306,12 +306,12 @@ func (a *author) keySpec(k Key, name string, state KeyState, until uint64) table
 	return table.Spec{Code: table.Replace, Table: tableKeys, Key: []rowkey.Component{rowkey.Bytes(k[:])}, Fields: fields}
 }
 
-func text(name, s string) value.Field {
+func textValue(name, s string) value.Field {
 	return value.Field{Name: name, Enc: value.AppendText(nil, s)}
 }
 
-// texts encodes a list of texts without duplicates.
-func texts(list []string) []byte {
+// encodeTexts encodes a list of texts without duplicates.
+func encodeTexts(list []string) []byte {
 	list = slices.Compact(slices.Sorted(slices.Values(list)))
 	elements := make([][]byte, len(list))
 	for i, s := range list {

@@ -1,14 +1,14 @@
-// Package directory is the Directory of a repository: its owner, identities, keys and permissions.
-// If delegates run the repository, the Directory also has the network parameters, the candidates
-// and the votes.
+// Package directory implements the Directory of a repository: the record of its owner, identities, keys and
+// permissions. If a network of delegates runs the repository, the Directory also holds the network's
+// parameters, candidates and votes.
 //
-// A Directory is a chain of its own. The producer of its first block, the genesis, is the owner.
-// The hash of the genesis of a new ledger becomes the lineage. The genesis of a clone names the
-// lineage that it shares, and the block of the Directory from which it was cloned. Later blocks
-// contain batches like those of any branch. Check is the system contract, which decides how they
-// may change the tables. DIRECTORY.md specifies tables and rules.
+// A Directory is a chain of blocks of its own. The producer of its first block, the genesis, is the owner.
+// The hash of a new ledger's genesis is the ledger's lineage. The genesis of a clone names the lineage that
+// it shares, and the Directory block from which it was cloned. Later blocks contain batches of transactions,
+// like the blocks of any branch, and Check, the system contract, decides which changes they may make.
+// DIRECTORY.md specifies the tables and rules.
 //
-// The package does not hold private keys and does not execute blocks.
+// The package holds no private keys, and does not execute blocks.
 package directory
 
 import (
@@ -77,13 +77,13 @@ func (d *Directory) Permission(k Key, branch string, atMillis uint64) Permission
 	return d.View.Permission(k, branch, atMillis)
 }
 
-// MayWrite says whether a key has write permission on all branches.
+// MayWrite reports whether a key has write permission on all branches.
 func (d *Directory) MayWrite(k Key, atMillis uint64) bool {
 	return d.Permission(k, AnyBranch, atMillis) >= Write
 }
 
-// Administers says whether a key is an administrator's, here or upstream. Execution asks for it, and knows no
-// time: so it is false for an identity that is valid for a time alone.
+// Administers reports whether a key is an administrator's, here or upstream. Execution asks for it, and knows
+// no time: so it is false for an identity that is valid for a time alone.
 func (d *Directory) Administers(k Key) bool {
 	for at := d; at != nil; at = at.Upstream {
 		switch {

@@ -45,7 +45,7 @@ func editionIn(said Name) uint64 {
 	return edition
 }
 
-// LowersEdition says whether a change takes back an edition that its identity has published.
+// LowersEdition reports whether a change takes back an edition that its identity has published.
 func (v *View) LowersEdition(c Change) bool {
 	if c.Name == nil || c.Name.Name != editionName {
 		return false
@@ -53,8 +53,8 @@ func (v *View) LowersEdition(c Change) bool {
 	return editionIn(*c.Name) < v.EditionOf(c.Name.Identity)
 }
 
-// electable returns the names of the candidates that have not resigned and have votes, sorted.
-func (v *View) electable() []string {
+// electableNames returns the names of the candidates that have not resigned and have votes, sorted.
+func (v *View) electableNames() []string {
 	behind := map[string]bool{}
 	for _, vote := range v.votes {
 		behind[vote.For] = behind[vote.For] || vote.Stake > 0
@@ -71,7 +71,7 @@ func (v *View) electable() []string {
 
 // NotReadyFor returns the candidates that can be elected and have not published an edition, sorted.
 func (v *View) NotReadyFor(edition uint64) []string {
-	return slices.DeleteFunc(v.electable(), func(name string) bool { return v.EditionOf(name) >= edition })
+	return slices.DeleteFunc(v.electableNames(), func(name string) bool { return v.EditionOf(name) >= edition })
 }
 
 // Edition returns the edition of the network: the newest that all candidates that can be elected have
@@ -82,7 +82,7 @@ func (d *Directory) Edition() uint64 {
 	if d.network == nil {
 		return edition
 	}
-	for _, name := range d.electable() {
+	for _, name := range d.electableNames() {
 		edition = min(edition, d.EditionOf(name))
 	}
 	if edition == math.MaxUint64 {
@@ -94,8 +94,9 @@ func (d *Directory) Edition() uint64 {
 	return edition
 }
 
-// madeBy returns the edition that a header names. Whoever validates the block refuses a malformed one.
-func madeBy(h *object.Header) uint64 {
+// editionOfHeader returns the edition that a header names. Whoever validates the block refuses a malformed
+// one.
+func editionOfHeader(h *object.Header) uint64 {
 	data, named := object.FindExtension(h.Extensions, object.ExtensionEdition)
 	if !named {
 		return 0

@@ -18,7 +18,7 @@ type Founding struct {
 	Stake   uint64      // stake of the owner; 0 for all tokens
 }
 
-func (a *author) found(f Founding) ([]table.Spec, error) {
+func (a *specBuilder) foundNetwork(f Founding) ([]table.Spec, error) {
 	if f.Founded = a.height; f.Engine == DPoS {
 		f.Engine = ""
 	}
@@ -32,14 +32,14 @@ func (a *author) found(f Founding) ([]table.Spec, error) {
 	case rule != "":
 		return nil, fmt.Errorf("network: %w: %s", ErrBadChange, rule)
 	case f.Governor != "":
-		return nil, hinted{fmt.Errorf("network: %w: it is founded without a governor", ErrBadChange), "the delegates vote for one later: aergo network change --governor " + f.Governor}
+		return nil, hintedError{fmt.Errorf("network: %w: it is founded without a governor", ErrBadChange), "the delegates vote for one later: aergo network change --governor " + f.Governor}
 	case f.Anchor.IsZero() || f.Stake == 0 || f.Stake > f.Tokens || f.Tokens > maxTokens:
 		return nil, fmt.Errorf("network: %w: its founder needs an anchor, tokens and a stake", ErrBadChange)
 	}
 	specs := f.specsFrom(&Network{})
 	owner := a.Owner.Name
 	if a.identities[owner] != nil || a.added[owner] {
-		kind := rowSpec(tableIdentities, owner, text(fieldKind, string(Server)))
+		kind := rowSpec(tableIdentities, owner, textValue(fieldKind, string(Server)))
 		kind.Code = table.Put
 		specs = append(specs, kind)
 	} else {
@@ -50,8 +50,8 @@ func (a *author) found(f Founding) ([]table.Spec, error) {
 		voteSpec(Vote{Name: owner, Stake: f.Stake, For: owner})), nil
 }
 
-// member returns an error unless there is a network with an identity of a name.
-func (a *author) member(name string) error {
+// checkMember returns an error unless there is a network with an identity of a name.
+func (a *specBuilder) checkMember(name string) error {
 	switch {
 	case a.network == nil && !a.founded:
 		return ErrNoNetwork
@@ -62,8 +62,8 @@ func (a *author) member(name string) error {
 }
 
 // allot also reduces a stake that exceeds the new tokens.
-func (a *author) allot(t Allotment) ([]table.Spec, error) {
-	if err := a.member(t.Name); err != nil {
+func (a *specBuilder) allot(t Allotment) ([]table.Spec, error) {
+	if err := a.checkMember(t.Name); err != nil {
 		return nil, err
 	}
 	if t.Amount > maxTokens {
@@ -77,8 +77,8 @@ func (a *author) allot(t Allotment) ([]table.Spec, error) {
 	return specs, nil
 }
 
-func (a *author) candidate(c Candidate) ([]table.Spec, error) {
-	if err := a.member(c.Name); err != nil {
+func (a *specBuilder) setCandidate(c Candidate) ([]table.Spec, error) {
+	if err := a.checkMember(c.Name); err != nil {
 		return nil, err
 	}
 	if i := a.identities[c.Name]; i != nil && i.Kind != Server && !a.added[c.Name] {
@@ -97,8 +97,8 @@ func (a *author) candidate(c Candidate) ([]table.Spec, error) {
 	return []table.Spec{candidateSpec(c)}, nil
 }
 
-func (a *author) vote(v Vote) ([]table.Spec, error) {
-	if err := a.member(v.Name); err != nil {
+func (a *specBuilder) vote(v Vote) ([]table.Spec, error) {
+	if err := a.checkMember(v.Name); err != nil {
 		return nil, err
 	}
 	has, allotted := a.allotted[v.Name]
@@ -114,8 +114,8 @@ func (a *author) vote(v Vote) ([]table.Spec, error) {
 	return []table.Spec{voteSpec(v)}, nil
 }
 
-func (a *author) name(n Name) ([]table.Spec, error) {
-	if err := a.member(n.Identity); err != nil {
+func (a *specBuilder) setName(n Name) ([]table.Spec, error) {
+	if err := a.checkMember(n.Identity); err != nil {
 		return nil, err
 	}
 	spec := table.Spec{Table: tableNames, Key: []rowkey.Component{rowkey.Text(n.Identity), rowkey.Text(n.Name)}}
@@ -136,7 +136,7 @@ func (a *author) name(n Name) ([]table.Spec, error) {
 	if there && !known.Lineage.IsZero() && n.Lineage != known.Lineage {
 		return nil, fmt.Errorf("name %s/%s: %w: it is that of lineage %s", n.Identity, n.Name, ErrNameTaken, known.Lineage.Short())
 	}
-	spec.Code, spec.Fields = table.Replace, []value.Field{{Name: fieldAddresses, Enc: texts(n.Addresses)}}
+	spec.Code, spec.Fields = table.Replace, []value.Field{{Name: fieldAddresses, Enc: encodeTexts(n.Addresses)}}
 	if !n.Lineage.IsZero() {
 		spec.Fields = append(spec.Fields, value.Field{Name: fieldLineage, Enc: value.AppendBytes(nil, n.Lineage[:])})
 	}
@@ -158,7 +158,7 @@ func candidateSpec(c Candidate) table.Spec {
 func voteSpec(v Vote) table.Spec {
 	s := rowSpec(tableVotes, v.Name, value.Field{Name: fieldStake, Enc: value.AppendUint(nil, v.Stake)})
 	if v.For != "" {
-		s.Fields = append(s.Fields, text(fieldFor, v.For))
+		s.Fields = append(s.Fields, textValue(fieldFor, v.For))
 	}
 	return s
 }

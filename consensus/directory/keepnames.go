@@ -14,16 +14,16 @@ import (
 // ErrEdition says that a change needs a later edition than the repository has.
 var ErrEdition = problem.New("directory.edition", "the repository has to be upgraded first")
 
-// hinted is an error with the command to try.
-type hinted struct {
+// hintedError is an error with a hint that names a command to try.
+type hintedError struct {
 	error
 	hint string
 }
 
-func (e hinted) Unwrap() error { return e.error }
+func (e hintedError) Unwrap() error { return e.error }
 
 // Hint says what to type.
-func (e hinted) Hint() string { return e.hint }
+func (e hintedError) Hint() string { return e.hint }
 
 // Allows returns nil if the next block, which is of an edition, may have a change as far as editions differ.
 // It says beforehand, and with a hint, what CheckEdition would refuse. The error wraps ErrNameTaken,
@@ -43,7 +43,7 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 		return fmt.Errorf("rule of a branch: %w", ErrEdition)
 	case c.Limit != nil:
 		return fmt.Errorf("limit of steps: %w", ErrEdition)
-	case c.amends():
+	case c.isAmendment():
 		return fmt.Errorf("other settings of the network: %w", ErrEdition)
 	case c.Found != nil && c.Found.Engine != DPoS && !c.Found.isOfFirstEditions():
 		return fmt.Errorf("engine %s: %w", c.Found.EngineName(), ErrEdition)
@@ -57,7 +57,7 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 func (d *Directory) mayAdd(name string, k Key) error {
 	rotate := "for the same person with a new key: aergo directory rotate " + name + " --key KEY; anybody else needs another name"
 	taken := func(hint, format string, args ...any) error {
-		return hinted{fmt.Errorf("identity %s: %w: %s", name, ErrNameTaken, fmt.Sprintf(format, args...)), hint}
+		return hintedError{fmt.Errorf("identity %s: %w: %s", name, ErrNameTaken, fmt.Sprintf(format, args...)), hint}
 	}
 
 	switch known := d.identities[name]; {
@@ -70,29 +70,29 @@ func (d *Directory) mayAdd(name string, k Key) error {
 	case name == d.Founder.Name:
 		return nil
 	}
-	if why := d.clash(&d.View, name, k); why != "" {
+	if why := d.nameConflict(&d.View, name, k); why != "" {
 		return taken("give this key another name: aergo directory add NAME --key KEY", "%s", why)
 	}
 	return nil
 }
 
-// clash returns why a key cannot get a name that nobody has had here, and nothing if it can. v has the other
-// identities.
-func (d *Directory) clash(v *View, name string, k Key) string {
+// nameConflict explains why a key cannot take a name that is new to this Directory, and returns "" if it can.
+// v holds the other identities.
+func (d *Directory) nameConflict(v *View, name string, k Key) string {
 	source := d.Source().roster()
 	if source.bearers[k].Name == name {
 		return ""
 	}
-	if other := source.taken[fold(name)]; other != "" {
+	if other := source.taken[foldCase(name)]; other != "" {
 		return fmt.Sprintf("the repository that this one was cloned from has given %s to another key", other)
 	}
 
 	similar := ""
-	if name != d.Founder.Name && fold(name) == fold(d.Founder.Name) {
+	if name != d.Founder.Name && foldCase(name) == foldCase(d.Founder.Name) {
 		similar = d.Founder.Name
 	}
 	for other := range v.identities {
-		if other != name && len(other) == len(name) && fold(other) == fold(name) {
+		if other != name && len(other) == len(name) && foldCase(other) == foldCase(name) {
 			similar = max(similar, other)
 		}
 	}
@@ -122,21 +122,21 @@ func (d *Directory) CheckEdition(edition uint64, after *View) error {
 		switch {
 		case !editions.Of(edition).PermanentNames && r.Replaces != Key{}:
 			return fmt.Errorf("%w: key %x replaces another one in a block of edition %d", ErrInvalid, k[:4], edition)
-		case !editions.Of(edition).AdditionalKeys && (r.Kept || after.isFurther(r)):
+		case !editions.Of(edition).AdditionalKeys && (r.Kept || after.isAdditionalKey(r)):
 			return fmt.Errorf("%w: key %x is kept, or a further one, in a block of edition %d", ErrInvalid, k[:4], edition)
 		case !editions.Of(edition).PermanentNames, d.keys[k] != nil:
 			continue
 		}
-		if why := d.misgiven(after, r, held[r.Identity]); why != "" {
+		if why := d.nameViolation(after, r, held[r.Identity]); why != "" {
 			return fmt.Errorf("%w: key %x gets the name %s: %s", ErrInvalid, k[:4], r.Identity, why)
 		}
 	}
 	return nil
 }
 
-// misgiven returns why a new key may not have its name, and nothing if it may. held says whether the name has
-// had keys.
-func (d *Directory) misgiven(after *View, r *KeyRecord, held bool) string {
+// nameViolation explains why a new key may not have its name, and returns "" if it may. held is set if the
+// name has had keys before.
+func (d *Directory) nameViolation(after *View, r *KeyRecord, held bool) string {
 	name, current := r.Identity, d.keyOf(r.Identity)
 	switch {
 	case r.Key == d.Founder.Key && name != d.Founder.Name:
@@ -146,7 +146,7 @@ func (d *Directory) misgiven(after *View, r *KeyRecord, held bool) string {
 	case name == d.Founder.Name && d.keys[d.Founder.Key] == nil && !held:
 		current = d.Founder.Key
 	case !held:
-		return d.clash(after, name, r.Key)
+		return d.nameConflict(after, name, r.Key)
 	}
 
 	if old := after.keys[current]; old != nil && old.State == Rotated {

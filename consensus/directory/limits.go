@@ -43,8 +43,8 @@ func (d *Directory) Limits() Limits {
 	return Limits{cmp.Or(d.limits.CallSteps, above.CallSteps), cmp.Or(d.limits.BlockSteps, above.BlockSteps)}
 }
 
-// named returns the limit with a name, and nil if there is none.
-func (l *Limits) named(name string) *uint64 {
+// lookup returns the limit with a name, and nil if there is none.
+func (l *Limits) lookup(name string) *uint64 {
 	switch name {
 	case CallSteps:
 		return &l.CallSteps
@@ -55,15 +55,15 @@ func (l *Limits) named(name string) *uint64 {
 }
 
 // readLimit reads the fields of a limit's row.
-func readLimit(to *uint64, name string, f *fields) error {
+func readLimit(to *uint64, name string, f *fieldReader) error {
 	if *to = f.uint(fieldValue); *to == 0 || *to > maxSteps {
 		return fmt.Errorf("setting %s is not between 1 and %d", name, uint64(maxSteps))
 	}
 	return f.end()
 }
 
-func (a *author) limit(l Limit) ([]table.Spec, error) {
-	switch now := a.limits.named(l.Name); {
+func (a *specBuilder) setLimit(l Limit) ([]table.Spec, error) {
+	switch now := a.limits.lookup(l.Name); {
 	case now == nil:
 		return nil, fmt.Errorf("%w: there is no limit %q", ErrBadChange, l.Name)
 	case l.Steps > maxSteps:

@@ -22,7 +22,7 @@ type Name struct {
 	Addresses []string    // ascending
 }
 
-// Equal says whether all fields are equal.
+// Equal reports whether all fields are equal.
 func (n Name) Equal(other Name) bool {
 	return compareNames(n, other) == 0 && n.Lineage == other.Lineage && slices.Equal(n.Addresses, other.Addresses)
 }
@@ -92,10 +92,10 @@ func (v *View) checkNames() error {
 	return nil
 }
 
-// OwnRow says whether an identity in a network may write a row without being an administrator: its
+// OwnRow reports whether an identity in a network may write a row without being an administrator: its
 // candidacy, its vote, its names, its amendments and its ballots. The row is given by its key in the state.
 func (i *Identity) OwnRow(stateKey []byte) bool {
-	switch table, who := rowOf(stateKey); table {
+	switch table, who := parseRowKey(stateKey); table {
 	case tableCandidates, tableVotes, tableNames, TableAmendments, TableBallots:
 		return who == i.Name
 	}

@@ -45,11 +45,11 @@ type Network struct {
 // EngineName returns the name of the engine, which is never empty.
 func (n Network) EngineName() string { return cmp.Or(n.Engine, DPoS) }
 
-// HasLeader says whether one delegate makes all blocks as long as it is there. With other engines they take
-// turns.
+// HasLeader reports whether one delegate makes all blocks as long as it is there. With other engines they
+// take turns.
 func (n Network) HasLeader() bool { return n.Engine == Solo || n.Engine == Raft }
 
-// isOfFirstEditions says whether programs that know no edition after the first know the parameters.
+// isOfFirstEditions reports whether programs that know no edition after the first know the parameters.
 func (n Network) isOfFirstEditions() bool {
 	return (n.Engine == "" || n.Engine == Solo) && n.Governor == ""
 }
@@ -60,8 +60,8 @@ type setting struct {
 	value uint64
 }
 
-// numbers returns the numeric settings of a network.
-func (n *Network) numbers() []setting {
+// numericSettings returns the numeric settings of a network.
+func (n *Network) numericSettings() []setting {
 	return []setting{
 		{SettingSlot, n.SlotMillis},
 		{SettingTolerance, n.ToleranceMillis},
@@ -101,7 +101,7 @@ func (v *View) settingRow(comps []rowkey.Component, r row) error {
 		return err
 	}
 	fields := r.fields()
-	if limit := v.limits.named(name[0]); limit != nil {
+	if limit := v.limits.lookup(name[0]); limit != nil {
 		return readLimit(limit, name[0], fields)
 	}
 	if to := map[string]*string{SettingEngine: &v.engine, SettingGovernor: &v.governor}[name[0]]; to != nil {
@@ -111,11 +111,11 @@ func (v *View) settingRow(comps []rowkey.Component, r row) error {
 		return fields.end()
 	}
 	known := false
-	for _, s := range (&Network{}).numbers() {
+	for _, s := range (&Network{}).numericSettings() {
 		known = known || s.name == name[0]
 	}
 	if !known {
-		return v.perhapsLater(fmt.Errorf("there is no setting %q", name[0]))
+		return v.wrapIfFromLaterVersion(fmt.Errorf("there is no setting %q", name[0]))
 	}
 	v.settings[name[0]] = fields.uint(fieldValue)
 	return fields.end()
@@ -135,11 +135,11 @@ func (v *View) readNetwork() error {
 		TermRounds: v.settings["term_rounds"], WindowRounds: v.settings["window_rounds"], CertifyEvery: v.settings["certify_every"],
 		Founded: v.settings["founded"],
 	}
-	if len(v.settings) != len(n.numbers()) {
-		return fmt.Errorf("network: it has %d settings of %d", len(v.settings), len(n.numbers()))
+	if len(v.settings) != len(n.numericSettings()) {
+		return fmt.Errorf("network: it has %d settings of %d", len(v.settings), len(n.numericSettings()))
 	}
 	if rule := n.brokenRule(); rule != "" {
-		return v.perhapsLater(fmt.Errorf("network: %s", rule))
+		return v.wrapIfFromLaterVersion(fmt.Errorf("network: %s", rule))
 	}
 	if n.Founded == 0 {
 		return fmt.Errorf("network: a setting of it is zero")
@@ -148,9 +148,9 @@ func (v *View) readNetwork() error {
 	return nil
 }
 
-// perhapsLater adds to an error about settings that a later version may know them, if an amendment has made
-// them.
-func (v *View) perhapsLater(err error) error {
+// wrapIfFromLaterVersion adds to an error about settings that a later version may know them, if an amendment
+// has made them.
+func (v *View) wrapIfFromLaterVersion(err error) error {
 	if len(v.amendmentRows.enacted) == 0 {
 		return err
 	}

@@ -18,7 +18,7 @@ func networked() *Directory {
 	d.identities["ada"], d.keys[keyOf(1)] = &Identity{Name: "ada", Kind: Server, Key: keyOf(1)}, &KeyRecord{Key: keyOf(1), Identity: "ada", State: Current, Changed: 3}
 	d.identities["hal"], d.keys[keyOf(8)] = &Identity{Name: "hal", Kind: Server, Key: keyOf(8), Until: 5000}, &KeyRecord{Key: keyOf(8), Identity: "hal", State: Current, Changed: 3}
 	n := Network{SlotMillis: 1000, ToleranceMillis: 0, Seats: 3, TermRounds: 1, WindowRounds: 2, CertifyEvery: 4, Founded: 3}
-	for _, s := range n.numbers() {
+	for _, s := range n.numericSettings() {
 		d.settings[s.name] = s.value
 	}
 	d.tokens = map[string]uint64{"ada": 100, "ben": 7}

@@ -39,7 +39,7 @@ type Protection struct {
 	From      []string    // identities and roles, as grants name them, ascending: an approval has to come from each
 }
 
-// Equal says whether two protections are the same row. nil equals none.
+// Equal reports whether two protections are the same row. nil equals none.
 func (p *Protection) Equal(q *Protection) bool {
 	return p != nil && q != nil && p.Branch == q.Branch && p.ID == q.ID && p.Head == q.Head &&
 		p.Approvals == q.Approvals && slices.Equal(p.From, q.From)
@@ -101,7 +101,7 @@ func (v *View) protectionRow(comps []rowkey.Component, r row) error {
 	return nil
 }
 
-func (a *author) protect(p Protection) ([]table.Spec, error) {
+func (a *specBuilder) protect(p Protection) ([]table.Spec, error) {
 	row := table.Spec{Code: table.Del, Table: TableProtections, Key: []rowkey.Component{rowkey.Text(p.Branch)}}
 	now := a.ProtectionOf(p.ID)
 	if p.Approvals == 0 && len(p.From) == 0 {
@@ -120,7 +120,7 @@ func (a *author) protect(p Protection) ([]table.Spec, error) {
 	}
 	// A name that is mistyped would lock the branch.
 	for _, subject := range p.From {
-		isKnown := func(i *Identity) bool { return i.is(subject) }
+		isKnown := func(i *Identity) bool { return i.matchesSubject(subject) }
 		if subject != a.Owner.Name && !slices.ContainsFunc(a.Identities(), isKnown) {
 			return nil, fmt.Errorf("%q: %w", subject, ErrUnknown)
 		}
@@ -132,7 +132,7 @@ func (a *author) protect(p Protection) ([]table.Spec, error) {
 		{Name: fieldApprovals, Enc: value.AppendUint(nil, p.Approvals)},
 	}
 	if len(p.From) > 0 {
-		row.Fields = append(row.Fields, value.Field{Name: fieldFrom, Enc: texts(p.From)})
+		row.Fields = append(row.Fields, value.Field{Name: fieldFrom, Enc: encodeTexts(p.From)})
 	}
 	return []table.Spec{row}, nil
 }
@@ -167,5 +167,5 @@ func (d *Directory) Member(k Key, atMillis uint64) *Identity {
 
 // Among returns those of the subjects that include the identity.
 func (i *Identity) Among(subjects []string) []string {
-	return slices.DeleteFunc(slices.Clone(subjects), func(subject string) bool { return !i.is(subject) })
+	return slices.DeleteFunc(slices.Clone(subjects), func(subject string) bool { return !i.matchesSubject(subject) })
 }

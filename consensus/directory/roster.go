@@ -31,7 +31,7 @@ type Person struct {
 // At returns what a person may do on all branches at a time, and false for one who has no key or does not
 // count then.
 func (p Person) At(atMillis uint64) (Permission, bool) {
-	if p.Key == (Key{}) || !p.valid(atMillis) {
+	if p.Key == (Key{}) || !p.isValidAt(atMillis) {
 		return None, false
 	}
 	return p.In.Permission(p.Key, AnyBranch, atMillis), true
@@ -44,8 +44,8 @@ type roster struct {
 	taken   map[string]string // all names that are or were somebody's, by their folded form
 }
 
-// fold returns the form that names share which differ in case alone. Names are ASCII.
-func fold(name string) string { return strings.ToLower(name) }
+// foldCase returns the form that is common to names which differ only in case. Names are ASCII.
+func foldCase(name string) string { return strings.ToLower(name) }
 
 // Source returns the newest block of the upstream Directory that this one knows, and nil if it is no clone's.
 func (d *Directory) Source() *Directory {
@@ -70,7 +70,7 @@ func (d *Directory) Person(name string) (Person, bool) {
 	return p, known
 }
 
-// TellsContractsAs says whether contracts learn the same from two blocks of one Directory.
+// TellsContractsAs reports whether contracts learn the same from two blocks of one Directory.
 func (d *Directory) TellsContractsAs(other *Directory) bool {
 	sameRoles := func(a, b *Identity) bool {
 		return a.Since == b.Since && a.Until == b.Until && slices.Equal(a.Roles, b.Roles)
@@ -116,7 +116,7 @@ func (d *Directory) members() []member {
 		})
 	}
 	for _, i := range d.Identities() {
-		slices.SortFunc(keys[i.Name], byAge)
+		slices.SortFunc(keys[i.Name], compareKeyAge)
 		all = append(all, member{Identity: i, keys: keys[i.Name], founder: first != nil && first.Identity == i.Name, listed: true})
 	}
 	return all
@@ -132,8 +132,9 @@ func (m *member) nameIn(r *roster) string {
 	return ""
 }
 
-// gives says whether it is this Directory that gives a member the name that it has here.
-func (d *Directory) gives(m *member) bool {
+// assignsName reports whether a member's name here is assigned by this Directory, and not inherited from
+// upstream.
+func (d *Directory) assignsName(m *member) bool {
 	source := d.Source().roster()
 	switch {
 	case key.CheckName(m.Name) != nil: // a genesis may call its producer anything, even contract:bank
@@ -141,9 +142,9 @@ func (d *Directory) gives(m *member) bool {
 	case d.Upstream == nil:
 		return true
 	case m.founder: // whoever clones can choose any name
-		return m.listed && m.nameIn(source) == "" && source.taken[fold(m.Name)] == ""
+		return m.listed && m.nameIn(source) == "" && source.taken[foldCase(m.Name)] == ""
 	}
-	return m.nameIn(source) != m.Name && d.Upstream.roster().taken[fold(m.Name)] == ""
+	return m.nameIn(source) != m.Name && d.Upstream.roster().taken[foldCase(m.Name)] == ""
 }
 
 func (d *Directory) makeRoster() *roster {
@@ -153,8 +154,8 @@ func (d *Directory) makeRoster() *roster {
 	// A name that was given here is not lost to somebody whom the source has given it later.
 	given := map[string]bool{}
 	for i := range members {
-		if m := &members[i]; d.gives(m) {
-			given[m.Name], r.taken[fold(m.Name)] = true, m.Name
+		if m := &members[i]; d.assignsName(m) {
+			given[m.Name], r.taken[foldCase(m.Name)] = true, m.Name
 		}
 	}
 
@@ -173,7 +174,7 @@ func (d *Directory) makeRoster() *roster {
 			if !m.founder { // who owns a clone has no more rights by that in the eyes of a contract
 				r.people[name] = Person{m.Identity, d}
 			}
-		case d.gives(m):
+		case d.assignsName(m):
 			r.add(m, m.Name)
 			r.people[m.Name] = Person{m.Identity, d}
 		}

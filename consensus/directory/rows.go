@@ -297,47 +297,47 @@ func textKey(comps []rowkey.Component, n int) ([]string, error) {
 // row is an encoded row.
 type row struct{ data []byte }
 
-func (r row) fields() *fields {
-	f := &fields{left: map[string][]byte{}}
+func (r row) fields() *fieldReader {
+	f := &fieldReader{left: map[string][]byte{}}
 	for name, v := range table.Fields(r.data) {
 		f.left[string(name)] = v
 	}
 	return f
 }
 
-// fields is the fields of a row that are not read yet. end returns an error if any are left.
-type fields struct {
+// fieldReader consumes the fields of a row. Its end method returns an error if any are left unread.
+type fieldReader struct {
 	left map[string][]byte
 	err  error
 }
 
-func (f *fields) take(name string) []byte {
+func (f *fieldReader) take(name string) []byte {
 	v := f.left[name]
 	delete(f.left, name)
 	return v
 }
 
-func (f *fields) want(name string, ok bool) {
+func (f *fieldReader) want(name string, ok bool) {
 	if !ok && f.err == nil {
 		f.err = fmt.Errorf("field %s is of another type", name)
 	}
 }
 
-func (f *fields) text(name string) string {
+func (f *fieldReader) text(name string) string {
 	v := f.take(name)
 	s, ok := value.AsText(v)
 	f.want(name, ok || v == nil)
 	return string(s)
 }
 
-func (f *fields) bytes(name string) []byte {
+func (f *fieldReader) bytes(name string) []byte {
 	v := f.take(name)
 	b, ok := value.AsBytes(v)
 	f.want(name, ok || v == nil)
 	return b
 }
 
-func (f *fields) uint(name string) uint64 {
+func (f *fieldReader) uint(name string) uint64 {
 	v := f.take(name)
 	n, ok := value.AsUint(v)
 	f.want(name, ok || v == nil)
@@ -345,7 +345,7 @@ func (f *fields) uint(name string) uint64 {
 }
 
 // hash returns a hash, and zero if the field is missing.
-func (f *fields) hash(name string) object.Hash {
+func (f *fieldReader) hash(name string) object.Hash {
 	b := f.bytes(name)
 	f.want(name, len(b) == 0 || len(b) == object.HashSize)
 	if len(b) != object.HashSize {
@@ -355,7 +355,7 @@ func (f *fields) hash(name string) object.Hash {
 }
 
 // flag returns whether a field exists. Its value must be true.
-func (f *fields) flag(name string) bool {
+func (f *fieldReader) flag(name string) bool {
 	v := f.take(name)
 	b, ok := value.AsBool(v)
 	f.want(name, ok && b || v == nil)
@@ -363,7 +363,7 @@ func (f *fields) flag(name string) bool {
 }
 
 // list returns the texts of a list in ascending order.
-func (f *fields) list(name string) []string {
+func (f *fieldReader) list(name string) []string {
 	v := f.take(name)
 	f.want(name, v == nil || value.KindOf(v) == value.KindList)
 	var out []string
@@ -376,7 +376,7 @@ func (f *fields) list(name string) []string {
 	return out
 }
 
-func (f *fields) end() error {
+func (f *fieldReader) end() error {
 	if f.err == nil {
 		for name := range f.left {
 			return fmt.Errorf("there is no field %q", name)

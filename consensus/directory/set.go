@@ -59,18 +59,18 @@ func (s *Set) at(ctx context.Context, objects store.Reader, id object.Hash, fork
 }
 
 func (s *Set) load(ctx context.Context, objects store.Reader, id object.Hash, forks int) (*Directory, error) {
-	h, err := header(ctx, objects, id)
+	h, err := loadHeader(ctx, objects, id)
 	if err != nil {
 		return nil, err
 	}
-	d := &Directory{ID: id, Height: h.Height, MadeBy: madeBy(h)}
-	base, absorbed, err := s.base(ctx, objects, id, h, forks)
+	d := &Directory{ID: id, Height: h.Height, MadeBy: editionOfHeader(h)}
+	base, absorbed, err := s.findBase(ctx, objects, id, h, forks)
 	if err != nil {
 		return nil, err
 	}
 	d.Genesis, d.Lineage, d.Founder, d.Upstream = base.Genesis, base.Lineage, base.Founder, base.Upstream
 	if d.followed = base.followed; !absorbed.IsZero() {
-		if d.followed, err = s.follow(ctx, objects, d, absorbed, forks); err != nil {
+		if d.followed, err = s.loadUpstream(ctx, objects, d, absorbed, forks); err != nil {
 			return nil, err
 		}
 	}
@@ -79,13 +79,13 @@ func (s *Set) load(ctx context.Context, objects store.Reader, id object.Hash, fo
 	}
 	d.Owner = d.View.Owner(d.Founder)
 	if d.network != nil {
-		d.Founding, err = s.founding(ctx, objects, id, h, d.network.Founded)
+		d.Founding, err = s.findFounding(ctx, objects, id, h, d.network.Founded)
 	}
 	return d, err
 }
 
-// follow loads the block of the upstream Directory that a block of d has absorbed.
-func (s *Set) follow(ctx context.Context, objects store.Reader, d *Directory, absorbed object.Hash, forks int) (*Directory, error) {
+// loadUpstream loads the block of the upstream Directory that a block of d has absorbed.
+func (s *Set) loadUpstream(ctx context.Context, objects store.Reader, d *Directory, absorbed object.Hash, forks int) (*Directory, error) {
 	if forks == 0 {
 		return nil, fmt.Errorf("%w: more than %d forks", ErrInvalid, maxForks)
 	}
@@ -96,18 +96,18 @@ func (s *Set) follow(ctx context.Context, objects store.Reader, d *Directory, ab
 	return source, err
 }
 
-// MayFollow says whether a block of this Directory may absorb a block of another one.
+// MayFollow reports whether a block of this Directory may absorb a block of another one.
 func (d *Directory) MayFollow(other *Directory) bool {
 	return d.Upstream != nil && d.Upstream.Genesis == other.Genesis
 }
 
-// founding returns the block that founded a network. It walks back to it, or to a cached Directory.
-func (s *Set) founding(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, height uint64) (Block, error) {
+// findFounding returns the block that founded a network. It walks back to it, or to a cached Directory.
+func (s *Set) findFounding(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, height uint64) (Block, error) {
 	for h.Height > height {
 		if d, ok := s.known.Get(h.Parent); ok && d.network != nil {
 			return d.Founding, nil
 		}
-		parent, err := header(ctx, objects, h.Parent)
+		parent, err := loadHeader(ctx, objects, h.Parent)
 		if err != nil {
 			return Block{}, err
 		}
@@ -126,15 +126,15 @@ func (v *View) Owner(founder object.Identity) object.Identity {
 	return object.Identity{Key: i.Key, Name: i.Name}
 }
 
-// base walks back from a block to a cached Directory of its chain, or to its genesis. absorbed is the
+// findBase walks back from a block to a cached Directory of its chain, or to its genesis. absorbed is the
 // newest block that one on the way has absorbed, and zero for none.
-func (s *Set) base(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int) (d *Directory, absorbed object.Hash, err error) {
+func (s *Set) findBase(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int) (d *Directory, absorbed object.Hash, err error) {
 	for !h.Parent.IsZero() {
 		absorbed = cmp.Or(absorbed, h.Absorbed)
 		if d, ok := s.known.Get(h.Parent); ok {
 			return d, absorbed, nil
 		}
-		parent, err := header(ctx, objects, h.Parent)
+		parent, err := loadHeader(ctx, objects, h.Parent)
 		if err != nil {
 			return nil, absorbed, err
 		}
@@ -143,13 +143,13 @@ func (s *Set) base(ctx context.Context, objects store.Reader, id object.Hash, h 
 		}
 		id, h = h.Parent, parent
 	}
-	d, err = s.genesis(ctx, objects, id, h, forks)
+	d, err = s.loadGenesis(ctx, objects, id, h, forks)
 	return d, absorbed, err
 }
 
-// genesis loads and verifies a genesis. The seal covers the lineage. The first genesis of a lineage
+// loadGenesis loads and verifies a genesis. The seal covers the lineage. The first genesis of a lineage
 // names none, and its own hash is the lineage.
-func (s *Set) genesis(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int) (*Directory, error) {
+func (s *Set) loadGenesis(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int) (*Directory, error) {
 	if h.Height != 0 || h.Lineage.IsZero() != h.Directory.IsZero() || len(h.Consensus) != NonceSize {
 		return nil, fmt.Errorf("%w: not a genesis", ErrInvalid)
 	}
@@ -186,8 +186,8 @@ func (s *Set) genesis(ctx context.Context, objects store.Reader, id object.Hash,
 	return d, nil
 }
 
-// header loads the header of a Directory block.
-func header(ctx context.Context, objects store.Reader, id object.Hash) (*object.Header, error) {
+// loadHeader loads the header of a Directory block.
+func loadHeader(ctx context.Context, objects store.Reader, id object.Hash) (*object.Header, error) {
 	data, err := objects.Get(ctx, id)
 	if err != nil {
 		return nil, err
@@ -202,14 +202,14 @@ func header(ctx context.Context, objects store.Reader, id object.Hash) (*object.
 	return h, nil
 }
 
-// Follows says whether a Directory is at a block or at a descendant of it.
+// Follows reports whether a Directory is at a block or at a descendant of it.
 func (d *Directory) Follows(ctx context.Context, objects store.Reader, earlier *Directory) (bool, error) {
 	if d.Genesis != earlier.Genesis || d.Height < earlier.Height {
 		return false, nil
 	}
 	at := d.ID
 	for height := d.Height; height > earlier.Height; height-- {
-		h, err := header(ctx, objects, at)
+		h, err := loadHeader(ctx, objects, at)
 		if err != nil {
 			return false, err
 		}

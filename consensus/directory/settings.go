@@ -134,8 +134,8 @@ func (n *Network) set(s Setting) error {
 // not founded has no rows.
 func (n *Network) specsFrom(old *Network) []table.Spec {
 	var specs []table.Spec
-	was := old.numbers()
-	for i, s := range n.numbers() {
+	was := old.numericSettings()
+	for i, s := range n.numericSettings() {
 		if s != was[i] || old.Founded == 0 {
 			specs = append(specs, rowSpec(tableSettings, s.name, value.Field{Name: fieldValue, Enc: value.AppendUint(nil, s.value)}))
 		}
@@ -147,7 +147,7 @@ func (n *Network) specsFrom(old *Network) []table.Spec {
 		case "":
 			specs = append(specs, table.Spec{Code: table.Del, Table: tableSettings, Key: []rowkey.Component{rowkey.Text(s.name)}})
 		default:
-			specs = append(specs, rowSpec(tableSettings, s.name, text(fieldValue, s.is)))
+			specs = append(specs, rowSpec(tableSettings, s.name, textValue(fieldValue, s.is)))
 		}
 	}
 	return specs

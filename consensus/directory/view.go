@@ -81,8 +81,8 @@ type Identity struct {
 	Until     uint64   // end of its validity; 0 for no limit
 }
 
-// valid says whether an identity is valid at a time.
-func (i *Identity) valid(atMillis uint64) bool {
+// isValidAt reports whether an identity is valid at a time.
+func (i *Identity) isValidAt(atMillis uint64) bool {
 	return atMillis >= i.Since && (i.Until == 0 || atMillis <= i.Until)
 }
 
@@ -147,12 +147,12 @@ func (v *View) Keys(identity string) []KeyRecord {
 			all = append(all, *k)
 		}
 	}
-	slices.SortFunc(all, byAge)
+	slices.SortFunc(all, compareKeyAge)
 	return all
 }
 
-// byAge orders keys by the height of their last change.
-func byAge(a, b KeyRecord) int {
+// compareKeyAge orders keys by the height of their last change.
+func compareKeyAge(a, b KeyRecord) int {
 	return cmp.Or(cmp.Compare(a.Changed, b.Changed), slices.Compare(a.Key[:], b.Key[:]))
 }
 
@@ -181,7 +181,7 @@ func (v *View) Holder(k Key, atMillis uint64) *Identity {
 	if r == nil || r.State != Current {
 		return nil
 	}
-	if i := v.identities[r.Identity]; i != nil && i.valid(atMillis) {
+	if i := v.identities[r.Identity]; i != nil && i.isValidAt(atMillis) {
 		return i
 	}
 	return nil
@@ -197,7 +197,7 @@ func (v *View) Permission(k Key, branch string, atMillis uint64) Permission {
 	who := v.Holder(k, atMillis)
 	may := None
 	for _, g := range v.grants {
-		if g.May > may && g.covers(branch) && (g.Subject == Anyone || who != nil && who.is(g.Subject)) {
+		if g.May > may && g.covers(branch) && (g.Subject == Anyone || who != nil && who.matchesSubject(g.Subject)) {
 			may = g.May
 		}
 	}
@@ -226,8 +226,8 @@ func (g *Grant) covers(branch string) bool {
 	return err == nil && ok && branch != AnyBranch
 }
 
-// is says whether the subject of a grant includes the identity.
-func (i *Identity) is(subject string) bool {
+// matchesSubject reports whether the subject of a grant includes the identity.
+func (i *Identity) matchesSubject(subject string) bool {
 	if role, ok := strings.CutPrefix(subject, RolePrefix); ok {
 		return slices.Contains(i.Roles, role)
 	}
@@ -238,14 +238,14 @@ func (i *Identity) is(subject string) bool {
 // Names of identities do not contain it.
 const ownSeparator = "+"
 
-// OwnBranch says whether a branch is an identity's own, to which it can push with Propose. Its name
+// OwnBranch reports whether a branch is an identity's own, to which it can push with Propose. Its name
 // is that of the identity, or begins with it and a plus, as ada+fix does.
 func (i *Identity) OwnBranch(branch string) bool {
 	rest, ok := strings.CutPrefix(branch, i.Name)
 	return ok && (rest == "" || strings.HasPrefix(rest, ownSeparator))
 }
 
-// MayPush says whether a key may push to a branch.
+// MayPush reports whether a key may push to a branch.
 func (d *Directory) MayPush(k Key, branch string, atMillis uint64) bool {
 	switch may := d.Permission(k, branch, atMillis); {
 	case may >= Write:
@@ -257,7 +257,7 @@ func (d *Directory) MayPush(k Key, branch string, atMillis uint64) bool {
 	return false
 }
 
-// MayRead says whether a key may read the repository: it needs read permission on at least one
+// MayRead reports whether a key may read the repository: it needs read permission on at least one
 // branch. Objects do not belong to branches, so there is no finer control.
 func (d *Directory) MayRead(k Key, atMillis uint64) bool {
 	if k == d.Owner.Key {
@@ -268,6 +268,6 @@ func (d *Directory) MayRead(k Key, atMillis uint64) bool {
 	}
 	who := d.Holder(k, atMillis)
 	return slices.ContainsFunc(d.grants, func(g Grant) bool {
-		return g.May >= Read && (g.Subject == Anyone || who != nil && who.is(g.Subject))
+		return g.May >= Read && (g.Subject == Anyone || who != nil && who.matchesSubject(g.Subject))
 	})
 }

@@ -30,7 +30,7 @@ type Change struct {
 	Removed  []ref.Name   // names of removed branches and tags, ascending
 }
 
-// IsEmpty says whether the trees are equal.
+// IsEmpty reports whether the trees are equal.
 func (c *Change) IsEmpty() bool {
 	return c.Service.IsZero() && c.Default == "" && len(c.Branches)+len(c.Tags)+len(c.Removed) == 0
 }

@@ -1,10 +1,11 @@
-// Package directorytree is the state on which the delegates of a repository agree, called the Tree
-// of Life: the branches and tags with their heads, and the current block of the Directory.
+// Package directorytree defines the state on which the delegates of a repository agree: the branches and tags
+// with their heads, and the current block of the Directory. FORMAT.md specifies its records, and calls it the
+// Tree of Life.
 //
-// A Tree is that state after one block of the delegates' chain. Content is the content of such a
-// block: the change of the tree and hashes of the rest, so that one final block proves the whole
-// tree. History is the Merkle tree of all earlier blocks, as in transparency logs. FORMAT.md
-// specifies the records.
+// A Tree is that state after one block of the delegates' chain. A Content is the payload of such a block: the
+// change to the tree, plus hashes of the whole tree and of all earlier blocks, so that one final block proves
+// them all. A History is the Merkle tree of the earlier blocks, as in a transparency log. A Place is an
+// inclusion proof for one branch or tag.
 //
-// The package does not read blocks of branches, and does not decide who may change what.
+// The package does not read the blocks of branches, and does not check permissions.
 package directorytree

@@ -16,35 +16,35 @@ const maxSteps = 8*ref.NameMaxBytes + 2
 // Place is an inclusion proof: it proves that a branch or tag is in the tree with a hash. Its size
 // grows with the logarithm of the number of branches.
 type Place struct {
-	record []byte // encoded branch or tag
-	path   []step // from the record to the root
+	record []byte     // encoded branch or tag
+	path   []pathStep // from the record to the root
 }
 
-// step is the hash of a sibling on the path.
-type step struct {
+// pathStep is the hash of a sibling on the path.
+type pathStep struct {
 	side int // 0 if the sibling is on the left, 1 if it is on the right
 	hash object.Hash
 }
 
 // Place returns the inclusion proof of a branch or tag, and false if there is none.
 func (t *Tree) Place(name ref.Name) (Place, bool) {
-	top := step{hash: leafHash(t.top())}
+	top := pathStep{hash: leafHash(t.encodeTop())}
 	if b, known := t.Branch(name); known {
-		return Place{appendBranch(nil, &b), append(t.branches.path(name), step{side: 1, hash: t.tags.root()}, top)}, true
+		return Place{appendBranch(nil, &b), append(t.branches.path(name), pathStep{side: 1, hash: t.tags.root()}, top)}, true
 	}
 	if g, known := t.Tag(name); known {
-		return Place{appendTag(nil, &g), append(t.tags.path(name), step{hash: t.branches.root()}, top)}, true
+		return Place{appendTag(nil, &g), append(t.tags.path(name), pathStep{hash: t.branches.root()}, top)}, true
 	}
 	return Place{}, false
 }
 
 // path returns the siblings of a record from the bottom up. The record must exist.
-func (t *trie[T]) path(name ref.Name) []step {
+func (t *trie[T]) path(name ref.Name) []pathStep {
 	if t.record != nil {
 		return nil
 	}
 	side := bitOf(name, t.bit)
-	return append(t.halves[side].path(name), step{side: 1 - side, hash: t.halves[1-side].hash})
+	return append(t.halves[side].path(name), pathStep{side: 1 - side, hash: t.halves[1-side].hash})
 }
 
 // Tree returns the hash of the tree that p belongs to.
@@ -99,8 +99,8 @@ func (p Place) Encode() []byte {
 	return b
 }
 
-// DecodePlace decodes a place. The caller compares Tree with the hash that it knows. The error wraps
-// object.ErrMalformed.
+// DecodePlace decodes an inclusion proof. The caller compares Tree with the hash that it knows. The error
+// wraps object.ErrMalformed.
 func DecodePlace(data []byte) (Place, error) {
 	if len(data) > MaxPlaceBytes {
 		return Place{}, fmt.Errorf("%w: place of %d bytes", object.ErrMalformed, len(data))
@@ -110,7 +110,7 @@ func DecodePlace(data []byte) (Place, error) {
 	p := Place{record: r.Bytes(1 << 10)}
 	for range r.Array(maxSteps) {
 		r.ArrayOf(2)
-		if p.path = append(p.path, step{side: int(r.UintMax(1)), hash: r.Hash()}); r.Err() != nil {
+		if p.path = append(p.path, pathStep{side: int(r.UintMax(1)), hash: r.Hash()}); r.Err() != nil {
 			break
 		}
 	}

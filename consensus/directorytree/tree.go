@@ -41,11 +41,11 @@ func NewTree(service object.Hash, first ref.Name, branches []ref.Branch, tags []
 }
 
 func trieOfBranches(sorted []ref.Branch) *trie[ref.Branch] {
-	return plant(sorted, func(b *ref.Branch) ref.Name { return b.Name }, appendBranch)
+	return newTrie(sorted, func(b *ref.Branch) ref.Name { return b.Name }, appendBranch)
 }
 
 func trieOfTags(sorted []ref.Tag) *trie[ref.Tag] {
-	return plant(sorted, func(t *ref.Tag) ref.Name { return t.Name }, appendTag)
+	return newTrie(sorted, func(t *ref.Tag) ref.Name { return t.Name }, appendTag)
 }
 
 // Branches returns the branches by name.
@@ -62,11 +62,11 @@ func (t *Tree) Tag(name ref.Name) (ref.Tag, bool) { return t.tags.get(name) }
 
 // Hash returns the root of a Merkle tree of the whole tree.
 func (t *Tree) Hash() object.Hash {
-	return nodeHash(leafHash(t.top()), nodeHash(t.branches.root(), t.tags.root()))
+	return nodeHash(leafHash(t.encodeTop()), nodeHash(t.branches.root(), t.tags.root()))
 }
 
-// top returns the encoded fields besides branches and tags.
-func (t *Tree) top() []byte {
+// encodeTop returns the encoded fields besides branches and tags.
+func (t *Tree) encodeTop() []byte {
 	b := object.AppendArray(make([]byte, 0, 64), 3)
 	b = object.AppendUint(b, version)
 	b = object.AppendHash(b, t.Service)

@@ -35,9 +35,9 @@ type trie[T record] struct {
 // noBit is greater than the length of all names.
 const noBit = math.MaxInt
 
-// plant returns the trie of records sorted by name, and keeps the slice. encode appends the encoding of a
+// newTrie returns the trie of records sorted by name, and keeps the slice. encode appends the encoding of a
 // record.
-func plant[T record](sorted []T, name func(*T) ref.Name, encode func([]byte, *T) []byte) *trie[T] {
+func newTrie[T record](sorted []T, name func(*T) ref.Name, encode func([]byte, *T) []byte) *trie[T] {
 	leaves := make([]*trie[T], len(sorted))
 	var data []byte
 	for i := range sorted {
@@ -45,16 +45,16 @@ func plant[T record](sorted []T, name func(*T) ref.Name, encode func([]byte, *T)
 		data = encode(data[:0], r)
 		leaves[i] = &trie[T]{hash: leafHash(data), name: name(r), size: 1, record: r, bit: noBit}
 	}
-	return grow(leaves)
+	return buildTrie(leaves)
 }
 
-// grow returns the trie of leaves sorted by name. Of equal names it takes the last one.
-func grow[T record](sorted []*trie[T]) *trie[T] {
+// buildTrie returns the trie of leaves sorted by name. Of equal names it takes the last one.
+func buildTrie[T record](sorted []*trie[T]) *trie[T] {
 	if len(sorted) == 0 {
 		return nil
 	}
 	last := sorted[len(sorted)-1]
-	bit := parting(sorted[0].name, last.name)
+	bit := firstDifferingBit(sorted[0].name, last.name)
 	if bit == noBit {
 		return last
 	}
@@ -66,11 +66,11 @@ func grow[T record](sorted []*trie[T]) *trie[T] {
 			n = middle
 		}
 	}
-	return join(bit, grow(sorted[:n]), grow(sorted[n:]))
+	return joinTries(bit, buildTrie(sorted[:n]), buildTrie(sorted[n:]))
 }
 
-// join returns the trie with two halves. One of them may be empty.
-func join[T record](bit int, zero, one *trie[T]) *trie[T] {
+// joinTries returns the trie with the given halves, one of which may be empty.
+func joinTries[T record](bit int, zero, one *trie[T]) *trie[T] {
 	switch {
 	case zero == nil:
 		return one
@@ -80,9 +80,9 @@ func join[T record](bit int, zero, one *trie[T]) *trie[T] {
 	return &trie[T]{hash: nodeHash(zero.hash, one.hash), name: zero.name, size: zero.size + one.size, bit: bit, halves: [2]*trie[T]{zero, one}}
 }
 
-// parting returns the first bit at which two names differ. Names are padded with zero bytes, which
+// firstDifferingBit returns the first bit at which two names differ. Names are padded with zero bytes, which
 // no name contains, so the bits sort like the names.
-func parting(a, b ref.Name) int {
+func firstDifferingBit(a, b ref.Name) int {
 	for i := range max(len(a), len(b)) {
 		if x := byteOf(a, i) ^ byteOf(b, i); x != 0 {
 			return 8*i + bits.LeadingZeros8(x)
@@ -145,8 +145,9 @@ func (t *trie[T]) get(name ref.Name) (T, bool) {
 	return *t.record, true
 }
 
-// at returns the records with a bit 0 and 1. All names must be equal before that bit.
-func (t *trie[T]) at(bit int) (halves [2]*trie[T]) {
+// splitAt returns the records whose name has a 0 at the given bit, and the records with a 1. All names must
+// be equal before that bit.
+func (t *trie[T]) splitAt(bit int) (halves [2]*trie[T]) {
 	switch {
 	case t == nil:
 	case t.bit == bit:
@@ -165,17 +166,17 @@ func (t *trie[T]) merge(other *trie[T]) *trie[T] {
 	case other == nil || t.hash == other.hash:
 		return t
 	}
-	apart, bit := parting(t.name, other.name), min(t.bit, other.bit)
+	apart, bit := firstDifferingBit(t.name, other.name), min(t.bit, other.bit)
 	switch {
 	case apart < bit && bitOf(t.name, apart) == 0:
-		return join(apart, t, other)
+		return joinTries(apart, t, other)
 	case apart < bit:
-		return join(apart, other, t)
+		return joinTries(apart, other, t)
 	case bit == noBit:
 		return other
 	}
-	a, b := t.at(bit), other.at(bit)
-	return join(bit, a[0].merge(b[0]), a[1].merge(b[1]))
+	a, b := t.splitAt(bit), other.splitAt(bit)
+	return joinTries(bit, a[0].merge(b[0]), a[1].merge(b[1]))
 }
 
 // without returns the trie without the record of a name.
@@ -188,7 +189,7 @@ func (t *trie[T]) without(name ref.Name) *trie[T] {
 	}
 	halves, side := t.halves, bitOf(name, t.bit)
 	halves[side] = halves[side].without(name)
-	return join(t.bit, halves[0], halves[1])
+	return joinTries(t.bit, halves[0], halves[1])
 }
 
 // diff compares a trie with a later one. It reports new and changed records of the later one, and
@@ -199,12 +200,12 @@ func (t *trie[T]) diff(to *trie[T], changed func(T), gone func(ref.Name)) {
 	}
 	if t != nil && to != nil {
 		bit := min(t.bit, to.bit)
-		switch alike := parting(t.name, to.name) >= bit; {
+		switch alike := firstDifferingBit(t.name, to.name) >= bit; {
 		case alike && bit == noBit:
 			changed(*to.record)
 			return
 		case alike:
-			a, b := t.at(bit), to.at(bit)
+			a, b := t.splitAt(bit), to.splitAt(bit)
 			a[0].diff(b[0], changed, gone)
 			a[1].diff(b[1], changed, gone)
 			return

@@ -168,7 +168,7 @@ func TestPlaces(t *testing.T) {
 		if _, known := tree.Place("nobody"); known {
 			t.Fatalf("seed %d: a place of nothing", seed)
 		}
-		if _, _, err := (Place{record: tree.top()}).Head(); !errors.Is(err, object.ErrMalformed) {
+		if _, _, err := (Place{record: tree.encodeTop()}).Head(); !errors.Is(err, object.ErrMalformed) {
 			t.Fatalf("seed %d: the top is taken for a tag: %v", seed, err)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 // To add an engine, implement consensus.Protocol, add its name to directory.Engines, and return it
 // from From.
 
-// Of returns the protocol of a network. founded is the Directory at the block that founds the
+// FoundingProtocol returns the protocol of a network. founded is the Directory at the block that founds the
 // network, and timeMillis is the time of that block.
 func Of(founded *directory.Directory, timeMillis uint64) (consensus.Protocol, error) {
 	n := founded.Network()
@@ -33,14 +33,14 @@ func Of(founded *directory.Directory, timeMillis uint64) (consensus.Protocol, er
 	return From(*n, g, founded.Electorate(), founded.Owner.Key)
 }
 
-// From returns the protocol with some parameters that goes on from a block, whose lineage, id, height and
-// time are in g. The height is 0 at the founding. The first delegates are elected by e; where a tie is left,
-// owner wins.
+// NewProtocol returns the protocol that continues with the given parameters from a block, whose lineage, id,
+// height and time are in g. The height is 0 at the founding. The first delegates are elected by e; where a
+// tie is left, owner wins.
 func From(n directory.Network, g consensus.Genesis, e consensus.Electorate, owner key.Public) (consensus.Protocol, error) {
 	g.SlotMillis = n.SlotMillis
 	switch n.EngineName() {
 	case directory.DPoS:
-		return delegated(n, g, e)
+		return newDPoSProtocol(n, g, e)
 	case directory.Instant:
 		p, err := instant.NewProtocol(g, n.Seats, e)
 		if err != nil {
@@ -60,7 +60,7 @@ func From(n directory.Network, g consensus.Genesis, e consensus.Electorate, owne
 }
 
 // VerifyEvidence returns the delegate that evidence convicts by the rules of any engine: a network may have
-// had several. founded is as for Of.
+// had several. founded is as for FoundingProtocol.
 func VerifyEvidence(founded *directory.Directory, e consensus.Evidence) (key.Public, error) {
 	n, g := *founded.Network(), consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID}
 	var refusals []error
@@ -78,7 +78,7 @@ func VerifyEvidence(founded *directory.Directory, e consensus.Evidence) (key.Pub
 	return key.Public{}, refusals[0]
 }
 
-func delegated(n directory.Network, from consensus.Genesis, e consensus.Electorate) (consensus.Protocol, error) {
+func newDPoSProtocol(n directory.Network, from consensus.Genesis, e consensus.Electorate) (consensus.Protocol, error) {
 	g := &dpos.Genesis{
 		Lineage: from.Lineage, ID: from.ID, Height: from.Height, TimeMillis: from.TimeMillis,
 		Params: dpos.Params{

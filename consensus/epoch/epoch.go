@@ -1,12 +1,13 @@
-// Package epoch is how one consensus engine hands the delegates' chain over to the next.
+// Package epoch hands the delegates' chain over from one consensus engine to the next, and creates the
+// protocol for a network's settings.
 //
 // An epoch is a stretch of the chain with one set of parameters. It ends with the block that enacts an
-// amendment. When that is final, every node computes the same Opening on top of it, and the delegates who
-// made it final certify that. To a light client an opening is a change of delegates like any other; to the
-// next engine it is the genesis. So engines know nothing of each other, and any can follow any. PROTOCOL.md
-// has the rules.
+// amendment of them. Once that block is final, every node computes the same Opening on top of it, and the
+// delegates that finalized it certify the opening. To a light client an opening is an ordinary change of
+// delegates; to the next engine it is the genesis. Engines therefore need not know of each other, and any
+// engine can follow any other. PROTOCOL.md specifies the rules.
 //
-// The package neither decides when an epoch ends nor sends anything: net/replica does.
+// The package does not decide when an epoch ends, and sends no messages; net/replica does both.
 package epoch
 
 import (
@@ -35,8 +36,8 @@ type Terms struct {
 	Denied    []key.Public // by the governing contract; they are not among the first delegates
 }
 
-// Open returns the opening after the last block of an epoch. content is the hash of its content, and d the
-// Directory that the terms name.
+// NewOpening returns the opening after the last block of an epoch. content is the hash of its content, and d
+// the Directory that the terms name.
 func Open(last *consensus.Header, id, content object.Hash, d *directory.Directory, t Terms) (*Opening, error) {
 	t.Convicted, t.Denied = asSet(t.Convicted), asSet(t.Denied)
 	body := t.encode()
@@ -74,7 +75,8 @@ func (o *Opening) Protocol(d *directory.Directory) (consensus.Protocol, error) {
 	return From(*n, g, Without(Without(d.Electorate(), o.Denied), o.Convicted), d.Owner.Key)
 }
 
-// Without returns an electorate in which some candidates have resigned, unless nobody could be elected then.
+// ExcludeCandidates returns an electorate in which some candidates have resigned, unless nobody could be
+// elected then.
 func Without(e consensus.Electorate, barred []key.Public) consensus.Electorate {
 	if len(barred) == 0 {
 		return e
@@ -96,7 +98,7 @@ func (t *Terms) encode() []byte {
 	return consensus.AppendKeys(consensus.AppendKeys(b, t.Convicted), t.Denied)
 }
 
-// Decode decodes what Opening.Encode has written. The error wraps object.ErrMalformed.
+// DecodeOpening decodes what Opening.Encode has written. The error wraps object.ErrMalformed.
 func Decode(data []byte) (*Opening, error) {
 	b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
 	if err != nil {

@@ -49,7 +49,8 @@ type Tally struct {
 // NewTally returns a tally without votes.
 func NewTally(o *Opening) *Tally { return &Tally{Opening: o, signed: map[key.Public]key.Signature{}} }
 
-// Learn notes the keys of the delegates who certify the opening. It ignores any other list.
+// SetDelegates gives the tally the keys of the delegates that certify the opening. It ignores a list that
+// does not match the opening's hash of them.
 func (t *Tally) Learn(set []key.Public) {
 	if quorum, is := consensus.QuorumOf(t.Delegates, set); is && t.set == nil {
 		t.set, t.quorum = set, quorum
@@ -71,7 +72,7 @@ func (t *Tally) Sign(by consensus.Signer) *Vote {
 	return &Vote{consensus.Signed{Key: by.Public(), Signature: sig}, t.set}
 }
 
-// Add counts the vote of another node if it is valid, and says whether it is new.
+// Add counts the vote of another node if it is valid, and reports whether it is new.
 func (t *Tally) Add(v *Vote) bool {
 	t.Learn(v.Set)
 	if _, known := t.signed[v.Key]; known || !slices.Contains(t.set, v.Key) {

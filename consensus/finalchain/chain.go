@@ -59,7 +59,7 @@ func (c *Chain) hash(s Set) object.Hash { return consensus.HashSet(s, c.quorum(l
 // Set is the keys of delegates, ascending.
 type Set []key.Public
 
-// Number returns the place of a delegate, from 1, and 0 for any other key.
+// Number returns the position of a delegate, from 1, and 0 for any other key.
 func (s Set) Number(k key.Public) uint64 {
 	if i, found := slices.BinarySearchFunc(s, k, consensus.CompareKeys); found {
 		return uint64(i) + 1
@@ -67,7 +67,7 @@ func (s Set) Number(k key.Public) uint64 {
 	return 0
 }
 
-// Has says whether a key is in the set.
+// Has reports whether a key is in the set.
 func (s Set) Has(k key.Public) bool { return s.Number(k) > 0 }
 
 // readSet reads a set of at least one delegate.
@@ -87,7 +87,7 @@ func readSet(r *object.Reader) Set {
 // maxBlockBytes bounds header and body of a valid block: the body has at most a set of delegates.
 const maxBlockBytes = 512 + consensus.MaxDelegates*(key.PublicSize+2)
 
-// CopyOf returns a copy of another node's block, and nil if the block cannot be valid. The original would
+// CopyBlock returns a copy of another node's block, and nil if the block cannot be valid. The original would
 // keep its whole message in memory.
 func CopyOf(b *consensus.Block) *consensus.Block {
 	if b == nil || len(b.Raw)+len(b.Body) > maxBlockBytes {

@@ -34,7 +34,7 @@ type Node[S State[S]] struct {
 
 	base     S // before the oldest block of the history
 	lastTick uint64
-	peers    peers
+	peers    syncState
 }
 
 // Candidate is a block with a valid header on the head.
@@ -60,7 +60,7 @@ func NewNode[S State[S]](at S, signer consensus.Signer) *Node[S] {
 	n := &Node[S]{
 		Genesis: &c.genesis, Verifier: c.NewVerifier(), Signer: signer, Head: at, base: at,
 		Candidates: map[object.Hash]*Candidate[S]{}, Decided: map[uint64]*Decision{},
-		peers: peers{asked: map[consensus.Peer]bool{}},
+		peers: syncState{asked: map[consensus.Peer]bool{}},
 	}
 	if signer != nil {
 		n.Self = signer.Public()
@@ -115,7 +115,7 @@ func (n *Node[S]) Examine(b *consensus.Block) Verdict {
 	return Executing
 }
 
-// Executed notes the driver's verdict on a candidate.
+// HandleExecuted notes the driver's verdict on a candidate.
 func (n *Node[S]) Executed(in consensus.Executed) {
 	c := n.Candidates[in.ID]
 	if c == nil || c.verdict != Executing {

@@ -188,8 +188,8 @@ func TestCatchingUp(t *testing.T) {
 		ahead.grow(nil)
 	}
 
-	behind.ReceiveStanding(7, ahead.standing())
-	behind.ReceiveStanding(7, ahead.standing())
+	behind.ReceiveStanding(7, ahead.peerStatus())
+	behind.ReceiveStanding(7, ahead.peerStatus())
 	asked := taken[consensus.Send](behind)
 	if len(asked) != 1 || asked[0].To != 7 {
 		t.Fatalf("within one slot it asks %+v", asked)

@@ -34,7 +34,7 @@ func (n *Node[S]) HistoryRecords() []consensus.Record {
 // Loader is an engine's part in loading its records.
 type Loader[S any] struct {
 	State   func(*Chain, []byte) (S, error) // decodes a state
-	Promise func(consensus.Record) error    // decodes and keeps a promise
+	Promise func(consensus.Record) error    // restores the engine from a RecordPromise
 	Proof   func(*object.Reader) []byte     // reads a Decision.Proof; nil for an engine that has none
 	Extend  func(d *Decision, after S)      // Node.Extend, with whatever else the engine does at a new height
 }

@@ -7,20 +7,20 @@ import (
 	"aergo/repo/object"
 )
 
-// peers is what this node has told other nodes, and asked of them.
-type peers struct {
-	slots   uint64                  // since the start, counting the current one
-	toldAt  uint64                  // slot of the last standing; 0 before the first
-	told    uint64                  // height in it
-	asked   map[consensus.Peer]bool // for blocks, in this slot and at this height
-	ahead   consensus.Peer          // last one that has claimed or shown a higher final block
-	aheadAt uint64                  // height of that block
+// syncState records the announcements and requests that this node has sent to its peers.
+type syncState struct {
+	slots        uint64                  // since the start, counting the current one
+	statusSentAt uint64                  // slot of the last status broadcast; 0 before the first
+	told         uint64                  // height in it
+	asked        map[consensus.Peer]bool // for blocks, in this slot and at this height
+	ahead        consensus.Peer          // last one that has claimed or shown a higher final block
+	aheadAt      uint64                  // height of that block
 }
 
-// TellStanding tells the others once a slot where this node stands; once a round of slots while the chain
-// rests. An engine calls it at every tick.
+// BroadcastStatus sends this node's head to all peers once per slot, or once per round of slots while the
+// chain is idle. An engine calls it at every tick.
 func (n *Node[S]) TellStanding(rests bool) {
-	p, standing := &n.peers, n.standing()
+	p, standing := &n.peers, n.peerStatus()
 	slot := n.Clock/n.Genesis.SlotMillis + 1
 	if slot == p.slots {
 		return
@@ -28,26 +28,26 @@ func (n *Node[S]) TellStanding(rests bool) {
 	p.slots = slot
 	clear(p.asked)
 
-	hasMoved := p.toldAt > 0 && p.told != standing.Final
-	if p.toldAt > 0 && !hasMoved && rests && slot < p.toldAt+n.Genesis.RoundSlots {
+	hasMoved := p.statusSentAt > 0 && p.told != standing.Final
+	if p.statusSentAt > 0 && !hasMoved && rests && slot < p.statusSentAt+n.Genesis.RoundSlots {
 		return
 	}
 	if !hasMoved || rests { // otherwise the attestations are under way
 		n.completeCertificates()
 	}
-	p.toldAt, p.told = slot, standing.Final
+	p.statusSentAt, p.told = slot, standing.Final
 	n.Send(consensus.Everyone, standing)
 }
 
-func (n *Node[S]) standing() consensus.Standing {
+func (n *Node[S]) peerStatus() consensus.Standing {
 	head := n.Head.tip()
 	return consensus.Standing{Head: head.ID, Final: head.Height}
 }
 
-// ReceiveStanding asks a peer that is ahead for its blocks, and tells one that is behind where this node
-// stands.
+// ReceiveStatus handles a peer's status. It requests blocks from a peer that is ahead, and answers a peer
+// that is behind with this node's status.
 func (n *Node[S]) ReceiveStanding(from consensus.Peer, s consensus.Standing) {
-	switch own := n.standing(); {
+	switch own := n.peerStatus(); {
 	case s.Final > own.Final:
 		n.CatchUp(from, s.Final)
 	case s.Final < own.Final:
@@ -55,15 +55,16 @@ func (n *Node[S]) ReceiveStanding(from consensus.Peer, s consensus.Standing) {
 	}
 }
 
-// NoteAhead notes that a peer has the final block at a height above the head, for GoOnCatchingUp.
+// MarkPeerAhead notes that a peer has the final block at a height above the head, for ContinueCatchUp.
 func (n *Node[S]) NoteAhead(from consensus.Peer, height uint64) {
 	n.peers.ahead, n.peers.aheadAt = from, height
 }
 
-// IsCatchingUp says whether a peer has been asked for blocks in this slot and at this height.
+// IsCatchingUp reports whether a peer has been asked for blocks in this slot and at this height.
 func (n *Node[S]) IsCatchingUp() bool { return len(n.peers.asked) > 0 }
 
-// CatchUp is NoteAhead that also asks the peer for the blocks above the head, unless the next one is here.
+// CatchUp is MarkPeerAhead that also asks the peer for the blocks above the head, unless the next one is
+// here.
 func (n *Node[S]) CatchUp(from consensus.Peer, height uint64) {
 	n.NoteAhead(from, height)
 	if n.peers.asked[from] || n.Decided[n.Height()] != nil {
@@ -73,7 +74,7 @@ func (n *Node[S]) CatchUp(from consensus.Peer, height uint64) {
 	n.Send(from, consensus.Want{Have: []object.Hash{n.Head.tip().ID}})
 }
 
-// GoOnCatchingUp asks for more blocks after the head has moved, if a peer has a final one above a height.
+// ContinueCatchUp asks for more blocks after the head has moved, if a peer has a final one above a height.
 func (n *Node[S]) GoOnCatchingUp(above uint64) {
 	p := &n.peers
 	clear(p.asked)

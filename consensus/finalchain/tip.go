@@ -36,7 +36,7 @@ func (t Tip) tip() Tip { return t }
 // Quorum returns how many delegates make the next block final.
 func (t Tip) Quorum() int { return t.chain.quorum(len(t.Delegates)) }
 
-// HandsOver says whether the next block is the last one of these delegates.
+// HandsOver reports whether the next block is the last one of these delegates.
 func (t Tip) HandsOver() bool { return !slices.Equal(t.Delegates, t.Next) }
 
 // Template returns the header of the next block without Content and Operations.

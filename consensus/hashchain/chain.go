@@ -1,10 +1,10 @@
-// Package hashchain commits a delegate to a long sequence of secret values. Each value is the
-// SHA-256 of the next. The delegate registers the first hash, the anchor, in the Directory, and
-// later reveals one value after the other. Everybody can verify a value with the one before it, and
-// nobody can predict the next.
+// Package hashchain commits a delegate to a long sequence of secret values, each of which is the SHA-256 of
+// the next. The delegate registers the first value, the anchor, in the Directory, and later reveals the
+// others one at a time. Any node can check a revealed value against the previous one, but cannot predict the
+// next.
 //
-// The values follow from the delegate's key, so that nothing needs to be stored. The package does
-// not decide when a value is revealed.
+// The values are derived from the delegate's key, so they need not be stored. The package does not decide
+// when a value is revealed.
 package hashchain
 
 import "aergo/repo/object"
@@ -40,7 +40,7 @@ func New(seed object.Hash, length int) *Chain {
 // Anchor returns the hash that the delegate registers.
 func (c *Chain) Anchor() object.Hash { return c.kept[0] }
 
-// Left returns the number of values after a known one: the anchor or the value revealed last. It
+// Remaining returns the number of values after a known one: the anchor or the value revealed last. It
 // returns -1 if the chain does not contain the value.
 func (c *Chain) Left(known object.Hash) int {
 	for back := range step {

@@ -34,7 +34,7 @@ func AnchorOf(signer consensus.Signer, lineage object.Hash, number uint64) objec
 	return at
 }
 
-// IsOwn says whether an anchor belongs to a chain of a signer's key.
+// IsOwn reports whether an anchor belongs to a chain of a signer's key.
 func IsOwn(signer consensus.Signer, lineage, anchor object.Hash) bool {
 	if AnchorOf(signer, object.Hash{}, 0) == anchor {
 		return true
@@ -55,7 +55,8 @@ type Chains struct {
 	spare func() *Chain
 }
 
-// Of returns the chains of a delegate. Each has the given length and is computed when it is first used.
+// NewChains returns the chains of a delegate. Each has the given length and is computed when it is first
+// used.
 //
 // A machine that has never seen the repository does not know its lineage. So the first chain may also be that
 // of the zero lineage.
@@ -66,10 +67,10 @@ func Of(signer consensus.Signer, lineage object.Hash, length int) *Chains {
 	}
 }
 
-// List returns a fixed list of chains.
+// FixedChains returns a fixed list of chains.
 func List(all ...*Chain) *Chains { return &Chains{all: all} }
 
-// Number returns the chain of a number, from 0; nil if there is none.
+// At returns the chain of a number, from 0; nil if there is none.
 func (s *Chains) Number(n int) *Chain {
 	for s.make != nil && len(s.all) <= n && n < maxChains {
 		s.all = append(s.all, s.make(len(s.all)))
@@ -80,7 +81,7 @@ func (s *Chains) Number(n int) *Chain {
 	return s.all[n]
 }
 
-// With returns the number of the chain that contains a value, and -1 if none does.
+// Find returns the number of the chain that contains a value, and -1 if none does.
 func (s *Chains) With(value object.Hash) int {
 	for n := 0; s.Number(n) != nil; n++ {
 		if s.all[n].Left(value) >= 0 {

@@ -44,7 +44,7 @@ type Checkpoint struct {
 	Claim Trust
 }
 
-// Cosigned is the signature of a witness. It states that the log extends all those the witness saw
+// Cosignature is the signature of a witness. It states that the log extends all those the witness saw
 // before.
 type Cosigned struct {
 	Name        string
@@ -54,7 +54,7 @@ type Cosigned struct {
 // Origin returns the first line of a ledger's checkpoints, which is also the name of the signing keys.
 func Origin(lineage object.Hash) string { return originPrefix + lineage.String() }
 
-func textOf(lineage object.Hash, log LogHead) string {
+func checkpointText(lineage object.Hash, log LogHead) string {
 	return fmt.Sprintf("%s\n%d\n%s\n", Origin(lineage), log.Size, base64.StdEncoding.EncodeToString(log.Root[:]))
 }
 
@@ -70,12 +70,12 @@ func SignCheckpoint(f *Finality, s Signer) ([]byte, error) {
 		vouch = vouch.Since(f.Height()) // verifiers that know the newest delegates can still use it
 	}
 	if data := vouch.Encode(); len(data) <= maxVouchBytes {
-		signers = append(signers, delegates{name: name, record: data})
+		signers = append(signers, delegateSigner{name: name, record: data})
 	}
-	return note.Sign(&note.Note{Text: textOf(claim.Lineage, f.Log())}, signers...)
+	return note.Sign(&note.Note{Text: checkpointText(claim.Lineage, f.Log())}, signers...)
 }
 
-// Known is the keys whose signatures a verifier of checkpoints accepts.
+// KnownKeys is the keys whose signatures a verifier of checkpoints accepts.
 type Known struct {
 	Trust     Trust        // trust in the delegates
 	Nodes     []key.Public // keys of nodes
@@ -104,7 +104,7 @@ func OpenCheckpoint(data []byte, known Known) (*Checkpoint, error) {
 		list = append(list, w.verifier)
 	}
 	if !known.Trust.IsZero() {
-		list = append(list, &delegates{name: name, trust: known.Trust, final: &c.Final, why: &why})
+		list = append(list, &delegateSigner{name: name, trust: known.Trust, final: &c.Final, why: &why})
 	}
 	n, err := note.Open(data, note.VerifierList(list...))
 	if why != nil {
@@ -115,13 +115,13 @@ func OpenCheckpoint(data []byte, known Known) (*Checkpoint, error) {
 	}
 	c.Unknown = len(n.UnverifiedSigs)
 	for _, s := range n.Sigs {
-		c.count(s, known)
+		c.addSigner(s, known)
 	}
 	return c, nil
 }
 
-// count adds the signer of a valid signature to c.
-func (c *Checkpoint) count(s note.Signature, known Known) {
+// addSigner adds the signer of a valid signature to c.
+func (c *Checkpoint) addSigner(s note.Signature, known Known) {
 	for _, k := range known.Nodes {
 		if s.Name == Origin(c.Lineage) && s.Hash == keyID(s.Name, algorithmEd25519, k[:]) {
 			c.Nodes = append(c.Nodes, k)
@@ -168,12 +168,12 @@ func ReadCheckpoint(data []byte) (*Checkpoint, error) {
 	}
 	c := &Checkpoint{Lineage: lineage, Log: LogHead{Size: size, Root: object.Hash(root)}, Unknown: len(unverified.Note.UnverifiedSigs)}
 	for _, s := range unverified.Note.UnverifiedSigs {
-		if s.Name == lines[0] && s.Hash == (delegates{name: lines[0]}).KeyHash() {
+		if s.Name == lines[0] && s.Hash == (delegateSigner{name: lines[0]}).KeyHash() {
 			c.Claim = claimOf(s)
 		}
 	}
 	// Extension lines may follow, which are signed with the rest.
-	if !strings.HasPrefix(text, textOf(c.Lineage, c.Log)) || strings.HasPrefix(lines[3], "\n") || strings.Contains(lines[3], "\n\n") {
+	if !strings.HasPrefix(text, checkpointText(c.Lineage, c.Log)) || strings.HasPrefix(lines[3], "\n") || strings.Contains(lines[3], "\n\n") {
 		return malformed("it is not written as it should be")
 	}
 	return c, nil
@@ -222,9 +222,9 @@ func VerifierKey(lineage object.Hash, k key.Public) (string, error) {
 	return note.NewEd25519VerifierKey(Origin(lineage), k[:])
 }
 
-// delegates signs and verifies the delegates' signature line: a Finality without tree that proves
+// delegateSigner signs and verifies the delegates' signature line: a Finality without tree that proves
 // the size and root of the note.
-type delegates struct {
+type delegateSigner struct {
 	name   string
 	record []byte
 	trust  Trust
@@ -232,9 +232,9 @@ type delegates struct {
 	why    *error // gets what is wrong
 }
 
-func (d delegates) Name() string                { return d.name }
-func (d delegates) KeyHash() uint32             { return keyID(d.name, algorithmDelegates, nil) }
-func (d delegates) Sign([]byte) ([]byte, error) { return d.record, nil }
+func (d delegateSigner) Name() string                { return d.name }
+func (d delegateSigner) KeyHash() uint32             { return keyID(d.name, algorithmDelegates, nil) }
+func (d delegateSigner) Sign([]byte) ([]byte, error) { return d.record, nil }
 
 // claimOf returns the trust that a verifier needs for the delegates' signature line.
 func claimOf(s note.Signature) Trust {
@@ -249,13 +249,13 @@ func claimOf(s note.Signature) Trust {
 	return f.Claim()
 }
 
-func (d delegates) Verify(text, record []byte) bool {
+func (d delegateSigner) Verify(text, record []byte) bool {
 	f, err := DecodeFinality(record)
 	if err != nil {
 		return false
 	}
 	final, err := f.Verify(d.trust)
-	if *d.why = err; err != nil || Origin(final.Lineage) != d.name || !bytes.HasPrefix(text, []byte(textOf(final.Lineage, final.Log))) {
+	if *d.why = err; err != nil || Origin(final.Lineage) != d.name || !bytes.HasPrefix(text, []byte(checkpointText(final.Lineage, final.Log))) {
 		return false
 	}
 	*d.final = &final

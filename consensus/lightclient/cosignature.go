@@ -74,11 +74,11 @@ func (c cosigner) Verify(text, sig []byte) bool {
 	if len(sig) != 8+ed25519.SignatureSize {
 		return false
 	}
-	return ed25519.Verify(c.public, cosigned(binary.BigEndian.Uint64(sig), text), sig[8:])
+	return ed25519.Verify(c.public, cosignatureMessage(binary.BigEndian.Uint64(sig), text), sig[8:])
 }
 
-// cosigned returns the message that a cosignature signs.
-func cosigned(timeSeconds uint64, text []byte) []byte {
+// cosignatureMessage returns the message that a cosignature signs.
+func cosignatureMessage(timeSeconds uint64, text []byte) []byte {
 	return append(fmt.Appendf(nil, "cosignature/v1\ntime %d\n", timeSeconds), text...)
 }
 

@@ -10,6 +10,6 @@
 //     can countersign it without knowing anything about ledgers.
 //   - Compare detects that a history was rolled back or split.
 //
-// The caller passes a Trust with the keys that it trusts; the package trusts nobody by itself. It
-// does not access a repository, a clock or the network.
+// The caller passes a Trust with the keys that it trusts; there are no built-in keys. It does not access a
+// repository, a clock or the network.
 package lightclient

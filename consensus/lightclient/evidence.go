@@ -18,7 +18,7 @@ type Evidence struct {
 // evidenceMark is the first element of encoded evidence.
 const evidenceMark = "aergo/evidence/v1"
 
-// IsEvidence says whether data is encoded Evidence, and not a Proof.
+// IsEvidence reports whether data is encoded Evidence, and not a Proof.
 func IsEvidence(data []byte) bool {
 	return bytes.HasPrefix(data, object.AppendText(object.AppendArray(nil, 4), evidenceMark))
 }
@@ -63,7 +63,7 @@ func DecodeEvidence(data []byte) (*Evidence, error) {
 	if mark := r.Text(len(evidenceMark)); r.Err() == nil && mark != evidenceMark {
 		r.Fail("it begins with %q", mark)
 	}
-	e := &Evidence{Old: nested(r, MaxFinalityBytes, DecodeFinality), New: nested(r, MaxFinalityBytes, DecodeFinality), Then: ReadConsistency(r)}
+	e := &Evidence{Old: readNested(r, MaxFinalityBytes, DecodeFinality), New: readNested(r, MaxFinalityBytes, DecodeFinality), Then: ReadConsistency(r)}
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("evidence: %w", err)
 	}

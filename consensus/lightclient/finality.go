@@ -66,8 +66,8 @@ func (f *Finality) verify(t Trust) (Final, error) {
 	if err != nil {
 		return Final{}, err
 	}
-	keys := newBatch()
-	light, err := f.changed(t, h, keys)
+	keys := newBatchVerifier()
+	light, err := f.applyChanges(t, h, keys)
 	if err != nil {
 		return Final{}, err
 	}
@@ -90,10 +90,10 @@ func (f *Finality) verify(t Trust) (Final, error) {
 // them. The error wraps ErrUnproven.
 func (f *Finality) Handover(t Trust) (Trust, error) {
 	var light consensus.LightClient
-	keys := newBatch()
+	keys := newBatchVerifier()
 	h, err := consensus.DecodeHeader(f.Last.Raw)
 	if err == nil {
-		light, err = f.changed(t, h, keys)
+		light, err = f.applyChanges(t, h, keys)
 	}
 	if err == nil {
 		err = keys.check()
@@ -104,28 +104,30 @@ func (f *Finality) Handover(t Trust) (Trust, error) {
 	return Trust{Lineage: light.Lineage, Delegates: light.Delegates, Chain: light.Branch, Height: light.Height}, nil
 }
 
-// batch is a consensus.Verifier that collects signatures, since they cost less together. None counts before
-// check.
-type batch struct{ all *key.Verifier }
+// batchVerifier is a consensus.Verifier that collects signatures, because verifying them together is cheaper.
+// No signature is verified until check is called.
+type batchVerifier struct{ all *key.Verifier }
 
-func newBatch() batch { return batch{key.NewVerifier(key.NewCache(2 * consensus.MaxDelegates))} }
+func newBatchVerifier() batchVerifier {
+	return batchVerifier{key.NewVerifier(key.NewCache(2 * consensus.MaxDelegates))}
+}
 
-func (b batch) Verify(pub key.Public, d key.Domain, lineage, id object.Hash, sig key.Signature) error {
+func (b batchVerifier) Verify(pub key.Public, d key.Domain, lineage, id object.Hash, sig key.Signature) error {
 	b.all.Add(pub, d, lineage, id, sig)
 	return nil
 }
 
-func (b batch) check() error { return b.all.VerifyAll(context.Background(), 1) }
+func (b batchVerifier) check() error { return b.all.VerifyAll(context.Background(), 1) }
 
-// changed returns a light client after the changes of delegates in f, whose last header is h.
-func (f *Finality) changed(t Trust, h *consensus.Header, keys consensus.Verifier) (light consensus.LightClient, err error) {
+// applyChanges returns a light client after the changes of delegates in f, whose last header is h.
+func (f *Finality) applyChanges(t Trust, h *consensus.Header, keys consensus.Verifier) (light consensus.LightClient, err error) {
 	switch {
 	case !t.Lineage.IsZero() && t.Lineage != h.Lineage:
 		return light, fmt.Errorf("block %s is of lineage %s, not of %s", object.Sum(f.Last.Raw).Short(), h.Lineage.Short(), t.Lineage.Short())
 	case !t.Chain.IsZero() && t.Chain != h.Branch:
 		return light, fmt.Errorf("block %s is of chain %s, not of %s", object.Sum(f.Last.Raw).Short(), h.Branch.Short(), t.Chain.Short())
 	}
-	if t.Delegates, err = f.first(t, h.Lineage); err != nil {
+	if t.Delegates, err = f.firstDelegates(t, h.Lineage); err != nil {
 		return light, err
 	}
 	light = consensus.LightClient{Lineage: h.Lineage, Branch: h.Branch, Delegates: t.Delegates, Height: t.Height}
@@ -144,8 +146,8 @@ func (f *Finality) changed(t Trust, h *consensus.Header, keys consensus.Verifier
 	return light, nil
 }
 
-// first returns the hash of the delegates that must have signed the first certificate.
-func (f *Finality) first(t Trust, lineage object.Hash) (object.Hash, error) {
+// firstDelegates returns the hash of the delegates that must have signed the first certificate.
+func (f *Finality) firstDelegates(t Trust, lineage object.Hash) (object.Hash, error) {
 	switch {
 	case !t.Delegates.IsZero():
 		return t.Delegates, nil

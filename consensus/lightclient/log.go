@@ -41,7 +41,7 @@ func ProveConsistency(blocks []object.Hash, size uint64) (Consistency, error) {
 	if size < 1 || size > uint64(len(blocks)) {
 		return Consistency{}, fmt.Errorf("consistency: %w: %d blocks of %d", ErrUnproven, size, len(blocks))
 	}
-	l := leaves(blocks)
+	l := leafReader(blocks)
 	root, err := tlog.TreeHash(int64(size), l)
 	if err != nil {
 		return Consistency{}, err
@@ -118,12 +118,12 @@ func Compare(old, now LogHead, c Consistency) error {
 	return nil
 }
 
-// leaves is the ids of a log as a tlog.HashReader. It computes each hash when it is read, since a
-// proof needs few.
-type leaves []object.Hash
+// leafReader is a tlog.HashReader over the block IDs of a log. It computes hashes on demand, because a proof
+// needs few of them.
+type leafReader []object.Hash
 
 // ReadHashes implements tlog.HashReader.
-func (l leaves) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
+func (l leafReader) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	out := make([]tlog.Hash, len(indexes))
 	for i, at := range indexes {
 		level, n := tlog.SplitStoredHashIndex(at)
@@ -137,7 +137,7 @@ func (l leaves) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 }
 
 // root returns the root of a complete subtree.
-func (l leaves) root() tlog.Hash {
+func (l leafReader) root() tlog.Hash {
 	if len(l) == 1 {
 		var leaf [1 + object.HashSize]byte
 		copy(leaf[1:], l[0][:])

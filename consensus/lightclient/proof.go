@@ -21,7 +21,7 @@ const (
 	MaxHeaders    = 1 << 16   // bounds the blocks between a branch's head and the block of the row
 )
 
-// Proof proves the value of a row at a block, or that the row did not exist, or what a call has told in the
+// Proof proves the value of a row at a block, or that the row did not exist, or the output of a call in the
 // block. The block is proven by delegates, through the tree that they agreed on, or by the owner of a
 // repository without a network.
 type Proof struct {
@@ -47,7 +47,7 @@ type Ownership struct {
 	Nonce       uint64
 }
 
-// Shown is the facts that a Proof proves.
+// ProofResult is the facts that a Proof proves.
 type Shown struct {
 	Lineage    object.Hash
 	Branch     ref.Name // or tag; empty if it is unknown
@@ -89,12 +89,12 @@ func (p *Proof) verify(t Trust) (Shown, error) {
 		if err != nil {
 			return out, err
 		}
-		if err := p.leads(head); err != nil {
+		if err := p.checkHead(head); err != nil {
 			return out, err
 		}
 		out.Lineage, out.Final = final.Lineage, &final
 	}
-	last, err := p.walk()
+	last, err := p.verifyHeaderChain()
 	if err != nil {
 		return out, err
 	}
@@ -113,11 +113,11 @@ func (p *Proof) verify(t Trust) (Shown, error) {
 		out.Told, err = p.Told.Verify(last)
 		return out, err
 	}
-	return out, p.row(&out, last)
+	return out, p.verifyRow(&out, last)
 }
 
-// leads returns an error unless the branch or tag in the tree has a block as its head.
-func (p *Proof) leads(block object.Hash) error {
+// checkHead returns an error unless the branch or tag in the tree has a block as its head.
+func (p *Proof) checkHead(block object.Hash) error {
 	name, head, err := p.Place.Head()
 	switch {
 	case err != nil:
@@ -130,8 +130,8 @@ func (p *Proof) leads(block object.Hash) error {
 	return nil
 }
 
-// walk checks that each header is the parent of the one before, and returns the last one.
-func (p *Proof) walk() (*object.Header, error) {
+// verifyHeaderChain checks that each header is the parent of the one before, and returns the last one.
+func (p *Proof) verifyHeaderChain() (*object.Header, error) {
 	var last *object.Header
 	for _, raw := range p.Headers {
 		h, err := object.DecodeHeader(raw)
@@ -146,8 +146,8 @@ func (p *Proof) walk() (*object.Header, error) {
 	return last, nil
 }
 
-// row verifies the row against the state root and fills it in.
-func (p *Proof) row(out *Shown, last *object.Header) error {
+// verifyRow verifies the row against the state root and fills it in.
+func (p *Proof) verifyRow(out *Shown, last *object.Header) error {
 	if err := rowkey.CheckTable(p.Table); err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func (p *Proof) row(out *Shown, last *object.Header) error {
 	if err := table.CheckRow(data); err != nil {
 		return err
 	}
-	schema, err := p.schema(rows, last)
+	schema, err := p.verifySchema(rows, last)
 	if err != nil {
 		return err
 	}
@@ -179,9 +179,9 @@ func (p *Proof) row(out *Shown, last *object.Header) error {
 	return nil
 }
 
-// schema returns the columns of the table, nil if it has none. Columns have had names of their own since
-// edition 1; proofs for earlier blocks do not tell of them.
-func (p *Proof) schema(rows state.Tree, at *object.Header) (*table.Schema, error) {
+// verifySchema returns the columns of the table, nil if it has none. Columns have had names of their own
+// since edition 1; proofs for earlier blocks do not include them.
+func (p *Proof) verifySchema(rows state.Tree, at *object.Header) (*table.Schema, error) {
 	if _, later := object.FindExtension(at.Extensions, object.ExtensionEdition); !later {
 		return nil, nil
 	}

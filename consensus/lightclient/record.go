@@ -54,9 +54,9 @@ func DecodeFinality(data []byte) (*Finality, error) {
 		f.Changes = append(f.Changes, c)
 	}
 	f.Last = readCertified(r)
-	f.Content = nested(r, directorytree.MaxContentBytes, directorytree.DecodeContent)
-	f.History = nested(r, 4<<10, directorytree.DecodeHistory)
-	f.Tree = nested(r, directorytree.MaxTreeBytes, optional(directorytree.DecodeTree))
+	f.Content = readNested(r, directorytree.MaxContentBytes, directorytree.DecodeContent)
+	f.History = readNested(r, 4<<10, directorytree.DecodeHistory)
+	f.Tree = readNested(r, directorytree.MaxTreeBytes, optional(directorytree.DecodeTree))
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("finality: %w", err)
 	}
@@ -76,7 +76,7 @@ func (c *Certified) append(b []byte) []byte {
 
 func readCertified(r *object.Reader) Certified {
 	r.ArrayOf(3)
-	c := Certified{Raw: r.Bytes(consensus.MaxRawBytes), Certificate: nested(r, maxCertificateBytes, consensus.DecodeCertificate)}
+	c := Certified{Raw: r.Bytes(consensus.MaxRawBytes), Certificate: readNested(r, maxCertificateBytes, consensus.DecodeCertificate)}
 	for range r.Array(consensus.MaxDelegates) {
 		k := consensus.ReadKey(r)
 		if n := len(c.Keys); n > 0 && bytes.Compare(c.Keys[n-1][:], k[:]) >= 0 {
@@ -90,8 +90,8 @@ func readCertified(r *object.Reader) Certified {
 	return c
 }
 
-// nested reads a byte string that contains another record.
-func nested[T any](r *object.Reader, maxBytes int, decode func([]byte) (T, error)) T {
+// readNested reads a byte string that contains another record.
+func readNested[T any](r *object.Reader, maxBytes int, decode func([]byte) (T, error)) T {
 	var none T
 	data := r.Bytes(maxBytes)
 	if r.Err() != nil {
@@ -135,7 +135,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 	}
 	p := &Proof{}
 	if r.Peek() == object.ItemBytes {
-		p.Finality = nested(r, MaxFinalityBytes, DecodeFinality)
+		p.Finality = readNested(r, MaxFinalityBytes, DecodeFinality)
 	} else {
 		r.ArrayOf(5)
 		p.Owner = &Ownership{
@@ -150,7 +150,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 		}
 	}
 	if p.Finality != nil {
-		p.Place = nested(r, directorytree.MaxPlaceBytes, directorytree.DecodePlace)
+		p.Place = readNested(r, directorytree.MaxPlaceBytes, directorytree.DecodePlace)
 	} else {
 		r.Bytes(0)
 	}
@@ -165,9 +165,9 @@ func DecodeProof(data []byte) (*Proof, error) {
 	}
 	p.Table, p.Key = r.Text(object.MaxNameBytes), r.Bytes(object.MaxStateKeyBytes)
 	if p.Table == "" && len(p.Key) == 0 {
-		p.Told = nested(r, MaxProofBytes, DecodeToldProof)
+		p.Told = readNested(r, MaxProofBytes, DecodeToldProof)
 	} else {
-		p.State = nested(r, state.MaxProofBytes, state.DecodeProof)
+		p.State = readNested(r, state.MaxProofBytes, state.DecodeProof)
 	}
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("proof: %w", err)

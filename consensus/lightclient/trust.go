@@ -33,7 +33,7 @@ func TrustKeys(lineage object.Hash, delegates ...key.Public) Trust {
 	return Trust{Lineage: lineage, Delegates: hashOf(delegates)}
 }
 
-// IsZero says whether t trusts nobody.
+// IsZero reports whether t trusts nobody.
 func (t Trust) IsZero() bool { return t.Lineage.IsZero() && t.Delegates.IsZero() && t.Owner.IsZero() }
 
 func hashOf(delegates []key.Public) object.Hash {

@@ -19,9 +19,9 @@ func (e *engine) decideAttested() {
 	}
 }
 
-// finalise makes the next final block the head once it has been executed here, and says whether it has done
-// so. That block is known from the log, from another node's history, or from an attestation.
-func (e *engine) finalise() bool {
+// finalizeNext makes the next final block the head once it has been executed here, and reports whether it has
+// done so. That block is known from the log, from another node's history, or from an attestation.
+func (e *engine) finalizeNext() bool {
 	e.decideAttested()
 	d, after := e.NextFinal()
 	if d == nil {
@@ -39,13 +39,13 @@ func (e *engine) finalise() bool {
 	e.Announce(d)
 	e.Certify(d)
 
-	e.work.settle()
+	e.work.blockFinalized()
 	e.roused, e.distrusted = false, 0
 	if e.Head.era != era {
-		e.office = office{since: e.Clock}
+		e.leaderView = leaderView{since: e.Clock}
 	}
-	if e.Head.era != era || e.group == nil || !e.group.settle(e.Head.mark) {
-		e.regroup()
+	if e.Head.era != era || e.group == nil || !e.group.advanceHead(e.Head.logPosition) {
+		e.rebuildGroup()
 	}
 
 	e.GoOnCatchingUp(e.Head.Height)

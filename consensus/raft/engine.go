@@ -11,12 +11,12 @@ import (
 type engine struct {
 	*finalchain.Node[state]
 	early  map[uint64][]consensus.Attestation // by height above the head; their signatures hold
-	routes map[key.Public]consensus.Peer      // where a delegate's last letter came from; without one, letters go to everyone
+	routes map[key.Public]consensus.Peer      // where a delegate's last message came from; without one, messages go to everyone
 
-	group   *group  // nil unless this node takes part in the era of the head
-	promise promise // the last one written
-	office          // in the era of the head
-	work    backlog
+	group      *group       // nil unless this node takes part in the era of the head
+	durable    durableState // the last one written
+	leaderView              // in the era of the head
+	work       backlog
 
 	synced  uint64           // number of the last write that is synced
 	barrier uint64           // write that has to be synced before the group says more
@@ -25,7 +25,7 @@ type engine struct {
 
 func newEngine(p *Protocol, signer consensus.Signer) *engine {
 	return &engine{
-		Node:  finalchain.NewNode(state{Tip: p.Origin(), era: p.Genesis().Height, mark: origin()}, signer),
+		Node:  finalchain.NewNode(state{Tip: p.Origin(), era: p.Genesis().Height, logPosition: origin()}, signer),
 		early: map[uint64][]consensus.Attestation{}, routes: map[key.Public]consensus.Peer{},
 	}
 }
@@ -37,18 +37,18 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 		e.tick(in.NowMillis)
 	case consensus.Work:
 		e.NowMillis = in.NowMillis
-		e.work.learn(in, e.Clock)
+		e.work.update(in, e.Clock)
 	case consensus.Received:
 		e.receive(in.From, in.Message)
 	case consensus.Synced:
 		e.synced = max(e.synced, min(in.Write, e.Written()))
 	case consensus.Built:
-		e.built(in)
+		e.proposeBuilt(in)
 	case consensus.Executed:
 		e.Executed(in)
 	}
 
-	for e.flush(); e.takeAppend() || e.finalise() || e.act(); {
+	for e.flush(); e.applyNextAppend() || e.finalizeNext() || e.stepDelegate(); {
 		e.flush()
 	}
 	return e.Take()
@@ -56,7 +56,7 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 
 // tick lets time pass. No timeout runs while the chain rests.
 func (e *engine) tick(nowMillis uint64) {
-	rests := e.rests()
+	rests := e.isIdle()
 	e.Tick(nowMillis)
 	e.TellStanding(rests)
 	if rests {
@@ -64,16 +64,16 @@ func (e *engine) tick(nowMillis uint64) {
 	}
 }
 
-// quarters returns so many quarters of a slot, in milliseconds.
-func (e *engine) quarters(n uint64) uint64 { return (n*e.Genesis.SlotMillis + 3) / 4 }
+// quarterSlots returns so many quarters of a slot, in milliseconds.
+func (e *engine) quarterSlots(n uint64) uint64 { return (n*e.Genesis.SlotMillis + 3) / 4 }
 
 func (e *engine) receive(from consensus.Peer, m consensus.Message) {
 	switch m := m.(type) {
 	case consensus.Note:
 		if m.Signer.IsZero() {
-			e.receiveRun(m)
+			e.receiveFinalBlocks(m)
 		} else {
-			e.receiveLetter(from, m)
+			e.receiveMessage(from, m)
 		}
 	case consensus.Attestation:
 		e.receiveAttestation(from, m)
@@ -84,19 +84,19 @@ func (e *engine) receive(from consensus.Peer, m consensus.Message) {
 	}
 }
 
-// act does what is due for this node's delegate, and says whether the group may have something to say now.
-func (e *engine) act() bool {
+// stepDelegate performs the delegate's due actions, and reports whether the group may have new output.
+func (e *engine) stepDelegate() bool {
 	switch g := e.group; {
-	case g == nil || g.waits():
+	case g == nil || g.isSyncing():
 		return false
-	case g.leads():
-		return e.lead()
+	case g.isLeader():
+		return e.stepLeader()
 	}
-	return e.follow()
+	return e.stepFollower()
 }
 
-// flush takes over what the library has to say: it writes the promise, sends the messages once that is
-// synced, and notes the blocks that are committed.
+// flush handles the library's output: it writes the durable state, sends the messages once that is synced,
+// and records the committed blocks.
 func (e *engine) flush() {
 	for e.synced >= e.barrier {
 		for _, s := range e.held {
@@ -107,33 +107,33 @@ func (e *engine) flush() {
 			return
 		}
 
-		news, has := e.group.next()
+		ready, has := e.group.nextReady()
 		if !has {
 			return
 		}
-		if news.binds {
-			e.vow(e.group.promise(&e.Head))
+		if ready.mustSync {
+			e.persist(e.group.durableState(&e.Head))
 		}
-		for _, b := range news.committed {
+		for _, b := range ready.committed {
 			e.decide(&finalchain.Decision{Block: b})
 		}
-		for _, l := range news.letters {
-			e.post(l)
+		for _, l := range ready.messages {
+			e.queueMessage(l)
 		}
 	}
 }
 
-// vow writes a promise.
-func (e *engine) vow(p promise) {
-	e.promise = p
+// persist writes a durable state.
+func (e *engine) persist(p durableState) {
+	e.durable = p
 	e.Write(p.record())
 	e.barrier = e.Written()
 }
 
-// post signs a letter, and holds it until the promise is synced.
-func (e *engine) post(l letter) {
-	if l.isCanvass() {
-		e.seeElection()
+// queueMessage signs a message, and holds it until the durable state is synced.
+func (e *engine) queueMessage(l message) {
+	if l.isElectionMessage() {
+		e.extendForElection()
 	}
 
 	l.era = e.Head.era
@@ -141,13 +141,13 @@ func (e *engine) post(l letter) {
 	e.held = append(e.held, consensus.Send{To: e.routes[e.Head.Delegates[l.to-1]], Message: note})
 }
 
-// regroup makes the group anew from the promise and the head, as after a crash. A promise that is ahead of
-// the head keeps the delegate out until the head has caught up.
-func (e *engine) regroup() {
+// rebuildGroup recreates the group from the durable state and the head, as after a crash. If the durable
+// state is ahead of the head, the delegate stays out until the head has caught up.
+func (e *engine) rebuildGroup() {
 	e.group, e.barrier = nil, e.Written()
 
 	number := e.Head.Delegates.Number(e.Self)
-	if p, fits := e.promise.above(&e.Head); fits && number > 0 {
+	if p, fits := e.durable.trimTo(&e.Head); fits && number > 0 {
 		e.group = newGroup(number, len(e.Head.Delegates), p)
 	}
 }

@@ -265,7 +265,7 @@ func TestLogIsBounded(t *testing.T) {
 
 	leader := b.nodes[0]
 	first, _ := leader.group.log.FirstIndex()
-	if entries, records := leader.group.last()-first+1, len(leader.Records()); entries > keptEntries+1 || records > finalchain.MaxHistory+2 {
+	if entries, records := leader.group.lastIndex()-first+1, len(leader.Records()); entries > keptEntries+1 || records > finalchain.MaxHistory+2 {
 		t.Errorf("%d entries and %d records", entries, records)
 	}
 
@@ -280,7 +280,7 @@ func TestElectionsAloneDoNotGrowTheLog(t *testing.T) {
 	b := newBench(t)
 	for i := range 3 * maxBlank {
 		b.step(i%3, consensus.Work{NowMillis: b.now, Waits: true, Own: true}) // and then there is nothing to do
-		if n := len(b.nodes[0].promise.entries); n > maxBlank+1 {
+		if n := len(b.nodes[0].durable.entries); n > maxBlank+1 {
 			t.Fatalf("a promise with %d entries", n)
 		}
 	}
@@ -291,11 +291,11 @@ func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
 	b := newBench(t)
 	b.push(0)
 	g, victim, outsider := b.nodes[0].Genesis, b.nodes[1], b.nodes[5].Signer
-	h := victim.Head.Template(b.nodes[0].Self, 1, mark{term: 9, index: victim.Head.index + 1}.appendTo(nil))
+	h := victim.Head.Template(b.nodes[0].Self, 1, logPosition{term: 9, index: victim.Head.index + 1}.appendTo(nil))
 	block, err := consensus.Open(consensus.DecodeHeader, h.Encode(), b.nodes[0].Signer.Sign(key.DomainBlock, g.Lineage, object.Sum(h.Encode())), nil)
 	must.Do(t, err)
 
-	l := letter{kind: appending, to: 2, term: 9, at: victim.Head.mark, commit: 99, entries: []entry{{term: 9, block: block}}}
+	l := message{kind: appending, to: 2, term: 9, at: victim.Head.logPosition, commit: 99, entries: []entry{{term: 9, block: block}}}
 	own := consensus.SignNote(outsider, g.Lineage, l.encode(g), block)
 	forged := own
 	forged.Signer = block.Producer
@@ -310,7 +310,7 @@ func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
 	}
 }
 
-// FuzzLetter has a delegate sign anything. That may stop the chain, but no node may panic: the library does
+// FuzzMessage has a delegate sign anything. That may stop the chain, but no node may panic: the library does
 // on messages that no Raft sends.
 func FuzzLetter(f *testing.F) {
 	seeds := newBench(f)

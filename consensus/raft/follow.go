@@ -7,9 +7,9 @@ import (
 	"aergo/consensus/finalchain"
 )
 
-// office is what a delegate knows of the lead in one era. Times are those of the engine's clock.
-type office struct {
-	leader     uint64 // number of the last leader that was heard, or of this delegate if it has led since
+// leaderView is a delegate's knowledge of the leadership in one era. Times are on the engine's clock.
+type leaderView struct {
+	leader     uint64 // number of the last known leader, or of this delegate if it has led since
 	leaderTerm uint64
 	heardAt    uint64 // when that was
 	distrusted uint64 // term whose leader has sent a block that is invalid or of the future
@@ -19,42 +19,42 @@ type office struct {
 	roused    bool   // another delegate has found no leader, and may be unable to win
 	campaigns uint64 // of this delegate since it last knew a leader
 
-	appends []*letter // that wait for their blocks to be executed, oldest first
-	asking  asking
-	tenure  tenure
+	appends []*message // that wait for their blocks to be executed, oldest first
+	request leaderRequest
+	leading leaderState
 }
 
-// asking is the last request of a follower to its leader.
-type asking struct {
-	term, at   uint64
-	forTheLead bool
+// leaderRequest is the last request of a follower to its leader.
+type leaderRequest struct {
+	term, at  uint64
+	wantsLead bool
 }
 
-// maxAppends bounds the letters that wait. A leader repeats what is dropped.
+// maxAppends bounds the messages that wait. A leader repeats what is dropped.
 const maxAppends = consensus.MaxRun
 
 func (e *engine) restartTimeout() { e.since = e.Clock }
 
-// seeElection gives an election time in which this delegate stands or has voted.
-func (e *engine) seeElection() { e.since, e.patient = e.Clock, true }
+// extendForElection allows time for an election in which this delegate is a candidate or has voted.
+func (e *engine) extendForElection() { e.since, e.patient = e.Clock, true }
 
-// seeLeader notes that a delegate leads a term.
-func (e *engine) seeLeader(number, term uint64) {
+// recordLeader notes that a delegate leads a term.
+func (e *engine) recordLeader(number, term uint64) {
 	e.leader, e.leaderTerm, e.heardAt = number, term, e.Clock
 	e.since, e.patient, e.roused, e.campaigns = e.Clock, true, false, 0
 }
 
-// hasLeader says whether this follower knows and trusts the leader of its term.
+// hasLeader reports whether this follower knows and trusts the leader of its term.
 func (e *engine) hasLeader() bool {
 	term := e.group.term()
 	return e.leaderTerm == term && e.leader != e.group.self && e.distrusted != term
 }
 
-// receiveLetter verifies a letter to this node's delegate, and handles it.
-func (e *engine) receiveLetter(from consensus.Peer, n consensus.Note) {
-	l, g := readLetter(e.Genesis, n), e.group
+// receiveMessage verifies a message to this node's delegate, and handles it.
+func (e *engine) receiveMessage(from consensus.Peer, n consensus.Note) {
+	l, g := readMessage(e.Genesis, n), e.group
 	if l != nil && l.era > e.Head.era {
-		e.hearOf(from, l.era)
+		e.notePeerAhead(from, l.era)
 	}
 	if l == nil || g == nil || l.era != e.Head.era || l.to != g.self {
 		return
@@ -81,23 +81,23 @@ func (e *engine) receiveLetter(from consensus.Peer, n consensus.Note) {
 
 // receivePrevote lets a delegate stand only if the leader seems to be gone, so that one who was away disturbs
 // nobody.
-func (e *engine) receivePrevote(l *letter) {
+func (e *engine) receivePrevote(l *message) {
 	switch {
-	case e.group.leads():
+	case e.group.isLeader():
 		e.group.heartbeat()
-	case !e.hasLeader() || e.Clock-e.heardAt >= e.quarters(2):
+	case !e.hasLeader() || e.Clock-e.heardAt >= e.quarterSlots(2):
 		e.roused = true
 		e.group.step(l)
 	}
 }
 
-func (e *engine) receiveFromLeader(from consensus.Peer, l *letter) {
+func (e *engine) receiveFromLeader(from consensus.Peer, l *message) {
 	if l.term < e.group.term() {
 		e.group.step(l) // the answer deposes it
 		return
 	}
 	if l.term > e.distrusted && l.term >= e.leaderTerm {
-		e.seeLeader(l.from, l.term)
+		e.recordLeader(l.from, l.term)
 	}
 
 	if l.kind == appending {
@@ -107,44 +107,44 @@ func (e *engine) receiveFromLeader(from consensus.Peer, l *letter) {
 	if l.term == e.distrusted {
 		return // the library would give up the campaign against it
 	}
-	if l.commit > e.group.last() {
+	if l.commit > e.group.lastIndex() {
 		// This node has lost entries that it has acknowledged. Only a new leader sends them again.
-		p := e.group.promise(&e.Head)
+		p := e.group.durableState(&e.Head)
 		p.term, p.vote = l.term+1, 0
-		e.vow(p)
-		e.regroup()
+		e.persist(p)
+		e.rebuildGroup()
 	}
 	e.group.step(l)
 }
 
 // queueAppend has an append wait for its turn. Its blocks that the leader has committed are final at once.
-func (e *engine) queueAppend(from consensus.Peer, l *letter) {
+func (e *engine) queueAppend(from consensus.Peer, l *message) {
 	blocks := l.blocks()
 	if slices.ContainsFunc(blocks, func(b *consensus.Block) bool { return !e.IsSealed(b) }) {
 		return
 	}
 	for _, b := range blocks {
-		if markOf(b).index <= l.commit {
+		if logPositionOf(b).index <= l.commit {
 			e.decide(&finalchain.Decision{Block: b})
 		} else if b.Height > e.Height() {
-			e.hearOf(from, b.Height-1)
+			e.notePeerAhead(from, b.Height-1)
 		}
 	}
 
-	e.appends = slices.DeleteFunc(e.appends, func(older *letter) bool { return older.term < l.term })
+	e.appends = slices.DeleteFunc(e.appends, func(older *message) bool { return older.term < l.term })
 	e.appends = append(e.appends[max(len(e.appends)+1-maxAppends, 0):], l)
 }
 
-// takeAppend gives the library the oldest append once its blocks have been executed, so that a follower
-// acknowledges nothing else. To the library that is a slow network. It says whether an append has left the
-// queue.
-func (e *engine) takeAppend() bool {
-	if len(e.appends) == 0 || e.group == nil || e.group.waits() {
+// applyNextAppend passes the oldest queued append to the library once its blocks have been executed, so that
+// a follower acknowledges only valid blocks. To the library the wait looks like a slow network. It reports
+// whether an append has left the queue.
+func (e *engine) applyNextAppend() bool {
+	if len(e.appends) == 0 || e.group == nil || e.group.isSyncing() {
 		return false
 	}
 
 	l := e.appends[0]
-	switch e.judge(l) {
+	switch e.validateEntries(l) {
 	case finalchain.Executing:
 		return false
 	case finalchain.Valid:
@@ -156,8 +156,8 @@ func (e *engine) takeAppend() bool {
 	return true
 }
 
-// judge returns the verdict on the entries of an append.
-func (e *engine) judge(l *letter) finalchain.Verdict {
+// validateEntries returns the verdict on the entries of an append.
+func (e *engine) validateEntries(l *message) finalchain.Verdict {
 	if l.term < e.group.term() {
 		return finalchain.Valid // the library only answers
 	}
@@ -172,7 +172,7 @@ func (e *engine) judge(l *letter) finalchain.Verdict {
 		case b == nil:
 		case b.Height > e.Height():
 			return finalchain.Executing // of the blocks before it
-		case index > l.commit && b.TimeMillis > e.NowMillis+e.quarters(2):
+		case index > l.commit && b.TimeMillis > e.NowMillis+e.quarterSlots(2):
 			e.distrusted = max(e.distrusted, l.term) // until the block's time has come
 			return finalchain.Executing
 		default:
@@ -185,17 +185,17 @@ func (e *engine) judge(l *letter) finalchain.Verdict {
 	return finalchain.Valid
 }
 
-// follow has a follower with work ask its leader for a sign of life or for the lead, and stand for election
-// if there is no answer. It says whether it has done anything.
-func (e *engine) follow() bool {
-	if e.rests() {
+// stepFollower makes a follower with work ask its leader for a heartbeat or for leadership, and start an
+// election if there is no answer. It reports whether it has acted.
+func (e *engine) stepFollower() bool {
+	if e.isIdle() {
 		return false
 	}
 
 	quiet := e.Clock - e.since
 	if quiet >= e.timeout() {
 		e.campaigns++
-		e.seeElection()
+		e.extendForElection()
 		clear(e.routes) // one of them may be the reason
 		e.group.campaign()
 		return true
@@ -204,18 +204,18 @@ func (e *engine) follow() bool {
 		return false
 	}
 
-	isLate := quiet >= e.quarters(2)
-	now := asking{term: e.leaderTerm, at: e.Clock, forTheLead: e.wantsTheLead(isLate)}
-	isRepeated := now.term == e.asking.term && (e.asking.forTheLead || !now.forTheLead)
-	if !isLate && !now.forTheLead || isRepeated && e.Clock-e.asking.at < e.quarters(1) {
+	isLate := quiet >= e.quarterSlots(2)
+	now := leaderRequest{term: e.leaderTerm, at: e.Clock, wantsLead: e.wantsLeadership(isLate)}
+	isRepeated := now.term == e.request.term && (e.request.wantsLead || !now.wantsLead)
+	if !isLate && !now.wantsLead || isRepeated && e.Clock-e.request.at < e.quarterSlots(1) {
 		return false
 	}
 
-	l := letter{kind: askForBeat, to: e.leader, term: now.term}
-	if e.asking = now; now.forTheLead {
+	l := message{kind: askForBeat, to: e.leader, term: now.term}
+	if e.request = now; now.wantsLead {
 		l.kind = askForTheLead
 	}
-	e.post(l)
+	e.queueMessage(l)
 	return true
 }
 
@@ -225,12 +225,12 @@ const maxBackoff = 6
 // timeout returns how long a follower with work waits for a leader. It grows with the distance from the last
 // leader, where Raft has chance keep candidates apart.
 func (e *engine) timeout() uint64 {
-	place := e.Head.between(e.leader, e.group.self)
+	place := e.Head.distance(e.leader, e.group.self)
 	switch {
 	case e.patient:
-		return e.quarters(4 + place + 2*min(e.campaigns, maxBackoff))
+		return e.quarterSlots(4 + place + 2*min(e.campaigns, maxBackoff))
 	case e.work.Own:
 		return 0
 	}
-	return e.quarters(place)
+	return e.quarterSlots(place)
 }

@@ -20,7 +20,7 @@ const (
 	keptEntries = consensus.MaxRun / 2
 )
 
-// group is one delegate's part in the Raft of an era. It is all that speaks to the library.
+// group is one delegate's part in the Raft of an era. Only this type calls the library.
 //
 // The members of a group never change, and the library's snapshots are never sent: the chain does both jobs.
 // The library returns errors only for indexes outside the log and for messages that it ignores, so none is
@@ -35,7 +35,7 @@ type group struct {
 // storage is the log, as far as next has returned it.
 type storage struct {
 	*etcd.MemoryStorage
-	final mark // of the head
+	final logPosition // of the head
 }
 
 // Snapshot names the head, from where the library goes on with a follower that is behind the log.
@@ -43,8 +43,8 @@ func (s *storage) Snapshot() (*raftpb.Snapshot, error) {
 	return &raftpb.Snapshot{Metadata: &raftpb.SnapshotMetadata{Term: new(s.final.term), Index: new(s.final.index)}}, nil
 }
 
-// newGroup returns a follower among so many delegates. The base of the promise is final.
-func newGroup(self uint64, delegates int, p promise) *group {
+// newGroup returns a follower among so many delegates. The base of the durable state is final.
+func newGroup(self uint64, delegates int, p durableState) *group {
 	s := &storage{MemoryStorage: etcd.NewMemoryStorage(), final: p.base}
 	first, _ := s.Snapshot()
 	first.Metadata.ConfState = &raftpb.ConfState{}
@@ -63,46 +63,48 @@ func newGroup(self uint64, delegates int, p promise) *group {
 	return &group{self: self, node: node, log: s}
 }
 
-// news is what a group has to say.
-type news struct {
-	binds     bool // term, vote or log have changed, which has to be synced before the letters go out
-	letters   []letter
+// readyBatch is the output of a group: state to sync, messages to send, and committed blocks.
+type readyBatch struct {
+	mustSync  bool // term, vote or log have changed, which has to be synced before the messages go out
+	messages  []message
 	committed []*consensus.Block
 }
 
-// next returns what the group has to say, if anything. The call says that the news before have been synced.
-func (g *group) next() (news, bool) {
+// nextReady returns the group's next output, if there is any. Calling it confirms that the previous output
+// has been synced.
+func (g *group) nextReady() (readyBatch, bool) {
 	if g.taken != nil {
 		g.node.Advance(*g.taken)
 		g.taken = nil
 	}
 	if !g.node.HasReady() {
-		return news{}, false
+		return readyBatch{}, false
 	}
 
 	ready := g.node.Ready()
 	g.taken = &ready
 	_ = g.log.Append(ready.Entries)
 
-	n := news{binds: ready.MustSync, committed: blocksOf(fromLibrary(ready.CommittedEntries))}
+	n := readyBatch{mustSync: ready.MustSync, committed: blocksOf(fromLibrary(ready.CommittedEntries))}
 	for _, m := range ready.Messages {
 		if m.GetType() == raftpb.MsgSnap {
 			g.node.ReportSnapshot(m.GetTo(), etcd.SnapshotFinish)
 			continue
 		}
-		n.letters = append(n.letters, letter{
-			kind: m.GetType(), to: m.GetTo(), term: m.GetTerm(), at: mark{term: m.GetLogTerm(), index: m.GetIndex()},
+		n.messages = append(n.messages, message{
+			kind: m.GetType(), to: m.GetTo(), term: m.GetTerm(), at: logPosition{term: m.GetLogTerm(), index: m.GetIndex()},
 			commit: m.GetCommit(), refuses: m.GetReject(), hint: m.GetRejectHint(), entries: fromLibrary(m.GetEntries()),
 		})
 	}
 	return n, true
 }
 
-// waits says whether news are being synced. The log may lack the latest entries then.
-func (g *group) waits() bool { return g.taken != nil }
+// isSyncing reports whether the last output is still being synced. The log may lack the latest entries until
+// then.
+func (g *group) isSyncing() bool { return g.taken != nil }
 
-// step gives the library a letter.
-func (g *group) step(l *letter) {
+// step gives the library a message.
+func (g *group) step(l *message) {
 	_ = g.node.Step(&raftpb.Message{
 		Type: l.kind.Enum(), From: new(l.from), To: new(l.to), Term: new(l.term), LogTerm: new(l.at.term), Index: new(l.at.index),
 		Commit: new(l.commit), Reject: new(l.refuses), RejectHint: new(l.hint), Entries: toLibrary(l.at, l.entries),
@@ -111,13 +113,13 @@ func (g *group) step(l *letter) {
 
 func (g *group) term() uint64 { return g.node.BasicStatus().GetTerm() }
 
-func (g *group) leads() bool { return g.node.BasicStatus().RaftState == etcd.StateLeader }
+func (g *group) isLeader() bool { return g.node.BasicStatus().RaftState == etcd.StateLeader }
 
-// yields says whether this leader is passing the lead on.
-func (g *group) yields() bool { return g.node.BasicStatus().LeadTransferee != etcd.None }
+// isTransferring reports whether this leader is passing the lead on.
+func (g *group) isTransferring() bool { return g.node.BasicStatus().LeadTransferee != etcd.None }
 
-// yieldTo begins to pass the lead on. With the leader's own number it gives that up.
-func (g *group) yieldTo(number uint64) { g.node.TransferLeader(number) }
+// transferTo begins to pass the lead on. With the leader's own number it gives that up.
+func (g *group) transferTo(number uint64) { g.node.TransferLeader(number) }
 
 func (g *group) campaign() { _ = g.node.Campaign() }
 
@@ -125,14 +127,14 @@ func (g *group) heartbeat() { g.node.Tick() }
 
 func (g *group) propose(b *consensus.Block) { _ = g.node.Propose(b.Encode()) }
 
-// last returns the index of the last entry.
-func (g *group) last() uint64 {
+// lastIndex returns the index of the last entry.
+func (g *group) lastIndex() uint64 {
 	index, _ := g.log.LastIndex()
 	return index
 }
 
-// isCommitted says whether the whole log is known to be committed.
-func (g *group) isCommitted() bool { return g.node.BasicStatus().GetCommit() >= g.last() }
+// isCommitted reports whether the whole log is known to be committed.
+func (g *group) isCommitted() bool { return g.node.BasicStatus().GetCommit() >= g.lastIndex() }
 
 // termAt returns the term of an entry, and 0 if the log does not have it.
 func (g *group) termAt(index uint64) uint64 {
@@ -140,23 +142,24 @@ func (g *group) termAt(index uint64) uint64 {
 	return term
 }
 
-// open returns the entries above the head. At most one of them has a block.
-func (g *group) open() []entry {
-	if g.last() == g.log.final.index {
+// pendingEntries returns the entries above the head. At most one of them has a block.
+func (g *group) pendingEntries() []entry {
+	if g.lastIndex() == g.log.final.index {
 		return nil
 	}
-	entries, _ := g.log.Entries(g.log.final.index+1, g.last()+1, math.MaxUint64)
+	entries, _ := g.log.Entries(g.log.final.index+1, g.lastIndex()+1, math.MaxUint64)
 	return fromLibrary(entries)
 }
 
-// promise returns what the delegate has bound itself to.
-func (g *group) promise(head *state) promise {
+// durableState returns the state that must be on disk before the group's messages are sent.
+func (g *group) durableState(head *state) durableState {
 	s := g.node.BasicStatus()
-	return promise{era: head.era, term: s.GetTerm(), vote: s.GetVote(), base: head.mark, entries: g.open()}
+	return durableState{era: head.era, term: s.GetTerm(), vote: s.GetVote(), base: head.logPosition, entries: g.pendingEntries()}
 }
 
-// settle moves the head to an entry and drops old ones. It returns false if the log does not have that entry.
-func (g *group) settle(final mark) bool {
+// advanceHead moves the head to an entry and drops old ones. It returns false if the log does not have that
+// entry.
+func (g *group) advanceHead(final logPosition) bool {
 	if g.termAt(final.index) != final.term {
 		return false
 	}
@@ -168,8 +171,8 @@ func (g *group) settle(final mark) bool {
 	return true
 }
 
-// toLibrary converts the entries that follow a mark.
-func toLibrary(after mark, entries []entry) []*raftpb.Entry {
+// toLibrary converts the entries that follow a position.
+func toLibrary(after logPosition, entries []entry) []*raftpb.Entry {
 	var all []*raftpb.Entry
 	for i, x := range entries {
 		converted := &raftpb.Entry{Term: new(x.term), Index: new(after.index + 1 + uint64(i))}

@@ -6,24 +6,25 @@ import (
 	"aergo/repo/object"
 )
 
-// promise is what Raft has a delegate keep on disk: its term, its vote, and its log above a final block. Each
-// one replaces the one before, so the log on disk does not grow.
-type promise struct {
+// durableState is the state that Raft requires on disk: the delegate's term, its vote, and its log above a
+// final block. It is stored as a consensus.RecordPromise. Each record replaces the previous one, so the log
+// on disk does not grow.
+type durableState struct {
 	era, term uint64
 	vote      uint64 // number of a delegate; 0 for none
-	base      mark
+	base      logPosition
 	entries   []entry // at most one has a block
 }
 
-// above returns what is left of a promise when the head is at a state, and false if the promise was made
+// trimTo returns the part of the durable state that lies above a head, or false if the state was written
 // after a later block.
-func (p promise) above(s *state) (promise, bool) {
-	rest := promise{era: s.era, term: s.term, base: s.mark}
+func (p durableState) trimTo(s *state) (durableState, bool) {
+	rest := durableState{era: s.era, term: s.term, base: s.logPosition}
 	switch {
 	case p.era < s.era:
 		return rest, true
 	case p.era > s.era || p.base.index > s.index:
-		return promise{}, false
+		return durableState{}, false
 	}
 
 	if p.term >= s.term {
@@ -36,10 +37,10 @@ func (p promise) above(s *state) (promise, bool) {
 	return rest, true
 }
 
-const promiseItems = 7
+const durableStateItems = 7
 
-func (p promise) record() consensus.Record {
-	b := object.AppendArray(nil, promiseItems)
+func (p durableState) record() consensus.Record {
+	b := object.AppendArray(nil, durableStateItems)
 	for _, n := range [...]uint64{consensus.Version, p.era, p.term, p.vote} {
 		b = object.AppendUint(b, n)
 	}
@@ -62,28 +63,28 @@ func blocksIn(record consensus.Record) ([]*consensus.Block, error) {
 	return []*consensus.Block{b}, err
 }
 
-// decodePromise decodes a promise. The error wraps object.ErrMalformed.
-func decodePromise(record consensus.Record) (promise, error) {
+// decodeDurableState decodes a durable state. The error wraps object.ErrMalformed.
+func decodeDurableState(record consensus.Record) (durableState, error) {
 	blocks, err := blocksIn(record)
 	if err != nil {
-		return promise{}, err
+		return durableState{}, err
 	}
 
 	r := object.NewReader(record.Data)
-	r.ArrayOf(promiseItems)
+	r.ArrayOf(durableStateItems)
 	consensus.ReadVersion(r)
-	p := promise{era: r.Uint(), term: r.UintMax(maxCount), vote: r.UintMax(consensus.MaxDelegates), base: readMark(r)}
+	p := durableState{era: r.Uint(), term: r.UintMax(maxCount), vote: r.UintMax(consensus.MaxDelegates), base: readLogPosition(r)}
 	p.entries = readEntries(r, p.base, p.term, blocks)
 	r.Bytes(consensus.MaxBlockBytes)
 	return p, r.End()
 }
 
-// Records returns the state before the newest final blocks, those blocks, and the promise. See
+// Records returns the state before the newest final blocks, those blocks, and the durable state. See
 // consensus.Engine.
 func (e *engine) Records() []consensus.Record {
-	p, fits := e.promise.above(&e.Head)
+	p, fits := e.durable.trimTo(&e.Head)
 	if !fits {
-		p = e.promise
+		p = e.durable
 	}
 	return append(e.HistoryRecords(), p.record())
 }
@@ -93,7 +94,7 @@ func (e *engine) load(records []consensus.Record) error {
 	err := e.Load(records, finalchain.Loader[state]{
 		State: decodeState, Extend: e.Extend,
 		Promise: func(r consensus.Record) (err error) {
-			e.promise, err = decodePromise(r)
+			e.durable, err = decodeDurableState(r)
 			return err
 		},
 	})
@@ -101,9 +102,9 @@ func (e *engine) load(records []consensus.Record) error {
 		return err
 	}
 
-	for _, b := range blocksOf(e.promise.entries) {
+	for _, b := range blocksOf(e.durable.entries) {
 		e.Admit(b, finalchain.Valid) // it was executed before it came into the log
 	}
-	e.regroup()
+	e.rebuildGroup()
 	return nil
 }

@@ -8,44 +8,44 @@ import (
 	"aergo/repo/object"
 )
 
-// mark is the place of an entry in a log.
-type mark struct{ term, index uint64 }
+// logPosition identifies an entry in a Raft log.
+type logPosition struct{ term, index uint64 }
 
 // origin is the entry before the first one of every log.
-func origin() mark { return mark{term: 1, index: 1} }
+func origin() logPosition { return logPosition{term: 1, index: 1} }
 
 // maxCount bounds terms and indexes, so that nothing overflows.
 const maxCount = 1 << 62
 
-func (m mark) appendTo(b []byte) []byte {
+func (m logPosition) appendTo(b []byte) []byte {
 	return object.AppendUint(object.AppendUint(object.AppendArray(b, 2), m.term), m.index)
 }
 
-func readMark(r *object.Reader) mark {
+func readLogPosition(r *object.Reader) logPosition {
 	r.ArrayOf(2)
-	return mark{term: r.UintMax(maxCount), index: r.UintMax(maxCount)}
+	return logPosition{term: r.UintMax(maxCount), index: r.UintMax(maxCount)}
 }
 
-// markOf returns the place in the log that a block was made for.
-func markOf(b *consensus.Block) mark { return readMark(object.NewReader(b.Extra)) }
+// logPositionOf returns the log position that a block was made for.
+func logPositionOf(b *consensus.Block) logPosition { return readLogPosition(object.NewReader(b.Extra)) }
 
 // state is the finalchain.State of this engine.
 type state struct {
 	finalchain.Tip
-	era  uint64 // height after which the delegates took over; each era has a log of its own
-	mark        // of the block in the log of that era
+	era         uint64 // height after which the delegates took over; each era has a log of its own
+	logPosition        // of the block in the log of that era
 }
 
-// between returns how many delegates stand between two, counting upwards and cyclically. The library knows a
+// distance returns how many delegates stand between two, counting upwards and cyclically. The library knows a
 // delegate by its finalchain.Set.Number; 0 stands before the first.
-func (s state) between(from, to uint64) uint64 {
+func (s state) distance(from, to uint64) uint64 {
 	n := uint64(len(s.Delegates))
 	return (to + n - from - 1) % n
 }
 
 // Apply implements finalchain.State.
 func (s state) Apply(b *consensus.Block) (state, error) {
-	at := markOf(b)
+	at := logPositionOf(b)
 	tip, err := s.After(b, at.appendTo(nil))
 	switch {
 	case err != nil:
@@ -53,9 +53,9 @@ func (s state) Apply(b *consensus.Block) (state, error) {
 	case at.term < s.term || at.index <= s.index:
 		return state{}, fmt.Errorf("block %s: %w: it is not after its parent in the log", b.ID.Short(), consensus.ErrInvalid)
 	case s.HandsOver():
-		return state{Tip: tip, era: b.Height, mark: origin()}, nil
+		return state{Tip: tip, era: b.Height, logPosition: origin()}, nil
 	}
-	return state{Tip: tip, era: s.era, mark: at}, nil
+	return state{Tip: tip, era: s.era, logPosition: at}, nil
 }
 
 const stateItems = 10
@@ -65,7 +65,7 @@ func (s state) Encode() []byte { return s.appendTo(object.AppendUint(s.BeginStat
 
 func decodeState(c *finalchain.Chain, data []byte) (s state, err error) {
 	err = c.Genesis().DecodeState(data, stateItems, func(r *object.Reader) {
-		s = state{Tip: c.ReadTip(r), era: r.Uint(), mark: readMark(r)}
+		s = state{Tip: c.ReadTip(r), era: r.Uint(), logPosition: readLogPosition(r)}
 		if s.term == 0 || s.index == 0 {
 			r.Fail("state before the origin of its log")
 		}

@@ -22,12 +22,12 @@ func (e *engine) receiveAttestation(from consensus.Peer, a consensus.Attestation
 		e.early[a.Height] = append(e.early[a.Height], a)
 		e.decideAttested()
 	}
-	e.hearOf(from, a.Height)
+	e.notePeerAhead(from, a.Height)
 }
 
-// hearOf notes that a peer has a final block above the head, and asks for it unless another peer has been
-// asked.
-func (e *engine) hearOf(from consensus.Peer, height uint64) {
+// notePeerAhead notes that a peer has a final block above the head, and asks for it unless another peer has
+// been asked.
+func (e *engine) notePeerAhead(from consensus.Peer, height uint64) {
 	if e.IsCatchingUp() {
 		e.NoteAhead(from, height)
 		return
@@ -35,9 +35,9 @@ func (e *engine) hearOf(from consensus.Peer, height uint64) {
 	e.CatchUp(from, height)
 }
 
-// receiveRun keeps the final blocks in the answer to a Want. It stops at the first one that does not follow
-// from the head, or that none of its delegates has attested.
-func (e *engine) receiveRun(n consensus.Note) {
+// receiveFinalBlocks keeps the final blocks in the answer to a Want. It stops at the first one that does not
+// follow from the head, or that none of its delegates has attested.
+func (e *engine) receiveFinalBlocks(n consensus.Note) {
 	r := object.NewReader(n.Data)
 	r.ArrayOf(min(len(n.Blocks), consensus.MaxRun))
 

@@ -23,7 +23,7 @@ func (e *engine) firstInLine() uint64 {
 // consensus.Engine.
 func (e *engine) View() consensus.View {
 	s, v := &e.Head, e.BaseView()
-	v.Round, v.Rests = s.term, e.rests()
+	v.Round, v.Rests = s.term, e.isIdle()
 	v.Waits = !v.Rests && e.campaigns >= stuckAfter
 	if e.group != nil {
 		v.Round = e.group.term()
@@ -31,7 +31,7 @@ func (e *engine) View() consensus.View {
 
 	before := e.firstInLine() - 1
 	for i, k := range s.Delegates {
-		v.Seats = append(v.Seats, consensus.Seat{Key: k, Place: int(s.between(before, uint64(i)+1))})
+		v.Seats = append(v.Seats, consensus.Seat{Key: k, Place: int(s.distance(before, uint64(i)+1))})
 	}
 	return v
 }

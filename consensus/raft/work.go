@@ -20,34 +20,34 @@ type backlog struct {
 	owed   bool   // this node has made a block at this height; its callers wait until some block is final there
 }
 
-func (b *backlog) learn(w consensus.Work, clock uint64) {
+func (b *backlog) update(w consensus.Work, clock uint64) {
 	if !b.lasts {
 		b.since = clock
 	}
 	b.Work, b.lasts = w, w.Waits
 }
 
-// take notes that a turn begins.
-func (b *backlog) take(clock uint64) { b.Work, b.since = consensus.Work{}, clock }
+// startTurn notes that a turn begins.
+func (b *backlog) startTurn(clock uint64) { b.Work, b.since = consensus.Work{}, clock }
 
-// settle notes that a block is final.
-func (b *backlog) settle() { b.Work, b.inVain, b.owed = consensus.Work{}, false, false }
+// blockFinalized notes that a block is final.
+func (b *backlog) blockFinalized() { b.Work, b.inVain, b.owed = consensus.Work{}, false, false }
 
-// needsBlock says whether a delegate needs a block even without work.
+// needsBlock reports whether a delegate needs a block even without work.
 func (e *engine) needsBlock() bool {
-	return e.Head.HandsOver() || e.work.owed || e.group.last()-e.Head.index >= maxBlank
+	return e.Head.HandsOver() || e.work.owed || e.group.lastIndex()-e.Head.index >= maxBlank
 }
 
-// wantsTheLead says whether a follower has work that its leader cannot do, or seems not to have. isLate says
-// that the leader has been quiet for half a slot.
-func (e *engine) wantsTheLead(isLate bool) bool {
+// wantsLeadership reports whether a follower has work that its leader cannot do, or seems not to have. isLate
+// says that the leader has been quiet for half a slot.
+func (e *engine) wantsLeadership(isLate bool) bool {
 	w := &e.work
-	return w.Own || w.owed && isLate || w.Waits && (isLate && !w.inVain || e.Clock-w.since >= e.quarters(longWait))
+	return w.Own || w.owed && isLate || w.Waits && (isLate && !w.inVain || e.Clock-w.since >= e.quarterSlots(longWait))
 }
 
-// rests says whether nothing is to be decided, as far as this node knows. No timeout runs then, and no
+// isIdle reports whether nothing is to be decided, as far as this node knows. No timeout runs then, and no
 // heartbeat is sent.
-func (e *engine) rests() bool {
+func (e *engine) isIdle() bool {
 	g := e.group
 	if e.work.Waits || len(e.Decided) > 0 {
 		return false
@@ -56,6 +56,6 @@ func (e *engine) rests() bool {
 		return true
 	}
 
-	isAsked := g.leads() && e.tenure.asked
+	isAsked := g.isLeader() && e.leading.asked
 	return !isAsked && !e.roused && e.distrusted < g.term() && len(e.appends) == 0 && g.isCommitted() && !e.needsBlock()
 }

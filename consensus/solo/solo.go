@@ -1,12 +1,14 @@
-// Package solo is a consensus engine with a single block producer, the leader. The leader makes a
-// block whenever there is work, and the block is final as soon as the leader has synced it. All
-// other nodes validate it and follow.
+// Package solo is a consensus engine with a single block producer, the leader. The leader makes a block
+// whenever there is work, and the block is final as soon as the leader has synced it. The other nodes
+// validate the block and follow.
 //
-// The engine is for repositories with an owner who wants others to replicate them and to check
-// every block. It is also the smallest engine there is. The leader is the candidate with the most
-// votes, so that a vote can move the lead to another machine. It tolerates no fault of the leader:
-// without the leader no block is made, not even one that elects another, and nodes keep the first
-// of two blocks of one height. Use consensus/dpos where the chain must survive that.
+// The engine suits a repository whose owner wants others to replicate it and check every block. It is also
+// the simplest engine to read. The leader is the candidate with the most votes, so a vote can move leadership
+// to another machine.
+//
+// The engine tolerates no fault of the leader. Without the leader no block is made, not even to elect a new
+// leader, and if it signs two blocks at one height, each node accepts the first that it receives. Use
+// consensus/dpos if the chain must survive such faults.
 package solo
 
 import (
@@ -79,7 +81,7 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 			return nil, fmt.Errorf("record %d: %w", i, err)
 		}
 		if e.extend(b); cfg.Signer != nil && b.Producer == cfg.Signer.Public() {
-			e.sign(b)
+			e.attest(b)
 		}
 	}
 	e.out.Take() // the driver knows these blocks
@@ -115,8 +117,8 @@ func (e *Engine) State(block object.Hash) ([]byte, bool) {
 // Body returns the key of the next leader if a change of the electorate elects another one, and nil
 // otherwise. See consensus.Engine.
 func (e *Engine) Body(parent object.Hash, _ []byte, c consensus.Change) []byte {
-	if to := leader(c.After, e.head.next); parent == e.head.id && to != e.head.next {
-		return body(to)
+	if to := electLeader(c.After, e.head.next); parent == e.head.id && to != e.head.next {
+		return encodeBody(to)
 	}
 	return nil
 }
@@ -143,11 +145,11 @@ func (e *Engine) Step(in consensus.Input) []consensus.Output {
 	case consensus.Received:
 		e.receive(in.From, in.Message)
 	case consensus.Synced:
-		e.synced(in.Write)
+		e.handleSynced(in.Write)
 	case consensus.Built:
-		e.built(in)
+		e.sealBuilt(in)
 	case consensus.Executed:
-		e.executed(in)
+		e.handleExecuted(in)
 	}
 	e.executeNext()
 	return e.out.Take()
@@ -157,7 +159,7 @@ func recordOf(b *consensus.Block) consensus.Record {
 	return consensus.Record{Kind: consensus.RecordBlock, Data: b.Encode()}
 }
 
-// tick sends the standing of this node once a slot, and asks for a block if this node's delegate leads.
+// tick sends the status of this node once a slot, and asks for a block if this node's delegate leads.
 func (e *Engine) tick(nowMillis uint64) {
 	before := e.slot
 	if e.slot = e.Genesis.SlotAt(nowMillis); e.slot != before {
@@ -169,7 +171,7 @@ func (e *Engine) tick(nowMillis uint64) {
 	}
 	if before == 0 {
 		for _, a := range e.votes { // made again from the records
-			e.collect(*a)
+			e.collectAttestation(*a)
 		}
 	}
 	if e.Signer == nil || e.Signer.Public() != e.head.leader || e.slot <= e.head.slot || e.slot <= e.asked || e.own != nil {
@@ -181,8 +183,8 @@ func (e *Engine) tick(nowMillis uint64) {
 	e.out.Emit(consensus.Produce{Header: h, Rests: e.head.leader == e.head.next}) // the head is final already
 }
 
-// built seals the block that answers a Produce. The block is sent once it is synced.
-func (e *Engine) built(in consensus.Built) {
+// sealBuilt seals the block that answers a Produce. The block is sent once it is synced.
+func (e *Engine) sealBuilt(in consensus.Built) {
 	due := e.proposal
 	e.proposal = nil
 	b, err := consensus.Open(e.Read, in.Raw, key.Signature{}, in.Body)
@@ -197,7 +199,7 @@ func (e *Engine) built(in consensus.Built) {
 	e.own, e.ownAt = b, e.out.Written()
 }
 
-func (e *Engine) synced(write uint64) {
+func (e *Engine) handleSynced(write uint64) {
 	if e.own == nil || write < e.ownAt {
 		return
 	}
@@ -205,13 +207,13 @@ func (e *Engine) synced(write uint64) {
 	e.own = nil
 	e.extend(b)
 	e.out.Send(consensus.Everyone, consensus.Announce{Blocks: []*consensus.Block{b}})
-	if a := e.sign(b); a != nil {
+	if a := e.attest(b); a != nil {
 		e.out.Send(consensus.Everyone, *a)
-		e.collect(*a)
+		e.collectAttestation(*a)
 	}
 }
 
-func (e *Engine) executed(in consensus.Executed) {
+func (e *Engine) handleExecuted(in consensus.Executed) {
 	b := e.next
 	if b == nil || b.ID != in.ID {
 		return

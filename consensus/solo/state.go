@@ -64,12 +64,12 @@ func (s *state) apply(g *consensus.Genesis, b *consensus.Block) (state, error) {
 	return next, nil
 }
 
-// body returns the body of a block that elects another leader.
-func body(to key.Public) []byte { return consensus.AppendKeys(nil, []key.Public{to}) }
+// encodeBody returns the body of a block that elects another leader.
+func encodeBody(to key.Public) []byte { return consensus.AppendKeys(nil, []key.Public{to}) }
 
-// leader returns the candidate with the most votes. Of equal candidates the current leader stays,
+// electLeader returns the candidate with the most votes. Of equal candidates the current leader stays,
 // otherwise the one with the lowest key wins. Without any candidate the current leader stays, too.
-func leader(e consensus.Electorate, now key.Public) key.Public {
+func electLeader(e consensus.Electorate, now key.Public) key.Public {
 	weight := map[key.Public]uint64{}
 	for _, a := range e.Accounts {
 		weight[a.For] += a.Stake

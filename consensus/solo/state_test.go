@@ -25,7 +25,7 @@ func TestLeader(t *testing.T) {
 		{"votes for a candidate that has resigned", []consensus.Account{{Key: a, Stake: 1, For: a}, {Key: c, Stake: 5, For: c}}, c, a},
 		{"votes for nobody", []consensus.Account{{Key: voter, Stake: 9}}, a, a},
 	} {
-		if got := leader(consensus.Electorate{Candidates: candidates, Accounts: test.accounts}, test.now); got != test.want {
+		if got := electLeader(consensus.Electorate{Candidates: candidates, Accounts: test.accounts}, test.now); got != test.want {
 			t.Errorf("%s: %s leads, want %s", test.name, got.Short(), test.want.Short())
 		}
 	}
@@ -86,7 +86,7 @@ func (l *lab) step(e *Engine, in consensus.Input, content object.Hash, body []by
 func TestHandover(t *testing.T) {
 	l, next := newLab(t), key.Public{7}
 	first := l.leader.head.leader
-	l.step(l.leader, consensus.Tick{NowMillis: 1000}, object.Hash{1}, body(next))
+	l.step(l.leader, consensus.Tick{NowMillis: 1000}, object.Hash{1}, encodeBody(next))
 	if v := l.follower.View(); v.Rests || !v.Handover || !v.HasSeat(first) || !v.HasSeat(next) || l.follower.head.height != 1 {
 		t.Errorf("after the election: %+v", v)
 	}

@@ -12,7 +12,7 @@ func (e *Engine) receive(from consensus.Peer, m consensus.Message) {
 	switch m := m.(type) {
 	case consensus.Announce:
 		for _, b := range m.Blocks[:min(len(m.Blocks), consensus.MaxRun)] {
-			if b != nil && b.Height > e.head.height && len(e.ahead) < maxAhead && e.leads(b.Producer) && e.isSealed(b) {
+			if b != nil && b.Height > e.head.height && len(e.ahead) < maxAhead && e.isLeader(b.Producer) && e.isSealed(b) {
 				e.ahead[b.Parent] = b
 			}
 		}
@@ -21,18 +21,18 @@ func (e *Engine) receive(from consensus.Peer, m consensus.Message) {
 			e.out.Send(from, consensus.Want{ID: m.Head, Have: []object.Hash{e.head.id}})
 		}
 		if m.Vote != nil {
-			e.collect(*m.Vote)
+			e.collectAttestation(*m.Vote)
 		}
 	case consensus.Attestation:
-		e.collect(m)
+		e.collectAttestation(m)
 	case consensus.Want:
 		e.serve(from, m)
 	}
 }
 
-// leads says whether a key is that of the current or the next leader. Blocks of later leaders are
+// isLeader reports whether a key is that of the current or the next leader. Blocks of later leaders are
 // dropped; this node asks for them again.
-func (e *Engine) leads(k key.Public) bool { return k == e.head.leader || k == e.head.next }
+func (e *Engine) isLeader(k key.Public) bool { return k == e.head.leader || k == e.head.next }
 
 // serve sends the blocks that a peer lacks, lowest first.
 func (e *Engine) serve(to consensus.Peer, w consensus.Want) {
@@ -49,9 +49,9 @@ func (e *Engine) serve(to consensus.Peer, w consensus.Want) {
 	}
 }
 
-// sign returns the leader's signature under its own block if the block needs a certificate, and nil
+// attest returns the leader's signature under its own block if the block needs a certificate, and nil
 // otherwise.
-func (e *Engine) sign(b *consensus.Block) *consensus.Attestation {
+func (e *Engine) attest(b *consensus.Block) *consensus.Attestation {
 	if b.Height%e.CertifyEvery != 0 && b.Delegates == b.NextDelegates {
 		return nil
 	}
@@ -62,8 +62,8 @@ func (e *Engine) sign(b *consensus.Block) *consensus.Attestation {
 	return a
 }
 
-// collect verifies the leader's signature under a final block and emits the certificate.
-func (e *Engine) collect(a consensus.Attestation) {
+// collectAttestation verifies the leader's signature under a final block and emits the certificate.
+func (e *Engine) collectAttestation(a consensus.Attestation) {
 	i := slices.IndexFunc(e.history, func(b *consensus.Block) bool { return b.ID == a.ID })
 	if i < 0 || e.history[i].Producer != a.Signer || slices.Contains(e.certified, a.ID) {
 		return

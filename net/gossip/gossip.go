@@ -31,7 +31,7 @@ var (
 	ErrClosed = errors.New("the network was left")
 )
 
-// Worth is the receiver's assessment of a message.
+// Verdict is the receiver's assessment of a message.
 type Worth int
 
 // The possible values of Worth.
@@ -117,7 +117,7 @@ func Join(o Options) (*Net, error) {
 	return n, nil
 }
 
-// isName says whether s is a valid name of a network.
+// isName reports whether s is a valid name of a network.
 func isName(s string) bool {
 	for _, c := range []byte(s) {
 		if !('a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '-') {
@@ -157,7 +157,7 @@ func (n *Net) SetMembers(now []Member) {
 		}
 		listed[is.ID] = true
 		if m := n.members[is.ID]; m != nil {
-			m.moveTo(is.Places)
+			m.setAddresses(is.Places)
 			continue
 		}
 		m := n.newMember(is)
@@ -174,12 +174,12 @@ func (n *Net) SetMembers(now []Member) {
 	}
 	n.mu.Unlock()
 	for _, m := range out {
-		n.part(m)
+		n.disconnect(m)
 	}
 }
 
-// part disconnects a removed member.
-func (n *Net) part(m *member) {
+// disconnect disconnects a removed member.
+func (n *Net) disconnect(m *member) {
 	m.leave()
 	n.topic.Forget(m.id)
 	if n.host.Release(m.id, n.name) {
@@ -218,7 +218,7 @@ func (n *Net) Spread(message []byte) error {
 	return nil
 }
 
-// areAllPresent says whether a message that this node sends to each member itself reaches them all.
+// areAllPresent reports whether a message that this node sends to each member itself reaches them all.
 func (n *Net) areAllPresent(now time.Time) bool {
 	n.mu.RLock()
 	defer n.mu.RUnlock()
@@ -268,7 +268,7 @@ func (n *Net) Open(ctx context.Context, to peer.ID, protocol string) (peer.Strea
 	if m == nil {
 		return nil, fmt.Errorf("%s: %w", to, ErrNotMember)
 	}
-	return n.host.OpenTo(ctx, to, m.where(), protocol)
+	return n.host.OpenTo(ctx, to, m.currentAddresses(), protocol)
 }
 
 func (n *Net) check(data []byte, limit int) error {
@@ -318,7 +318,7 @@ func (n *Net) Close() error {
 	n.host.Unhandle(directProtocol + n.name)
 	n.topic.Close()
 	for _, m := range out {
-		n.part(m)
+		n.disconnect(m)
 	}
 	n.running.Wait()
 	return nil

@@ -61,7 +61,7 @@ func TestQueueOrder(t *testing.T) {
 func TestAccountSlowsFloods(t *testing.T) {
 	limits := Limits{MessagesPerSecond: 10, BytesPerSecond: 1000}.withDefaults()
 	for name, c := range map[string]struct{ messages, bytes int }{"messages": {1, 0}, "bytes": {0, 100}} {
-		a := newAccount(limits, epoch)
+		a := newRateLimiter(limits, epoch)
 		now := epoch
 		for range 1000 {
 			wait, heard := a.admit(now, c.messages, c.bytes)
@@ -78,25 +78,25 @@ func TestAccountSlowsFloods(t *testing.T) {
 }
 
 func TestFaultsMuteForLonger(t *testing.T) {
-	a := newAccount(Limits{}.withDefaults(), epoch)
+	a := newRateLimiter(Limits{}.withDefaults(), epoch)
 	for i, want := range []float64{0, 0, 0, 1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 600, 600} {
-		if got := a.fault(epoch).Seconds(); got != want {
+		if got := a.recordFault(epoch).Seconds(); got != want {
 			t.Errorf("fault %d: muted for %g s, want %g", i+1, got, want)
 		}
 	}
-	if score, muted := a.standing(epoch); score != -15 || !muted.Equal(epoch.Add(10*time.Minute)) {
+	if score, muted := a.status(epoch); score != -15 || !muted.Equal(epoch.Add(10*time.Minute)) {
 		t.Errorf("%d, muted until %s", score, muted)
 	}
 	for after, want := range map[time.Duration]bool{0: false, 9 * time.Minute: false, 10 * time.Minute: true} {
-		b := newAccount(Limits{}.withDefaults(), epoch)
+		b := newRateLimiter(Limits{}.withDefaults(), epoch)
 		for range 15 {
-			b.fault(epoch)
+			b.recordFault(epoch)
 		}
 		if _, heard := b.admit(epoch.Add(after), 1, 1); heard != want {
 			t.Errorf("after %s heard: %t", after, heard)
 		}
 	}
-	if wait := a.fault(epoch.Add(24 * time.Hour)); wait != 0 {
+	if wait := a.recordFault(epoch.Add(24 * time.Hour)); wait != 0 {
 		t.Errorf("a day later one fault mutes for %s", wait)
 	}
 }

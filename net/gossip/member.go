@@ -30,7 +30,7 @@ type member struct {
 	ctx     context.Context // cancelled when it is removed
 	leave   context.CancelFunc
 	queue   *queue
-	account *account
+	account *rateLimiter
 	wake    chan struct{} // receives a value when a new attempt to connect may succeed
 	answers chan struct{} // semaphore for requests of this member
 
@@ -60,15 +60,15 @@ type answer struct {
 
 func (n *Net) newMember(is Member) *member {
 	m := &member{
-		net: n, id: is.ID, places: slices.Clone(is.Places), queue: newQueue(n.limits), account: newAccount(n.limits, time.Now()),
+		net: n, id: is.ID, places: slices.Clone(is.Places), queue: newQueue(n.limits), account: newRateLimiter(n.limits, time.Now()),
 		wake: make(chan struct{}, 1), answers: make(chan struct{}, n.limits.Requests), asked: map[uint64]chan answer{},
 	}
 	m.ctx, m.leave = context.WithCancel(n.ctx)
 	return m
 }
 
-// moveTo replaces the addresses of the member.
-func (m *member) moveTo(places []string) {
+// setAddresses replaces the addresses of the member.
+func (m *member) setAddresses(places []string) {
 	m.mu.Lock()
 	changed := !slices.Equal(m.places, places)
 	m.places = slices.Clone(places)
@@ -78,7 +78,7 @@ func (m *member) moveTo(places []string) {
 	}
 }
 
-func (m *member) where() []string {
+func (m *member) currentAddresses() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.places
@@ -94,7 +94,7 @@ func (m *member) isConnected() bool {
 // before a write fails; what members of a network with work to do have to say is never that far apart.
 const presentFor = time.Second
 
-// isPresent says whether the member is connected, and was so a moment ago.
+// isPresent reports whether the member is connected, and was so a moment ago.
 func (m *member) isPresent(now time.Time) bool {
 	return now.UnixNano()-m.heard.Load() < int64(presentFor) && m.isConnected()
 }
@@ -108,7 +108,7 @@ func (m *member) retryNow() {
 }
 
 func (m *member) state(now time.Time) State {
-	score, muted := m.account.standing(now)
+	score, muted := m.account.status(now)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return State{
@@ -142,7 +142,7 @@ func (m *member) run() {
 
 // runStream opens a stream to the member and sends messages until the stream breaks.
 func (m *member) runStream() error {
-	s, err := m.net.host.OpenTo(m.ctx, m.id, m.where(), directProtocol+m.net.name)
+	s, err := m.net.host.OpenTo(m.ctx, m.id, m.currentAddresses(), directProtocol+m.net.name)
 	if err != nil {
 		return err
 	}
@@ -257,7 +257,7 @@ func (m *member) setConnected(is bool) {
 		delete(m.asked, number)
 		waiting <- answer{err: fmt.Errorf("%w any more", ErrNotConnected)}
 	}
-	m.queue.forget()
+	m.queue.dropUrgent()
 }
 
 // ask sends a request and returns its answer.

@@ -14,11 +14,11 @@ type queue struct {
 
 	mu       sync.Mutex
 	urgent   []frame
-	messages []waiting
+	messages []queuedFrame
 	bytes    int // size of all messages
 }
 
-type waiting struct {
+type queuedFrame struct {
 	frame
 	since time.Time
 }
@@ -35,7 +35,7 @@ func (q *queue) signal() {
 // push adds a message, and drops the oldest ones if the queue is full.
 func (q *queue) push(f frame, now time.Time) {
 	q.mu.Lock()
-	q.messages = append(q.messages, waiting{f, now})
+	q.messages = append(q.messages, queuedFrame{f, now})
 	q.bytes += len(f.data)
 	for len(q.messages) > 1 && (len(q.messages) > q.limits.QueueMessages || q.bytes > q.limits.QueueBytes) {
 		q.drop()
@@ -47,7 +47,7 @@ func (q *queue) push(f frame, now time.Time) {
 // drop removes the oldest message. The caller holds the lock.
 func (q *queue) drop() {
 	q.bytes -= len(q.messages[0].data)
-	q.messages[0] = waiting{} // so that it can be collected
+	q.messages[0] = queuedFrame{} // so that it can be collected
 	q.messages = q.messages[1:]
 }
 
@@ -82,8 +82,8 @@ func (q *queue) pop(now time.Time) (frame, bool) {
 	return frame{}, false
 }
 
-// forget drops all urgent frames.
-func (q *queue) forget() {
+// dropUrgent drops all urgent frames.
+func (q *queue) dropUrgent() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.urgent = nil

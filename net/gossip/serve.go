@@ -19,7 +19,7 @@ func (n *Net) admit(from peer.ID, messages, sizeBytes int) (wait time.Duration, 
 	return m.account.admit(time.Now(), messages, sizeBytes)
 }
 
-// receiveSpread handles a message to all members, and says whether to forward it.
+// receiveSpread handles a message to all members, and reports whether to forward it.
 func (n *Net) receiveSpread(from peer.ID, data []byte) bool {
 	m := n.member(from)
 	if m == nil {
@@ -46,7 +46,7 @@ func (m *member) score(worth Worth) {
 	if worth != Bad {
 		return
 	}
-	if muted := m.account.fault(time.Now()); muted > 0 {
+	if muted := m.account.recordFault(time.Now()); muted > 0 {
 		m.net.log.Warn("member muted", "network", m.net.name, "peer", string(m.id), "for", muted)
 	}
 }
@@ -68,7 +68,7 @@ func (n *Net) serve(ctx context.Context, from peer.ID, s peer.Stream) {
 	defer cancel()
 	defer context.AfterFunc(m.ctx, cancel)()
 	defer context.AfterFunc(ctx, func() { _ = s.Reset() })()
-	m.replace(s)
+	m.replaceStream(s)
 	m.serving.Lock() // waits until the previous stream has ended
 	defer m.serving.Unlock()
 	c := &inboundStream{member: m, stream: s}
@@ -78,8 +78,8 @@ func (n *Net) serve(ctx context.Context, from peer.ID, s peer.Stream) {
 	n.log.Debug("stream of member ended", "network", n.name, "peer", string(from), "error", err)
 }
 
-// replace closes the previous stream of the member. A member has one at a time.
-func (m *member) replace(s peer.Stream) {
+// replaceStream closes the previous stream of the member. A member has one at a time.
+func (m *member) replaceStream(s peer.Stream) {
 	m.mu.Lock()
 	before := m.inbound
 	m.inbound = s
@@ -132,12 +132,12 @@ func (c *inboundStream) serve(ctx context.Context) error {
 // request answers a request in the background, unless the member has too many concurrent ones.
 func (c *inboundStream) request(ctx context.Context, f frame, heard bool) error {
 	if !heard {
-		return c.write(failure(f.number, "muted"))
+		return c.write(failureFrame(f.number, "muted"))
 	}
 	select {
 	case c.member.answers <- struct{}{}:
 	default:
-		return c.write(failure(f.number, ErrBusy.Error()))
+		return c.write(failureFrame(f.number, ErrBusy.Error()))
 	}
 	c.answering.Go(func() {
 		defer func() { <-c.member.answers }()
@@ -147,7 +147,7 @@ func (c *inboundStream) request(ctx context.Context, f frame, heard bool) error 
 		}
 		answer := frame{kind: kindAnswer, number: f.number, data: out}
 		if err != nil {
-			answer = failure(f.number, err.Error())
+			answer = failureFrame(f.number, err.Error())
 		}
 		if err := c.write(answer); err != nil {
 			_ = c.stream.Reset()
@@ -156,7 +156,7 @@ func (c *inboundStream) request(ctx context.Context, f frame, heard bool) error 
 	return nil
 }
 
-func failure(number uint64, words string) frame {
+func failureFrame(number uint64, words string) frame {
 	return frame{kind: kindFailure, number: number, data: []byte(words[:min(len(words), failureBytes)])}
 }
 

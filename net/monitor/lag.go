@@ -6,9 +6,10 @@ import (
 	"aergo/net/replica"
 )
 
-// lag measures how long an accepted block takes to become final, by following one block at a time. That time
-// is no queue: a gate that allowed less would hold a slow network below what it carries.
-type lag struct {
+// finalityTimer measures how long an accepted block takes to become final, by tracking one block at a time.
+// That latency is not a backlog: an admission limit below it would throttle a slow network to less than it
+// can carry.
+type finalityTimer struct {
 	average time.Duration // 0 before the first block
 	height  uint64        // of the block that is followed
 	since   time.Time     // zero if none is
@@ -21,8 +22,8 @@ const (
 	maxLag = 15 * time.Second
 )
 
-// follow notes where a node stands. Time without a quorum is not measured.
-func (l *lag) follow(s *replica.Status, quorum bool, now time.Time) {
+// update records a node's progress. Time without a quorum is not measured.
+func (l *finalityTimer) update(s *replica.Status, quorum bool, now time.Time) {
 	if !quorum {
 		l.since = time.Time{}
 		return
@@ -43,7 +44,7 @@ func (l *lag) follow(s *replica.Status, quorum bool, now time.Time) {
 
 // window returns the time within which what is accepted is to become final: its wait for a block, and the way
 // of that block.
-func (l *lag) window(s *replica.Status) time.Duration {
+func (l *finalityTimer) window(s *replica.Status) time.Duration {
 	round := time.Duration(len(s.Coming)) * s.SlotLength
 	if l.average == 0 {
 		return max(minQueueTime, round) + round

@@ -36,9 +36,9 @@ type emitter struct {
 }
 
 func (e emitter) verdict(v health.Verdict) {
-	e.gauge("healthy", "1 if what is submitted to this node can become final, else 0.", one(v.Green()))
+	e.gauge("healthy", "1 if what is submitted to this node can become final, else 0.", boolToFloat(v.Green()))
 	for _, state := range health.States() {
-		e.gauge("state", "1 for the state that the network is in, else 0.", one(v.State == state), "state", string(state))
+		e.gauge("state", "1 for the state that the network is in, else 0.", boolToFloat(v.State == state), "state", string(state))
 	}
 }
 
@@ -57,7 +57,7 @@ func (e emitter) chain(s Sample) {
 	for _, d := range n.Delegates {
 		if name := d.Label(); d.Sits && !told[name] {
 			told[name] = true
-			e.gauge("delegate_present", "1 if this node is in touch with a delegate, else 0.", one(n.Reaches(d)), "delegate", name)
+			e.gauge("delegate_present", "1 if this node is in touch with a delegate, else 0.", boolToFloat(n.Reaches(d)), "delegate", name)
 			e.counter("missed_turns_total", "Turns that a delegate has missed since all were there once.", float64(d.Lost), "delegate", name)
 		}
 	}
@@ -114,7 +114,7 @@ func (e emitter) emit(kind prometheus.ValueType, name, help string, value float6
 	e.to <- metric
 }
 
-func one(is bool) float64 {
+func boolToFloat(is bool) float64 {
 	if is {
 		return 1
 	}

@@ -1,8 +1,8 @@
-// Package monitor watches a daemon's node of a network. It gathers the facts that package ops/health judges,
-// writes each change of the verdict to the log, tells the mempool how much to accept, and has the figures for
+// Package monitor watches the network node that a daemon runs. It collects the facts that package ops/health
+// evaluates, logs each change of the verdict, sets how much the mempool accepts, and exports metrics for
 // Prometheus.
 //
-// It makes no judgement itself, and changes nothing that nodes agree on.
+// It does not evaluate health itself, and has no influence on consensus.
 package monitor
 
 import (
@@ -29,10 +29,10 @@ type Node struct {
 // concurrent use.
 type Monitor struct {
 	mu      sync.Mutex
-	watch   *watch // nil while no node runs
+	watch   *watcher // nil while no node runs
 	latest  Sample
 	failure string // of the last node, until the next one has run for settleTime
-	journal journal
+	journal verdictLog
 }
 
 // Sample is a network at one time. Its Info has no branches.
@@ -52,13 +52,13 @@ const (
 
 // New returns the monitor of a node that is about to start.
 func New(log *slog.Logger) *Monitor {
-	return &Monitor{latest: Sample{Info: repo.NetworkInfo{Joining: true}}, journal: journal{log: log}}
+	return &Monitor{latest: Sample{Info: repo.NetworkInfo{Joining: true}}, journal: verdictLog{log: log}}
 }
 
 // Watch begins to watch a node, until stop is called. The error is about the file that lists the delegates it
 // has seen.
 func (m *Monitor) Watch(ctx context.Context, node Node) (stop func(), err error) {
-	w, err := newWatch(node, m.journal.log)
+	w, err := newWatcher(node, m.journal.log)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func (m *Monitor) Watch(ctx context.Context, node Node) (stop func(), err error)
 		ticks := time.NewTicker(sampleEvery)
 		defer ticks.Stop()
 		for ctx.Err() == nil {
-			m.look(ctx, w)
+			m.takeSample(ctx, w)
 			select {
 			case <-ticks.C:
 			case <-ctx.Done():
@@ -98,7 +98,7 @@ func (m *Monitor) Fail(err error) {
 
 	m.failure = err.Error()
 	m.latest = Sample{Info: repo.NetworkInfo{Failure: m.failure}}
-	m.journal.note(health.Of(m.latest.Info))
+	m.journal.logChanges(health.Of(m.latest.Info))
 }
 
 // Latest returns the last sample, without waiting for anything. Nobody may change its lists.
@@ -115,7 +115,7 @@ func (m *Monitor) Info(ctx context.Context, r *repo.Repo) (repo.NetworkInfo, err
 	m.mu.Unlock()
 
 	if w != nil {
-		m.look(ctx, w)
+		m.takeSample(ctx, w)
 	}
 
 	files, err := r.Network(ctx)
@@ -137,8 +137,8 @@ func withNode(n, node repo.NetworkInfo) repo.NetworkInfo {
 	return n
 }
 
-// look takes a sample, and acts on its verdict.
-func (m *Monitor) look(ctx context.Context, w *watch) {
+// takeSample takes a sample, and acts on its verdict.
+func (m *Monitor) takeSample(ctx context.Context, w *watcher) {
 	status, err := w.ask(ctx)
 	if ctx.Err() != nil {
 		return
@@ -166,7 +166,7 @@ func (m *Monitor) look(ctx context.Context, w *watch) {
 
 	halt := ""
 	if w.speaks {
-		m.journal.note(v)
+		m.journal.logChanges(v)
 		if !v.Green() {
 			halt = "nothing can become final (" + string(v.State) + ")"
 		}

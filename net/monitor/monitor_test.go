@@ -41,13 +41,13 @@ func network(there string, lost ...uint64) repo.NetworkInfo {
 
 // A node that keeps up under load always lacks a block, and never the same one for long.
 func TestChase(t *testing.T) {
-	var c chase
+	var c catchUpTimer
 	now := time.Now()
 	for i, step := range []struct{ here, elsewhere, blocks, seconds uint64 }{
 		{5, 0, 0, 0}, {5, 7, 2, 0}, {7, 9, 2, 0}, {8, 20, 12, 1}, {8, 30, 22, 2}, {9, 30, 21, 0}, {10, 30, 20, 1}, {10, 0, 0, 0},
 	} {
 		now = now.Add(time.Second)
-		if blocks, since := c.follow(step.here, step.elsewhere, now); blocks != step.blocks || uint64(since.Seconds()) != step.seconds {
+		if blocks, since := c.update(step.here, step.elsewhere, now); blocks != step.blocks || uint64(since.Seconds()) != step.seconds {
 			t.Errorf("step %d: %d blocks for %s", i, blocks, since)
 		}
 	}
@@ -56,7 +56,7 @@ func TestChase(t *testing.T) {
 func TestPeersThatDoNotFollowLag(t *testing.T) {
 	s, now := &replica.Status{FinalWork: 9, Finals: map[string]uint64{"follows": 9, "stays": 8, "away": 1}}, time.Now()
 
-	var chases map[string]chase
+	var chases map[string]catchUpTimer
 	for _, after := range []time.Duration{0, lagTime - time.Millisecond, lagTime} {
 		peers := []repo.NetworkPeer{{ID: "follows", Connected: true}, {ID: "stays", Connected: true}, {ID: "away"}, {ID: "new", Connected: true}}
 		chases = markLagging(peers, s, chases, now.Add(after))
@@ -70,9 +70,9 @@ func TestPeersThatDoNotFollowLag(t *testing.T) {
 
 func TestNobodyIsBlamedBeforeAllWereThere(t *testing.T) {
 	folder := memfs.New()
-	must.Do(t, util.WriteFile(folder, rollFile, []byte(`{"excused":null,"complete":true}`), 0o600))
+	must.Do(t, util.WriteFile(folder, seenFile, []byte(`{"excused":null,"complete":true}`), 0o600))
 
-	r, now := loadRoll(folder), time.Now()
+	r, now := loadSeenDelegates(folder), time.Now()
 	for _, step := range []struct {
 		n    repo.NetworkInfo
 		want string
@@ -86,9 +86,9 @@ func TestNobodyIsBlamedBeforeAllWereThere(t *testing.T) {
 		{network("b", 0, 0, 1, 2), "a 0, b 0, c 1, d 2"},
 	} {
 		now = now.Add(arrivalTime)
-		must.Do(t, r.call(&step.n, now))
+		must.Do(t, r.update(&step.n, now))
 		if r.allMet.IsZero() || r.Complete {
-			r = loadRoll(folder) // as if the daemon were started anew
+			r = loadSeenDelegates(folder) // as if the daemon were started anew
 		}
 
 		var got []string
@@ -103,7 +103,7 @@ func TestNobodyIsBlamedBeforeAllWereThere(t *testing.T) {
 
 func TestEachChangeIsLoggedOnce(t *testing.T) {
 	var out bytes.Buffer
-	j := journal{log: slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+	j := verdictLog{log: slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == slog.TimeKey || a.Key == "what" || a.Key == "hint" {
 			return slog.Attr{}
 		}
@@ -111,7 +111,7 @@ func TestEachChangeIsLoggedOnce(t *testing.T) {
 	}}))}
 
 	for _, there := range []string{"bcd", "bc", "bc", "b", "b", "bd", "bcd", "bcd"} {
-		j.note(health.Of(network(there)))
+		j.logChanges(health.Of(network(there)))
 	}
 
 	want := `level=WARN msg="network warning" code=absent delegate=d
@@ -127,7 +127,7 @@ level=INFO msg="network warning is over" code=absent delegate=c
 }
 
 func TestWindowFollowsTheWayToFinality(t *testing.T) {
-	var l lag
+	var l finalityTimer
 	s, now := &replica.Status{SlotLength: 250 * time.Millisecond, Coming: make([]key.Public, 8)}, time.Now()
 
 	for i, step := range []struct {
@@ -145,7 +145,7 @@ func TestWindowFollowsTheWayToFinality(t *testing.T) {
 	} {
 		now = now.Add(step.after)
 		s.HeadHeight, s.Status.FinalHeight, s.Unsettled = step.head, step.final, step.head > step.final
-		l.follow(s, !step.noQuorum, now)
+		l.update(s, !step.noQuorum, now)
 
 		if got := l.window(s); got != step.want {
 			t.Errorf("step %d: %s, and not %s", i, got, step.want)

@@ -18,8 +18,8 @@ import (
 	"aergo/repo/object"
 )
 
-// watch gathers the facts about one node.
-type watch struct {
+// watcher gathers the facts about one node.
+type watcher struct {
 	node  Node
 	log   *slog.Logger
 	gate  *mempool.Gate
@@ -33,11 +33,11 @@ type watch struct {
 	replaced map[key.Public]bool // keys of identities that have another one now
 	ranking  []consensus.Candidate
 	readAt   object.Hash // the block of the Directory that names and ranking are from
-	roll     *roll
-	lag      lag
-	chase    chase
-	chases   map[string]chase // of other nodes, by their ids
-	progress time.Time        // when something has last become final, or nothing has waited
+	roll     *seenDelegates
+	lag      finalityTimer
+	chase    catchUpTimer
+	chases   map[string]catchUpTimer // of other nodes, by their ids
+	progress time.Time               // when something has last become final, or nothing has waited
 }
 
 const (
@@ -47,24 +47,24 @@ const (
 	busyFor = 5 * time.Second
 )
 
-func newWatch(node Node, log *slog.Logger) (*watch, error) {
+func newWatcher(node Node, log *slog.Logger) (*watcher, error) {
 	folder, err := node.Repo.NetworkFolder()
 	if err != nil {
 		return nil, err
 	}
 
 	now := time.Now()
-	return &watch{node: node, log: log, gate: mempool.Of(node.Repo.Inside()).Gate(), began: now, progress: now, roll: loadRoll(folder)}, nil
+	return &watcher{node: node, log: log, gate: mempool.Of(node.Repo.Inside()).Gate(), began: now, progress: now, roll: loadSeenDelegates(folder)}, nil
 }
 
-func (w *watch) ask(ctx context.Context) (replica.Status, error) {
+func (w *watcher) ask(ctx context.Context) (replica.Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusWait)
 	defer cancel()
 	return w.node.Status(ctx)
 }
 
 // sample returns the network as it is now. status counts if the node has answered. The caller holds mu.
-func (w *watch) sample(ctx context.Context, status replica.Status, answered bool) Sample {
+func (w *watcher) sample(ctx context.Context, status replica.Status, answered bool) Sample {
 	if answered {
 		if status.FinalTree != w.status.FinalTree {
 			w.progress = time.Now()
@@ -89,27 +89,27 @@ func (w *watch) sample(ctx context.Context, status replica.Status, answered bool
 	n.Height, n.Final, n.Reorganisations = s.HeadHeight, s.Status.FinalHeight, s.Reorganisations
 	n.Rests, n.Waits, n.Handover, n.Quorum = s.Rests, s.Waits, s.Handover, s.Quorum
 	n.Notices, n.Producers = s.Notices, s.Producers
-	n.Behind, n.BehindFor = w.chase.follow(s.HeadHeight, s.FinalElsewhere, time.Now())
+	n.Behind, n.BehindFor = w.chase.update(s.HeadHeight, s.FinalElsewhere, time.Now())
 	for _, k := range s.Coming {
 		n.Coming = append(n.Coming, w.names[k])
 	}
 
-	n.Delegates, n.Peers = delegates(s, w.names), w.node.Peers()
+	n.Delegates, n.Peers = listDelegates(s, w.names), w.node.Peers()
 	for i, d := range n.Delegates {
 		n.Delegates[i].Replaced = w.replaced[d.Key] && key.Public(d.Key) != s.Self
 	}
 	w.chases = markLagging(n.Peers, s, w.chases, time.Now())
-	if err := w.roll.call(n, time.Now()); err != nil {
+	if err := w.roll.update(n, time.Now()); err != nil {
 		w.log.Warn("cannot save the list of delegates seen", "error", err.Error())
 	}
 
-	w.lag.follow(s, n.Ready() && !n.Waits, time.Now())
+	w.lag.update(s, n.Ready() && !n.Waits, time.Now())
 	w.addQueue(n, out.Flow, answered)
 	return out
 }
 
 // addQueue adds what waits, and for how long nothing has become final.
-func (w *watch) addQueue(n *repo.NetworkInfo, flow mempool.Flow, answered bool) {
+func (w *watcher) addQueue(n *repo.NetworkInfo, flow mempool.Flow, answered bool) {
 	q := &n.Queue
 	q.Transactions, q.Limit, q.Rate = flow.Waiting, flow.Limit, flow.Rate
 	q.Busy = time.Since(flow.LastBusy) < busyFor
@@ -129,7 +129,7 @@ func (w *watch) addQueue(n *repo.NetworkInfo, flow mempool.Flow, answered bool) 
 
 // readDirectory reads the names of keys and the candidates, if the Directory has changed. After an error the
 // old ones have to do.
-func (w *watch) readDirectory(ctx context.Context) {
+func (w *watcher) readDirectory(ctx context.Context) {
 	r := w.node.Repo
 	head := r.Inside().Config().DirectoryHead()
 	if w.names != nil && w.readAt == head {
@@ -152,8 +152,8 @@ func (w *watch) readDirectory(ctx context.Context) {
 	}
 }
 
-// delegates lists who sits, and who can be elected, most votes first.
-func delegates(s *replica.Status, names map[key.Public]string) []repo.NetworkDelegate {
+// listDelegates lists who sits, and who can be elected, most votes first.
+func listDelegates(s *replica.Status, names map[key.Public]string) []repo.NetworkDelegate {
 	var all []repo.NetworkDelegate
 	at := map[key.Public]int{}
 	for _, c := range s.Candidates {

@@ -122,7 +122,7 @@ func cleanHostPort(s string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// isHostName says whether s is a name as RFC 1123 has it, and no number.
+// isHostName reports whether s is a name as RFC 1123 has it, and no number.
 func isHostName(s string) bool {
 	if s == "" || len(s) > 253 {
 		return false

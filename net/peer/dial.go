@@ -30,8 +30,8 @@ var (
 // Open opens a stream of a protocol to the peer at an address, and returns that peer's ID. The error wraps
 // ErrUnreachable, ErrUnknownPeer or ErrRefused, or is a *ChangedKeyError.
 //
-// That there is a stream does not mean that the peer wants to talk: it may have ended the
-// connection already. The first message that comes back tells.
+// That there is a stream does not mean that the peer wants to talk: it may have ended the connection already.
+// Only the first reply shows that.
 func (h *Host) Open(ctx context.Context, to Address, protocolName string) (Stream, ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, h.opts.DialTimeout)
 	defer cancel()
@@ -46,9 +46,9 @@ func (h *Host) Open(ctx context.Context, to Address, protocolName string) (Strea
 	return s, id, nil
 }
 
-// OpenTo opens a stream of a protocol to a peer whose key is certain: over the connection that
-// there is, or else over a new one to one of some places, HOST:PORT each. The file of known peers is neither
-// read nor changed. The error is one of Open.
+// OpenTo opens a stream of a protocol to a peer whose key is certain: over the connection that there is, or
+// else over a new one to one of the given endpoints, HOST:PORT each. The file of known peers is neither read
+// nor changed. The error is one of Open.
 func (h *Host) OpenTo(ctx context.Context, id ID, places []string, protocolName string) (Stream, error) {
 	ctx, cancel := context.WithTimeout(ctx, h.opts.DialTimeout)
 	defer cancel()
@@ -97,7 +97,7 @@ func (h *Host) connect(ctx context.Context, to Address) (ID, error) {
 	err = h.connectTo(ctx, known.id, to.HostPort)
 	var wrong *ChangedKeyError
 	if errors.As(err, &wrong) {
-		return "", h.opts.Known.changed(known, wrong.Found)
+		return "", h.opts.Known.changedKeyError(known, wrong.Found)
 	}
 	return known.id, err
 }
@@ -150,8 +150,8 @@ func (h *Host) connectNew(ctx context.Context, hostPort string) (ID, error) {
 	return found.Found, h.opts.Known.Pin(hostPort, found.Found)
 }
 
-// connectTo makes a connection to a peer at one of some places. If somebody else is there
-// the error is a *ChangedKeyError without a file.
+// connectTo makes a connection to a peer at one of the given endpoints. If another peer answers, the error is
+// a *ChangedKeyError without a file.
 func (h *Host) connectTo(ctx context.Context, id ID, places ...string) error {
 	p, err := id.raw()
 	if err != nil {
@@ -175,7 +175,7 @@ func (h *Host) connectTo(ctx context.Context, id ID, places ...string) error {
 		byTCP, byQUIC = append(byTCP, tcp), append(byQUIC, quic)
 	}
 	err = h.net.connect(ctx, p, byTCP)
-	if err != nil && !isAnswer(err) && ctx.Err() == nil {
+	if err != nil && !isWrongKeyError(err) && ctx.Err() == nil {
 		timeout := ctx
 		if errors.Is(err, syscall.ECONNREFUSED) {
 			// The machine is there, and where TCP is refused, silence by UDP means the same.
@@ -185,7 +185,7 @@ func (h *Host) connectTo(ctx context.Context, id ID, places ...string) error {
 			timeout, stop = untilRefused(limited, places)
 			defer stop()
 		}
-		if again := h.net.connect(timeout, p, byQUIC); again == nil || isAnswer(again) {
+		if again := h.net.connect(timeout, p, byQUIC); again == nil || isWrongKeyError(again) {
 			err = again
 		}
 	}
@@ -206,9 +206,9 @@ func (h *Host) connectTo(ctx context.Context, id ID, places ...string) error {
 // refusedTimeout is how long QUIC may take to answer where TCP was refused.
 const refusedTimeout = time.Second
 
-// untilRefused returns a context that ends as soon as all places refuse packets by UDP, as machines do
-// for ports at which nobody listens. QUIC does not hear of that, and would go on asking. The caller
-// calls stop at the end.
+// untilRefused returns a context that ends as soon as all endpoints refuse packets by UDP, as machines do for
+// ports at which nobody listens. QUIC does not notice that, and would keep retrying. The caller calls stop at
+// the end.
 func untilRefused(ctx context.Context, places []string) (timeout context.Context, stop func()) {
 	timeout, cancel := context.WithCancel(ctx)
 	var asked sync.WaitGroup
@@ -227,7 +227,7 @@ func untilRefused(ctx context.Context, places []string) (timeout context.Context
 	}
 }
 
-// refusesPackets says whether a machine refuses a packet. It waits until ctx ends if none comes back.
+// refusesPackets reports whether a machine refuses a packet. It waits until ctx ends if none comes back.
 func refusesPackets(ctx context.Context, place string) bool {
 	conn, err := new(net.Dialer).DialContext(ctx, "udp", place)
 	if err != nil {
@@ -242,8 +242,8 @@ func refusesPackets(ctx context.Context, place string) bool {
 	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// isAnswer says whether somebody answered, with another key.
-func isAnswer(err error) bool {
+// isWrongKeyError reports whether a peer answered, but with an unexpected key.
+func isWrongKeyError(err error) bool {
 	var wrong sec.ErrPeerIDMismatch
 	return errors.As(err, &wrong)
 }

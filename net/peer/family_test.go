@@ -20,7 +20,7 @@ func TestMachineWithoutAFamily(t *testing.T) {
 		{"[::]:1", failed(syscall.EAFNOSUPPORT), true}, {"[::]:1", failed(syscall.EADDRNOTAVAIL), true}, {"[::1]:1", failed(syscall.EADDRNOTAVAIL), false},
 		{"[::]:1", failed(syscall.EADDRINUSE), false}, {"[::]:1", nil, false},
 	} {
-		if got := isAnyOfNoFamily(c.at, c.err); got != c.over {
+		if got := isUnsupportedWildcard(c.at, c.err); got != c.over {
 			t.Errorf("%s, %v: %t", c.at, c.err, got)
 		}
 	}

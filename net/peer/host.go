@@ -71,7 +71,7 @@ type Host struct {
 	handlers sync.WaitGroup
 }
 
-// New returns a host that listens where it is told to. The caller closes it.
+// New returns a host that listens at the addresses in the options. The caller closes it.
 func New(opts Options) (*Host, error) {
 	if opts.Identity.key == nil || opts.Known == nil {
 		return nil, errors.New("peer: a host needs an identity and a file of known peers")
@@ -96,7 +96,7 @@ func New(opts Options) (*Host, error) {
 	var without error // a family of addresses that this machine does not have
 	for _, hostPort := range opts.Listen {
 		err := out.listen(hostPort)
-		if isAnyOfNoFamily(hostPort, err) {
+		if isUnsupportedWildcard(hostPort, err) {
 			without = err
 			slog.New(opts.Log).Warn("this machine has no such addresses", "listen", hostPort, "error", err.Error())
 			continue
@@ -111,9 +111,9 @@ func New(opts Options) (*Host, error) {
 	return out, nil
 }
 
-// isAnyOfNoFamily says whether a host was to listen at all addresses of a family, such as [::], of which the
-// machine has none.
-func isAnyOfNoFamily(hostPort string, err error) bool {
+// isUnsupportedWildcard reports whether a host was to listen at all addresses of a family, such as [::], of
+// which the machine has none.
+func isUnsupportedWildcard(hostPort string, err error) bool {
 	at, parseErr := netip.ParseAddrPort(hostPort)
 	return parseErr == nil && at.Addr().IsUnspecified() && (errors.Is(err, syscall.EAFNOSUPPORT) || errors.Is(err, syscall.EADDRNOTAVAIL))
 }
@@ -152,7 +152,7 @@ func (h *Host) listen(hostPort string) error {
 }
 
 func (h *Host) listenOnce(at netip.AddrPort) error {
-	if err := isFree(at); err != nil {
+	if err := checkPortFree(at); err != nil {
 		return err
 	}
 	byTCP, byQUIC, err := multiaddrs(at.String())
@@ -180,10 +180,10 @@ func (h *Host) listenOnce(at netip.AddrPort) error {
 	return nil
 }
 
-// isFree says whether a port can be listened at, in an error that callers can look into, which
-// the swarm's are not.
-func isFree(at netip.AddrPort) error {
-	version := "6" // alone: 0.0.0.0 and [::] are two places
+// checkPortFree returns an error if a port cannot be listened on. Unlike the swarm's errors, it can be
+// inspected with errors.Is.
+func checkPortFree(at netip.AddrPort) error {
+	version := "6" // alone: 0.0.0.0 and [::] are different endpoints
 	if at.Addr().Unmap().Is4() {
 		version = "4"
 	}
@@ -247,14 +247,14 @@ func (h *Host) handle(id protocol.ID, fn func(ctx context.Context, s network.Str
 // Unhandle refuses streams of a protocol from now on. Those that are open go on.
 func (h *Host) Unhandle(name string) { h.net.protocols.RemoveHandler(protocol.ID(name)) }
 
-// Keep protects the connections to a peer, for a named reason, from being closed when there are too many.
+// Protect protects the connections to a peer, for a named reason, from being closed when there are too many.
 func (h *Host) Keep(id ID, reason string) {
 	if p, err := id.raw(); err == nil {
 		h.net.trimmer.Protect(p, reason)
 	}
 }
 
-// Release takes a reason back, and says whether there is another one.
+// Unprotect removes a reason given to Protect, and reports whether another reason remains.
 func (h *Host) Release(id ID, reason string) (kept bool) {
 	p, err := id.raw()
 	return err == nil && h.net.trimmer.Unprotect(p, reason)

@@ -16,7 +16,7 @@ import (
 	"aergo/repo/durable"
 )
 
-// Known is the file of peers that were met: lines of HOST:PORT, a space, and the peer's ID,
+// KnownPeers is the file of peers that were met: lines of HOST:PORT, a space, and the peer's ID,
 // in the order in which they were met. Empty lines and lines that begin with # are left
 // alone. The first line about a HOST:PORT counts. Several processes may use one file.
 type Known struct {
@@ -60,7 +60,7 @@ func (e *ChangedKeyError) Hint() string {
 	return fmt.Sprintf("the connection may be intercepted: ask the host's operator, and only if the new key is right remove line %d of %s", e.Line, e.File)
 }
 
-// OpenKnown returns the file by this name in fs, which need not be there yet.
+// OpenKnownPeers returns the file by this name in fs, which need not be there yet.
 func OpenKnown(fs billy.Filesystem, name string) *Known { return &Known{fs: fs, name: name} }
 
 // entry is a line of the file.
@@ -140,7 +140,7 @@ func (k *Known) Peer(hostPort string) (ID, error) {
 	return e.id, err
 }
 
-// Addresses returns where a peer was met, the place where it was met last first.
+// Addresses returns the endpoints at which a peer was met, most recent first.
 func (k *Known) Addresses(id ID) ([]string, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -171,7 +171,7 @@ func (k *Known) Pin(hostPort string, id ID) error {
 	if err != nil {
 		return err
 	}
-	return k.changed(e, id)
+	return k.changedKeyError(e, id)
 }
 
 // pin says that nothing is left to do, or appends a line.
@@ -184,7 +184,7 @@ func (k *Known) pin(hostPort string, id ID) (done bool, err error) {
 	}
 	for _, e := range all {
 		if e.hostPort == hostPort {
-			return true, k.changed(e, id)
+			return true, k.changedKeyError(e, id)
 		}
 	}
 	if err := k.append(whole, hostPort+" "+string(id)+"\n"); err != nil {
@@ -195,7 +195,7 @@ func (k *Known) pin(hostPort string, id ID) (done bool, err error) {
 
 // append appends a line, in one piece, so that lines of several processes do not mix.
 func (k *Known) append(whole int64, line string) error {
-	if err := k.cutTorn(whole); err != nil {
+	if err := k.truncateTornLine(whole); err != nil {
 		return err
 	}
 	f, err := k.fs.OpenFile(k.name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
@@ -211,9 +211,9 @@ func (k *Known) append(whole int64, line string) error {
 	return durable.Folder(k.fs, path.Dir(k.name))
 }
 
-// cutTorn removes what a process left of a line when it was stopped, behind the lines that
+// truncateTornLine removes what a process left of a line when it was stopped, behind the lines that
 // were whole. What ends like a line has been appended by another process meanwhile.
-func (k *Known) cutTorn(whole int64) error {
+func (k *Known) truncateTornLine(whole int64) error {
 	f, err := k.fs.OpenFile(k.name, os.O_RDWR, 0o600)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -231,8 +231,8 @@ func (k *Known) cutTorn(whole int64) error {
 	return errors.Join(err, f.Close())
 }
 
-// changed is the error of an entry with another ID.
-func (k *Known) changed(e entry, found ID) error {
+// changedKeyError is the error of an entry with another ID.
+func (k *Known) changedKeyError(e entry, found ID) error {
 	if e.id == found {
 		return nil
 	}

@@ -85,7 +85,7 @@ func newConnections(opts Options) (_ *connections, err error) {
 		return nil, err
 	}
 	n.Notify(n.trimmer.Notifee())
-	n.Notify(&network.NotifyBundle{DisconnectedF: forget})
+	n.Notify(&network.NotifyBundle{DisconnectedF: forgetPeer})
 	n.SetStreamHandler(n.handle)
 	if err := n.addTCP(private, resources, opts.Limits); err != nil {
 		return nil, err
@@ -93,8 +93,8 @@ func newConnections(opts Options) (_ *connections, err error) {
 	return n, n.addQUIC(private, resources)
 }
 
-// forget drops what is noted about a peer that has gone: there may be many of them.
-func forget(n network.Network, c network.Conn) {
+// forgetPeer drops what is noted about a peer that has gone: there may be many of them.
+func forgetPeer(n network.Network, c network.Conn) {
 	if p := c.RemotePeer(); n.Connectedness(p) != network.Connected {
 		n.Peerstore().RemovePeer(p)
 	}
@@ -121,9 +121,9 @@ func (n *connections) addTCP(private crypto.PrivKey, resources network.ResourceM
 	if err != nil {
 		return err
 	}
-	all := &arriving{limit: max(1, limits.transient()*3/4)} // the rest is for those that are just leaving
-	n.Notify(&network.NotifyBundle{ConnectedF: all.arrived})
-	return n.AddTransport(arrivals{t, up, all})
+	all := &handshakeQueue{limit: max(1, limits.transient()*3/4)} // the rest is for those that are just leaving
+	n.Notify(&network.NotifyBundle{ConnectedF: all.markAuthenticated})
+	return n.AddTransport(trackingTransport{t, up, all})
 }
 
 func (n *connections) addQUIC(private crypto.PrivKey, resources network.ResourceManager) error {
@@ -164,7 +164,7 @@ func socketKeys(private crypto.PrivKey) (keys [2][32]byte, err error) {
 	return keys, nil
 }
 
-// admitQUIC asks before the handshake whether there is room for one more connection.
+// admitQUIC asks before the handshake whether the limits allow one more connection.
 func admitQUIC(ctx context.Context, from *quic.ClientInfo, resources network.ResourceManager) (context.Context, error) {
 	at, err := quicreuse.ToQuicMultiaddr(from.RemoteAddr, quic.Version1)
 	if err != nil {

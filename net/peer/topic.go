@@ -23,8 +23,8 @@ type TopicOptions struct {
 	MaxBytes int
 	// Member says who takes part. Nothing is exchanged with other peers.
 	Member func(ID) bool
-	// Admit is told what has come from a member: messages, new or not, and bytes. It returns how
-	// long to wait before more is read from there, and whether the messages count at all.
+	// Admit is called with the traffic received from a member: messages, new or not, and bytes. It returns
+	// how long to wait before more is read from there, and whether the messages count at all.
 	Admit func(from ID, messages, sizeBytes int) (wait time.Duration, heard bool)
 	// Receive is called once for each message, with the peer that has forwarded it. It returns whether this
 	// host forwards it, too.
@@ -40,7 +40,7 @@ type TopicOptions struct {
 // share the host's connections, not what is known about them.
 type Topic struct {
 	opts   TopicOptions
-	view   *view
+	view   *topicHost
 	router *pubsub.PubSub
 	topic  *pubsub.Topic
 	cancel context.CancelFunc
@@ -79,18 +79,18 @@ func (h *Host) Join(opts TopicOptions) (*Topic, error) {
 	t := &Topic{opts: opts}
 	ctx, cancel := context.WithCancel(h.ctx)
 	t.cancel = cancel
-	t.view = newView(ctx, h, opts)
+	t.view = newTopicHost(ctx, h, opts)
 	context.AfterFunc(ctx, t.view.close) // the host waits for those who handle streams
 	id := protocol.ID(opts.Name)
 	var err error
 	t.router, err = pubsub.NewGossipSub(ctx, t.view,
-		pubsub.WithLogger(slog.New(chatter{opts.Log.Handler()})), pubsub.WithRPCLogger(slog.New(slog.DiscardHandler)),
+		pubsub.WithLogger(slog.New(quietLogHandler{opts.Log.Handler()})), pubsub.WithRPCLogger(slog.New(slog.DiscardHandler)),
 		pubsub.WithGossipSubProtocols([]protocol.ID{id}, func(f pubsub.GossipSubFeature, _ protocol.ID) bool {
 			return f == pubsub.GossipSubFeatureMesh || f == pubsub.GossipSubFeatureIdontwant
 		}),
 		pubsub.WithGossipSubParams(topicParameters()), pubsub.WithFloodPublish(true),
 		// What messages say is signed by itself, or need not be. Their names are their hashes.
-		pubsub.WithNoAuthor(), pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign), pubsub.WithMessageIdFn(nameOfMessage),
+		pubsub.WithNoAuthor(), pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign), pubsub.WithMessageIdFn(messageID),
 		pubsub.WithSeenMessagesTTL(topicMemory),
 		pubsub.WithPeerOutboundQueueSize(topicQueueMessages), pubsub.WithValidateQueueSize(topicQueueMessages), pubsub.WithValidateWorkers(topicValidators),
 		pubsub.WithMaxMessageSize(opts.MaxBytes+len(opts.Name)+topicControlBytes), pubsub.WithMaxControlMessageSize(topicControlBytes),
@@ -120,14 +120,14 @@ func (t *Topic) join() error {
 	return err
 }
 
-func nameOfMessage(m *pubsub_pb.Message) string {
+func messageID(m *pubsub_pb.Message) string {
 	sum := sha256.Sum256(m.GetData())
 	return string(sum[:])
 }
 
 // inspect sees what a peer sends before the router does.
 func (t *Topic) inspect(from libpeer.ID, rpc *pubsub.RPC) error {
-	id := t.view.name(from)
+	id := t.view.encodeID(from)
 	if !t.opts.Member(id) {
 		return errNoMember
 	}
@@ -153,7 +153,7 @@ func (t *Topic) receive(_ context.Context, from libpeer.ID, m *pubsub.Message) p
 		return pubsub.ValidationIgnore
 	}
 	defer t.received.Done()
-	id := t.view.name(from)
+	id := t.view.encodeID(from)
 	if len(m.GetData()) <= t.opts.MaxBytes && t.opts.Member(id) && t.opts.Receive(id, m.GetData()) {
 		return pubsub.ValidationAccept
 	}
@@ -169,24 +169,24 @@ func (t *Topic) Publish(ctx context.Context, message []byte) error {
 func (t *Topic) Peers() []ID {
 	var all []ID
 	for _, p := range t.topic.ListPeers() {
-		all = append(all, t.view.name(p))
+		all = append(all, t.view.encodeID(p))
 	}
 	return all
 }
 
-// Meet tells the router that a member is connected, and takes part in the topic. Saying so
+// AddPeer tells the router that a member is connected, and takes part in the topic. Saying so
 // again does no harm, and helps if the streams with it are lost.
 func (t *Topic) Meet(id ID) {
 	if p, err := id.raw(); err == nil {
-		t.view.meet(p)
+		t.view.addPeer(p)
 	}
 }
 
-// Forget ends the streams with a peer that is no member any more.
+// RemovePeer ends the streams with a peer that is no member any more.
 func (t *Topic) Forget(id ID) {
 	if p, err := id.raw(); err == nil {
 		t.view.names.Delete(p)
-		t.view.end(func(who libpeer.ID) bool { return who == p })
+		t.view.resetStreams(func(who libpeer.ID) bool { return who == p })
 	}
 }
 
@@ -200,12 +200,12 @@ func (t *Topic) Close() {
 	t.received.Wait()
 }
 
-// chatter is a log that takes what is below errors only if it takes everything: the router warns of
-// each message that no connection manager weighs its peers by it.
-type chatter struct{ slog.Handler }
+// quietLogHandler drops records below the error level unless debug logging is enabled, because the router
+// warns about the missing connection manager for each message.
+type quietLogHandler struct{ slog.Handler }
 
 // Enabled implements slog.Handler.
-func (c chatter) Enabled(ctx context.Context, level slog.Level) bool {
+func (c quietLogHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	if level < slog.LevelError {
 		level = slog.LevelDebug
 	}
@@ -213,9 +213,11 @@ func (c chatter) Enabled(ctx context.Context, level slog.Level) bool {
 }
 
 // WithAttrs implements slog.Handler.
-func (c chatter) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return chatter{c.Handler.WithAttrs(attrs)}
+func (c quietLogHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return quietLogHandler{c.Handler.WithAttrs(attrs)}
 }
 
 // WithGroup implements slog.Handler.
-func (c chatter) WithGroup(name string) slog.Handler { return chatter{c.Handler.WithGroup(name)} }
+func (c quietLogHandler) WithGroup(name string) slog.Handler {
+	return quietLogHandler{c.Handler.WithGroup(name)}
+}

@@ -11,7 +11,7 @@ import (
 	"aergo/repo/state/key"
 )
 
-// benchmark serves a door for a benchmark and returns a client of it.
+// benchmark serves an API for a benchmark and returns a client of it.
 func benchmark(b *testing.B, door repo.Door) *Client {
 	b.Helper()
 	folder := b.TempDir()

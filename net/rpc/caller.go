@@ -29,7 +29,7 @@ const (
 	KeysFolder       = "keys"    // in a home
 )
 
-// Caller is the user of a door, as the command line knows it.
+// Caller is the user of an API, as the command line knows it.
 type Caller struct {
 	// Home is the folder of the caller's keys and known peers, an absolute path.
 	Home string `json:"home"`
@@ -99,7 +99,7 @@ func (c Caller) Options(path string, tell Notes) repo.Options {
 		Daemon:      c.Daemon,
 		Keys:        key.NewKeyring(Folder(filepath.Join(c.Home, KeysFolder))),
 		Identity:    c.Identity,
-		Lock:        patient{lock.NewFileFor(filepath.Join(path, LockFile), c.command(), process), time.Duration(c.Wait)},
+		Lock:        timedLock{lock.NewFileFor(filepath.Join(path, LockFile), c.command(), process), time.Duration(c.Wait)},
 		Intake:      lock.NewFileFor(filepath.Join(path, intakeFile), c.command(), process),
 		Who:         c.Identity,
 		Args:        c.Args,
@@ -110,7 +110,7 @@ func (c Caller) Options(path string, tell Notes) repo.Options {
 	}
 }
 
-// command is what others who wait for the caller are told, such as "aergo import".
+// command returns the name shown to processes that wait for the caller, such as "aergo import".
 func (c Caller) command() string {
 	program, _, _ := strings.Cut(cmp.Or(c.Program, "aergo"), " ")
 	return strings.TrimSpace(program + " " + c.Verb)
@@ -151,18 +151,20 @@ func openAt(path string, opts repo.Options) (*repo.Repo, error) {
 // Folder opens a folder so that what is written there can be made durable.
 func Folder(path string) billy.Filesystem { return durable.Disk(path) }
 
-// patient is a lock with a limit on how long Acquire waits.
-type patient struct {
+// timedLock is a lock with a limit on how long Acquire waits.
+type timedLock struct {
 	lock.Lock
 	limit time.Duration // below 0 is forever
 }
 
 // Around returns a lock with the same limit that wraps fn's result.
-func (p patient) Around(fn func(lock.Lock) lock.Lock) lock.Lock { return patient{fn(p.Lock), p.limit} }
+func (p timedLock) Around(fn func(lock.Lock) lock.Lock) lock.Lock {
+	return timedLock{fn(p.Lock), p.limit}
+}
 
 // Acquire implements lock.Lock. The limit starts when the lock is found to be held, so a free lock is
 // acquired even with a limit of zero.
-func (p patient) Acquire(ctx context.Context, wait func(holder string)) (func(), error) {
+func (p timedLock) Acquire(ctx context.Context, wait func(holder string)) (func(), error) {
 	if p.limit < 0 {
 		return p.Lock.Acquire(ctx, wait)
 	}

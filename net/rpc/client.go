@@ -17,7 +17,7 @@ import (
 	"aergo/repo"
 )
 
-// Client is the door of a repository in another process. It is safe for concurrent use, even from the
+// Client is the API of a repository in another process. It is safe for concurrent use, even from the
 // callbacks of its own methods: overlapping calls get separate connections.
 type Client struct {
 	path   string // of the socket
@@ -31,7 +31,7 @@ type Client struct {
 
 var _ repo.Door = (*Client)(nil)
 
-// Dial returns the door of the repository at an absolute path, on behalf of a caller. The error wraps
+// Dial returns the API of the repository at an absolute path, on behalf of a caller. The error wraps
 // ErrNoServer unless a server of this user answers in time and speaks this version of the protocol; the
 // caller can then open the repository itself. The caller closes the client.
 func Dial(ctx context.Context, repository string, caller Caller, tell Notes) (*Client, error) {
@@ -174,14 +174,14 @@ func (c *Client) do(ctx context.Context, r request) error {
 	n.last++
 	err = n.out.sendJSON(kindCall, n.last, asked)
 	if err != nil {
-		return errors.Join(lost(err), n.conn.Close())
+		return errors.Join(connectionLost(err), n.conn.Close())
 	}
 	told := make(chan struct{})
 	cancel := context.AfterFunc(ctx, func() {
 		defer close(told)
 		_ = n.out.send(message{kind: kindCancel, call: n.last}) // reading finds out
 	})
-	e := &exchanging{request: r, client: c, connection: n}
+	e := &clientCall{request: r, client: c, connection: n}
 	done, err := e.wait()
 	if !cancel() {
 		<-told
@@ -190,7 +190,7 @@ func (c *Client) do(ctx context.Context, r request) error {
 		return errors.Join(err, n.conn.Close())
 	}
 	c.give(n)
-	return e.outcome(ctx, done)
+	return e.decodeResults(ctx, done)
 }
 
 // callOf encodes a call. If any of its texts is not UTF-8, all of them are escaped.
@@ -209,11 +209,11 @@ func callOf(verb string, args []any) (asked call, err error) {
 	return asked, err
 }
 
-// lost is the error of a call whose connection has failed.
-func lost(err error) error { return fmt.Errorf("%w: %w", problem.ErrLost, err) }
+// connectionLost is the error of a call whose connection has failed.
+func connectionLost(err error) error { return fmt.Errorf("%w: %w", problem.ErrLost, err) }
 
-// exchanging is a call under way, on the side of the client.
-type exchanging struct {
+// clientCall is a call under way, on the side of the client.
+type clientCall struct {
 	request
 	client     *Client
 	connection *connection
@@ -224,11 +224,11 @@ type exchanging struct {
 }
 
 // wait answers what the server says until it says that the call is over.
-func (e *exchanging) wait() (*result, error) {
+func (e *clientCall) wait() (*result, error) {
 	for {
 		m, err := readMessage(e.connection.in)
 		if err != nil {
-			return nil, lost(unexpected(err))
+			return nil, connectionLost(unexpected(err))
 		}
 		if m.call != e.connection.last {
 			return nil, fmt.Errorf("%w: %w: an answer to call %d", problem.ErrLost, ErrProtocol, m.call)
@@ -239,7 +239,7 @@ func (e *exchanging) wait() (*result, error) {
 		case kindWant:
 			err = e.read()
 		case kindNote:
-			err = e.note(m.payload)
+			err = e.handleNote(m.payload)
 		case kindValue:
 			if e.values = append(e.values, m.payload); len(e.values) > len(e.out) {
 				err = fmt.Errorf("%w: more results than %s has", ErrProtocol, e.verb)
@@ -247,20 +247,20 @@ func (e *exchanging) wait() (*result, error) {
 		case kindResult:
 			done := &result{}
 			if err := decode(m.payload, done); err != nil {
-				return nil, lost(err)
+				return nil, connectionLost(err)
 			}
 			return done, nil
 		default:
 			err = fmt.Errorf("%w: kind %d", ErrProtocol, m.kind)
 		}
 		if err != nil {
-			return nil, lost(err)
+			return nil, connectionLost(err)
 		}
 	}
 }
 
 // take passes items to the callback, until that returns an error.
-func (e *exchanging) take(payload []byte) error {
+func (e *clientCall) take(payload []byte) error {
 	if e.stopped != nil {
 		return nil
 	}
@@ -274,7 +274,7 @@ func (e *exchanging) take(payload []byte) error {
 }
 
 // read reads the reader once, and sends what it gives.
-func (e *exchanging) read() error {
+func (e *clientCall) read() error {
 	if e.in == nil {
 		return fmt.Errorf("%w: %s takes no reader", ErrProtocol, e.verb)
 	}
@@ -299,7 +299,7 @@ func (e *exchanging) read() error {
 	}
 }
 
-func (e *exchanging) note(payload []byte) error {
+func (e *clientCall) handleNote(payload []byte) error {
 	var n note
 	if err := decode(payload, &n); err != nil {
 		return err
@@ -319,8 +319,8 @@ func (e *exchanging) note(payload []byte) error {
 	return nil
 }
 
-// outcome fills in the results of a call that is over.
-func (e *exchanging) outcome(ctx context.Context, done *result) error {
+// decodeResults fills in the results of a call that is over.
+func (e *clientCall) decodeResults(ctx context.Context, done *result) error {
 	if e.stopped != nil {
 		return e.stopped
 	}

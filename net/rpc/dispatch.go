@@ -12,10 +12,10 @@ import (
 	"aergo/repo"
 )
 
-// exchange is what a call and its caller tell each other beside arguments and results.
+// exchange carries the data that is streamed during a call, besides its arguments and results.
 type exchange struct {
 	out *sender
-	now *running
+	now *activeCall
 
 	valueBytes int // of the largest value that may be sent
 
@@ -29,7 +29,7 @@ type exchange struct {
 // errStopped ends a walk whose caller wants no more. It never leaves this side.
 var errStopped = errors.New("rpc: stopped")
 
-// dispatch calls the method of a door that a call names. Besides a context, the method may take
+// dispatch calls the method of an API that a call names. Besides a context, the method may take
 // one reader and one function that is called for each item, both of which are the caller's.
 // The values are in JSON.
 func dispatch(ctx context.Context, door repo.Door, c call, x *exchange) (values [][]byte, err error) {

@@ -27,7 +27,7 @@ const (
 	kindItems   // array of items
 	kindWant    // more bytes of the reader, please
 	kindNote    // note
-	kindValue   // one result of the verb
+	kindValue   // one result of the method
 	kindResult  // result: the call is over
 
 	kindLimit

@@ -27,7 +27,7 @@ type welcome struct {
 // protocolName stands in every greeting.
 const protocolName = "aergo-rpc"
 
-// call asks for a verb of the door. Args are its arguments in order, without context,
+// call asks for a method of the API. Args are its arguments in order, without context,
 // readers and functions.
 type call struct {
 	Verb string            `json:"verb"`
@@ -42,7 +42,7 @@ type ending struct {
 	Error *fault `json:"error"`
 }
 
-// note tells something while a call runs: what Notes has, one of them.
+// note is sent while a call runs, and invokes one of the caller's Notes.
 type note struct {
 	Waiting  *string        `json:"waiting,omitempty"` // for whom
 	Progress *repo.Progress `json:"progress,omitempty"`
@@ -50,7 +50,7 @@ type note struct {
 	Detail   *string        `json:"detail,omitempty"`
 }
 
-// result ends a call, after its values: the results of the verb in order, without the error.
+// result ends a call, after its values: the results of the method in order, without the error.
 type result struct {
 	Error *fault `json:"error"`
 }

@@ -4,6 +4,6 @@ package rpc
 
 import "io/fs"
 
-// isOurs says whether a file belongs to the user of this process. Where files have no owner
+// isOurs reports whether a file belongs to the user of this process. Where files have no owner
 // in the sense of Unix, no socket is trusted.
 func isOurs(fs.FileInfo) bool { return false }

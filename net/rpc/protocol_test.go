@@ -23,7 +23,7 @@ import (
 
 var update = flag.Bool("update", false, "write the lists of PROTOCOL.md anew")
 
-// TestProtocolIsWritten compares the page about the protocol with every verb of the door and
+// TestProtocolIsWritten compares the page about the protocol with every method of the API and
 // every type that its arguments and results have.
 func TestProtocolIsWritten(t *testing.T) {
 	const file, begin, end = "PROTOCOL.md", "<!-- begin -->\n", "<!-- end -->\n"
@@ -155,7 +155,7 @@ func word(t reflect.Type, structs map[string]reflect.Type) string {
 	}
 }
 
-// doorName returns the name by which a program knows a type: package repo has all that its door speaks of,
+// doorName returns the name by which a program knows a type: package repo has all that its API speaks of,
 // wherever it is declared.
 func doorName(t reflect.Type) string {
 	if t == reflect.TypeFor[repo.RemoteInfo]() {

@@ -8,7 +8,7 @@ import (
 )
 
 // Rows come by the million. What follows writes and reads the very JSON that encoding/json
-// would, for rows as Rows of the door gives them, in a fraction of the time.
+// would, for rows as Rows of the API gives them, in a fraction of the time.
 
 const (
 	rowTable  = `{"Table":`
@@ -40,7 +40,7 @@ func appendRow(to []byte, row repo.Row) ([]byte, error) {
 	return append(to, rowFields...), nil
 }
 
-// isPlain says whether text stands in JSON as it is.
+// isPlain reports whether text stands in JSON as it is.
 func isPlain(s string) bool {
 	for i := range len(s) {
 		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
@@ -105,7 +105,7 @@ func scanRows(items []byte) ([]repo.Row, bool) {
 	}
 }
 
-// scanBytes reads bytes as base64 up to a mark. It appends them to plain, which has the room.
+// scanBytes reads bytes as base64 up to a mark. It appends them to plain, which must have enough capacity.
 func scanBytes(from []byte, mark string, plain []byte) (found, all, rest []byte, ok bool) {
 	end := bytes.IndexByte(from, '"')
 	if end < 0 {

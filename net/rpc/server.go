@@ -14,15 +14,15 @@ import (
 
 // Server answers callers of one repository.
 type Server struct {
-	// Open gives the door of a caller, once for each connection; the server closes it when
-	// the caller leaves. The callbacks in tell reach the caller. repo.Repo.As returns such a door, given the
+	// Open gives the API of a caller, once for each connection; the server closes it when
+	// the caller leaves. The callbacks in tell reach the caller. repo.Repo.As returns such an API, given the
 	// result of Caller.Options.
 	Open func(ctx context.Context, caller Caller, tell Notes) (repo.Door, error)
 	// Program is the server's name and version, for display.
 	Program string
 	// Grace is how long callers may go on when the server is told to stop.
 	Grace time.Duration
-	// Called, if it is not nil, is told of each call when it is over. It must not block.
+	// Called, if it is not nil, is invoked after each call. It must not block.
 	Called func(caller Caller, verb string, took time.Duration, err error)
 	// Callers is how many are served at once, 512 by default. Further ones wait.
 	Callers int

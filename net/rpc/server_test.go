@@ -22,7 +22,7 @@ import (
 	"aergo/repo/oplog"
 )
 
-// fake is a door whose few verbs are functions.
+// fake is an API whose few methods are functions.
 type fake struct {
 	repo.Door
 	rows       func(ctx context.Context, fn func(repo.Row) error) error
@@ -58,7 +58,7 @@ func (f *fake) Close() error {
 	return nil
 }
 
-// start serves a door on a socket in a new folder and returns the folder, what tells the
+// start serves an API on a socket in a new folder and returns the folder, what tells the
 // server to stop, and what says when it has.
 func start(t *testing.T, door repo.Door, with func(*Server)) (folder string, stop func(), stopped <-chan error) {
 	t.Helper()

@@ -32,11 +32,11 @@ type session struct {
 	door repo.Door // opened with the first call
 
 	mu  sync.Mutex
-	now *running // the call under way
+	now *activeCall // the call under way
 }
 
-// running is a call under way.
-type running struct {
+// activeCall is a call under way.
+type activeCall struct {
 	id      uint32
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -51,7 +51,7 @@ type chunk struct {
 	err  error
 }
 
-// greet reads who the caller is, and says whether both sides can talk.
+// greet reads who the caller is, and reports whether both sides can talk.
 func (n *session) greet(conn net.Conn) bool {
 	_ = conn.SetReadDeadline(time.Now().Add(greetingTimeout))
 	m, err := readMessage(conn)
@@ -75,8 +75,8 @@ func (n *session) refuse(err error) bool {
 	return false
 }
 
-// receive reads messages until the connection ends or the caller breaks the protocol. It
-// never waits for a call: its channels always have room.
+// receive reads messages until the connection ends or the caller breaks the protocol. It never waits for a
+// call: its channels always have spare capacity.
 func (n *session) receive(conn net.Conn) {
 	defer close(n.calls)
 	in := bufio.NewReader(conn)
@@ -95,7 +95,7 @@ func (n *session) take(m message) bool {
 	if m.kind == kindCall && now == nil {
 		// The context is made here, since a cancellation may arrive before answer has taken the call up.
 		ctx, cancel := context.WithCancel(n.work)
-		n.now = &running{id: m.call, ctx: ctx, cancel: cancel, bytes: make(chan chunk, 1)}
+		n.now = &activeCall{id: m.call, ctx: ctx, cancel: cancel, bytes: make(chan chunk, 1)}
 	}
 	n.mu.Unlock()
 	if m.kind == kindCall {
@@ -122,7 +122,7 @@ func (n *session) take(m message) bool {
 }
 
 // supply takes the bytes that were asked for, or why there are none.
-func (r *running) supply(m message) bool {
+func (r *activeCall) supply(m message) bool {
 	if !r.asked.CompareAndSwap(true, false) {
 		return false
 	}
@@ -190,8 +190,8 @@ func (n *session) answerOne(m message) bool {
 	return n.out.sendJSON(kindResult, m.call, out) == nil
 }
 
-// perform runs a call on the caller's door. A panic is an error of this call alone.
-func (n *session) perform(ctx context.Context, now *running, c call) (values [][]byte, err error) {
+// perform runs a call on the caller's API. A panic is an error of this call alone.
+func (n *session) perform(ctx context.Context, now *activeCall, c call) (values [][]byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			values, err = nil, fmt.Errorf("rpc: panic in %s: %v\n%s", c.Verb, p, debug.Stack())
@@ -200,22 +200,22 @@ func (n *session) perform(ctx context.Context, now *running, c call) (values [][
 	if n.door == nil {
 		door, err := n.server.Open(ctx, n.caller, n.notes())
 		if err != nil {
-			return nil, err // door may be a nil *repo.Repo, which nobody can close
+			return nil, err // API may be a nil *repo.Repo, which nobody can close
 		}
 		n.door = door
 	}
 	return dispatch(ctx, n.door, c, &exchange{out: n.out, now: now, valueBytes: cmp.Or(n.server.valueBytes, maxValueBytes)})
 }
 
-// close gives the caller's door back.
+// close gives the caller's API back.
 func (n *session) close() {
 	if n.door != nil {
 		_ = n.door.Close() // it has nothing to say that a call has not said
 	}
 }
 
-// tell sends a note about the call under way.
-func (n *session) tell(what note) {
+// sendNote sends a note about the call under way.
+func (n *session) sendNote(what note) {
 	n.mu.Lock()
 	now := n.now
 	n.mu.Unlock()
@@ -226,14 +226,14 @@ func (n *session) tell(what note) {
 
 func (n *session) notes() Notes {
 	return Notes{
-		Waiting:  func(holder string) { n.tell(note{Waiting: &holder}) },
+		Waiting:  func(holder string) { n.sendNote(note{Waiting: &holder}) },
 		Progress: n.progress(),
-		Note:     func(line string) { n.tell(note{Note: &line}) },
-		Detail:   func(line string) { n.tell(note{Detail: &line}) },
+		Note:     func(line string) { n.sendNote(note{Note: &line}) },
+		Detail:   func(line string) { n.sendNote(note{Detail: &line}) },
 	}
 }
 
-// progressInterval is how often progress is told at most.
+// progressInterval is the minimum time between progress reports.
 const progressInterval = 50 * time.Millisecond
 
 // progress returns a function that passes on as much progress as a person can follow: each
@@ -249,6 +249,6 @@ func (n *session) progress() func(repo.Progress) {
 			return
 		}
 		phase, last = p.Phase, time.Now()
-		n.tell(note{Progress: &p})
+		n.sendNote(note{Progress: &p})
 	}
 }

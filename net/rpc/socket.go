@@ -49,7 +49,7 @@ func Listen(repository string) (net.Listener, error) {
 	at := filepath.Join(folder, "rpc")
 	l, err := listenAt(at)
 	if err == nil {
-		if err = lead(path, at); err != nil {
+		if err = linkSocket(path, at); err != nil {
 			err = errors.Join(err, l.Close())
 		}
 	}
@@ -68,7 +68,7 @@ func removeSocket(path string) error {
 	if err != nil {
 		return err
 	}
-	if !isLead(info) {
+	if !isSocketOrLink(info) {
 		return fmt.Errorf("%s: %w and is not a socket", path, fs.ErrExist)
 	}
 	return os.Remove(path)
@@ -90,8 +90,8 @@ func newListener(l net.Listener, path, folder string) (net.Listener, error) {
 	return &listener{Listener: l, path: path, made: made, folder: folder}, nil
 }
 
-// Listens says whether a socket made by Listen is still where callers look for it. It is not if, for example,
-// the repository has been moved.
+// Listens reports whether a socket made by Listen is still where callers look for it. It is not if, for
+// example, the repository has been moved.
 func Listens(l net.Listener) bool {
 	ours, ok := l.(*listener)
 	if !ok {
@@ -121,7 +121,7 @@ const connectTimeout = 5 * time.Second
 // connect connects to the socket at a path, or where the link there leads. Sockets of other
 // users are left alone.
 func connect(ctx context.Context, path string) (net.Conn, error) {
-	socket, err := follow(path)
+	socket, err := resolveSocket(path)
 	if err != nil {
 		return nil, err
 	}

@@ -71,11 +71,11 @@ func shareRows(s *repo.Schedule) {
 	walk(&s.Root)
 }
 
-// Text that was typed need not be UTF-8, and what is wrong with it is for the door to say.
+// Text that was typed need not be UTF-8, and what is wrong with it is for the API to say.
 // JSON cannot hold it, so invalid bytes travel as private-use code points.
 const firstEscape = 0x10ff00
 
-// mayHideBytes says whether there may be text in JSON that was not UTF-8: encoding/json
+// mayHideBytes reports whether there may be text in JSON that was not UTF-8: encoding/json
 // writes U+FFFD for it, escaped.
 func mayHideBytes(data []byte) bool { return bytes.Contains(data, []byte(`\ufffd`)) }
 

@@ -56,8 +56,8 @@ func (s *Sandbox) Enact(ctx context.Context, amendment uint64) (*directorytree.T
 	return s.commit(ctx)
 }
 
-// mayEnact says whether a signed change may enact an amendment. A block with it would be refused unless that
-// is due.
+// mayEnact reports whether a signed change may enact an amendment. A block with it would be refused unless
+// that is due.
 func mayEnact(s repo.Submission) bool {
 	return slices.ContainsFunc(s.Chunks, func(data []byte) bool {
 		chunk, err := object.DecodeChunk(data)
@@ -65,7 +65,7 @@ func mayEnact(s repo.Submission) bool {
 	})
 }
 
-// mayContinue says whether the governor lets this node's delegate make the next block of a branch.
+// mayContinue reports whether the governor lets this node's delegate make the next block of a branch.
 func (s *Sandbox) mayContinue(ctx context.Context, c *governance.Charter, l *branch.Ledger, name ref.Name) (bool, error) {
 	if name != s.at.Default || c.Directory.Network().Governor == "" {
 		return true, nil

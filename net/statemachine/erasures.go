@@ -45,8 +45,8 @@ func erasuresIn(ctx context.Context, objects object.Getter, tags []ref.Tag) ([]e
 	return all, nil
 }
 
-// checkAlone checks that an erasure comes with nothing else.
-func checkAlone(change *directorytree.Change, erased []erasure.Signed) error {
+// checkErasureAlone checks that an erasure comes with nothing else.
+func checkErasureAlone(change *directorytree.Change, erased []erasure.Signed) error {
 	if len(erased) == 0 || len(erased) == len(change.Tags) && len(change.Branches)+len(change.Removed) == 0 && change.Service.IsZero() {
 		return nil
 	}
@@ -59,7 +59,7 @@ func (s *Sandbox) checkErasures(ctx context.Context, c *plumbing.Change, objects
 	if err != nil || len(erased) == 0 {
 		return err
 	}
-	if err := checkAlone(change, erased); err != nil {
+	if err := checkErasureAlone(change, erased); err != nil {
 		return err
 	}
 	l, err := s.repo.Ledger(ctx)
@@ -86,8 +86,8 @@ func (s *Sandbox) checkErasures(ctx context.Context, c *plumbing.Change, objects
 	return nil
 }
 
-// IsErasing says whether the tree at which the sandbox stands has erasures that are not final here yet. Then
-// no changes may follow, nor be checked.
+// IsErasing reports whether the tree at which the sandbox stands has erasures that are not final here yet.
+// Then no changes may follow, nor be checked.
 func (s *Sandbox) IsErasing(ctx context.Context) (bool, error) {
 	left := s.erasing[:0]
 	for _, t := range s.erasing {
@@ -106,7 +106,7 @@ func (s *Sandbox) IsErasing(ctx context.Context) (bool, error) {
 	return len(left) > 0, nil
 }
 
-// erase applies the erasures among new final tags in a change. It says whether there are any: then
+// erase applies the erasures among new final tags in a change. It reports whether there are any: then
 // erase.Finish has to follow.
 func erase(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, tags []ref.Tag, final *directorytree.Tree) (bool, error) {
 	l, err := r.Ledger(ctx)
@@ -136,7 +136,7 @@ func erase(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, tags
 // CheckNonePending fails if transactions are pending here, which could hold what is to be erased.
 func (m Machine) CheckNonePending() error { return redact.CheckNonePending(m.Inside()) }
 
-// FollowErasures erases what another node has erased, and says whether there was anything. A node that was
+// FollowErasures erases what another node has erased, and reports whether there was anything. A node that was
 // away needs that before it gets the blocks that it has missed: nobody has the values any more with which
 // they were made. The tags are ahead of the final tree then, and stay.
 func (m Machine) FollowErasures(ctx context.Context, other repo.Remote) (bool, error) {

@@ -8,8 +8,8 @@ import (
 	"aergo/repo"
 )
 
-// Repo returns the repository in the sandbox. Unlike Execute its verbs do not ask whether other delegates
-// would refuse their changes.
+// Repo returns the repository in the sandbox. Unlike Execute its operations do not ask whether other
+// delegates would refuse their changes.
 func (s *Sandbox) Repo() *repo.Repo { return repo.Over(s.repo) }
 
 // Tree returns the tree that the sandbox stands at.

@@ -22,16 +22,16 @@ type AbsentFilesError = remote.AbsentFilesError
 // ErrNetworkFiles says that too many delegates run versions that take no files.
 var ErrNetworkFiles = remote.ErrNetworkFiles
 
-// withFiles returns the batches whose files are here, and the others, which are left to delegates that have
-// theirs.
-func withFiles(r *plumbing.Repository, all []*branch.Accepted) (ready, others []*branch.Accepted, err error) {
+// partitionByFiles returns the batches whose files are here, and the others, which are left to delegates that
+// have theirs.
+func partitionByFiles(r *plumbing.Repository, all []*branch.Accepted) (ready, others []*branch.Accepted, err error) {
 	if !slices.ContainsFunc(all, func(a *branch.Accepted) bool { return a.Batch.NamesValues() }) {
 		return all, nil, nil
 	}
 	for _, a := range all {
 		files, err := mempool.FilesOf(a.Batch.Batch, a.Data)
 		if err != nil {
-			continue // the node that has accepted it tells its author
+			continue // the node that accepted it informs its author
 		}
 		absent, err := blobstore.Absent(r, files)
 		switch {
@@ -68,7 +68,7 @@ func (m Machine) FindLackingFiles(ctx context.Context) error {
 	return remote.FindLacking(ctx, m.Inside())
 }
 
-// LacksFiles says whether final blocks name files whose contents are still missing.
+// LacksFiles reports whether final blocks name files whose contents are still missing.
 func (m Machine) LacksFiles() bool { return blobstore.IsIncomplete(m.Inside()) }
 
 // CompleteFiles fetches the missing contents from another node, and returns how many files that one lacks,

@@ -18,7 +18,7 @@ import (
 
 // FinalizeBlock moves the repository's refs to what its delegates have agreed on: branches, tags and
 // Directory to the final tree, and the remote branches of NetworkRemote to the accepted one, whose block may
-// still lose against another. It then settles the submissions that the final blocks have decided.
+// still lose against another. It then resolves the submissions that the final blocks have decided.
 //
 // The error wraps ErrAbsent if blocks of the two trees are not here. Pending transactions of a branch are
 // moved onto its new head if they still apply there, and stay where they are otherwise. A ref that is ahead
@@ -58,7 +58,7 @@ func knownRefs(r *plumbing.Repository) *atomic.Pointer[refTrees] {
 	return plumbing.Shared(r, func(*plumbing.Repository) *atomic.Pointer[refTrees] { return &atomic.Pointer[refTrees]{} })
 }
 
-// isOutdated says whether an error comes from a ref that another program has moved.
+// isOutdated reports whether an error comes from a ref that another program has moved.
 func isOutdated(err error) bool {
 	return errors.Is(err, ref.ErrConflict) || errors.Is(err, ref.ErrExists) || errors.Is(err, ref.ErrNotFound)
 }
@@ -84,7 +84,7 @@ func (m Machine) readRefs(ctx context.Context) (*refTrees, error) {
 // change.
 func moveRefs(ctx context.Context, r *plumbing.Repository, now *refTrees, accepted, final *directorytree.Tree) error {
 	if change := directorytree.Diff(now.final, final); change.IsEmpty() {
-		return showAccepted(ctx, r, now, &refTrees{accepted, final})
+		return moveAcceptedRefs(ctx, r, now, &refTrees{accepted, final})
 	}
 	reached, erased := false, false
 	var moved []ref.Name
@@ -137,7 +137,7 @@ func moveFinal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 	}
 	for _, b := range diff.Branches {
 		old, _ := now.Branch(b.Name)
-		ahead, err := isLower(ctx, r, b.Head, old.Head)
+		ahead, err := isBelow(ctx, r, b.Head, old.Head)
 		if err == nil && !ahead {
 			err = moveBranch(ctx, r, c, old, b)
 		}
@@ -165,7 +165,7 @@ func moveFinal(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, 
 
 // moveDirectory moves the Directory to another block, unless that is zero or lower than the present one.
 func moveDirectory(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, from, to object.Hash) (reached bool, err error) {
-	ahead, err := isLower(ctx, r, to, from)
+	ahead, err := isBelow(ctx, r, to, from)
 	if err != nil || ahead || to.IsZero() {
 		return !ahead, err
 	}
@@ -178,10 +178,10 @@ func moveDirectory(ctx context.Context, r *plumbing.Repository, c *plumbing.Chan
 	return true, nil
 }
 
-// isLower says whether a block is lower than another one, which is final. That happens to a node that joins:
-// it may have been given newer blocks than the network's newest certificate vouches for. No block is lower
-// than, or above, the zero hash.
-func isLower(ctx context.Context, r *plumbing.Repository, id, final object.Hash) (bool, error) {
+// isBelow reports whether a block is lower than another one, which is final. That happens to a node that
+// joins: it may have been given newer blocks than the network's newest certificate vouches for. No block is
+// lower than, or above, the zero hash.
+func isBelow(ctx context.Context, r *plumbing.Repository, id, final object.Hash) (bool, error) {
 	if id.IsZero() || final.IsZero() {
 		return false, nil
 	}
@@ -232,8 +232,8 @@ func moveBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 	return err
 }
 
-// showAccepted moves the remote branches of NetworkRemote alone.
-func showAccepted(ctx context.Context, r *plumbing.Repository, now, next *refTrees) error {
+// moveAcceptedRefs moves the remote branches of NetworkRemote alone.
+func moveAcceptedRefs(ctx context.Context, r *plumbing.Repository, now, next *refTrees) error {
 	diff := directorytree.Diff(now.final, next.accepted)
 	if err := checkPresent(ctx, r, &diff); err != nil {
 		return err

@@ -89,14 +89,14 @@ func (m Machine) OpenSubmissions(ctx context.Context) ([]repo.Submission, error)
 	return mempool.OpenSubmissions(ctx, m.Inside())
 }
 
-// AddRelayed adds batches for branches that another node has accepted to the mempool. The oldest ones make
-// room for new ones.
+// AddRelayed adds batches for branches that another node has accepted to the mempool. If it is full, the
+// oldest are evicted.
 func (m Machine) AddRelayed(all []repo.Submission) { mempool.RelayedTo(m.Inside()).Add(all) }
 
-// HasRelayed says whether the mempool holds batches of other nodes that may still need a block.
+// HasRelayed reports whether the mempool holds batches of other nodes that may still need a block.
 func (m Machine) HasRelayed() bool { return !mempool.RelayedTo(m.Inside()).IsEmpty() }
 
-// ForgetDecided drops the batches of other nodes that final blocks have decided, or whose branch is gone.
+// DropDecided drops the batches of other nodes that final blocks have decided, or whose branch is gone.
 func (m Machine) ForgetDecided(ctx context.Context) error {
 	r := m.Inside()
 	l, err := r.Ledger(ctx)
@@ -122,8 +122,8 @@ func (m Machine) ForgetDecided(ctx context.Context) error {
 	return nil
 }
 
-// LeaveSealing leaves it to the network to make blocks of accepted batches: until end is called, callers who
-// wait for a block do not make one themselves.
+// SuspendSealing leaves it to the network to make blocks of accepted batches: until end is called, callers
+// that wait for a block do not make one themselves.
 func (m Machine) LeaveSealing() (end func()) { return mempool.Of(m.Inside()).AddSealer() }
 
 // CheckDirectoryChange returns nil if the next block of the Directory could hold a signed change, and else
@@ -135,12 +135,12 @@ func (m Machine) CheckDirectoryChange(ctx context.Context, s repo.Submission) er
 	return admin.CheckSigned(ctx, m.Inside(), s)
 }
 
-// KeepEvidence stores verified evidence against a delegate, once.
+// StoreEvidence stores verified evidence against a delegate, once.
 func (m Machine) KeepEvidence(ctx context.Context, delegate key.Public, e consensus.Evidence) error {
 	return admin.KeepEvidence(ctx, m.Inside(), delegate, e)
 }
 
-// KeepFinalBlocks stores the ids of all blocks of the delegates' chain up to a height, from height 1 on, for
+// StoreFinalBlocks stores the ids of all blocks of the delegates' chain up to a height, from height 1 on, for
 // a node that has joined later.
 func (m Machine) KeepFinalBlocks(ctx context.Context, ids []object.Hash) error {
 	return finality.SetBlocks(ctx, m.Inside(), ids)

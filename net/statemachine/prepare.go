@@ -22,12 +22,13 @@ import (
 	"aergo/repo/ref"
 )
 
-// Execute runs a verb of the repository in the sandbox, with the keys, the identity and the checked out
-// branch of a caller. The next PrepareProposal proposes what the verb has changed.
+// Execute runs an operation of the repository in the sandbox, with the keys, the identity and the checked out
+// branch of a caller. The next PrepareProposal proposes what the operation has changed.
 //
-// refusal is the verb's own error or governance.ErrGovernorInput, or wraps repo.ErrDelegated if other delegates
-// would refuse its change, and with it the whole proposal. Then the sandbox is as it was before. ctx is the
-// node's, not the caller's: if a caller cancels, only the verb stops, and its change is still taken back.
+// refusal is the operation's own error or governance.ErrGovernorInput, or wraps repo.ErrDelegated if other
+// delegates would refuse its change, and with it the whole proposal. Then the sandbox is as it was before.
+// ctx is the node's, not the caller's: if a caller cancels, only the operation stops, and its change is still
+// taken back.
 func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *repo.Repo) error) (refusal, err error) {
 	if err := s.checkout(ctx, caller.Inside()); err != nil {
 		return nil, err
@@ -57,7 +58,7 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *r
 		return refusal, nil
 	}
 	parent := s.at
-	s.repo = nil // has MoveTo make new files: the verb may have changed more than the difference of trees tells
+	s.repo = nil // has MoveTo make new files: the operation may have changed more than the difference of trees shows
 	err = s.MoveTo(ctx, before)
 	s.at = parent
 	return refusal, err
@@ -80,7 +81,7 @@ func (s *Sandbox) checkout(ctx context.Context, caller *plumbing.Repository) err
 }
 
 // checkProposal returns why other delegates would refuse a proposal of the next tree. They would accept one
-// of the tree before, which the verbs executed so far have led to.
+// of the tree before, which the operations executed so far have led to.
 func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree.Tree) error {
 	change, latest := directorytree.Diff(s.at, next), directorytree.Diff(before, next)
 	if change.IsEmpty() {
@@ -89,7 +90,7 @@ func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree
 	if _, err := s.at.Apply(change); err != nil {
 		return err
 	}
-	// The rest was checked after earlier verbs.
+	// The rest was checked after earlier operations.
 	change.Branches = slices.DeleteFunc(change.Branches, func(b ref.Branch) bool { return !slices.Contains(latest.Branches, b) })
 	change.Tags = slices.DeleteFunc(change.Tags, func(t ref.Tag) bool { return !slices.Contains(latest.Tags, t) })
 	change.Removed = slices.DeleteFunc(change.Removed, func(name ref.Name) bool { return !slices.Contains(latest.Removed, name) })
@@ -102,7 +103,7 @@ func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree
 	}
 	erased, err := erasuresIn(ctx, l.Objects, change.Tags)
 	if err == nil {
-		err = checkAlone(&change, erased)
+		err = checkErasureAlone(&change, erased)
 	}
 	if err != nil {
 		return err
@@ -168,14 +169,14 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 		return 0, err
 	}
 	for name, all := range relayed {
-		open[name] = inOrder(open[name], all)
+		open[name] = mergeByArrival(open[name], all)
 	}
 	c, err := charterOf(ctx, s.home, s.at)
 	if err != nil {
 		return 0, err
 	}
 
-	room := s.pace.begin(within)
+	room := s.pace.startTurn(within)
 	for _, name := range slices.Sorted(maps.Keys(open)) {
 		may, err := s.mayContinue(ctx, c, l, name)
 		if err = errors.Join(err, prioritise(ctx, c, open[name])); err != nil {
@@ -193,11 +194,11 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 	return batches, nil
 }
 
-// inOrder merges the batches that this node has accepted with those that were relayed to it, each once and in
-// the order in which they came here: if blocks are full, nobody's batches wait longer than those of others. A
-// batch that was accepted here is among the relayed ones, too, unless that was long ago or just now. Those
-// keep the order of their receipts in any case, since each may be written on the one before.
-func inOrder(accepted, relayed []*branch.Accepted) []*branch.Accepted {
+// mergeByArrival merges the batches that this node has accepted with those that were relayed to it, each once
+// and in the order in which they came here: if blocks are full, nobody's batches wait longer than those of
+// others. A batch that was accepted here is among the relayed ones, too, unless that was long ago or just
+// now. Those keep the order of their receipts in any case, since each may be written on the one before.
+func mergeByArrival(accepted, relayed []*branch.Accepted) []*branch.Accepted {
 	places := make(map[object.Hash]int, len(accepted))
 	for i, a := range accepted {
 		places[a.Batch.ID] = i
@@ -221,7 +222,7 @@ func inOrder(accepted, relayed []*branch.Accepted) []*branch.Accepted {
 	return append(out, accepted[taken:]...)
 }
 
-// sealOn makes a block of batches on one branch, as far as there is room for their transactions.
+// sealOn makes a block of batches on one branch, up to the limit of transactions.
 func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Accepted, room *uint64) (uint64, error) {
 	var postponed []*branch.Accepted
 	defer func() { mempool.RelayedTo(s.home).Forget(open, postponed) }()
@@ -235,7 +236,7 @@ func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Acce
 	}
 	undecided, err := mempool.Undecided(ctx, l, head, open)
 	if err == nil {
-		undecided, postponed, err = withFiles(s.home, undecided)
+		undecided, postponed, err = partitionByFiles(s.home, undecided)
 	}
 	if err != nil {
 		return 0, err
@@ -243,12 +244,12 @@ func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Acce
 
 	early := earlyCalls{ledger: l, now: s.repo.Now, authors: map[[object.PublicSize]byte]bool{}}
 	var out repo.SealedSubmissions
-	for len(undecided) > 0 && out.Batches == 0 && err == nil { // batches that no block can hold take no room
+	for len(undecided) > 0 && out.Batches == 0 && err == nil { // batches that no block can hold do not count against the limit
 		var batches []*branch.Accepted
 		left := *room
 		for ; len(undecided) > 0 && (undecided[0].Batch.Count <= left || len(batches) == 0); undecided = undecided[1:] {
 			switch a := withReceipt(undecided[0], b); {
-			case a == nil: // the node that has accepted it tells its author
+			case a == nil: // the node that accepted it informs its author
 			case early.holdsBack(a):
 				postponed = append(postponed, a)
 			default:
@@ -288,7 +289,7 @@ func (s *Sandbox) seal(ctx context.Context, name ref.Name, batches []*branch.Acc
 	for _, a := range batches {
 		transactions += a.Batch.Count
 	}
-	defer func() { s.pace.note(transactions, time.Since(began)) }()
+	defer func() { s.pace.record(transactions, time.Since(began)) }()
 
 	err = s.repo.Update(ctx, "seal", func(c *plumbing.Change) (err error) {
 		out, _, err = mempool.Seal(ctx, s.repo, c, name, batches)
@@ -306,7 +307,7 @@ type earlyCalls struct {
 	authors map[[object.PublicSize]byte]bool // of those batches
 }
 
-// holdsBack says whether a batch waits. Its author's later ones do, too: they may build on it.
+// holdsBack reports whether a batch waits. Its author's later ones do, too: they may build on it.
 func (e *earlyCalls) holdsBack(a *branch.Accepted) bool {
 	if e.authors[a.Batch.Author.Key] {
 		return true
@@ -340,7 +341,7 @@ func (s *Sandbox) sealDirectory(ctx context.Context, changes []repo.Submission) 
 }
 
 // All nodes execute a delegate's blocks before the next delegate has its turn. So the time that recent blocks
-// have taken determines how many transactions of submissions a proposal has room for.
+// have taken determines how many transactions of submissions a proposal may hold.
 const (
 	minTurnTransactions   = 1 << 8
 	firstTurnTransactions = 1 << 10 // before any block was timed
@@ -351,24 +352,24 @@ const (
 // does not depend on how many they are, and more blocks with fewer of them would take more in all.
 const leisure = 3
 
-// pace adapts the room in a proposal: it shrinks after each block that has taken too long, of this delegate
-// or another, and grows after each large block that has not.
-type pace struct {
+// blockSizer adapts the number of transactions in a proposal. The limit shrinks after each block, of any
+// delegate, that took too long to execute, and grows after each large block that did not.
+type blockSizer struct {
 	room   uint64        // in transactions
 	within time.Duration // limit for the execution of a block; zero before the first turn
 }
 
-// begin starts a turn with a time limit for the execution of its blocks, and returns the room in
+// startTurn starts a turn with a time limit for the execution of its blocks, and returns the limit in
 // transactions.
-func (p *pace) begin(within time.Duration) uint64 {
+func (p *blockSizer) startTurn(within time.Duration) uint64 {
 	if p.within = within; p.room == 0 {
 		p.room = firstTurnTransactions
 	}
 	return p.room
 }
 
-// note records how long the execution of so many transactions has taken.
-func (p *pace) note(transactions uint64, took time.Duration) {
+// record records how long the execution of so many transactions has taken.
+func (p *blockSizer) record(transactions uint64, took time.Duration) {
 	within := p.within
 	if transactions <= firstTurnTransactions {
 		within *= leisure

@@ -12,8 +12,8 @@ import (
 
 // A delegate takes more while blocks are done in time, and less when they are not.
 func TestPaceOfTurns(t *testing.T) {
-	var p pace
-	p.note(1000, time.Hour) // before the first turn nobody knows what is too long
+	var p blockSizer
+	p.record(1000, time.Hour) // before the first turn nobody knows what is too long
 	for _, step := range []struct {
 		transactions uint64
 		took         time.Duration
@@ -27,14 +27,14 @@ func TestPaceOfTurns(t *testing.T) {
 		{380, leisure*100*time.Millisecond + 1, 285},
 		{firstTurnTransactions + 1, 100*time.Millisecond + 1, minTurnTransactions},
 	} {
-		p.begin(100 * time.Millisecond)
-		p.note(step.transactions, step.took)
-		if room := p.begin(100 * time.Millisecond); room != step.room {
+		p.startTurn(100 * time.Millisecond)
+		p.record(step.transactions, step.took)
+		if room := p.startTurn(100 * time.Millisecond); room != step.room {
 			t.Errorf("%+v: room for %d", step, room)
 		}
 	}
 	for range 100 {
-		p.note(maxTurnTransactions, 0)
+		p.record(maxTurnTransactions, 0)
 	}
 	if p.room != maxTurnTransactions {
 		t.Errorf("room for %d at most", p.room)
@@ -51,7 +51,7 @@ func TestOrderOfTurns(t *testing.T) {
 		return a
 	}
 	var got []string
-	for _, a := range inOrder([]*branch.Accepted{batch(1, true), batch(2, true), batch(3, true)}, []*branch.Accepted{batch(7, false), batch(2, false), batch(8, false), batch(3, false)}) {
+	for _, a := range mergeByArrival([]*branch.Accepted{batch(1, true), batch(2, true), batch(3, true)}, []*branch.Accepted{batch(7, false), batch(2, false), batch(8, false), batch(3, false)}) {
 		got = append(got, fmt.Sprint(a.Batch.ID[0], a.Receipt.PoolReceipt != nil))
 	}
 	if want := []string{"1 true", "7 false", "2 true", "8 false", "3 true"}; !slices.Equal(got, want) {

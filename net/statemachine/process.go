@@ -43,7 +43,7 @@ func (s *Sandbox) ProcessFinal(ctx context.Context, next *directorytree.Tree, pr
 	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, _ []object.Hash) error { return rc.LeaveFiles(s.home) })
 }
 
-// process checks a proposal. ready says whether what has come, up to its heads, can be taken now.
+// process checks a proposal. ready reports whether what has come, up to its heads, can be taken now.
 func (s *Sandbox) process(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source, ready func(*remote.Receiver, []object.Hash) error) error {
 	defer pipeline.Of(s.home).Begin(pipeline.Execute)()
 
@@ -91,7 +91,7 @@ func (s *Sandbox) process(ctx context.Context, next *directorytree.Tree, produce
 			return err
 		}
 		walk.Retain(r, next)
-		s.pace.note(t.transactions, time.Since(began))
+		s.pace.record(t.transactions, time.Since(began))
 		return nil
 	})
 	switch {
@@ -111,8 +111,8 @@ func (s *Sandbox) process(ctx context.Context, next *directorytree.Tree, produce
 // pass for proof that a proposal is invalid.
 func sourceError(err error) error { return errors.New("source: " + err.Error()) }
 
-// isInvalid says whether an error proves that an object is invalid. Its hash was right, so that every source
-// has the same object.
+// isInvalid reports whether an error proves that an object is invalid. Its hash was right, so that every
+// source has the same object.
 func isInvalid(err error) bool {
 	return errors.Is(err, directorytree.ErrInvalid) || errors.Is(err, branch.ErrInvalid) || branch.FaultOf(err) != "" || errors.Is(err, object.ErrMalformed) ||
 		errors.Is(err, governance.ErrDenied)

@@ -134,7 +134,7 @@ func (x *league) created(root, head object.Hash) *directorytree.Tree {
 	})
 }
 
-// write stores what a verb would never make, in ada's repository.
+// write stores what an operation would never make, in ada's repository.
 func (x *league) write(fn func(l *branch.Ledger, w store.Writer)) {
 	x.t.Helper()
 	repotest.Forge(x.t, x.w.Paths["ada"], func(w store.Writer) { fn(repotest.Ledger(x.t, x.ada, w), w) })

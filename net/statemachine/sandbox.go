@@ -36,7 +36,7 @@ type Sandbox struct {
 	refs      *directorytree.Tree // the refs when current has last read them
 	edited    []ref.Name          // refs that may have changed since then
 	headTimes map[object.Hash]uint64
-	pace      pace
+	pace      blockSizer
 }
 
 // Sandbox returns a sandbox at a tree. The error wraps ErrAbsent if the tree names blocks that are not here.
@@ -213,8 +213,8 @@ type overlay struct {
 // inMemory lists the files and folders at the top of the repository that lie in memory.
 var inMemory = [...]string{plumbing.RefsFolder, plumbing.PoolsFolder, plumbing.InboxesFolder, plumbing.OperationsFile, plumbing.OperationsNote, plumbing.IntentFile, plumbing.ConfigFile}
 
-// of returns the file system that a file lies in.
-func (o *overlay) of(name string) billy.Filesystem {
+// fsFor returns the file system that a file lies in.
+func (o *overlay) fsFor(name string) billy.Filesystem {
 	first, _, _ := strings.Cut(strings.TrimPrefix(path.Clean("/"+name), "/"), "/")
 	if slices.Contains(inMemory[:], strings.TrimSuffix(first, ".new")) {
 		return o.memory
@@ -223,35 +223,35 @@ func (o *overlay) of(name string) billy.Filesystem {
 }
 
 // Create implements billy.Filesystem.
-func (o *overlay) Create(name string) (billy.File, error) { return o.of(name).Create(name) }
+func (o *overlay) Create(name string) (billy.File, error) { return o.fsFor(name).Create(name) }
 
 // Open implements billy.Filesystem.
-func (o *overlay) Open(name string) (billy.File, error) { return o.of(name).Open(name) }
+func (o *overlay) Open(name string) (billy.File, error) { return o.fsFor(name).Open(name) }
 
 // OpenFile implements billy.Filesystem.
 func (o *overlay) OpenFile(name string, flag int, perm os.FileMode) (billy.File, error) {
-	return o.of(name).OpenFile(name, flag, perm)
+	return o.fsFor(name).OpenFile(name, flag, perm)
 }
 
 // Stat implements billy.Filesystem.
-func (o *overlay) Stat(name string) (os.FileInfo, error) { return o.of(name).Stat(name) }
+func (o *overlay) Stat(name string) (os.FileInfo, error) { return o.fsFor(name).Stat(name) }
 
 // Lstat implements billy.Filesystem.
-func (o *overlay) Lstat(name string) (os.FileInfo, error) { return o.of(name).Lstat(name) }
+func (o *overlay) Lstat(name string) (os.FileInfo, error) { return o.fsFor(name).Lstat(name) }
 
 // Rename implements billy.Filesystem. No file moves between disk and memory.
-func (o *overlay) Rename(from, to string) error { return o.of(from).Rename(from, to) }
+func (o *overlay) Rename(from, to string) error { return o.fsFor(from).Rename(from, to) }
 
 // Remove implements billy.Filesystem.
-func (o *overlay) Remove(name string) error { return o.of(name).Remove(name) }
+func (o *overlay) Remove(name string) error { return o.fsFor(name).Remove(name) }
 
 // ReadDir implements billy.Filesystem.
-func (o *overlay) ReadDir(name string) ([]os.FileInfo, error) { return o.of(name).ReadDir(name) }
+func (o *overlay) ReadDir(name string) ([]os.FileInfo, error) { return o.fsFor(name).ReadDir(name) }
 
 // MkdirAll implements billy.Filesystem.
 func (o *overlay) MkdirAll(name string, perm os.FileMode) error {
-	return o.of(name).MkdirAll(name, perm)
+	return o.fsFor(name).MkdirAll(name, perm)
 }
 
 // Chroot implements billy.Filesystem.
-func (o *overlay) Chroot(name string) (billy.Filesystem, error) { return o.of(name).Chroot(name) }
+func (o *overlay) Chroot(name string) (billy.Filesystem, error) { return o.fsFor(name).Chroot(name) }

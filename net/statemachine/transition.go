@@ -135,7 +135,7 @@ func (t *transition) checkRoot(ctx context.Context, root branch.Block) error {
 	if err != nil || cited.Network() == nil {
 		return err
 	}
-	has, err := t.has(ctx, t.from, at)
+	has, err := t.isReachable(ctx, t.from, at)
 	if err != nil || has {
 		return err
 	}
@@ -189,15 +189,15 @@ func (t *transition) checkRemoved(ctx context.Context, name ref.Name) error {
 	if err != nil {
 		return err
 	}
-	kept, err := t.has(ctx, t.to, head)
+	kept, err := t.isReachable(ctx, t.to, head)
 	if err != nil || kept {
 		return err
 	}
 	return fmt.Errorf("%w: its head is on no other branch", directorytree.ErrInvalid)
 }
 
-// has says whether a block is an ancestor of a branch or tag of a tree, merges included.
-func (t *transition) has(ctx context.Context, tree *directorytree.Tree, b branch.Block) (bool, error) {
+// isReachable reports whether a block is an ancestor of a branch or tag of a tree, merges included.
+func (t *transition) isReachable(ctx context.Context, tree *directorytree.Tree, b branch.Block) (bool, error) {
 	for id := range headsOn(tree) {
 		head, err := t.ledger.Block(ctx, id)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// nonceBytes is the length of what tells one merge from another.
+// nonceBytes is the length of the nonce that identifies a merge.
 const nonceBytes = 16
 
 // merge asks for a merge. From then on the server asks for objects, until it answers with
@@ -53,7 +53,7 @@ func (m *merged) size() int { return 10 }
 func (m *merged) append(b []byte) []byte {
 	b = head(b, m, numberMerged)
 	b = m.Failed.appendTo(b)
-	b = appendAccount(b, &m.Merged)
+	b = appendMergeReport(b, &m.Merged)
 	b = appendExclusions(b, m.Merged.Excluded)
 	// A merge that failed may have reached no branch.
 	if m.Branch.Name == "" {
@@ -74,7 +74,7 @@ func (m *merged) append(b []byte) []byte {
 
 func (m *merged) read(r *object.Reader) {
 	m.Failed.readFrom(r)
-	readAccount(r, &m.Merged)
+	readMergeReport(r, &m.Merged)
 	m.Merged.Excluded = readExclusions(r)
 	if r.Array(1) == 1 {
 		m.Branch = readBranch(r)
@@ -89,7 +89,7 @@ func (m *merged) read(r *object.Reader) {
 	m.Transfer = repo.Transfer{Objects: r.Uint(), Bytes: r.Uint(), Blocks: r.Uint()}
 }
 
-func appendAccount(b []byte, m *repo.Merged) []byte {
+func appendMergeReport(b []byte, m *repo.Merged) []byte {
 	b = object.AppendArray(b, 14)
 	b = object.AppendText(b, string(m.Target))
 	b = object.AppendHash(b, m.Source)
@@ -107,10 +107,10 @@ func appendAccount(b []byte, m *repo.Merged) []byte {
 
 const (
 	maxBases      = 1 << 12  // of two heads
-	maxExclusions = 64 << 20 // that a merge tells of
+	maxExclusions = 64 << 20 // in the report of a merge
 )
 
-func readAccount(r *object.Reader, m *repo.Merged) {
+func readMergeReport(r *object.Reader, m *repo.Merged) {
 	r.ArrayOf(14)
 	m.Target, m.Source, m.Bases, m.Block, m.Height = readOptionalName(r), r.Hash(), readHashes(r, maxBases), r.Hash(), r.Uint()
 	if len(m.Bases) == 0 {
@@ -148,8 +148,8 @@ func appendExclusions(b []byte, all []repo.Exclusion) []byte {
 // versionWords is the first version in which exclusions have the words of rules and contracts.
 const versionWords = 6
 
-// wordless returns the answer for a client of an earlier version.
-func (m *merged) wordless() *merged {
+// forOldClient returns the answer for a client of an earlier version.
+func (m *merged) forOldClient() *merged {
 	out := *m
 	out.Merged.Excluded = slices.Clone(m.Merged.Excluded)
 	for i := range out.Merged.Excluded {

@@ -30,7 +30,7 @@ func (m *ancestor) read(r *object.Reader) { m.Block, m.Height = r.Hash(), r.Uint
 // wraps errors.ErrUnsupported if the server is of an earlier version.
 func (c *Client) Ancestor(ctx context.Context, block object.Hash, height uint64) (object.Hash, error) {
 	at, isKnown := ancestor{Block: block, Height: math.MaxUint64}, false
-	err := c.turn(ctx, func(w *wire) error {
+	err := c.withStream(ctx, func(w *wire) error {
 		for isKnown = c.home.Version >= versionWatch; isKnown && at.Height > height; {
 			next, err := call[*ancestor](w, &ancestor{at.Block, height})
 			if err != nil {

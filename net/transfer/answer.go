@@ -12,13 +12,13 @@ import (
 	"aergo/repo/store"
 )
 
-// answerer serves the objects of a source. It is used by one goroutine.
-type answerer struct {
+// objectServer serves the objects of a source. It is used by one goroutine.
+type objectServer struct {
 	w      *wire
 	codec  *codec
 	source repo.Source
 
-	sent    func(objects uint64) // told now and then how many have been looked up; nil is nobody
+	sent    func(objects uint64) // called periodically with the number of objects looked up; may be nil
 	objects uint64
 
 	// parcels are being compressed, the oldest first; spare ones are not in use.
@@ -44,7 +44,7 @@ type request struct {
 // serve answers for objects and history until another message comes, and returns that.
 // The error is io.EOF at an orderly end. Requests are read ahead, so that the other side need not wait for
 // answers; no more than maxAhead of them are held.
-func (a *answerer) serve(ctx context.Context, maxBytes int, wait time.Duration) (message, error) {
+func (a *objectServer) serve(ctx context.Context, maxBytes int, wait time.Duration) (message, error) {
 	requests := make(chan request, maxAhead)
 	go func() {
 		defer close(requests)
@@ -95,7 +95,7 @@ func (a *answerer) serve(ctx context.Context, maxBytes int, wait time.Duration) 
 const lastWords = 5 * time.Second
 
 // endReading stops waiting for requests after an error.
-func (a *answerer) endReading(err error) error {
+func (a *objectServer) endReading(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -108,16 +108,16 @@ func (a *answerer) endReading(err error) error {
 }
 
 // want queues objects in parts that both sides can hold, and sends the oldest parts if the queue is full.
-func (a *answerer) want(ctx context.Context, hashes []object.Hash) error {
-	p := a.empty()
+func (a *objectServer) want(ctx context.Context, hashes []object.Hash) error {
+	p := a.newParcel()
 	for i, h := range hashes {
 		if alone := a.packed(ctx, h); alone != nil {
 			for _, next := range [...]*parcel{p, alone} {
-				if err := a.ready(next); err != nil {
+				if err := a.enqueue(next); err != nil {
 					return err
 				}
 			}
-			p = a.empty()
+			p = a.newParcel()
 			continue
 		}
 		data, seal, err := lookup(ctx, a.source, h)
@@ -129,17 +129,17 @@ func (a *answerer) want(ctx context.Context, hashes []object.Hash) error {
 		if len(p.plain) < partBytes && i < len(hashes)-1 {
 			continue
 		}
-		if err := a.ready(p); err != nil {
+		if err := a.enqueue(p); err != nil {
 			return err
 		}
-		p = a.empty()
+		p = a.newParcel()
 	}
-	return a.ready(p)
+	return a.enqueue(p)
 }
 
 // packed returns a parcel of one object as it is stored, compressed by itself; nil if it is not, or if the
 // other side cannot read that.
-func (a *answerer) packed(ctx context.Context, h object.Hash) *parcel {
+func (a *objectServer) packed(ctx context.Context, h object.Hash) *parcel {
 	source, ok := a.source.(repo.StoredSource)
 	if !ok {
 		return nil
@@ -148,14 +148,14 @@ func (a *answerer) packed(ctx context.Context, h object.Hash) *parcel {
 	if packed == nil || sizeBytes > store.MaxObjectBytes || len(packed) >= sizeBytes || codecOf(packed) == codecColumns && a.w.version < versionColumns {
 		return nil
 	}
-	p := a.empty()
+	p := a.newParcel()
 	p.part = objects{Sizes: append(p.part.Sizes, uint64(sizeBytes), 0), Codec: codecOf(packed), PlainBytes: uint64(sizeBytes), Stored: packed}
 	return p
 }
 
-// ready queues a parcel, starts to compress it if need be, and sends the oldest ones if the queue is full. It
-// does nothing with an empty one.
-func (a *answerer) ready(p *parcel) error {
+// enqueue queues a parcel, starts to compress it if need be, and sends the oldest ones if the queue is full.
+// It does nothing with an empty one.
+func (a *objectServer) enqueue(p *parcel) error {
 	switch {
 	case len(p.part.Sizes) == 0:
 		a.spare = append(a.spare, p)
@@ -174,13 +174,13 @@ func (a *answerer) ready(p *parcel) error {
 }
 
 // pack compresses a parcel.
-func (a *answerer) pack(p *parcel) {
+func (a *objectServer) pack(p *parcel) {
 	p.packed = a.codec.pack(&p.part, p.plain, p.packed)
 	close(p.ready)
 }
 
-// empty returns a parcel to fill.
-func (a *answerer) empty() *parcel {
+// newParcel returns a parcel to fill.
+func (a *objectServer) newParcel() *parcel {
 	p := &parcel{}
 	if n := len(a.spare); n > 0 {
 		p, a.spare = a.spare[n-1], a.spare[:n-1]
@@ -190,7 +190,7 @@ func (a *answerer) empty() *parcel {
 }
 
 // flush sends the oldest parcels until no more than so many are left.
-func (a *answerer) flush(left int) error {
+func (a *objectServer) flush(left int) error {
 	for len(a.parcels) > left {
 		p := a.parcels[0]
 		a.parcels = a.parcels[1:]
@@ -220,7 +220,7 @@ func lookup(ctx context.Context, source repo.Source, h object.Hash) (data, seal 
 }
 
 // history lists blocks, breadth first. What is no block is left out.
-func (a *answerer) history(ctx context.Context, m *history) error {
+func (a *objectServer) history(ctx context.Context, m *history) error {
 	if err := a.flush(0); err != nil {
 		return err
 	}
@@ -263,5 +263,5 @@ func blockLinks(b *object.Header) [3]object.Hash {
 	return [...]object.Hash{b.Parent, b.Absorbed, b.Directory}
 }
 
-// isEnd says whether a conversation has ended in order.
+// isEnd reports whether a conversation has ended in order.
 func isEnd(err error) bool { return errors.Is(err, io.EOF) && !errors.Is(err, ErrCut) }

@@ -9,8 +9,8 @@ import (
 	"aergo/repo/object"
 )
 
-// asker asks the other side for objects. It is used by one goroutine.
-type asker struct {
+// objectRequester asks the other side for objects. It is used by one goroutine.
+type objectRequester struct {
 	w     *wire
 	codec *codec
 
@@ -18,7 +18,7 @@ type asker struct {
 	scratch    []byte
 }
 
-// reply is one object of an answer. The bytes are the asker's, and good until it receives
+// reply is one object of an answer. The bytes belong to the objectRequester, and are valid until it receives
 // again.
 type reply struct {
 	data, seal []byte // no data if the other side does not have it
@@ -27,7 +27,7 @@ type reply struct {
 
 // want asks for objects and does not wait for the answer. There are at most maxAhead
 // requests that wait.
-func (a *asker) want(hashes []object.Hash) error {
+func (a *objectRequester) want(hashes []object.Hash) error {
 	if err := a.w.send(&want{hashes}); err != nil {
 		return err
 	}
@@ -37,7 +37,7 @@ func (a *asker) want(hashes []object.Hash) error {
 
 // receive waits for a part of the answer to the oldest request, and calls fn for each
 // object in it, in the order in which they were asked for.
-func (a *asker) receive(fn func(reply) error) error {
+func (a *objectRequester) receive(fn func(reply) error) error {
 	part, err := expect[*objects](a.message(maxPartBytes + 16*maxWant))
 	if err != nil {
 		return err
@@ -70,7 +70,7 @@ func (a *asker) receive(fn func(reply) error) error {
 }
 
 // history asks for the blocks that the heads lead to.
-func (a *asker) history(heads []object.Hash, limit int) ([]object.Hash, error) {
+func (a *objectRequester) history(heads []object.Hash, limit int) ([]object.Hash, error) {
 	if err := a.w.send(&history{Heads: heads, Limit: uint64(limit)}); err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func (a *asker) history(heads []object.Hash, limit int) ([]object.Hash, error) {
 }
 
 // message receives a message that has been asked for.
-func (a *asker) message(maxBytes int) (message, error) {
+func (a *objectRequester) message(maxBytes int) (message, error) {
 	m, err := a.w.receive(maxBytes, a.w.timeouts.Turn)
 	if errors.Is(err, io.EOF) {
 		err = fmt.Errorf("%w: the other side has ended the conversation", ErrCut)
@@ -93,8 +93,8 @@ func (a *asker) message(maxBytes int) (message, error) {
 	return m, err
 }
 
-// unexpected is the error of a message that has no place where it came: what the other
-// side says, if it says why.
+// unexpected is the error of a message that is not allowed at this point: what the other side says, if it
+// says why.
 func unexpected(m message) error {
 	if r, ok := m.(*refusal); ok {
 		return r.err()

@@ -39,7 +39,7 @@ func (m *attested) read(r *object.Reader) {
 // runs no network.
 func (c *Client) Attest(ctx context.Context, known repo.AttestRequest) (repo.Attestation, error) {
 	var out repo.Attestation
-	err := c.turn(ctx, func(w *wire) error {
+	err := c.withStream(ctx, func(w *wire) error {
 		if c.home.Version < versionAttest {
 			return nil
 		}

@@ -83,7 +83,7 @@ func TestMemoryIsBounded(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	peak := uint64(0)
 	known := func(context.Context, object.Hash) (bool, error) { return false, nil }
-	g, err := newGathering(t.Context(), c.spool, repo.Walk{Heads: []object.Hash{object.Sum(e.batch)}, Known: known}, func(int) {
+	g, err := newGatherer(t.Context(), c.spool, repo.Walk{Heads: []object.Hash{object.Sum(e.batch)}, Known: known}, func(int) {
 		if c.objects++; c.objects%20 == 0 {
 			runtime.GC()
 			runtime.ReadMemStats(&now)
@@ -91,7 +91,7 @@ func TestMemoryIsBounded(t *testing.T) {
 		}
 	})
 	must.Do(t, err)
-	must.Do(t, c.turn(t.Context(), func(w *wire) error { return g.run(t.Context(), &asker{w: w, codec: c.codec}) }))
+	must.Do(t, c.withStream(t.Context(), func(w *wire) error { return g.run(t.Context(), &objectRequester{w: w, codec: c.codec}) }))
 	if c.objects != chunks+1 {
 		t.Errorf("%d objects came", c.objects)
 	}

@@ -8,13 +8,13 @@ import (
 	"aergo/repo/object"
 )
 
-// firstHistory is how many blocks are listed at first. Each time four times as many are,
-// so that somebody who lacks little is not told much, and a long chain takes few requests.
+// firstHistory is how many blocks are listed at first. Each time four times as many are, so that a peer that
+// lacks few blocks gets a short list, and a long chain takes few requests.
 const firstHistory = 16
 
 // advance brings the headers of some blocks of the edge and of those that they lead to, as
 // far as the other side lists them, and moves the edge on.
-func (g *gathering) advance(ctx context.Context) error {
+func (g *gatherer) advance(ctx context.Context) error {
 	at := max(0, len(g.edge)-maxHeads)
 	part := g.edge[at:]
 	next, err := g.segment(ctx, part, max(1, g.limit>>(2*g.shrink)))
@@ -28,7 +28,7 @@ func (g *gathering) advance(ctx context.Context) error {
 
 // segment is advance, and returns the blocks that are next. It may be called again after a
 // cut.
-func (g *gathering) segment(ctx context.Context, edge []object.Hash, limit int) ([]object.Hash, error) {
+func (g *gatherer) segment(ctx context.Context, edge []object.Hash, limit int) ([]object.Hash, error) {
 	var lacking []object.Hash
 	for _, h := range edge {
 		if !g.spool.has(h) {
@@ -44,12 +44,12 @@ func (g *gathering) segment(ctx context.Context, edge []object.Hash, limit int) 
 			return nil, err
 		}
 	}
-	return g.settle(ctx, edge) // asks for nothing, so that nothing is left half done
+	return g.findMissing(ctx, edge) // asks for nothing, so that nothing is left half done
 }
 
 // headers brings the headers of the blocks that are lacking, and of those that were listed
 // when that was asked. It refuses a block that nothing leads to.
-func (g *gathering) headers(ctx context.Context, lacking, listed []object.Hash) error {
+func (g *gatherer) headers(ctx context.Context, lacking, listed []object.Hash) error {
 	linked := map[object.Hash]bool{}
 	link := func(data []byte) {
 		if b, err := object.DecodeHeader(data); err == nil {
@@ -64,7 +64,7 @@ func (g *gathering) headers(ctx context.Context, lacking, listed []object.Hash) 
 	}
 	asked := maps.Clone(linked)
 	for _, h := range listed {
-		if data, ok := g.spooled(ctx, h); ok {
+		if data, ok := g.readSpooled(ctx, h); ok {
 			link(data) // something led to it when it came
 			continue
 		}
@@ -78,7 +78,7 @@ func (g *gathering) headers(ctx context.Context, lacking, listed []object.Hash) 
 		}
 	}
 	for len(order) > 0 {
-		part := order[:min(len(order), g.atOnce())]
+		part := order[:min(len(order), g.requestSize())]
 		order = order[len(part):]
 		if err := g.ask.want(part); err != nil {
 			return err
@@ -91,7 +91,7 @@ func (g *gathering) headers(ctx context.Context, lacking, listed []object.Hash) 
 					return fmt.Errorf("block %s: %w: it was listed, but nothing leads to it", h.Short(), ErrProtocol)
 				}
 				link(r.data)
-				return g.keep(h, r)
+				return g.store(h, r)
 			})
 			if err != nil {
 				return err
@@ -101,14 +101,14 @@ func (g *gathering) headers(ctx context.Context, lacking, listed []object.Hash) 
 	return nil
 }
 
-// settle goes from some blocks through those that are in the spool, and returns the ones
-// that they lead to and that are not. A block of the edge that is not there by now is not to
-// be had: the repository says so when it gets there.
-func (g *gathering) settle(ctx context.Context, edge []object.Hash) (next []object.Hash, err error) {
+// findMissing walks from the given blocks through the headers in the spool, and returns the reachable blocks
+// that are not in it. A block of the edge that is still missing is unavailable, which the repository reports
+// when it gets there.
+func (g *gatherer) findMissing(ctx context.Context, edge []object.Hash) (next []object.Hash, err error) {
 	queue := append([]object.Hash(nil), edge...)
 	for i := 0; i < len(queue); i++ {
 		h := queue[i]
-		data, ok := g.spooled(ctx, h)
+		data, ok := g.readSpooled(ctx, h)
 		if !ok {
 			if i >= len(edge) {
 				next = append(next, h)
@@ -124,7 +124,7 @@ func (g *gathering) settle(ctx context.Context, edge []object.Hash) (next []obje
 		}
 		g.chain = append(g.chain, h)
 		for _, to := range blockLinks(b) {
-			fresh, err := g.fresh(ctx, to)
+			fresh, err := g.isNewlyMissing(ctx, to)
 			if err != nil {
 				return nil, err
 			}

@@ -168,8 +168,8 @@ func (c *Client) Traffic() Traffic {
 	return t
 }
 
-// drop gives the stream up.
-func (c *Client) drop() {
+// dropStream gives the stream up.
+func (c *Client) dropStream() {
 	if c.w == nil {
 		return
 	}
@@ -178,11 +178,11 @@ func (c *Client) drop() {
 	c.w = nil
 }
 
-// again readies a stream after a cut, or returns the cause if that has been tried often
-// enough. It is the attempt with this number, from 1.
-func (c *Client) again(ctx context.Context, attempt int, cause error) error {
+// reconnect opens a new stream after the old one was cut, or returns the cause if there have been too many
+// attempts. Attempts count from 1.
+func (c *Client) reconnect(ctx context.Context, attempt int, cause error) error {
 	for ; ; attempt++ {
-		c.drop()
+		c.dropStream()
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -198,12 +198,12 @@ func (c *Client) again(ctx context.Context, attempt int, cause error) error {
 		if err == nil {
 			return nil
 		}
-		cause = unreached(err)
+		cause = markRetryable(err)
 	}
 }
 
-// unreached marks the error of a failed connection as worth another try, unless it is permanent.
-func unreached(err error) error {
+// markRetryable marks the error of a failed connection as worth another try, unless it is permanent.
+func markRetryable(err error) error {
 	var remote *RemoteError
 	if errors.As(err, &remote) && remote.Code != CodeBusy || errors.Is(err, ErrProtocol) || errors.Is(err, ErrVersion) || errors.Is(err, ErrCut) {
 		return err
@@ -211,8 +211,9 @@ func unreached(err error) error {
 	return fmt.Errorf("%w: %w", ErrCut, err)
 }
 
-// turn runs fn with a stream, and again with another one when that is cut. It sends nothing if ctx has ended.
-func (c *Client) turn(ctx context.Context, fn func(w *wire) error) error {
+// withStream runs fn with a stream, and again with another one when that is cut. It sends nothing if ctx has
+// ended.
+func (c *Client) withStream(ctx context.Context, fn func(w *wire) error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err := ctx.Err(); err != nil {
@@ -220,7 +221,7 @@ func (c *Client) turn(ctx context.Context, fn func(w *wire) error) error {
 	}
 	if c.w == nil { // the last turn lost it
 		if err := c.connect(ctx); err != nil {
-			if err := c.again(ctx, 1, unreached(err)); err != nil {
+			if err := c.reconnect(ctx, 1, markRetryable(err)); err != nil {
 				return err
 			}
 		}
@@ -230,7 +231,7 @@ func (c *Client) turn(ctx context.Context, fn func(w *wire) error) error {
 		stop := c.w.guard(ctx)
 		err := fn(c.w)
 		if !stop() {
-			c.drop() // it has been ended, or is just being ended
+			c.dropStream() // it has been ended, or is just being ended
 		}
 		if err == nil {
 			return nil
@@ -238,7 +239,7 @@ func (c *Client) turn(ctx context.Context, fn func(w *wire) error) error {
 		if c.objects > before {
 			attempt = 1
 		}
-		if err := c.again(ctx, attempt, err); err != nil {
+		if err := c.reconnect(ctx, attempt, err); err != nil {
 			return err
 		}
 	}
@@ -254,7 +255,7 @@ func (c *Client) Home(context.Context) (repo.Home, error) {
 // Refs implements repo.Remote.
 func (c *Client) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 	var out repo.RemoteRefs
-	err := c.turn(ctx, func(w *wire) error {
+	err := c.withStream(ctx, func(w *wire) error {
 		r, err := call[*refs](w, &list{})
 		if err != nil {
 			return err
@@ -280,7 +281,7 @@ func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 		return repo.RemoteMerged{}, fmt.Errorf("%w: %d tags at once", ErrTooLarge, len(req.Tags))
 	}
 	var out *merged
-	err := c.turn(ctx, func(w *wire) error {
+	err := c.withStream(ctx, func(w *wire) error {
 		var err error
 		if m.RemoteMerge, err = mergeFor(c.home.Version, req); err != nil {
 			return err
@@ -288,7 +289,7 @@ func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 		if err := w.send(m); err != nil {
 			return err
 		}
-		out, err = expect[*merged](c.answer(ctx, w, from))
+		out, err = expect[*merged](c.serveObjects(ctx, w, from))
 		return err
 	})
 	if err != nil {
@@ -297,10 +298,10 @@ func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 	return out.RemoteMerged, out.Failed.failure()
 }
 
-// answer serves the objects of a source until the other side reports the outcome of a request, and returns
-// that message.
-func (c *Client) answer(ctx context.Context, w *wire, from repo.Source) (message, error) {
-	a := &answerer{w: w, codec: c.codec, source: from, sent: c.opts.Sent}
+// serveObjects serves the objects of a source until the other side reports the outcome of a request, and
+// returns that message.
+func (c *Client) serveObjects(ctx context.Context, w *wire, from repo.Source) (message, error) {
+	a := &objectServer{w: w, codec: c.codec, source: from, sent: c.opts.Sent}
 	for {
 		came, err := a.serve(ctx, w.limits.answerBytes, w.timeouts.Turn)
 		if isEnd(err) {

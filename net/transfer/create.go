@@ -47,8 +47,8 @@ type Creator interface {
 }
 
 // Create asks the other side of a stream to make a repository, as a clone of one that is here, or empty if
-// from is nil. sent is told how many objects have gone, now and then, and may be nil. The caller closes the
-// stream.
+// from is nil. sent is called periodically with the number of objects sent, and may be nil. The caller closes
+// the stream.
 //
 // The error is a *RemoteError if the other side refuses. After ErrCut the repository may be there or not.
 func Create(ctx context.Context, s Stream, name string, from repo.Remote, sent func(objects uint64)) error {
@@ -76,7 +76,7 @@ func Create(ctx context.Context, s Stream, name string, from repo.Remote, sent f
 
 // offer answers for a repository, which may be nil, until the other side says what has become of a create.
 func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message, error) {
-	came, err := c.answer(ctx, w, noObjects{})
+	came, err := c.serveObjects(ctx, w, noObjects{})
 	if _, lists := came.(*list); !lists || from == nil {
 		return came, err
 	}
@@ -89,7 +89,7 @@ func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message,
 		w.refuse(err)
 		return nil, err
 	}
-	return c.answer(ctx, w, from.Objects())
+	return c.serveObjects(ctx, w, from.Objects())
 }
 
 // noObjects is the source of a client that has listed no refs.
@@ -114,11 +114,11 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) er
 
 	var answer created
 	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
-		answer.Failed, err = s.asking(ctx, w, "", func(from *pushedSource) error {
+		answer.Failed, err = s.withClientObjects(ctx, w, "", func(from *pushedSource) error {
 			if m.Empty {
 				return creator.Create(ctx, peer, m.Repository, nil)
 			}
-			return creator.Create(ctx, peer, m.Repository, &offered{source: from})
+			return creator.Create(ctx, peer, m.Repository, &offeredRepository{source: from})
 		})
 		return err
 	})
@@ -128,19 +128,19 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) er
 	return w.send(&answer)
 }
 
-// offered is a client's repository while the server clones it. It is used by one goroutine.
-type offered struct {
+// offeredRepository is a client's repository while the server clones it. It is used by one goroutine.
+type offeredRepository struct {
 	source *pushedSource
 	listed *refs // nil until it has been asked for
 }
 
 // Refs implements repo.Remote. The client is asked once.
-func (o *offered) Refs(ctx context.Context) (repo.RemoteRefs, error) {
+func (o *offeredRepository) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 	if o.listed != nil {
 		return o.listed.RemoteRefs, nil
 	}
 
-	err := o.source.turn(ctx, func(a *asker) error {
+	err := o.source.turn(ctx, func(a *objectRequester) error {
 		err := a.w.send(&list{})
 		if err == nil {
 			o.listed, err = expect[*refs](a.message(a.w.limits.askedBytes))
@@ -154,18 +154,18 @@ func (o *offered) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 }
 
 // Home implements repo.Remote.
-func (o *offered) Home(ctx context.Context) (repo.Home, error) {
+func (o *offeredRepository) Home(ctx context.Context) (repo.Home, error) {
 	all, err := o.Refs(ctx)
 	return all.Home, err
 }
 
 // Objects implements repo.Remote.
-func (o *offered) Objects() repo.Source { return o.source }
+func (o *offeredRepository) Objects() repo.Source { return o.source }
 
 // Merge implements repo.Remote: a client takes none.
-func (o *offered) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMerged, error) {
+func (o *offeredRepository) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMerged, error) {
 	return repo.RemoteMerged{}, errors.ErrUnsupported
 }
 
 // Close implements repo.Remote. The stream is the conversation's.
-func (o *offered) Close() error { return nil }
+func (o *offeredRepository) Close() error { return nil }

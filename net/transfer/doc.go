@@ -1,11 +1,13 @@
-// Package transfer copies the objects that one repository lacks from another one, over a stream of bytes. Its
-// Client is a repo.Remote, and its Server serves a set of repositories. PROTOCOL.md specifies their messages.
+// Package transfer copies the objects that one repository lacks from another, over a stream of bytes. Client
+// implements repo.Remote, and Server serves a set of repositories. PROTOCOL.md specifies their messages, and
+// each message has a type of the same name here.
 //
-// The side that lacks objects decides what to ask for. It follows the links of blocks, pipelines its
-// requests, checks the hash of each object, and puts it in a spool, which survives a lost connection and a
-// crash. The repository reads the objects from there, checks signatures and blocks, and stores them.
+// The receiving side drives a transfer. It follows the links from blocks to other objects, pipelines its
+// requests, checks each object's hash, and writes the object to a spool, which survives a lost connection or
+// a crash. The repository then reads the objects from the spool, verifies signatures and blocks, and stores
+// them.
 //
-// The package knows nothing of networks, addresses and keys: the caller passes a stream and the name of the
-// peer. It validates no blocks, and trusts nothing that it receives. It bounds every message before it
-// allocates, and every wait has a timeout.
+// The package does not dial or authenticate: the caller passes a stream and the peer's name. It does not
+// validate blocks. All input is treated as untrusted, so message sizes are checked before allocation, and
+// every wait has a timeout.
 package transfer

@@ -111,14 +111,14 @@ func (s *remoteSource) Frames(ctx context.Context, heads []object.Hash, fromByte
 	if len(heads) > maxDownloadHeads {
 		return nil
 	}
-	d := downloading{c: s.c, fn: fn}
-	err := s.c.turn(ctx, func(w *wire) error {
+	d := downloadJob{c: s.c, fn: fn}
+	err := s.c.withStream(ctx, func(w *wire) error {
 		if s.c.home.Version < versionDownload {
 			return nil
 		}
 		err := d.run(w, &download{Heads: heads, FromBytes: uint64(fromBytes), Skip: d.given})
 		if errors.Is(err, errSlow) || d.failed != nil {
-			s.c.drop()
+			s.c.dropStream()
 			return nil
 		}
 		return err
@@ -129,8 +129,8 @@ func (s *remoteSource) Frames(ctx context.Context, heads []object.Hash, fromByte
 	return err
 }
 
-// downloading is a download, which may go over several streams.
-type downloading struct {
+// downloadJob is a download in progress, which may span several streams.
+type downloadJob struct {
 	c      *Client
 	fn     func(frame []byte) error
 	failed error  // of fn
@@ -142,7 +142,7 @@ type downloading struct {
 	began time.Time
 }
 
-func (d *downloading) run(w *wire, m *download) error {
+func (d *downloadJob) run(w *wire, m *download) error {
 	if !d.fast { // nothing has been given: it begins anew
 		d.early, d.bytes = nil, 0
 	}
@@ -164,7 +164,7 @@ func (d *downloading) run(w *wire, m *download) error {
 }
 
 // take gives frames on, once it is known that the connection is fast.
-func (d *downloading) take(came [][]byte) error {
+func (d *downloadJob) take(came [][]byte) error {
 	if d.bytes == 0 {
 		d.began = time.Now()
 	}
@@ -183,7 +183,7 @@ func (d *downloading) take(came [][]byte) error {
 	return d.give()
 }
 
-func (d *downloading) give() error {
+func (d *downloadJob) give() error {
 	d.fast = true
 	for _, f := range d.early {
 		if d.failed = d.fn(f); d.failed != nil {

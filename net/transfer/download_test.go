@@ -23,7 +23,7 @@ func largeWorld(t *testing.T) *world {
 	return w
 }
 
-// copied makes a clone, and says whether its history came as it lies in packs.
+// copied makes a clone, and reports whether its history came as it lies in packs.
 func (w *world) copied(path string) bool {
 	w.T.Helper()
 	r, c := w.CloneOf(path, "bob", repo.CloneRequest{From: "test://up", CopyFromBytes: 1})

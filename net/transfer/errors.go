@@ -85,16 +85,16 @@ var (
 // HintQuota says what helps when a quota is used up.
 const HintQuota = problem.HintQuota
 
-// meaning is what a code stands for on both sides.
-type meaning struct {
+// codeMapping is what a code stands for on both sides.
+type codeMapping struct {
 	code Code
 	is   error
 	hint string
 }
 
-// meanings lists the more specific errors first, since the first match decides.
-func meanings() []meaning {
-	return []meaning{
+// codeMappings lists the more specific errors first, since the first match decides.
+func codeMappings() []codeMapping {
+	return []codeMapping{
 		{CodeNoTurn, governance.ErrDenied, "push to the node of that delegate: aergo network status says where it is"},
 		{CodeLacking, repo.ErrRemotePartial, "go to the repository that it was cloned from"},
 		{CodeLacking, repo.ErrBeyond, ""},
@@ -166,7 +166,7 @@ func (e *RemoteError) Error() string {
 
 // Is makes errors.Is find the errors that the code stands for.
 func (e *RemoteError) Is(target error) bool {
-	for _, m := range meanings() {
+	for _, m := range codeMappings() {
 		if m.code == e.Code && m.is == target {
 			return true
 		}
@@ -207,7 +207,7 @@ func (e *RemoteError) Hint() string {
 		return governance.HintGovernorInput
 	}
 
-	for _, m := range meanings() {
+	for _, m := range codeMappings() {
 		if m.code == e.Code {
 			return m.hint
 		}
@@ -222,7 +222,7 @@ func refuse(err error) *refusal {
 	if errors.As(err, &remote) {
 		return &refusal{Code: remote.Code, Fault: remote.Fault, Text: remote.Text}
 	}
-	for _, m := range meanings() {
+	for _, m := range codeMappings() {
 		if !errors.Is(err, m.is) {
 			continue
 		}

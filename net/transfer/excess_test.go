@@ -199,7 +199,7 @@ func TestRequestsAheadAreBounded(t *testing.T) {
 			c, err := newCodec()
 			must.Do(t, err)
 			from := slowSource{newEndless(0), make(chan struct{}, 1), make(chan struct{})}
-			a := &answerer{w: newWire(there, Timeouts{}, limits{}), codec: c, source: from}
+			a := &objectServer{w: newWire(there, Timeouts{}, limits{}), codec: c, source: from}
 			ended := make(chan struct{})
 			go func() {
 				defer close(ended)
@@ -231,10 +231,12 @@ func TestRequestsAheadAreBounded(t *testing.T) {
 			}
 			s, err := openSpool(faultfs.New(), gigabyte, 1, c)
 			must.Do(t, err)
-			g, err := newGathering(t.Context(), s, w, func(int) {})
+			g, err := newGatherer(t.Context(), s, w, func(int) {})
 			must.Do(t, err)
 			ended := make(chan error, 1)
-			go func() { ended <- g.run(t.Context(), &asker{w: newWire(here, Timeouts{}, limits{}), codec: c}) }()
+			go func() {
+				ended <- g.run(t.Context(), &objectRequester{w: newWire(here, Timeouts{}, limits{}), codec: c})
+			}()
 			asked := 0
 			go func() {
 				for p := newWire(there, Timeouts{}, limits{}); ; asked++ {
@@ -311,9 +313,9 @@ func TestLargeBodiesAreNotOpened(t *testing.T) {
 		must.Do(t, s.put(p.Hash, reply{data: p.Data}))
 	}
 	for most, opened := range map[int]bool{0: true, object.MaxSizeBytes: false} {
-		g, err := newGathering(t.Context(), s, repo.Walk{Known: func(context.Context, object.Hash) (bool, error) { return false, nil }}, func(int) {})
+		g, err := newGatherer(t.Context(), s, repo.Walk{Known: func(context.Context, object.Hash) (bool, error) { return false, nil }}, func(int) {})
 		must.Do(t, err)
-		g.ask = &asker{w: newWire(&played{r: io.MultiReader()}, Timeouts{}, limits{bodyBytes: most})}
+		g.ask = &objectRequester{w: newWire(&played{r: io.MultiReader()}, Timeouts{}, limits{bodyBytes: most})}
 		g.bodies = []object.Hash{pieces[len(pieces)-1].Hash}
 		must.Do(t, g.openBodies(t.Context()))
 		if len(g.stack) > 0 != opened {
@@ -351,7 +353,7 @@ func (hoard) Stored(context.Context, object.Hash) (zstd []byte, sizeBytes int) {
 func TestHugeObjectsAreNotSent(t *testing.T) {
 	c, err := newCodec()
 	must.Do(t, err)
-	a := &answerer{w: newWire(&played{}, Timeouts{}, limits{}), codec: c, source: hoard{}}
+	a := &objectServer{w: newWire(&played{}, Timeouts{}, limits{}), codec: c, source: hoard{}}
 	if err := a.want(t.Context(), make([]object.Hash, 1)); !errors.Is(err, store.ErrCorrupt) {
 		t.Errorf("%v", err)
 	}

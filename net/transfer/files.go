@@ -49,14 +49,14 @@ func (m *brought) read(r *object.Reader)  { m.Failed.readFrom(r) }
 func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Name, files []object.FileRef) error {
 	for some := range slices.Chunk(files, maxFiles) {
 		var out *brought
-		err := c.turn(ctx, func(w *wire) (err error) {
+		err := c.withStream(ctx, func(w *wire) (err error) {
 			if c.home.Version < versionFiles {
 				return fmt.Errorf("%w: it speaks version %d", repo.ErrTakesNoFiles, c.home.Version)
 			}
 			if err := w.send(&bring{branch, some}); err != nil {
 				return err
 			}
-			out, err = expect[*brought](c.answer(ctx, w, from))
+			out, err = expect[*brought](c.serveObjects(ctx, w, from))
 			return err
 		})
 		if err == nil {
@@ -81,7 +81,7 @@ func (s *Server) bring(ctx context.Context, w *wire, r Repository, peer, name st
 
 	var answer brought
 	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
-		answer.Failed, err = s.asking(ctx, w, name, func(from *pushedSource) error { return taker.TakeFiles(ctx, from, m.Branch, m.Files) })
+		answer.Failed, err = s.withClientObjects(ctx, w, name, func(from *pushedSource) error { return taker.TakeFiles(ctx, from, m.Branch, m.Files) })
 		return err
 	})
 	if err != nil {

@@ -26,17 +26,18 @@ type link struct {
 	role role
 }
 
-// gathering brings into a spool all that some objects lead to and the repository lacks.
+// gatherer fetches into a spool every object that is reachable from some roots and missing from the
+// repository.
 //
 // It first lists the blocks, then walks what each leads to, with a stack: it asks for many
 // objects from its top, and puts what they lead to on it when they come. So the stack
 // holds a few levels of trees at a time, however large they are. Beyond that it keeps the
 // ids of the blocks and eight bytes for each object.
-type gathering struct {
-	ask   *asker
+type gatherer struct {
+	ask   *objectRequester
 	spool *spool
 	walk  repo.Walk
-	// came is told of each object that comes.
+	// came is called for each object received.
 	came func(sizeBytes int)
 
 	seen   map[uint64]struct{} // first bytes of what has been an edge, or on the stack
@@ -51,9 +52,9 @@ type gathering struct {
 	shrink uint // how often it was not: so much less is asked for at once, by powers of 4
 }
 
-// newGathering begins a walk.
-func newGathering(ctx context.Context, s *spool, w repo.Walk, came func(int)) (*gathering, error) {
-	g := &gathering{spool: s, walk: w, came: came, seen: map[uint64]struct{}{}, limit: firstHistory}
+// newGatherer begins a walk.
+func newGatherer(ctx context.Context, s *spool, w repo.Walk, came func(int)) (*gatherer, error) {
+	g := &gatherer{spool: s, walk: w, came: came, seen: map[uint64]struct{}{}, limit: firstHistory}
 	for _, part := range []struct {
 		as     role
 		hashes []object.Hash
@@ -64,7 +65,7 @@ func newGathering(ctx context.Context, s *spool, w repo.Walk, came func(int)) (*
 	}
 	slices.Reverse(g.stack) // the first is needed first
 	for _, h := range w.Heads {
-		fresh, err := g.fresh(ctx, h)
+		fresh, err := g.isNewlyMissing(ctx, h)
 		if err != nil {
 			return nil, err
 		}
@@ -75,8 +76,8 @@ func newGathering(ctx context.Context, s *spool, w repo.Walk, came func(int)) (*
 	return g, nil
 }
 
-// run gathers. After a cut it may be called again, with another asker, and goes on.
-func (g *gathering) run(ctx context.Context, ask *asker) error {
+// run gathers. After a cut it may be called again, with another objectRequester, and goes on.
+func (g *gatherer) run(ctx context.Context, ask *objectRequester) error {
 	if g.ask != nil && !g.kept {
 		g.shrink++ // a line that is lost sooner than an answer fits through
 	}
@@ -88,7 +89,7 @@ func (g *gathering) run(ctx context.Context, ask *asker) error {
 		case len(g.edge) > 0:
 			err = g.advance(ctx)
 		case len(g.chain) > 0 && len(g.stack) < maxWant:
-			err = g.enter(ctx)
+			err = g.pushOldestBlocks(ctx)
 		case len(g.stack)+len(g.asked) > 0:
 			err = g.step(ctx)
 		case len(g.bodies) > 0:
@@ -105,12 +106,12 @@ func (g *gathering) run(ctx context.Context, ask *asker) error {
 // enterAtOnce is how many blocks are walked side by side.
 const enterAtOnce = 64
 
-// enter puts what the oldest blocks lead to on the stack.
-func (g *gathering) enter(ctx context.Context) error {
+// pushOldestBlocks puts what the oldest blocks lead to on the stack.
+func (g *gatherer) pushOldestBlocks(ctx context.Context) error {
 	n := min(len(g.chain), enterAtOnce)
 	at := len(g.chain) - n
 	for _, id := range g.chain[at:] {
-		if data, ok := g.spooled(ctx, id); ok {
+		if data, ok := g.readSpooled(ctx, id); ok {
 			if err := g.expand(ctx, link{id, roleAny}, data); err != nil {
 				return err
 			}
@@ -121,7 +122,7 @@ func (g *gathering) enter(ctx context.Context) error {
 }
 
 // step asks for as much as may be asked for, and takes in one part of the answers.
-func (g *gathering) step(ctx context.Context) error {
+func (g *gatherer) step(ctx context.Context) error {
 	for len(g.ask.unanswered) < maxAhead && len(g.stack) > 0 {
 		if err := g.request(ctx); err != nil {
 			return err
@@ -133,7 +134,7 @@ func (g *gathering) step(ctx context.Context) error {
 	return g.ask.receive(func(r reply) error {
 		l := g.asked[0]
 		g.asked = g.asked[1:]
-		if err := g.keep(l.hash, r); err != nil || len(r.data) == 0 {
+		if err := g.store(l.hash, r); err != nil || len(r.data) == 0 {
 			return err
 		}
 		return g.expand(ctx, l, r.data)
@@ -142,10 +143,10 @@ func (g *gathering) step(ctx context.Context) error {
 
 // request takes links off the stack. What is in the spool it follows at once; for the
 // rest it asks.
-func (g *gathering) request(ctx context.Context) error {
+func (g *gatherer) request(ctx context.Context) error {
 	// A stack that is not deep is shared out among requests: one that waits for all of it
 	// would leave nothing to be asked for meanwhile.
-	limit := min(g.atOnce(), max(64, len(g.stack)/4))
+	limit := min(g.requestSize(), max(64, len(g.stack)/4))
 	hashes := make([]object.Hash, 0, limit)
 	from := len(g.asked)
 	for len(g.stack) > 0 && len(hashes) < limit {
@@ -154,7 +155,7 @@ func (g *gathering) request(ctx context.Context) error {
 		if l.role == roleEnd && g.spool.has(l.hash) {
 			continue
 		}
-		if data, ok := g.spooled(ctx, l.hash); ok {
+		if data, ok := g.readSpooled(ctx, l.hash); ok {
 			if err := g.expand(ctx, l, data); err != nil {
 				return err
 			}
@@ -174,11 +175,11 @@ func (g *gathering) request(ctx context.Context) error {
 	return nil
 }
 
-// atOnce is how many objects a request asks for at most.
-func (g *gathering) atOnce() int { return max(1, maxWant>>(2*g.shrink)) }
+// requestSize returns the maximum number of objects per request.
+func (g *gatherer) requestSize() int { return max(1, maxWant>>(2*g.shrink)) }
 
-// spooled returns an object that came before, if its bytes are still right.
-func (g *gathering) spooled(ctx context.Context, h object.Hash) ([]byte, bool) {
+// readSpooled returns an object that came before, if its bytes are still right.
+func (g *gatherer) readSpooled(ctx context.Context, h object.Hash) ([]byte, bool) {
 	if !g.spool.has(h) {
 		return nil, false
 	}
@@ -186,9 +187,9 @@ func (g *gathering) spooled(ctx context.Context, h object.Hash) ([]byte, bool) {
 	return data, err == nil && object.Sum(data) == h
 }
 
-// keep puts an object that came into the spool. What the other side does not have is left
+// store puts an object that came into the spool. What the other side does not have is left
 // out: the repository asks for it when it gets there, and says what it was needed for.
-func (g *gathering) keep(h object.Hash, r reply) error {
+func (g *gatherer) store(h object.Hash, r reply) error {
 	if len(r.data) == 0 {
 		return nil
 	}
@@ -202,12 +203,12 @@ func (g *gathering) keep(h object.Hash, r reply) error {
 
 // push puts links on the stack that were not there before and are not known. The last one
 // is followed first.
-func (g *gathering) push(ctx context.Context, as role, hashes ...object.Hash) error {
+func (g *gatherer) push(ctx context.Context, as role, hashes ...object.Hash) error {
 	for _, h := range hashes {
 		if g.walk.InPlaceOf != nil {
 			h = g.walk.InPlaceOf(h)
 		}
-		fresh, err := g.fresh(ctx, h)
+		fresh, err := g.isNewlyMissing(ctx, h)
 		if err != nil {
 			return err
 		}
@@ -218,8 +219,8 @@ func (g *gathering) push(ctx context.Context, as role, hashes ...object.Hash) er
 	return nil
 }
 
-// fresh says, once for each object, whether it is lacking.
-func (g *gathering) fresh(ctx context.Context, h object.Hash) (bool, error) {
+// isNewlyMissing reports whether an object is missing. It returns true at most once per object.
+func (g *gatherer) isNewlyMissing(ctx context.Context, h object.Hash) (bool, error) {
 	if _, seen := g.seen[prefix(h)]; seen || h.IsZero() {
 		return false, nil
 	}
@@ -230,7 +231,7 @@ func (g *gathering) fresh(ctx context.Context, h object.Hash) (bool, error) {
 
 // expand puts what an object leads to on the stack. An object that cannot be read leads
 // nowhere: the repository says what is wrong with it.
-func (g *gathering) expand(ctx context.Context, l link, data []byte) error {
+func (g *gatherer) expand(ctx context.Context, l link, data []byte) error {
 	if l.role == roleEnd {
 		return nil
 	}
@@ -269,7 +270,7 @@ func (g *gathering) expand(ctx context.Context, l link, data []byte) error {
 }
 
 // blobs puts pieces of large records and of long values on the stack.
-func (g *gathering) blobs(ctx context.Context, refs []object.BlobRef) error {
+func (g *gatherer) blobs(ctx context.Context, refs []object.BlobRef) error {
 	for _, ref := range refs {
 		as := roleEnd
 		if ref.Level > 0 {
@@ -282,7 +283,7 @@ func (g *gathering) blobs(ctx context.Context, refs []object.BlobRef) error {
 	return nil
 }
 
-func (g *gathering) node(ctx context.Context, l link, data []byte) error {
+func (g *gatherer) node(ctx context.Context, l link, data []byte) error {
 	all := g.walk.Rows
 	if l.role != roleState || all == nil {
 		all = []state.Span{{}}
@@ -298,7 +299,7 @@ func (g *gathering) node(ctx context.Context, l link, data []byte) error {
 	return g.push(ctx, as, children...)
 }
 
-func (g *gathering) header(ctx context.Context, data []byte) error {
+func (g *gatherer) header(ctx context.Context, data []byte) error {
 	b, err := object.DecodeHeader(data)
 	if err != nil {
 		return nil //nolint:nilerr // see expand
@@ -330,7 +331,7 @@ func (g *gathering) header(ctx context.Context, data []byte) error {
 	return g.push(ctx, body, b.Entries)
 }
 
-func (g *gathering) body(ctx context.Context, l link, data []byte) error {
+func (g *gatherer) body(ctx context.Context, l link, data []byte) error {
 	body, err := object.DecodeBody(data)
 	if err != nil {
 		return nil //nolint:nilerr // see expand
@@ -353,7 +354,7 @@ func (g *gathering) body(ctx context.Context, l link, data []byte) error {
 	return g.push(ctx, roleAny, body.Orders...)
 }
 
-func (g *gathering) order(ctx context.Context, data []byte) error {
+func (g *gatherer) order(ctx context.Context, data []byte) error {
 	o, err := object.DecodeOrder(data)
 	if err != nil {
 		return nil //nolint:nilerr // see expand
@@ -366,7 +367,7 @@ func (g *gathering) order(ctx context.Context, data []byte) error {
 	return g.push(ctx, roleAny, o.Mark.Block, o.Source)
 }
 
-func (g *gathering) batch(ctx context.Context, l link, data []byte) error {
+func (g *gatherer) batch(ctx context.Context, l link, data []byte) error {
 	b, err := object.DecodeBatch(data)
 	if err != nil {
 		return nil //nolint:nilerr // see expand
@@ -387,7 +388,7 @@ func (g *gathering) batch(ctx context.Context, l link, data []byte) error {
 }
 
 // openBodies looks into bodies whose pieces have come.
-func (g *gathering) openBodies(ctx context.Context) error {
+func (g *gatherer) openBodies(ctx context.Context) error {
 	bodies := g.bodies
 	g.bodies = nil
 	for _, h := range bodies {

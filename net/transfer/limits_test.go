@@ -293,9 +293,9 @@ func TestFlood(t *testing.T) {
 
 func TestAnswersAreForgottenInTime(t *testing.T) {
 	const most = 10
-	a := newAnswers(most)
+	a := newMergeCache(most)
 	for i := range 3 * most {
-		turn, err := a.begin(t.Context(), answerKey{nonce: [nonceBytes]byte{byte(i), byte(i >> 8)}})
+		turn, err := a.begin(t.Context(), mergeKey{nonce: [nonceBytes]byte{byte(i), byte(i >> 8)}})
 		must.Do(t, err)
 		if turn.answer != nil {
 			t.Fatalf("merge %d has an answer already", i)
@@ -309,7 +309,7 @@ func TestAnswersAreForgottenInTime(t *testing.T) {
 		t.Errorf("%d answers, %d in order", len(a.turns), len(a.order))
 	}
 	// Who asks for a merge that is being made waits for it, as long as they care to.
-	key := answerKey{peer: "bob"}
+	key := mergeKey{peer: "bob"}
 	first, err := a.begin(t.Context(), key)
 	must.Do(t, err)
 	ctx, cancel := context.WithCancel(t.Context())

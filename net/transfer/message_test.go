@@ -151,7 +151,7 @@ func TestWordsTravel(t *testing.T) {
 	if got, err := decode(m.append(nil)); err != nil || !reflect.DeepEqual(got, m) {
 		t.Errorf("got %+v, %v", got, err)
 	}
-	if !bytes.Equal(m.wordless().append(nil), answer("").append(nil)) || !reflect.DeepEqual(m, answer("bank.pay: not yours")) {
+	if !bytes.Equal(m.forOldClient().append(nil), answer("").append(nil)) || !reflect.DeepEqual(m, answer("bank.pay: not yours")) {
 		t.Error("earlier versions are told something else than before, or the answer has changed")
 	}
 }

@@ -117,8 +117,8 @@ func (c *codec) pack(m *objects, plain, scratch []byte) []byte {
 	return scratch
 }
 
-// unpack returns the plain payload of a message, in scratch if that has the room. No more
-// is allocated than the message states, and that has been bounded.
+// unpack returns the plain payload of a message, in scratch if that is large enough. No more is allocated
+// than the message states, and that has been bounded.
 func (c *codec) unpack(m *objects, scratch []byte) ([]byte, error) {
 	how := byte(compress.Zstd)
 	switch m.Codec {

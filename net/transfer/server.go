@@ -16,10 +16,10 @@ import (
 	"aergo/repo/ref"
 )
 
-// Verb is what a peer wants to do with a repository.
+// Action is what a peer wants to do with a repository.
 type Verb string
 
-// The verbs.
+// The actions.
 const (
 	Read  Verb = "read"  // its refs and all its objects
 	Write Verb = "write" // merge into its branches
@@ -30,7 +30,7 @@ type Host interface {
 	// Repository returns a repository by its name, which CheckRepository has passed, or fails
 	// with an error that wraps repo.ErrNoRepository.
 	Repository(ctx context.Context, name string) (Repository, error)
-	// Allow says whether a peer may do something with a repository: nil if so, otherwise an
+	// Allow reports whether a peer may do something with a repository: nil if so, otherwise an
 	// error that wraps ErrDenied. A peer that may not read is told that there is no such repository.
 	// Writing is about a branch; reading is about none.
 	Allow(ctx context.Context, peer, name string, verb Verb, branch ref.Name) error
@@ -99,7 +99,7 @@ func (o ServerOptions) withDefaults() ServerOptions {
 type Server struct {
 	opts    ServerOptions
 	codec   *codec
-	answers *answers
+	answers *mergeCache
 
 	mu      sync.Mutex
 	total   int
@@ -116,7 +116,7 @@ func NewServer(opts ServerOptions) (*Server, error) {
 		return nil, err
 	}
 	opts = opts.withDefaults()
-	return &Server{opts: opts, codec: codec, answers: newAnswers(opts.limits.merges), perPeer: map[string]int{}}, nil
+	return &Server{opts: opts, codec: codec, answers: newMergeCache(opts.limits.merges), perPeer: map[string]int{}}, nil
 }
 
 // helloWait is how long a client may take to say what it wants.
@@ -143,7 +143,7 @@ func (s *Server) Serve(ctx context.Context, stream Stream, peer string) error {
 }
 
 func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Report) error {
-	leave, err := s.enter(peer)
+	leave, err := s.admit(peer)
 	if err != nil {
 		_, _ = w.receive(2*maxTextBytes, min(time.Second, w.timeouts.Turn)) // they listen when they have said hello
 		return err
@@ -166,7 +166,7 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 	if err != nil {
 		return err
 	}
-	a := &answerer{w: w, codec: s.codec, source: r.Objects()}
+	a := &objectServer{w: w, codec: s.codec, source: r.Objects()}
 	for {
 		m, err := a.serve(ctx, w.limits.askedBytes, w.timeouts.Idle)
 		if isEnd(err) {
@@ -199,7 +199,7 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 			err = s.bring(ctx, w, r, peer, name, m)
 		case *submit:
 			err = s.submit(ctx, w, r, func(ctx context.Context, to repo.Submitter) (repo.Submitted, error) {
-				return take(ctx, to, m.Submission)
+				return submitTo(ctx, to, m.Submission)
 			})
 		case *follow:
 			err = s.submit(ctx, w, r, func(ctx context.Context, to repo.Submitter) (repo.Submitted, error) {
@@ -214,8 +214,8 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 	}
 }
 
-// enter counts a conversation in, unless there are too many.
-func (s *Server) enter(peer string) (leave func(), err error) {
+// admit counts a conversation in, unless there are too many.
+func (s *Server) admit(peer string) (leave func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.total >= s.opts.MaxConversations || s.perPeer[peer] >= s.opts.MaxPerPeer {
@@ -283,11 +283,11 @@ type absentError struct {
 
 func noRepository(name string, cause error) error { return &absentError{name, cause} }
 
-// Error tells the log what the other side is not told.
+// Error returns the real cause, for the log. The peer does not see it.
 func (e *absentError) Error() string { return fmt.Sprintf("repository %q: %v", e.name, e.cause) }
 func (e *absentError) Unwrap() error { return e.cause }
 
-// As makes the error that the other side is told.
+// As yields the error that is sent to the peer.
 func (e *absentError) As(target any) bool {
 	out, ok := target.(**RemoteError)
 	if ok {
@@ -304,21 +304,21 @@ func (s *Server) merge(ctx context.Context, w *wire, r Repository, peer, name st
 
 	var answer *merged
 	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
-		answer, err = s.mergeOnce(ctx, w, r, answerKey{peer, name, m.Nonce, object.Sum(m.append(nil))}, m.RemoteMerge)
+		answer, err = s.mergeOnce(ctx, w, r, mergeKey{peer, name, m.Nonce, object.Sum(m.append(nil))}, m.RemoteMerge)
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	if w.version < versionWords {
-		answer = answer.wordless()
+		answer = answer.forOldClient()
 	}
 	return w.send(answer)
 }
 
 // mergeOnce makes a merge, or returns what became of it when it was asked for before. The
 // error is one that ends the conversation.
-func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key answerKey, req repo.RemoteMerge) (*merged, error) {
+func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key mergeKey, req repo.RemoteMerge) (*merged, error) {
 	turn, err := s.answers.begin(ctx, key)
 	if err != nil {
 		return nil, err
@@ -329,7 +329,7 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key answe
 	}
 
 	answer := &merged{}
-	answer.Failed, err = s.asking(ctx, w, key.repository, func(from *pushedSource) (err error) {
+	answer.Failed, err = s.withClientObjects(ctx, w, key.repository, func(from *pushedSource) (err error) {
 		answer.RemoteMerged, err = r.Merge(ctx, from, req)
 		return err
 	})
@@ -342,9 +342,9 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key answe
 	return answer, nil
 }
 
-// asking calls fn with the objects of the client, and returns its error as a refusal, which is zero if it has
-// succeeded. err ends the conversation.
-func (s *Server) asking(ctx context.Context, w *wire, repository string, fn func(from *pushedSource) error) (_ refusal, err error) {
+// withClientObjects calls fn with the objects of the client, and returns its error as a refusal, which is
+// zero if it has succeeded. err ends the conversation.
+func (s *Server) withClientObjects(ctx context.Context, w *wire, repository string, fn func(from *pushedSource) error) (_ refusal, err error) {
 	folder, err := s.opts.Spool(repository)
 	if err != nil {
 		return refusal{}, err
@@ -357,7 +357,7 @@ func (s *Server) asking(ctx context.Context, w *wire, repository string, fn func
 		sp.roomBytes, sp.full = s.opts.Room(repository)
 	}
 
-	from := newPushedSource(sp, asker{w: w, codec: s.codec})
+	from := newPushedSource(sp, objectRequester{w: w, codec: s.codec})
 	err = fn(from)
 	_ = sp.close(from.cut) // a file that stays does no harm, and changes nothing about the outcome
 	if err == nil {

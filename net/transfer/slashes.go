@@ -10,7 +10,7 @@ import (
 )
 
 // versionSlashes is the first version in which branches and tags may have a slash in their names. A side that
-// speaks an earlier one takes such a name for a mistake: it is not told of them.
+// speaks an earlier one takes such a name for a mistake: they are hidden from it.
 const versionSlashes = 3
 
 func hasSlash(name ref.Name) bool { return strings.Contains(string(name), "/") }
@@ -19,7 +19,7 @@ func withoutSlashes(tags []ref.Tag) []ref.Tag {
 	return slices.DeleteFunc(slices.Clone(tags), func(t ref.Tag) bool { return hasSlash(t.Name) })
 }
 
-// refsFor returns what a client of a version is told of branches and tags.
+// refsFor returns the branches and tags that a client of the given version may see.
 func refsFor(version uint64, all repo.RemoteRefs) repo.RemoteRefs {
 	if version >= versionSlashes {
 		return all

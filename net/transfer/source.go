@@ -16,19 +16,19 @@ import (
 // source is the objects of the other side of a stream, by way of a spool. It is a repo.Gatherer.
 type source struct {
 	spool *spool
-	came  func(sizeBytes int)                                    // is told of each object that is gathered
-	turn  func(ctx context.Context, fn func(*asker) error) error // runs fn with the stream
+	came  func(sizeBytes int)                                              // called for each object gathered
+	turn  func(ctx context.Context, fn func(*objectRequester) error) error // runs fn with the stream
 
 	singles atomic.Uint64 // objects that were not gathered, and were asked for one by one
 }
 
 // Gather implements repo.Gatherer.
 func (s *source) Gather(ctx context.Context, w repo.Walk) error {
-	g, err := newGathering(ctx, s.spool, w, s.came)
+	g, err := newGatherer(ctx, s.spool, w, s.came)
 	if err != nil {
 		return err
 	}
-	return s.turn(ctx, func(a *asker) error { return g.run(ctx, a) })
+	return s.turn(ctx, func(a *objectRequester) error { return g.run(ctx, a) })
 }
 
 // Get implements repo.Source: it asks for an object that was not gathered.
@@ -55,8 +55,8 @@ func (s *source) object(ctx context.Context, h object.Hash) (data, seal []byte, 
 	if data, seal, err = s.spool.get(ctx, h); !errors.Is(err, store.ErrNotFound) {
 		return data, seal, err
 	}
-	err = s.turn(ctx, func(a *asker) error {
-		data, seal, err = one(a, s.spool, h)
+	err = s.turn(ctx, func(a *objectRequester) error {
+		data, seal, err = fetchOne(a, s.spool, h)
 		return err
 	})
 	if err != nil {
@@ -70,8 +70,8 @@ func (s *source) object(ctx context.Context, h object.Hash) (data, seal []byte, 
 	return data, seal, nil
 }
 
-// one asks for one object, and returns none if the other side does not have it.
-func one(a *asker, s *spool, h object.Hash) (data, seal []byte, err error) {
+// fetchOne asks for one object, and returns none if the other side does not have it.
+func fetchOne(a *objectRequester, s *spool, h object.Hash) (data, seal []byte, err error) {
 	if err := a.want([]object.Hash{h}); err != nil {
 		return nil, nil, err
 	}
@@ -97,7 +97,7 @@ type remoteSource struct {
 // progressEvery is how many objects come between two reports of progress.
 const progressEvery = 256
 
-// count counts an object that came. The lock is held, as in all turns.
+// count counts an object that came. The lock is held, as in every call of withStream.
 func (c *Client) count(sizeBytes int) {
 	c.bytes += uint64(sizeBytes)
 	if c.objects++; c.objects%progressEvery == 0 {
@@ -105,9 +105,9 @@ func (c *Client) count(sizeBytes int) {
 	}
 }
 
-// ask is a turn in which objects are asked for. After a cut the spool is kept for the next transfer.
-func (c *Client) ask(ctx context.Context, fn func(*asker) error) error {
-	err := c.turn(ctx, func(w *wire) error { return fn(&asker{w: w, codec: c.codec}) })
+// ask runs a request for objects through withStream. After a cut the spool is kept for the next transfer.
+func (c *Client) ask(ctx context.Context, fn func(*objectRequester) error) error {
+	err := c.withStream(ctx, func(w *wire) error { return fn(&objectRequester{w: w, codec: c.codec}) })
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -120,19 +120,19 @@ type pushedSource struct {
 	source
 
 	mu     sync.Mutex
-	asker  asker
+	asker  objectRequester
 	failed error // first error of the stream, which is useless from then on
 	cut    bool  // the spool is worth keeping
 }
 
-func newPushedSource(sp *spool, a asker) *pushedSource {
+func newPushedSource(sp *spool, a objectRequester) *pushedSource {
 	s := &pushedSource{asker: a}
 	s.source = source{spool: sp, came: func(int) {}, turn: s.ask}
 	return s
 }
 
 // ask runs fn with the stream, unless that has failed.
-func (s *pushedSource) ask(ctx context.Context, fn func(*asker) error) error {
+func (s *pushedSource) ask(ctx context.Context, fn func(*objectRequester) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.failed != nil {

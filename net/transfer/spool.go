@@ -52,9 +52,9 @@ type spool struct {
 
 	mu    sync.Mutex
 	files []billy.File // the last one is our own, once there is one
-	// index leads from the first eight bytes of a hash to a place: the file's number in the
-	// upper 16 bits, the offset below. Of two objects with the same eight bytes, which only
-	// somebody who tries hard can make, one is as good as absent, and is asked for again.
+	// index leads from the first eight bytes of a hash to a location: the file's number in the upper 16 bits,
+	// the offset below. Of two objects with the same eight bytes, which only somebody who tries hard can
+	// make, one is as good as absent, and is asked for again.
 	index map[uint64]uint64
 	own   billy.File
 	buf   []byte // what has not been written yet, of our own file

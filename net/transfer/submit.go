@@ -15,8 +15,7 @@ import (
 // without a branch is a change of the Directory, and is answered when nobody takes it back.
 type submit struct{ repo.Submission }
 
-// follow asks what became of a batch, and is answered by a submitted: at once, or when it is
-// settled.
+// follow asks what became of a batch, and is answered by a submitted: at once, or when it is decided.
 type follow struct {
 	Branch ref.Name
 	Batch  object.Hash
@@ -103,8 +102,8 @@ func (m *submitted) read(r *object.Reader) {
 	m.Changed, m.Refusal = readBool(r), r.Text(maxTextBytes)
 }
 
-// take hands a batch to a branch, or to the Directory.
-func take(ctx context.Context, to repo.Submitter, s repo.Submission) (repo.Submitted, error) {
+// submitTo hands a batch to a branch, or to the Directory.
+func submitTo(ctx context.Context, to repo.Submitter, s repo.Submission) (repo.Submitted, error) {
 	if s.Branch != "" {
 		return to.Submit(ctx, s)
 	}
@@ -164,7 +163,7 @@ func (c *Client) Submission(ctx context.Context, name ref.Name, batch object.Has
 
 func (c *Client) submitted(ctx context.Context, m message) (repo.Submitted, error) {
 	var out *submitted
-	err := c.turn(ctx, func(w *wire) error {
+	err := c.withStream(ctx, func(w *wire) error {
 		err := w.send(m)
 		if err == nil {
 			out, err = await[*submitted](w)

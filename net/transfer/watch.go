@@ -26,7 +26,7 @@ func (m *watch) read(r *object.Reader)  { m.Changes = r.Uint() }
 
 // Watch implements exchange.Watcher.
 func (c *Client) Watch(ctx context.Context, known uint64) (changes uint64, err error) {
-	err = c.turn(ctx, func(w *wire) error {
+	err = c.withStream(ctx, func(w *wire) error {
 		if c.home.Version < versionWatch {
 			return nil
 		}

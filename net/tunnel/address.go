@@ -11,7 +11,7 @@ import (
 // where the name begins.
 type Address struct{ url url.URL }
 
-// IsAddress says whether a text is meant to be an Address.
+// IsAddress reports whether a text is meant to be an Address.
 func IsAddress(typed string) bool {
 	scheme, _, _ := strings.Cut(strings.ToLower(typed), "://")
 	return scheme == "https" || scheme == "http"
@@ -24,11 +24,11 @@ func ParseAddress(typed string) (Address, error) {
 	case err != nil || !IsAddress(typed) || u.Hostname() == "":
 		return Address{}, ErrAddress
 	case u.User != nil:
-		return Address{}, hinted(tokenHint(u.Host), fmt.Errorf("%w: it contains a name or a password, which would be stored and shown with it", ErrAddress))
+		return Address{}, withHint(tokenHint(u.Host), fmt.Errorf("%w: it contains a name or a password, which would be stored and shown with it", ErrAddress))
 	case u.RawQuery != "" || u.Fragment != "" || strings.Contains(u.Path, "/-/"):
 		path, _, _ := strings.Cut(u.Path, "/-/")
 		whole := url.URL{Scheme: u.Scheme, Host: u.Host, Path: path}
-		return Address{}, hinted("the repository is at "+whole.String(), fmt.Errorf("%w: it is the address of a page", ErrAddress))
+		return Address{}, withHint("the repository is at "+whole.String(), fmt.Errorf("%w: it is the address of a page", ErrAddress))
 	}
 	return Address{url.URL{Scheme: u.Scheme, Host: u.Host, Path: strings.TrimRight(u.Path, "/")}}, nil
 }
@@ -39,13 +39,13 @@ func (a Address) String() string { return a.url.String() }
 // Host returns HOST, or HOST:PORT, as it was written.
 func (a Address) Host() string { return a.url.Host }
 
-// authenticated says whether the server's identity is assured: by TLS, or by being on the loopback.
-func (a Address) authenticated() bool {
+// isAuthenticated reports whether the server's identity is assured: by TLS, or by being on the loopback.
+func (a Address) isAuthenticated() bool {
 	ip, err := netip.ParseAddr(a.url.Hostname())
 	return a.url.Scheme == "https" || a.url.Hostname() == "localhost" || err == nil && ip.IsLoopback()
 }
 
-// names says whether the address can be that of a repository with this name.
-func (a Address) names(repository string) bool {
+// matchesName reports whether the address can be that of a repository with this name.
+func (a Address) matchesName(repository string) bool {
 	return repository == "" || strings.HasSuffix(a.url.Path, "/"+repository)
 }

@@ -67,7 +67,7 @@ func checkConnect(_ context.Context, proxy *url.URL, _ *http.Request, resp *http
 	if resp.StatusCode == http.StatusProxyAuthRequired {
 		return err
 	}
-	return hinted("check the address; then ask the proxy's operator to let you reach it, or name the host in NO_PROXY", err)
+	return withHint("check the address; then ask the proxy's operator to let you reach it, or name the host in NO_PROXY", err)
 }
 
 // Close closes the connections that no stream uses.
@@ -78,8 +78,8 @@ func (c *Client) Close() error {
 
 // Open opens a stream of a protocol. ctx bounds the opening only. The error wraps one of this package's.
 func (c *Client) Open(ctx context.Context, protocol string) (*Stream, error) {
-	if c.opts.Token != "" && !c.to.authenticated() {
-		return nil, hinted("write https://", fmt.Errorf("%w: without TLS, anybody on the way could take it", ErrToken))
+	if c.opts.Token != "" && !c.to.isAuthenticated() {
+		return nil, withHint("write https://", fmt.Errorf("%w: without TLS, anybody on the way could take it", ErrToken))
 	}
 	id, err := c.begin(ctx)
 	if err != nil {
@@ -109,7 +109,7 @@ func (c *Client) begin(ctx context.Context) (id streamID, err error) {
 		return id, ErrBusy
 	}
 	if _, err := io.ReadFull(rest, id[:]); err != nil {
-		return id, unanswered(err, c.to, nil)
+		return id, explainNoAnswer(err, c.to, nil)
 	}
 	return id, nil
 }
@@ -127,8 +127,8 @@ func (c *Client) greet(stream *Stream, protocol string) error {
 		return fmt.Errorf("%w: it does not speak %s", ErrRefused, protocol)
 	case answer.Refusal != "":
 		return fmt.Errorf("%w: it says %q", ErrRefused, answer.Refusal)
-	case !c.to.names(answer.Repository):
-		return hinted("ask the proxy's operator to pass on the repository's name as it is",
+	case !c.to.matchesName(answer.Repository):
+		return withHint("ask the proxy's operator to pass on the repository's name as it is",
 			fmt.Errorf("%w: the address leads to another repository, %q", ErrRefused, answer.Repository))
 	}
 
@@ -152,10 +152,10 @@ func (c *Client) introduce(stream *Stream, protocol string) (answer reply, err e
 		hello.Key, hello.Signature = c.opts.Key.Public().String(), signature[:]
 	}
 
-	if err := stream.say(hello); err != nil {
+	if err := stream.writeMessage(hello); err != nil {
 		return reply{}, err
 	}
-	err = stream.hear(&answer)
+	err = stream.readMessage(&answer)
 	return answer, err
 }
 
@@ -173,7 +173,7 @@ func (c *Client) post(ctx context.Context, head request, data []byte) (state, io
 	resp, err := c.http.Do(req)
 	if err != nil {
 		proxy, _ := c.opts.Proxy(req) // its error is the one that is explained
-		return 0, nil, unanswered(err, c.to, proxy)
+		return 0, nil, explainNoAnswer(err, c.to, proxy)
 	}
 	if resp.StatusCode != http.StatusOK || resp.Header.Get("Content-Type") != mediaType {
 		defer resp.Body.Close()
@@ -183,7 +183,7 @@ func (c *Client) post(ctx context.Context, head request, data []byte) (state, io
 	var first [1]byte
 	if _, err := io.ReadFull(resp.Body, first[:]); err != nil {
 		resp.Body.Close()
-		return 0, nil, unanswered(err, c.to, nil)
+		return 0, nil, explainNoAnswer(err, c.to, nil)
 	}
 	return state(first[0]), resp.Body, nil
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// errOffset says that the other end speaks of a place in the stream which it cannot have reached.
+// errOffset says that the other end names an offset in the stream which it cannot have reached.
 var errOffset = errors.New("the offset lies outside the stream")
 
 // conn is one end of a stream. To its user it is a net.Conn; requests fill and empty its buffers by offsets,
@@ -131,8 +131,8 @@ func (c *conn) end(why error) {
 	})
 }
 
-// put takes bytes that begin at an offset, less those that have come before. It waits for room until ctx
-// ends.
+// put takes bytes that begin at an offset, less those that have come before. It waits for buffer space until
+// ctx ends.
 func (c *conn) put(ctx context.Context, offset uint64, data []byte) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

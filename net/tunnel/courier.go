@@ -76,7 +76,7 @@ func (k *courier) leave(orderly bool) {
 // send brings the server what is written, until the stream is closed and all has gone.
 func (k *courier) send(ctx context.Context) error {
 	var offset uint64
-	pace := pace{hold: maxHold}
+	pace := retryState{hold: maxHold}
 	sizeBytes, maxBytes := firstSendBytes, maxSendBytes
 	for {
 		data, err := k.conn.take(ctx, offset, sizeBytes)
@@ -93,7 +93,7 @@ func (k *courier) send(ctx context.Context) error {
 			if isTooLarge(err, len(data)) {
 				maxBytes = max(len(data)/2, minSendBytes)
 				sizeBytes = maxBytes
-			} else if !pace.again(ctx, err, began) {
+			} else if !pace.shouldRetry(ctx, err, began) {
 				return err
 			}
 			continue
@@ -114,8 +114,8 @@ func (k *courier) send(ctx context.Context) error {
 	}
 }
 
-// isTooLarge says whether a request has failed for its size. A proxy says so, or hangs up while the body is
-// on its way; but that may have other reasons, which are not to leave the stream with tiny requests.
+// isTooLarge reports whether a request has failed for its size. A proxy says so, or hangs up while the body
+// is on its way; but that may have other reasons, which are not to leave the stream with tiny requests.
 func isTooLarge(err error, sizeBytes int) bool {
 	if errors.Is(err, ErrUnreachable) {
 		return sizeBytes > modestSendBytes
@@ -126,7 +126,7 @@ func isTooLarge(err error, sizeBytes int) bool {
 // receive fetches what the server writes, and returns why there is no more: io.EOF after an orderly end.
 func (k *courier) receive(ctx context.Context) error {
 	var offset uint64
-	pace := pace{hold: maxHold}
+	pace := retryState{hold: maxHold}
 	buffer := make([]byte, 64<<10)
 	for {
 		began, before := time.Now(), offset
@@ -141,7 +141,7 @@ func (k *courier) receive(ctx context.Context) error {
 
 		switch {
 		case err != nil:
-			if !pace.again(ctx, err, began) {
+			if !pace.shouldRetry(ctx, err, began) {
 				return err
 			}
 		case outcome == stateEnded:
@@ -165,19 +165,19 @@ func (k *courier) deliver(ctx context.Context, answer io.Reader, offset uint64, 
 			return offset, nil
 		}
 		if err != nil {
-			return offset, unanswered(err, k.client.to, nil)
+			return offset, explainNoAnswer(err, k.client.to, nil)
 		}
 	}
 }
 
-// pace is how the requests of one direction have fared.
-type pace struct {
+// retryState tracks the failures of the requests in one direction.
+type retryState struct {
 	hold     time.Duration // that the server may keep the next one
 	failures int           // in a row
 }
 
-// again says whether a request that has failed is to be made again, and waits a moment if so.
-func (p *pace) again(ctx context.Context, err error, began time.Time) bool {
+// shouldRetry reports whether a request that has failed is to be made again, and waits a moment if so.
+func (p *retryState) shouldRetry(ctx context.Context, err error, began time.Time) bool {
 	passing := errors.Is(err, ErrUnreachable) || statusIs(err, http.StatusRequestTimeout, http.StatusTooManyRequests,
 		http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout)
 	if p.failures++; !passing || p.failures > maxFailures {

@@ -32,7 +32,7 @@ var (
 	// ErrRefused says that a server does not speak a protocol, or takes no stream for another reason.
 	ErrRefused = problem.New("tunnel.refused", "the host refuses the stream")
 
-	errGone = hinted("run it again; if several daemons share the address, the proxy has to keep each client with one of them",
+	errGone = withHint("run it again; if several daemons share the address, the proxy has to keep each client with one of them",
 		fmt.Errorf("%w: the daemon has ended the stream, or was restarted", ErrUnreachable))
 )
 
@@ -42,7 +42,7 @@ type hintedError struct {
 	hint string
 }
 
-func hinted(hint string, err error) error { return &hintedError{err, hint} }
+func withHint(hint string, err error) error { return &hintedError{err, hint} }
 
 func (e *hintedError) Unwrap() error { return e.error }
 func (e *hintedError) Hint() string  { return e.hint }
@@ -109,8 +109,8 @@ func (e *statusError) Hint() string {
 	return exempt
 }
 
-// unanswered explains why a request has had no answer. proxy is the one that it went to, or nil.
-func unanswered(err error, to Address, proxy *url.URL) error {
+// explainNoAnswer explains why a request has had no answer. proxy is the one that it went to, or nil.
+func explainNoAnswer(err error, to Address, proxy *url.URL) error {
 	if wrapped := new(url.Error); errors.As(err, &wrapped) {
 		err = wrapped.Err // which does not repeat the address
 	}
@@ -123,9 +123,9 @@ func unanswered(err error, to Address, proxy *url.URL) error {
 	case errors.As(err, &unverified):
 		return badCertificate(unverified)
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return hinted("write http://, or name the port of the proxy that has the certificate", fmt.Errorf("%w: %s speaks no TLS", ErrUnreachable, to.Host()))
+		return withHint("write http://, or name the port of the proxy that has the certificate", fmt.Errorf("%w: %s speaks no TLS", ErrUnreachable, to.Host()))
 	case proxy != nil && errors.As(err, &network) && network.Op == "proxyconnect":
-		return hinted("check HTTPS_PROXY; NO_PROXY="+to.url.Hostname()+" goes without it", fmt.Errorf("%w to the proxy %s: %w", ErrUnreachable, proxy.Host, network.Err))
+		return withHint("check HTTPS_PROXY; NO_PROXY="+to.url.Hostname()+" goes without it", fmt.Errorf("%w to the proxy %s: %w", ErrUnreachable, proxy.Host, network.Err))
 	case proxy != nil:
 		return fmt.Errorf("%w to %s through the proxy %s: %w", ErrUnreachable, to.Host(), proxy.Host, err)
 	}
@@ -135,13 +135,13 @@ func unanswered(err error, to Address, proxy *url.URL) error {
 func badCertificate(e *tls.CertificateVerificationError) error {
 	if unknown := new(x509.UnknownAuthorityError); errors.As(e.Err, unknown) && len(e.UnverifiedCertificates) > 0 {
 		issuer := e.UnverifiedCertificates[len(e.UnverifiedCertificates)-1].Issuer.String()
-		return hinted("if that is your company's, put its certificate into authorities.pem in AERGO_HOME, or name the file in AERGO_AUTHORITIES",
+		return withHint("if that is your company's, put its certificate into authorities.pem in AERGO_HOME, or name the file in AERGO_AUTHORITIES",
 			fmt.Errorf("%w: the authority %q is not known here", ErrCertificate, issuer))
 	}
 	return fmt.Errorf("%w: %w", ErrCertificate, e.Err)
 }
 
-// statusIs says whether an error is an answer with one of some statuses.
+// statusIs reports whether an error is an answer with one of some statuses.
 func statusIs(err error, statuses ...int) bool {
 	var answer *statusError
 	return errors.As(err, &answer) && slices.Contains(statuses, answer.status)

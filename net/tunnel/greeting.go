@@ -79,8 +79,8 @@ func (s *Stream) binding() (object.Hash, error) {
 	return object.Hash(secret), nil
 }
 
-// say writes a greeting or a reply.
-func (s *Stream) say(what any) error {
+// writeMessage writes a greeting or a reply.
+func (s *Stream) writeMessage(what any) error {
 	text, err := json.Marshal(what)
 	if err != nil {
 		return err
@@ -92,8 +92,8 @@ func (s *Stream) say(what any) error {
 	return err
 }
 
-// hear reads a greeting or a reply.
-func (s *Stream) hear(into any) error {
+// readMessage reads a greeting or a reply.
+func (s *Stream) readMessage(into any) error {
 	var size [2]byte
 	if _, err := io.ReadFull(s, size[:]); err != nil {
 		return err

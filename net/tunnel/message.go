@@ -17,13 +17,13 @@ const (
 	maxHold = 20 * time.Second // that a request waits at the server; few proxies give up before 30
 )
 
-// verb is what a request asks for.
-type verb byte
+// operation is the type of a request.
+type operation byte
 
 const (
-	verbOpen    verb = iota + 1
-	verbSend         // here are bytes from the offset on
-	verbReceive      // all before the offset has come; give what follows
+	verbOpen    operation = iota + 1
+	verbSend              // here are bytes from the offset on
+	verbReceive           // all before the offset has come; give what follows
 	verbEnd
 )
 
@@ -32,7 +32,7 @@ type streamID [16]byte
 
 // request is the head of a request's body.
 type request struct {
-	verb   verb
+	verb   operation
 	stream streamID
 	offset uint64
 	hold   time.Duration // in whole milliseconds
@@ -53,7 +53,7 @@ func parseRequest(body []byte) (r request, data []byte, ok bool) {
 	}
 
 	r = request{
-		verb:   verb(body[0]),
+		verb:   operation(body[0]),
 		stream: streamID(body[1:17]),
 		offset: binary.BigEndian.Uint64(body[17:]),
 		hold:   time.Duration(binary.BigEndian.Uint32(body[25:])) * time.Millisecond,
@@ -67,7 +67,7 @@ type state byte
 
 const (
 	stateDone  state = iota // a stream's name follows after an open, and its bytes after a receive
-	stateLater              // the bytes were not taken, for want of room; or there is no room for a stream
+	stateLater              // the buffer is full, or there are too many streams
 	stateEnded              // the server has closed the stream, and all its bytes have come
 	stateGone               // the server knows no such stream
 )

@@ -86,13 +86,13 @@ func (s *Server) Close() {
 	s.mu.Lock()
 	s.stop()
 	for _, ses := range s.sessions {
-		s.forget(ses, errStopping)
+		s.endLocked(ses, errStopping)
 	}
 	s.mu.Unlock()
 	s.serving.Wait()
 }
 
-// Answer answers a request if it is a tunnel's, and says whether it is. That may take 20 seconds.
+// Answer answers a request if it is a tunnel's, and reports whether it is. That may take 20 seconds.
 func (s *Server) Answer(w http.ResponseWriter, r *http.Request) bool {
 	path, ok := strings.CutSuffix(r.URL.Path, pathSuffix)
 	if !ok || r.Method != http.MethodPost {
@@ -120,7 +120,7 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request) bool {
 	if req.verb == verbOpen {
 		outcome, data = s.open(repositoryAt(path))
 	} else {
-		outcome, data = s.carry(ctx, req, data)
+		outcome, data = s.serveStreamRequest(ctx, req, data)
 	}
 
 	w.Header().Set("Content-Type", mediaType)
@@ -143,7 +143,7 @@ func repositoryAt(path string) string {
 func (s *Server) open(repository string) (state, []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.life.Err() != nil || len(s.sessions) >= s.opts.MaxStreams && !s.displace() {
+	if s.life.Err() != nil || len(s.sessions) >= s.opts.MaxStreams && !s.evictUngreeted() {
 		return stateLater, nil
 	}
 
@@ -155,8 +155,9 @@ func (s *Server) open(repository string) (state, []byte) {
 	return stateDone, ses.id[:]
 }
 
-// displace ends the oldest stream that has had no greeting, if there is one: bare requests keep nobody out.
-func (s *Server) displace() bool {
+// evictUngreeted ends the oldest stream that has had no greeting, if there is one: bare requests keep nobody
+// out.
+func (s *Server) evictUngreeted() bool {
 	var oldest *session
 	for _, ses := range s.sessions {
 		if !ses.greeted && (oldest == nil || ses.opened.Before(oldest.opened)) {
@@ -164,7 +165,7 @@ func (s *Server) displace() bool {
 		}
 	}
 	if oldest != nil {
-		s.forget(oldest, errDisplaced)
+		s.endLocked(oldest, errDisplaced)
 	}
 	return oldest != nil
 }
@@ -172,18 +173,18 @@ func (s *Server) displace() bool {
 func (s *Server) end(ses *session, why error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.forget(ses, why)
+	s.endLocked(ses, why)
 }
 
-// forget is end for a caller that holds the lock.
-func (s *Server) forget(ses *session, why error) {
+// endLocked is end for a caller that holds the lock.
+func (s *Server) endLocked(ses *session, why error) {
 	delete(s.sessions, ses.id)
 	ses.idle.Stop()
 	ses.end(why)
 }
 
-// carry answers a request about a stream. It waits until ctx ends at most.
-func (s *Server) carry(ctx context.Context, req request, data []byte) (state, []byte) {
+// serveStreamRequest answers a request about a stream. It waits until ctx ends at most.
+func (s *Server) serveStreamRequest(ctx context.Context, req request, data []byte) (state, []byte) {
 	ses := s.find(ctx, req.stream)
 	if ses == nil {
 		return stateGone, nil
@@ -250,7 +251,7 @@ func (s *Server) serve(ses *session, repository string) {
 
 	var hello greeting
 	_ = stream.SetDeadline(time.Now().Add(greetingWait)) // it never fails
-	if err := stream.hear(&hello); err != nil {
+	if err := stream.readMessage(&hello); err != nil {
 		s.end(ses, err)
 		return
 	}
@@ -260,7 +261,7 @@ func (s *Server) serve(ses *session, repository string) {
 		ses.greeted, ses.token, ses.checked = true, hello.Token, time.Now()
 		s.mu.Unlock()
 	}
-	if err := stream.say(reply{Refusal: refusal, Repository: repository}); err != nil || refusal != "" {
+	if err := stream.writeMessage(reply{Refusal: refusal, Repository: repository}); err != nil || refusal != "" {
 		return
 	}
 

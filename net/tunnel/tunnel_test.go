@@ -138,13 +138,13 @@ func TestBytesPassEveryProxy(t *testing.T) {
 			pass(w)
 		})},
 		"every send twice": {300 << 10, each(func(w http.ResponseWriter, body []byte, pass func(http.ResponseWriter)) {
-			if verb(body[0]) == verbSend {
+			if operation(body[0]) == verbSend {
 				pass(httptest.NewRecorder())
 			}
 			pass(w)
 		})},
 		"answers that are lost": {300 << 10, each(func(w http.ResponseWriter, body []byte, pass func(http.ResponseWriter)) {
-			if verb(body[0]) == verbSend && sends.Add(1)%3 == 0 || verb(body[0]) == verbReceive && receives.Add(1)%3 == 0 {
+			if operation(body[0]) == verbSend && sends.Add(1)%3 == 0 || operation(body[0]) == verbReceive && receives.Add(1)%3 == 0 {
 				pass(httptest.NewRecorder())
 				w.WriteHeader(http.StatusGatewayTimeout)
 				return
@@ -254,8 +254,8 @@ func TestAProofHoldsForOneStream(t *testing.T) {
 		}
 
 		var answer reply
-		must.Do(t, stream.say(greeting{Protocol: "echo", Key: ada.Public().String(), Signature: signature}))
-		must.Do(t, stream.hear(&answer))
+		must.Do(t, stream.writeMessage(greeting{Protocol: "echo", Key: ada.Public().String(), Signature: signature}))
+		must.Do(t, stream.readMessage(&answer))
 		if stream.Close(); answer.Refusal != want {
 			t.Errorf("the refusal is %q, want %q", answer.Refusal, want)
 		}
@@ -341,14 +341,14 @@ func TestWhatProxiesSayIsTold(t *testing.T) {
 }
 
 func TestRequestsWaitLessThanAProxyDoes(t *testing.T) {
-	p := pace{hold: maxHold}
-	if !p.again(t.Context(), &statusError{status: http.StatusGatewayTimeout}, time.Now().Add(-4*time.Second)) || p.hold >= 4*time.Second {
+	p := retryState{hold: maxHold}
+	if !p.shouldRetry(t.Context(), &statusError{status: http.StatusGatewayTimeout}, time.Now().Add(-4*time.Second)) || p.hold >= 4*time.Second {
 		t.Errorf("the next request may wait %v", p.hold)
 	}
-	if p.again(t.Context(), &statusError{status: http.StatusForbidden}, time.Now()) {
+	if p.shouldRetry(t.Context(), &statusError{status: http.StatusForbidden}, time.Now()) {
 		t.Error("what is forbidden is tried again")
 	}
-	if p.failures = maxFailures; p.again(t.Context(), ErrUnreachable, time.Now()) {
+	if p.failures = maxFailures; p.shouldRetry(t.Context(), ErrUnreachable, time.Now()) {
 		t.Error("it never gives up")
 	}
 }

@@ -24,10 +24,9 @@ var errNoMember = errors.New("the peer is no member of the topic")
 // errNotHere is what a view answers where a router asks for what is not its business.
 var errNotHere = errors.New("a topic makes no connections")
 
-// view is the host as the router of one topic sees it: with the topic's members and nobody
-// else, and without the power to connect to anybody. It is a libp2p host as far as the router
-// needs one.
-type view struct {
+// topicHost is the host as seen by the router of one topic: it shows only the topic's members, and cannot
+// dial. It implements as much of a libp2p host as the router needs.
+type topicHost struct {
 	host *Host
 	opts TopicOptions
 	ctx  context.Context
@@ -41,18 +40,19 @@ type view struct {
 	streams map[network.Stream]bool
 }
 
-var _ host.Host = (*view)(nil)
+var _ host.Host = (*topicHost)(nil)
 
-func newView(ctx context.Context, h *Host, opts TopicOptions) *view {
-	v := &view{host: h, opts: opts, ctx: ctx, bus: eventbus.NewBus(), streams: map[network.Stream]bool{}}
+func newTopicHost(ctx context.Context, h *Host, opts TopicOptions) *topicHost {
+	v := &topicHost{host: h, opts: opts, ctx: ctx, bus: eventbus.NewBus(), streams: map[network.Stream]bool{}}
 	v.met, _ = v.bus.Emitter(new(event.EvtPeerIdentificationCompleted)) // it fails for what is no pointer only
 	return v
 }
 
-func (v *view) isMember(p libpeer.ID) bool { return v.opts.Member(v.name(p)) }
+func (v *topicHost) isMember(p libpeer.ID) bool { return v.opts.Member(v.encodeID(p)) }
 
-// name writes an ID, which takes longer than all else that is done with a small message.
-func (v *view) name(p libpeer.ID) ID {
+// encodeID returns the text form of a peer's ID. Encoding an ID costs more than the rest of the handling of a
+// small message.
+func (v *topicHost) encodeID(p libpeer.ID) ID {
 	if known, ok := v.names.Load(p); ok {
 		return known.(ID)
 	}
@@ -63,14 +63,14 @@ func (v *view) name(p libpeer.ID) ID {
 	return id
 }
 
-// meet makes the router open a stream to a peer, unless it has one. libp2p's own hosts tell
+// addPeer makes the router open a stream to a peer, unless it has one. libp2p's own hosts tell
 // each other which protocols they speak; here it is known.
-func (v *view) meet(p libpeer.ID) {
+func (v *topicHost) addPeer(p libpeer.ID) {
 	_ = v.met.Emit(event.EvtPeerIdentificationCompleted{Peer: p, Protocols: []protocol.ID{protocol.ID(v.opts.Name)}}) // it fails when closed
 }
 
 // track notes a stream, or says that there is no use in it.
-func (v *view) track(s network.Stream) bool {
+func (v *topicHost) track(s network.Stream) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.closed || !v.isMember(s.Conn().RemotePeer()) {
@@ -80,14 +80,14 @@ func (v *view) track(s network.Stream) bool {
 	return true
 }
 
-func (v *view) untrack(s network.Stream) {
+func (v *topicHost) untrack(s network.Stream) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	delete(v.streams, s)
 }
 
-// end resets the streams with some peers.
-func (v *view) end(whose func(libpeer.ID) bool) {
+// resetStreams resets the streams with some peers.
+func (v *topicHost) resetStreams(whose func(libpeer.ID) bool) {
 	var over []network.Stream
 	v.mu.Lock()
 	for s := range v.streams {
@@ -101,19 +101,19 @@ func (v *view) end(whose func(libpeer.ID) bool) {
 	}
 }
 
-func (v *view) close() {
+func (v *topicHost) close() {
 	v.host.Unhandle(v.opts.Name)
 	v.mu.Lock()
 	v.closed = true
 	v.mu.Unlock()
-	v.end(func(libpeer.ID) bool { return true })
+	v.resetStreams(func(libpeer.ID) bool { return true })
 	_ = v.met.Close()
 }
 
 // SetStreamHandler implements host.Host.
-func (v *view) SetStreamHandler(id protocol.ID, fn network.StreamHandler) {
+func (v *topicHost) SetStreamHandler(id protocol.ID, fn network.StreamHandler) {
 	v.host.handle(id, func(_ context.Context, s network.Stream) {
-		paced := &pacedStream{Stream: s, view: v, from: v.name(s.Conn().RemotePeer())}
+		paced := &pacedStream{Stream: s, view: v, from: v.encodeID(s.Conn().RemotePeer())}
 		if !v.track(paced) {
 			_ = s.Reset()
 			return
@@ -124,7 +124,7 @@ func (v *view) SetStreamHandler(id protocol.ID, fn network.StreamHandler) {
 }
 
 // NewStream implements host.Host.
-func (v *view) NewStream(ctx context.Context, p libpeer.ID, ids ...protocol.ID) (network.Stream, error) {
+func (v *topicHost) NewStream(ctx context.Context, p libpeer.ID, ids ...protocol.ID) (network.Stream, error) {
 	if len(ids) != 1 || !v.isMember(p) {
 		return nil, errNoMember
 	}
@@ -145,7 +145,7 @@ func (v *view) NewStream(ctx context.Context, p libpeer.ID, ids ...protocol.ID) 
 // trackedStream is one that the router writes to. It resets every stream at last.
 type trackedStream struct {
 	network.Stream
-	view *view
+	view *topicHost
 }
 
 // Reset implements network.Stream.
@@ -157,7 +157,7 @@ func (s *trackedStream) Reset() error {
 // pacedStream is one that the router reads from, no faster than the topic admits.
 type pacedStream struct {
 	network.Stream
-	view *view
+	view *topicHost
 	from ID
 	wait time.Duration
 }
@@ -179,78 +179,78 @@ func (s *pacedStream) Read(p []byte) (int, error) {
 }
 
 // ID implements host.Host.
-func (v *view) ID() libpeer.ID { return v.host.net.LocalPeer() }
+func (v *topicHost) ID() libpeer.ID { return v.host.net.LocalPeer() }
 
 // Peerstore implements host.Host.
-func (v *view) Peerstore() peerstore.Peerstore { return v.host.net.Peerstore() }
+func (v *topicHost) Peerstore() peerstore.Peerstore { return v.host.net.Peerstore() }
 
 // Addrs implements host.Host.
-func (v *view) Addrs() []multiaddr.Multiaddr { return nil }
+func (v *topicHost) Addrs() []multiaddr.Multiaddr { return nil }
 
 // Network implements host.Host.
-func (v *view) Network() network.Network { return viewNetwork{v.host.net, v} }
+func (v *topicHost) Network() network.Network { return topicNetwork{v.host.net, v} }
 
 // Mux implements host.Host.
-func (v *view) Mux() protocol.Switch { return nil }
+func (v *topicHost) Mux() protocol.Switch { return nil }
 
 // Connect implements host.Host.
-func (v *view) Connect(context.Context, libpeer.AddrInfo) error { return errNotHere }
+func (v *topicHost) Connect(context.Context, libpeer.AddrInfo) error { return errNotHere }
 
 // SetStreamHandlerMatch implements host.Host. A topic has one protocol.
-func (v *view) SetStreamHandlerMatch(id protocol.ID, _ func(protocol.ID) bool, fn network.StreamHandler) {
+func (v *topicHost) SetStreamHandlerMatch(id protocol.ID, _ func(protocol.ID) bool, fn network.StreamHandler) {
 	v.SetStreamHandler(id, fn)
 }
 
 // RemoveStreamHandler implements host.Host.
-func (v *view) RemoveStreamHandler(id protocol.ID) { v.host.Unhandle(string(id)) }
+func (v *topicHost) RemoveStreamHandler(id protocol.ID) { v.host.Unhandle(string(id)) }
 
 // Close implements host.Host. The host is not the router's to close.
-func (v *view) Close() error { return nil }
+func (v *topicHost) Close() error { return nil }
 
 // ConnManager implements host.Host. Which connections to keep is not the router's to say.
-func (v *view) ConnManager() connmgr.ConnManager { return indifferent{} }
+func (v *topicHost) ConnManager() connmgr.ConnManager { return nopConnManager{} }
 
 // EventBus implements host.Host.
-func (v *view) EventBus() event.Bus { return v.bus }
+func (v *topicHost) EventBus() event.Bus { return v.bus }
 
-// viewNetwork is the host's connections to members.
-type viewNetwork struct {
+// topicNetwork is the host's connections to members.
+type topicNetwork struct {
 	network.Network
-	view *view
+	view *topicHost
 }
 
 // Peers implements network.Network.
-func (n viewNetwork) Peers() []libpeer.ID {
+func (n topicNetwork) Peers() []libpeer.ID {
 	return slices.DeleteFunc(n.Network.Peers(), func(p libpeer.ID) bool { return !n.view.isMember(p) })
 }
 
 // Connectedness implements network.Network.
-func (n viewNetwork) Connectedness(p libpeer.ID) network.Connectedness {
+func (n topicNetwork) Connectedness(p libpeer.ID) network.Connectedness {
 	if !n.view.isMember(p) {
 		return network.NotConnected
 	}
 	return n.Network.Connectedness(p)
 }
 
-// indifferent takes every word about which connections to keep, and does nothing about it. A router
-// that cannot say so complains about each message.
-type indifferent struct{ connmgr.NullConnMgr }
+// nopConnManager ignores all advice about which connections to retain. A router without a connection manager
+// would warn about each message.
+type nopConnManager struct{ connmgr.NullConnMgr }
 
-var _ connmgr.Decayer = indifferent{}
+var _ connmgr.Decayer = nopConnManager{}
 
 // RegisterDecayingTag implements connmgr.Decayer.
-func (indifferent) RegisterDecayingTag(name string, every time.Duration, _ connmgr.DecayFn, _ connmgr.BumpFn) (connmgr.DecayingTag, error) {
-	return idleTag{name, every}, nil
+func (nopConnManager) RegisterDecayingTag(name string, every time.Duration, _ connmgr.DecayFn, _ connmgr.BumpFn) (connmgr.DecayingTag, error) {
+	return nopTag{name, every}, nil
 }
 
-// idleTag is a tag that no connection ever has.
-type idleTag struct {
+// nopTag is a tag that no connection ever has.
+type nopTag struct {
 	name  string
 	every time.Duration
 }
 
-func (t idleTag) Name() string               { return t.name }
-func (t idleTag) Interval() time.Duration    { return t.every }
-func (t idleTag) Bump(libpeer.ID, int) error { return nil }
-func (t idleTag) Remove(libpeer.ID) error    { return nil }
-func (t idleTag) Close() error               { return nil }
+func (t nopTag) Name() string               { return t.name }
+func (t nopTag) Interval() time.Duration    { return t.every }
+func (t nopTag) Bump(libpeer.ID, int) error { return nil }
+func (t nopTag) Remove(libpeer.ID) error    { return nil }
+func (t nopTag) Close() error               { return nil }

@@ -34,16 +34,16 @@ func newFolder() (string, error) {
 	return os.MkdirTemp(parent, "*")
 }
 
-// lead makes a path point to a socket.
-func lead(path, socket string) error { return os.WriteFile(path, []byte(socket), 0o600) }
+// linkSocket makes a path point to a socket.
+func linkSocket(path, socket string) error { return os.WriteFile(path, []byte(socket), 0o600) }
 
-// follow returns the socket to which a path leads, if it is one of this user's.
-func follow(path string) (string, error) {
+// resolveSocket returns the socket to which a path leads, if it is one of this user's.
+func resolveSocket(path string) (string, error) {
 	info, err := os.Lstat(path)
 	if err != nil {
 		return "", err
 	}
-	if !isLead(info) {
+	if !isSocketOrLink(info) {
 		return "", ErrNoServer
 	}
 	text, err := os.ReadFile(path)
@@ -64,8 +64,8 @@ func follow(path string) (string, error) {
 // maxLeadBytes bounds a file that says where a socket is.
 const maxLeadBytes = 1 << 10
 
-// isLead says whether a file may be what Listen has left: a socket, or what leads to one.
-func isLead(info fs.FileInfo) bool {
+// isSocketOrLink reports whether a file may be what Listen has left: a socket, or what leads to one.
+func isSocketOrLink(info fs.FileInfo) bool {
 	return info.Mode()&fs.ModeSocket != 0 || info.Mode().IsRegular() && info.Size() <= maxLeadBytes
 }
 

@@ -15,11 +15,11 @@ const besideRepository = true
 // newFolder makes a folder for a socket, which nobody else can enter.
 func newFolder() (string, error) { return os.MkdirTemp("", "aergo-*") }
 
-// lead makes a path point to a socket.
-func lead(path, socket string) error { return os.Symlink(socket, path) }
+// linkSocket makes a path point to a socket.
+func linkSocket(path, socket string) error { return os.Symlink(socket, path) }
 
-// follow returns the socket to which a path leads, if it is one of this user's.
-func follow(path string) (string, error) {
+// resolveSocket returns the socket to which a path leads, if it is one of this user's.
+func resolveSocket(path string) (string, error) {
 	info, err := os.Lstat(path)
 	if err != nil {
 		return "", err
@@ -38,8 +38,8 @@ func follow(path string) (string, error) {
 	return path, nil
 }
 
-// isLead says whether a file may be what Listen has left: a socket, or what leads to one.
-func isLead(info fs.FileInfo) bool { return info.Mode()&(fs.ModeSocket|fs.ModeSymlink) != 0 }
+// isSocketOrLink reports whether a file may be what Listen has left: a socket, or what leads to one.
+func isSocketOrLink(info fs.FileInfo) bool { return info.Mode()&(fs.ModeSocket|fs.ModeSymlink) != 0 }
 
 // listenAt listens on a socket that appears at a path once nobody else may use it.
 func listenAt(path string) (net.Listener, error) {

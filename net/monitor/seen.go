@@ -12,13 +12,13 @@ import (
 	"aergo/repo/durable"
 )
 
-// rollFile, in the folder of a node, holds its roll as JSON.
-const rollFile = "met"
+// seenFile, in the folder of a node, holds its seenDelegates as JSON.
+const seenFile = "met"
 
-// roll lists the delegates that a node has seen. The founders of a network start their daemons one after the
-// other, hours apart perhaps, and an engine counts all that time against the late ones. So nobody is blamed
-// for a turn that was missed before all were there once.
-type roll struct {
+// seenDelegates lists the delegates that a node has seen online. The founders of a network may start their
+// daemons hours apart, and an engine counts all that time against the late starters. So turns that were
+// missed before every delegate had been online once are excused.
+type seenDelegates struct {
 	// Excused has the delegates that were there once, by their keys in hex, with the turns that do not count.
 	Excused  map[string]uint64 `json:"excused"`
 	Complete bool              `json:"complete"` // all were there once
@@ -30,19 +30,20 @@ type roll struct {
 // arrivalTime is how long the last delegate who comes has to catch up before turns count.
 const arrivalTime = 10 * time.Second
 
-// loadRoll reads the roll of a node. One that is lost or damaged begins anew: nothing but words depends on
-// it.
-func loadRoll(folder billy.Filesystem) *roll {
-	r := &roll{folder: folder}
-	if data, err := util.ReadFile(folder, rollFile); err != nil || json.Unmarshal(data, r) != nil || r.Excused == nil {
+// loadSeenDelegates reads a node's list. A lost or damaged list starts out empty, because it affects only
+// reports.
+func loadSeenDelegates(folder billy.Filesystem) *seenDelegates {
+	r := &seenDelegates{folder: folder}
+	if data, err := util.ReadFile(folder, seenFile); err != nil || json.Unmarshal(data, r) != nil || r.Excused == nil {
 		r.Excused, r.Complete = map[string]uint64{}, false
 	}
 	return r
 }
 
-// call notes who is there, marks the delegates that never were, and takes the excused turns from the missed
-// ones. The error says that a change was not saved; it is not tried again before the next one.
-func (r *roll) call(n *repo.NetworkInfo, now time.Time) error {
+// update records which delegates are online, marks the delegates that never were, and subtracts the excused
+// turns from the missed turns. An error means that a change was not saved; saving is retried only at the next
+// change.
+func (r *seenDelegates) update(n *repo.NetworkInfo, now time.Time) error {
 	changed, all := false, true
 	for i := range n.Delegates {
 		d := &n.Delegates[i]
@@ -87,5 +88,5 @@ func (r *roll) call(n *repo.NetworkInfo, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	return durable.Replace(r.folder, rollFile, data, 0o600)
+	return durable.Replace(r.folder, seenFile, data, 0o600)
 }

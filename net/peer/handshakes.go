@@ -13,25 +13,25 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// arriving are the connections by TCP that have not shown a key yet. There is room for so many; then the
-// oldest that has said nothing goes, or else the oldest. So those who connect and stay silent keep nobody
-// out.
-type arriving struct {
+// handshakeQueue holds the TCP connections that have not authenticated yet. When it is full, it evicts the
+// oldest connection that has sent nothing, or else the oldest of all. Peers that connect and stay silent
+// therefore cannot lock others out.
+type handshakeQueue struct {
 	limit int
 
 	mu    sync.Mutex
-	conns []*arrival // oldest first
+	conns []*pendingConn // oldest first
 }
 
-// arrival is one of them.
-type arrival struct {
+// pendingConn is a connection in a handshakeQueue.
+type pendingConn struct {
 	manet.Conn
-	all   *arriving
+	all   *handshakeQueue
 	heard atomic.Bool // something has come
 }
 
 // Read implements net.Conn.
-func (c *arrival) Read(b []byte) (int, error) {
+func (c *pendingConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if n > 0 && !c.heard.Load() {
 		c.heard.Store(true)
@@ -40,17 +40,17 @@ func (c *arrival) Read(b []byte) (int, error) {
 }
 
 // Close implements net.Conn.
-func (c *arrival) Close() error {
-	c.all.forget(func(other *arrival) bool { return other == c })
+func (c *pendingConn) Close() error {
+	c.all.remove(func(other *pendingConn) bool { return other == c })
 	return c.Conn.Close()
 }
 
-func (a *arriving) add(conn manet.Conn) *arrival {
-	c := &arrival{Conn: conn, all: a}
-	var leaves *arrival
+func (a *handshakeQueue) add(conn manet.Conn) *pendingConn {
+	c := &pendingConn{Conn: conn, all: a}
+	var leaves *pendingConn
 	a.mu.Lock()
 	if len(a.conns) >= a.limit {
-		i := max(0, slices.IndexFunc(a.conns, func(c *arrival) bool { return !c.heard.Load() }))
+		i := max(0, slices.IndexFunc(a.conns, func(c *pendingConn) bool { return !c.heard.Load() }))
 		leaves = a.conns[i]
 		a.conns = slices.Delete(a.conns, i, i+1)
 	}
@@ -62,42 +62,42 @@ func (a *arriving) add(conn manet.Conn) *arrival {
 	return c
 }
 
-func (a *arriving) forget(is func(*arrival) bool) {
+func (a *handshakeQueue) remove(is func(*pendingConn) bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.conns = slices.DeleteFunc(a.conns, is)
 }
 
-// arrived notes that a connection has shown its key.
-func (a *arriving) arrived(_ network.Network, conn network.Conn) {
+// markAuthenticated notes that a connection has shown its key.
+func (a *handshakeQueue) markAuthenticated(_ network.Network, conn network.Conn) {
 	from := conn.RemoteMultiaddr()
-	a.forget(func(c *arrival) bool { return c.RemoteMultiaddr().Equal(from) })
+	a.remove(func(c *pendingConn) bool { return c.RemoteMultiaddr().Equal(from) })
 }
 
-// arrivals is a transport by TCP that counts who arrives.
-type arrivals struct {
+// trackingTransport is a TCP transport that adds incoming connections to a handshakeQueue.
+type trackingTransport struct {
 	*tcp.TcpTransport
 	upgrader transport.Upgrader
-	all      *arriving
+	all      *handshakeQueue
 }
 
 // Listen implements transport.Transport.
-func (t arrivals) Listen(at multiaddr.Multiaddr) (transport.Listener, error) {
+func (t trackingTransport) Listen(at multiaddr.Multiaddr) (transport.Listener, error) {
 	l, err := manet.Listen(at)
 	if err != nil {
 		return nil, err
 	}
-	return t.upgrader.UpgradeGatedMaListener(t, counted{t.upgrader.GateMaListener(l), t.all}), nil
+	return t.upgrader.UpgradeGatedMaListener(t, trackingListener{t.upgrader.GateMaListener(l), t.all}), nil
 }
 
-// counted is a listener whose connections are counted.
-type counted struct {
+// trackingListener is the listener of a trackingTransport.
+type trackingListener struct {
 	transport.GatedMaListener
-	all *arriving
+	all *handshakeQueue
 }
 
 // Accept implements transport.GatedMaListener.
-func (l counted) Accept() (manet.Conn, network.ConnManagementScope, error) {
+func (l trackingListener) Accept() (manet.Conn, network.ConnManagementScope, error) {
 	conn, scope, err := l.GatedMaListener.Accept()
 	if err != nil {
 		return nil, nil, err

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// account limits the rate of a member's messages and mutes members that send bad ones.
+// rateLimiter limits the rate of a member's messages and mutes members that send bad ones.
 //
 // Messages and bytes are limited by token buckets. If a bucket is empty, this node stops to read
 // from the member until there are tokens again, so that nothing piles up here.
@@ -14,7 +14,7 @@ import (
 // Each bad message counts as a fault. The number of faults halves every ten minutes. More than
 // three faults mute the member, first for a second and then twice as long for each further one, up
 // to ten minutes. Messages of a muted member are read and discarded. Addresses do not matter.
-type account struct {
+type rateLimiter struct {
 	limits Limits
 
 	mu              sync.Mutex
@@ -31,14 +31,14 @@ const (
 	longestMuted = 10 * time.Minute
 )
 
-func newAccount(l Limits, now time.Time) *account {
-	a := &account{limits: l, at: now}
+func newRateLimiter(l Limits, now time.Time) *rateLimiter {
+	a := &rateLimiter{limits: l, at: now}
 	a.messages, a.bytes = float64(l.MessagesPerSecond)*burst.Seconds(), float64(l.BytesPerSecond)*burst.Seconds()
 	return a
 }
 
-// pass updates the account to the current time. The caller holds the lock.
-func (a *account) pass(now time.Time) {
+// refill updates the account to the current time. The caller holds the lock.
+func (a *rateLimiter) refill(now time.Time) {
 	elapsed := now.Sub(a.at).Seconds()
 	if elapsed <= 0 {
 		return
@@ -54,21 +54,21 @@ func (a *account) pass(now time.Time) {
 
 // admit takes the tokens for a message. It returns the pause before the next read, and whether the
 // message is accepted.
-func (a *account) admit(now time.Time, messages, sizeBytes int) (wait time.Duration, heard bool) {
+func (a *rateLimiter) admit(now time.Time, messages, sizeBytes int) (wait time.Duration, heard bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.pass(now)
+	a.refill(now)
 	a.messages -= float64(messages)
 	a.bytes -= float64(sizeBytes)
 	debt := max(-a.messages/float64(a.limits.MessagesPerSecond), -a.bytes/float64(a.limits.BytesPerSecond), 0)
 	return time.Duration(debt * float64(time.Second)), !now.Before(a.muted)
 }
 
-// fault counts a bad message, and returns how long the member is muted now.
-func (a *account) fault(now time.Time) time.Duration {
+// recordFault counts a bad message, and returns how long the member is muted now.
+func (a *rateLimiter) recordFault(now time.Time) time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.pass(now)
+	a.refill(now)
 	a.faults++
 	over := a.faults - faultsFree
 	if over <= 0 {
@@ -84,10 +84,10 @@ func (a *account) fault(now time.Time) time.Duration {
 	return wait
 }
 
-// standing returns the score and the end of the muting.
-func (a *account) standing(now time.Time) (score int, muted time.Time) {
+// status returns the score and the end of the muting.
+func (a *rateLimiter) status(now time.Time) (score int, muted time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.pass(now)
+	a.refill(now)
 	return -int(math.Ceil(a.faults - 0.05)), a.muted
 }

@@ -7,17 +7,17 @@ import (
 	"aergo/ops/health"
 )
 
-// journal writes to the log what changes from one verdict to the next: each trouble once when it begins, and
+// verdictLog logs the differences between successive health verdicts: each problem once when it begins, and
 // once when it ends.
-type journal struct {
+type verdictLog struct {
 	log      *slog.Logger
 	red      health.State // empty while the network is green
 	warnings []health.Warning
 }
 
-func (j *journal) note(v health.Verdict) {
+func (j *verdictLog) logChanges(v health.Verdict) {
 	for _, w := range v.Warnings {
-		if !has(j.warnings, w) {
+		if !containsWarning(j.warnings, w) {
 			j.log.Warn("network warning", "code", w.Code, "delegate", w.Delegate, "what", w.Text)
 		}
 	}
@@ -25,7 +25,7 @@ func (j *journal) note(v health.Verdict) {
 	// A node that has stopped knows nothing of the others, which is no sign that they are back.
 	if v.State != health.Stopped && v.State != health.Joining {
 		for _, w := range j.warnings {
-			if !has(v.Warnings, w) {
+			if !containsWarning(v.Warnings, w) {
 				j.log.Info("network warning is over", "code", w.Code, "delegate", w.Delegate)
 			}
 		}
@@ -42,9 +42,9 @@ func (j *journal) note(v health.Verdict) {
 	}
 }
 
-// has says whether a warning is among others. Its text may have changed, unless nothing else tells it from
-// them.
-func has(all []health.Warning, w health.Warning) bool {
+// containsWarning reports whether a warning is among others. Its text may have changed, unless only the text
+// distinguishes it from them.
+func containsWarning(all []health.Warning, w health.Warning) bool {
 	return slices.ContainsFunc(all, func(other health.Warning) bool {
 		return other.Code == w.Code && other.Delegate == w.Delegate && (w.Code != health.Governance || other.Text == w.Text)
 	})

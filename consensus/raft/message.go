@@ -8,7 +8,7 @@ import (
 	"aergo/repo/object"
 )
 
-// The kinds of letter. All but the last two are the library's, with its numbers.
+// The kinds of message. All but the last two are the library's, with its numbers.
 const (
 	appending      = raftpb.MsgApp
 	appended       = raftpb.MsgAppResp
@@ -25,14 +25,14 @@ const (
 	maxLetterItems = 1 << 16 // entries
 )
 
-// letter is a message from one delegate to another. It travels as a signed note, in a format of ours: that of
-// the library is not canonical, and can say much that no delegate should.
-type letter struct {
+// message is a message from one delegate to another. It travels as a signed note, in a format of ours: that
+// of the library is not canonical, and can say much that no delegate should.
+type message struct {
 	kind     raftpb.MessageType
 	era      uint64
 	from, to uint64 // numbers of delegates; from is that of the note's signer
 	term     uint64
-	at       mark // entry before the entries; a candidate's last one; what an answer is about
+	at       logPosition // entry before the entries; a candidate's last one; what an answer is about
 	commit   uint64
 	refuses  bool
 	hint     uint64 // index up to which the log of a follower that refuses may match
@@ -55,17 +55,17 @@ func blocksOf(entries []entry) []*consensus.Block {
 	return blocks
 }
 
-func (l *letter) blocks() []*consensus.Block { return blocksOf(l.entries) }
+func (l *message) blocks() []*consensus.Block { return blocksOf(l.entries) }
 
-// isCanvass says whether a letter asks for a vote or gives one.
-func (l *letter) isCanvass() bool {
+// isElectionMessage reports whether a message asks for a vote or gives one.
+func (l *message) isElectionMessage() bool {
 	return l.kind == askVote || l.kind == askPrevote || (l.kind == answerVote || l.kind == answerPrevote) && !l.refuses
 }
 
-const letterItems = 11
+const messageItems = 11
 
-func (l *letter) encode(g *consensus.Genesis) []byte {
-	b := object.AppendUint(object.AppendArray(nil, letterItems), consensus.Version)
+func (l *message) encode(g *consensus.Genesis) []byte {
+	b := object.AppendUint(object.AppendArray(nil, messageItems), consensus.Version)
 	b = object.AppendHash(b, g.ID)
 	for _, n := range [...]uint64{l.era, uint64(l.kind), l.to, l.term} {
 		b = object.AppendUint(b, n)
@@ -80,16 +80,16 @@ func (l *letter) encode(g *consensus.Genesis) []byte {
 	return appendEntries(b, l.entries)
 }
 
-// readLetter returns the letter in a note, and nil if it is malformed or of another chain. It verifies no
+// readMessage returns the message in a note, and nil if it is malformed or of another chain. It verifies no
 // signature.
-func readLetter(g *consensus.Genesis, n consensus.Note) *letter {
+func readMessage(g *consensus.Genesis, n consensus.Note) *message {
 	r := object.NewReader(n.Data)
-	r.ArrayOf(letterItems)
+	r.ArrayOf(messageItems)
 	consensus.ReadVersion(r)
 	chain := r.Hash()
-	l := &letter{
+	l := &message{
 		era: r.Uint(), kind: raftpb.MessageType(r.UintMax(highestKind)), to: r.Uint(), term: r.UintMax(maxCount),
-		at: readMark(r), commit: r.Uint(), refuses: r.UintMax(1) == 1, hint: r.UintMax(maxCount),
+		at: readLogPosition(r), commit: r.Uint(), refuses: r.UintMax(1) == 1, hint: r.UintMax(maxCount),
 	}
 	l.entries = readEntries(r, l.at, l.term, n.Blocks)
 
@@ -112,9 +112,9 @@ func appendEntries(b []byte, entries []entry) []byte {
 	return b
 }
 
-// readEntries reads the entries after a mark, up to a term. They have to name exactly the given blocks, each
-// at the place that it was made for.
-func readEntries(r *object.Reader, at mark, term uint64, blocks []*consensus.Block) []entry {
+// readEntries reads the entries after a position, up to a term. They have to name exactly the given blocks,
+// each at the position that it was made for.
+func readEntries(r *object.Reader, at logPosition, term uint64, blocks []*consensus.Block) []entry {
 	var entries []entry
 	for range r.Array(maxLetterItems) {
 		r.ArrayOf(2)
@@ -124,12 +124,12 @@ func readEntries(r *object.Reader, at mark, term uint64, blocks []*consensus.Blo
 			return nil
 		}
 
-		at = mark{term: x.term, index: at.index + 1}
+		at = logPosition{term: x.term, index: at.index + 1}
 		if !id.IsZero() {
 			if len(blocks) > 0 {
 				x.block, blocks = finalchain.CopyOf(blocks[0]), blocks[1:]
 			}
-			if x.block == nil || x.block.ID != id || markOf(x.block) != at {
+			if x.block == nil || x.block.ID != id || logPositionOf(x.block) != at {
 				r.Fail("entry %d lacks its block", at.index)
 				return nil
 			}

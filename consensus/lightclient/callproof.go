@@ -8,9 +8,9 @@ import (
 	"aergo/table/value"
 )
 
-// ToldProof proves what a call of a contract has answered and emitted in a block. The block's header names
-// its body, which says where the call stands, and its receipts, which have there the hash of what it has
-// told.
+// CallProof proves the result and events of a contract call in a block. The block's header commits to its
+// body, which gives the call's position, and to its receipts, which hold the hash of the call's output at
+// that position.
 type ToldProof struct {
 	Batch    object.Hash
 	Index    uint64 // of the transaction in its batch
@@ -19,7 +19,7 @@ type ToldProof struct {
 	Receipts []byte // encoded object.Receipts of the block
 }
 
-// ShownCall is a call with what it has told.
+// ShownCall is a proven call with its result and events.
 type ShownCall struct {
 	execution.Told
 	Batch object.Hash
@@ -49,7 +49,7 @@ func (t *ToldProof) Verify(at *object.Header) (*ShownCall, error) {
 	if err != nil {
 		return nil, err
 	}
-	place, found := placeOf(body, t.Batch, t.Index)
+	place, found := findTransaction(body, t.Batch, t.Index)
 	if !found || resultAt(receipts, place) != object.Sum(t.Told) {
 		return nil, fmt.Errorf("transaction %s.%d has not told that in the block", t.Batch.Short(), t.Index)
 	}
@@ -72,8 +72,8 @@ func (t *ToldProof) Verify(at *object.Header) (*ShownCall, error) {
 	return &ShownCall{Told: *told, Batch: t.Batch, Index: t.Index}, nil
 }
 
-// placeOf returns how many transactions of a block stand before one, and whether the block has it.
-func placeOf(body *object.Body, batch object.Hash, index uint64) (place uint64, found bool) {
+// findTransaction returns the position of a transaction in a block, and whether the block contains it.
+func findTransaction(body *object.Body, batch object.Hash, index uint64) (place uint64, found bool) {
 	for i := range body.Entries {
 		for _, run := range body.Entries[i].Runs {
 			if body.Entries[i].Batch == batch && index >= run.First && index-run.First < run.Count {
@@ -85,7 +85,7 @@ func placeOf(body *object.Body, batch object.Hash, index uint64) (place uint64, 
 	return 0, false
 }
 
-// resultAt returns the result in the receipt at a place.
+// resultAt returns the result in the receipt at a position.
 func resultAt(receipts *object.Receipts, place uint64) object.Hash {
 	for _, run := range receipts.Runs {
 		if place < run.Count {
@@ -102,7 +102,7 @@ func (t *ToldProof) Encode() []byte {
 	return object.AppendBytes(object.AppendBytes(object.AppendBytes(b, t.Told), t.Body), t.Receipts)
 }
 
-// DecodeToldProof decodes a proof without verifying it. It keeps data.
+// DecodeCallProof decodes a proof without verifying it. It keeps data.
 func DecodeToldProof(data []byte) (*ToldProof, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(5)

@@ -18,7 +18,8 @@ type KeyOf struct {
 	Key  Key
 }
 
-// IsKept says whether a host keeps a key, by the nearest Directory that knows it: this one, or one upstream.
+// IsKept reports whether a host keeps a key, by the nearest Directory that knows it: this one, or one
+// upstream.
 func (d *Directory) IsKept(k Key) bool {
 	for at := d; at != nil; at = at.Source() {
 		if r := at.keys[k]; r != nil {
@@ -28,8 +29,8 @@ func (d *Directory) IsKept(k Key) bool {
 	return false
 }
 
-// isFurther says whether a key counts beside the first one of its identity.
-func (v *View) isFurther(r *KeyRecord) bool {
+// isAdditionalKey reports whether a key is valid in addition to the first key of its identity.
+func (v *View) isAdditionalKey(r *KeyRecord) bool {
 	i := v.identities[r.Identity]
 	return r.State == Current && i != nil && i.Key != r.Key
 }
@@ -39,7 +40,7 @@ func (v *View) currentKeys(name string) []KeyRecord {
 	return slices.DeleteFunc(v.Keys(name), func(r KeyRecord) bool { return r.State != Current })
 }
 
-func (a *author) attach(k KeyOf) ([]table.Spec, error) {
+func (a *specBuilder) attach(k KeyOf) ([]table.Spec, error) {
 	switch known := a.identities[k.Name]; {
 	case k.Name == a.Owner.Name, known != nil && known.Kind == Server:
 		return nil, fmt.Errorf("identity %s: %w: the owner and servers have one key", k.Name, ErrBadChange)
@@ -51,13 +52,13 @@ func (a *author) attach(k KeyOf) ([]table.Spec, error) {
 		return nil, fmt.Errorf("identity %s: %w: it needs a key", k.Name, ErrBadChange)
 	}
 
-	if err := a.free(k.Key, k.Name); err != nil {
+	if err := a.checkKeyFree(k.Key, k.Name); err != nil {
 		return nil, err
 	}
 	return []table.Spec{a.keySpec(k.Key, k.Name, Current, 0)}, nil
 }
 
-func (a *author) detach(k KeyOf) ([]table.Spec, error) {
+func (a *specBuilder) detach(k KeyOf) ([]table.Spec, error) {
 	if r := a.keys[k.Key]; r == nil || r.Identity != k.Name || r.State != Current {
 		return nil, fmt.Errorf("key %x: %w: it is no current key of %s", k.Key[:4], ErrBadChange, k.Name)
 	}

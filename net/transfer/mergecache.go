@@ -1,0 +1,83 @@
+package transfer
+
+import (
+	"context"
+	"sync"
+
+	"aergo/repo/object"
+)
+
+// mergeKey names a merge. A client that asks again after a cut uses the same nonce; the
+// hash of the request sees to it that it asks for the same thing.
+type mergeKey struct {
+	peer, repository string
+	nonce            [nonceBytes]byte
+	request          object.Hash
+}
+
+// mergeCache remembers the outcomes of merges. If an answer is lost and the client asks again, it gets the
+// stored outcome, and the merge is not made twice.
+type mergeCache struct {
+	mu    sync.Mutex
+	turns map[mergeKey]*mergeAttempt
+	order []mergeKey // of the answers, the oldest first
+	most  int
+}
+
+// mergeAttempt is a merge that is in progress or finished.
+type mergeAttempt struct {
+	all    *mergeCache
+	key    mergeKey
+	ended  chan struct{}
+	answer *merged // nil while there is none
+}
+
+func newMergeCache(most int) *mergeCache {
+	return &mergeCache{turns: map[mergeKey]*mergeAttempt{}, most: most}
+}
+
+// begin waits until no other attempt at the same merge is in progress. If the returned attempt has an answer,
+// the merge has already been made. The caller must call end.
+func (a *mergeCache) begin(ctx context.Context, key mergeKey) (*mergeAttempt, error) {
+	for {
+		a.mu.Lock()
+		t, taken := a.turns[key]
+		if !taken {
+			t = &mergeAttempt{all: a, key: key, ended: make(chan struct{})}
+			a.turns[key] = t
+			a.mu.Unlock()
+			return t, nil
+		}
+		a.mu.Unlock()
+		select {
+		case <-t.ended:
+			if t.answer != nil {
+				return t, nil
+			}
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// end publishes the attempt's answer, or forgets the attempt if there is none.
+func (t *mergeAttempt) end() {
+	a := t.all
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	select {
+	case <-t.ended:
+		return // it was somebody else's turn
+	default:
+		close(t.ended)
+	}
+	if t.answer == nil {
+		delete(a.turns, t.key)
+		return
+	}
+	a.order = append(a.order, t.key)
+	if len(a.order) > a.most {
+		delete(a.turns, a.order[0])
+		a.order = a.order[1:]
+	}
+}
