@@ -68,8 +68,8 @@ type Merge struct {
 	// Left holds the transactions of either side that are excluded from the merge, because they wait or were
 	// given up. It must not be nil if MergeDecisions or FindBlocked is called, since both add to it.
 	Left map[Tx]bool
-	// Forced holds the transactions that a user applies in spite of obstacles. They never wait, and their
-	// values are shown: see RowResult.Forced.
+	// Insisted holds the forced transactions, which a user applies in spite of obstacles. They never wait,
+	// and their values are shown: see RowResult.Insisted.
 	Insisted map[Tx]bool
 
 	rows map[string]*Merged
@@ -81,8 +81,8 @@ type Merged struct {
 	// Cells holds every merged cell by field, open or not. Writers are filled in only where the merge needed
 	// them.
 	Cells map[string]Cell
-	// Forced lists, in ascending order, the open fields that show the value of a forced transaction. The user
-	// who forces it must sign a choice of these values.
+	// Insisted lists, in ascending order, the open fields that show the value of a forced transaction. The
+	// user who forces it must sign a choice of these values.
 	Insisted []string
 	// Ours and Theirs are the row on each side before the merge.
 	Ours, Theirs Row

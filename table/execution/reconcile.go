@@ -18,7 +18,7 @@ type Reconciler interface {
 	Status(row int, field string) CellStatus
 }
 
-// RowVersions holds the versions of a row that a merge of edition 1 compares. A nil row is absent.
+// Compared holds the versions of a row that a merge of edition 1 compares. A nil row is absent.
 type Compared struct {
 	// Base is the row in the common state, from which both sides derive.
 	Base, Ours, Theirs []byte
@@ -47,7 +47,7 @@ func (c *Compared) Join(row []byte, clashes []string) {
 	}
 }
 
-// CellBase is the base of a cell whose history differs from its row's, because of earlier conflicts.
+// Apart is the base of a cell whose history differs from its row's, because of earlier conflicts.
 type Apart struct {
 	Base []byte // the encoded row that holds the base value
 	// Clashed is set if several merge bases disagree on the cell. It then counts as changed by both sides.
@@ -65,7 +65,7 @@ type Apart struct {
 	Kept bool
 }
 
-// HasNewDecision reports whether the source has a resolution that the target has not already excluded.
+// IsNews reports whether the source has a resolution that the target has not already excluded.
 func (a Apart) IsNews() bool { return a.Decided && !a.Known }
 
 // CellStatus is the fate of a cell in a merge of edition 1.
@@ -79,7 +79,7 @@ const (
 	CellDisputed                   // both changed it: the target's value stays until a user decides
 )
 
-// DisputedCell is a cell that a merge of edition 1 leaves in conflict. Number is the index of the source's
+// Disputed is a cell that a merge of edition 1 leaves in conflict. Number is the index of the source's
 // transaction that the target excludes there, or -1 if no transaction in the merge produced the source's
 // value.
 type Disputed struct {
